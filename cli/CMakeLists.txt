@@ -39,7 +39,7 @@ add_floor(
            ${LIBPQ} ${LIBEDIT})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
 
-# What `isochron bench` measures stands in tests/bench, which knows this floor and not the other way round.
+# What `isochron bench` measures stands in bench, which knows this floor and not the other way round.
 add_executable(isochron main.cc bench_command.cc)
 target_link_libraries(isochron PRIVATE cli paxos_bench transactions_bench isochron_warnings)
 use_exceptions(isochron)

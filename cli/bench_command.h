@@ -1,4 +1,4 @@
-// `isochron bench`: what its flags say. It is measured in tests/bench, which the executable links: no
+// `isochron bench`: what its flags say. It is measured in bench, which the executable links: no
 // floor knows a test.
 #ifndef CLI_BENCH_COMMAND_H_
 #define CLI_BENCH_COMMAND_H_

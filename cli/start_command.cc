@@ -128,7 +128,7 @@ absl::Status StartCommand::ReadTime() {
 }
 
 void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
-  const server::NodeRecord& self = node->self();
+  const cluster::NodeRecord& self = node->self();
   absl::PrintF("Isochron node %d is running; data in %s.\n\n", self.node.value(), options_.data);
   absl::PrintF("  nodes    %s%s\n", self.address, options_.tls.enabled() ? " (TLS)" : "");
   if (!self.sql_address.empty()) {

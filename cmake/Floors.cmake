@@ -6,9 +6,9 @@
 # commands, since CLI11 throws.
 
 set(ISOCHRON_FLOORS
-    runtime runtime/real runtime/simulated truetime storage paxos shardmaster txn sql/types sql/syntax sql/catalog sql/rows
-    sql/expression sql/plan sql/exec sql/schema sql/roles sql/session sql/wire server/http server workload/checker workload simulation
-    cli)
+    runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
+    sql/catalog sql/rows sql/expression sql/plan sql/exec sql/schema sql/roles sql/views sql/session
+    sql/wire cluster shardmaster server/http server workload/checker workload simulation cli)
 
 # gather_sources(<out> <target> <source> ...)
 #
@@ -75,11 +75,18 @@ function(use_exceptions target)
   target_precompile_headers(${target} REUSE_FROM isochron_cli_precompiled)
 endfunction()
 
-# Each header of this folder and of its kernel/ compiles alone, with what these libraries bring: the target
+# Each header of this folder and of its subfolders compiles alone, with what these libraries bring: the target
 # all_verify_interface_header_sets, which scripts/test builds and the test house_rules.headers demands. What is
 # precompiled is there too; that a header includes it all the same is seen by tests/house_rules/includes.py.
 function(verify_headers precompiled)
-  file(GLOB headers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.h ${CMAKE_CURRENT_SOURCE_DIR}/kernel/*.h)
+  file(GLOB headers CONFIGURE_DEPENDS *.h */*.h)
+  # A subfolder with a CMakeLists.txt verifies its own headers.
+  foreach(header ${headers})
+    cmake_path(GET header PARENT_PATH parent)
+    if(NOT parent STREQUAL CMAKE_CURRENT_SOURCE_DIR AND EXISTS ${parent}/CMakeLists.txt)
+      list(REMOVE_ITEM headers ${header})
+    endif()
+  endforeach()
   get_property(verified DIRECTORY PROPERTY ISOCHRON_HEADERS_VERIFIED)
   if(NOT headers OR verified)
     return()

@@ -2,8 +2,6 @@
 # commands, and not once per file. No header of ours is in it: a change of one rebuilds what includes it, no more.
 # `add_floor` and `add_isochron_test` use it; each header of ours still compiles alone (house_rules.headers).
 
-find_package(GTest REQUIRED)
-
 # Not CMake's default, in which ccache does not see that this is a path.
 set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
 
@@ -45,7 +43,10 @@ endfunction()
 
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cc "")
 add_precompiled(isochron_precompiled HEADERS ${ISOCHRON_PRECOMPILED})
-add_precompiled(isochron_test_precompiled HEADERS ${ISOCHRON_PRECOMPILED} <gmock/gmock.h> <gtest/gtest.h>
-                LINK GTest::gmock)
-target_compile_options(isochron_test_precompiled PRIVATE ${ISOCHRON_TEST_OPTIONS})
+if(BUILD_TESTING)
+  find_package(GTest REQUIRED)
+  add_precompiled(isochron_test_precompiled HEADERS ${ISOCHRON_PRECOMPILED} <gmock/gmock.h> <gtest/gtest.h>
+                  LINK GTest::gmock)
+  target_compile_options(isochron_test_precompiled PRIVATE ${ISOCHRON_TEST_OPTIONS})
+endif()
 add_precompiled(isochron_cli_precompiled EXCEPTIONS HEADERS ${ISOCHRON_PRECOMPILED} <CLI/CLI.hpp> LINK CLI11::CLI11)

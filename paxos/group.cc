@@ -183,7 +183,7 @@ void Group::GiveToApply() {
 bool Group::ApplyAtOnce() {
   const ReplicaOptions& options = home_.options().replica;
   const LogWindow& window = replica_.window();
-  return !outcomes_[Until::kApplied].empty() || (lead_ && !serving_) ||
+  return !slot_waiters_[Until::kApplied].empty() || (lead_ && !serving_) ||
          window.open_slots() > options.open_slots_max / 2 ||
          window.open_bytes() > options.open_bytes_max / 2;
 }

@@ -150,7 +150,7 @@ class Group final : private Applier::Listener {
   runtime::Task<absl::Status> Remove(ReplicaId replica, std::optional<Slot> since = std::nullopt);
 
   // The other members hear at once what is chosen, and say what they have of it.
-  void TellNow();
+  void AnnounceChosen();
 
   // Hands the lead to `successor` (PX-ABDICATE). Ends when that one leads as far as is known here. UNAVAILABLE if
   // it does not answer, or lacks a part of the log.
@@ -158,9 +158,9 @@ class Group final : private Applier::Listener {
   // The lead is given to this member whenever it is healthy. 0: whoever has it keeps it.
   void SetPreferredLeader(ReplicaId replica);
   // Somebody says that these are the members since that slot. What is news of this replica's end is looked into.
-  void HearOfMembers(const Configuration& said, Slot since);
+  void OnReportedMembers(const Configuration& said, Slot since);
   // Who leads it first, if it can. Called once, after Begin().
-  void LetStandFirst(ReplicaId first);
+  void SetFirstCandidate(ReplicaId first);
 
   // --- Asked of any replica ---
 
@@ -266,8 +266,8 @@ class Group final : private Applier::Listener {
   }
 
  private:
-  class Outcome;  // One who waits for a slot.
-  class Timing;   // The same for its times.
+  class SlotWaiter;  // One who waits for a slot.
+  class Timing;      // The same for its times.
   struct SaveUnderWay {
     SaveId id;
     std::optional<Slot> first;  // The lowest slot in it.
@@ -293,7 +293,7 @@ class Group final : private Applier::Listener {
   // What the kernel's refusal means; OK if it is to be tried again soon.
   absl::Status Judge(const absl::Status& refusal) const;
   // The same for a promise that was asked for.
-  absl::Status NotNowUnlessJudged(const absl::Status& promised) const;
+  absl::Status ToPromiseError(const absl::Status& promised) const;
   runtime::Task<absl::StatusOr<Proposed>> WaitForOutcome(Proposed proposed, Until until);
   // For those whose slot is at or below `slot`.
   void NoteTime(Slot slot, MonotonicTime ProposalTimes::* what);
@@ -336,7 +336,7 @@ class Group final : private Applier::Listener {
   std::deque<SaveUnderWay> saves_;
   // Handed out by the kernel, and waiting for a save: see Order.
   std::deque<Chosen> chosen_;
-  std::map<Until, std::multimap<Slot, Outcome*>> outcomes_;
+  std::map<Until, std::multimap<Slot, SlotWaiter*>> slot_waiters_;
   std::multimap<Slot, ProposalTimes*> timed_;
   // Where replicas live, former members and those not known yet to be one included; a replica never
   // moves. The newest few.

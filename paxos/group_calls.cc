@@ -28,15 +28,15 @@ constexpr uint64_t kNearlySlots = 256;
 }  // namespace
 
 // One who waits for what becomes of a slot that it proposed in. Lives in the waiter's frame.
-class Group::Outcome {
+class Group::SlotWaiter {
  public:
-  Outcome(Group* group, Proposed proposed, Until until)
+  SlotWaiter(Group* group, Proposed proposed, Until until)
       : proposed_(proposed),
-        others_(group->outcomes_[until]),
+        others_(group->slot_waiters_[until]),
         place_(others_.emplace(proposed.slot, this)) {}
-  Outcome(const Outcome&) = delete;
-  Outcome& operator=(const Outcome&) = delete;
-  ~Outcome() { Unlink(); }
+  SlotWaiter(const SlotWaiter&) = delete;
+  SlotWaiter& operator=(const SlotWaiter&) = delete;
+  ~SlotWaiter() { Unlink(); }
 
   // The result, or why the wait was cancelled.
   runtime::Task<absl::Status> Wait() {
@@ -60,8 +60,8 @@ class Group::Outcome {
   }
 
   const Proposed proposed_;
-  std::multimap<Slot, Outcome*>& others_;
-  std::optional<std::multimap<Slot, Outcome*>::iterator> place_;
+  std::multimap<Slot, SlotWaiter*>& others_;
+  std::optional<std::multimap<Slot, SlotWaiter*>::iterator> place_;
   absl::Status result_;
   runtime::Event settled_;
 };
@@ -150,9 +150,9 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
         std::optional<Timing> timing;
         if (times != nullptr) timing.emplace(this, proposed->slot, times);
         Changed();
-        const absl::StatusOr<Proposed> outcome = co_await WaitForOutcome(*proposed, until);
-        if (outcome.ok()) home_.instruments().commit_time.Record(In(Duration(0)) - begin);
-        co_return outcome;
+        const absl::StatusOr<Proposed> waiter = co_await WaitForOutcome(*proposed, until);
+        if (waiter.ok()) home_.instruments().commit_time.Record(In(Duration(0)) - begin);
+        co_return waiter;
       }
       refusal = proposed.status();
     }
@@ -170,35 +170,35 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
 }
 
 runtime::Task<absl::StatusOr<Proposed>> Group::WaitForOutcome(Proposed proposed, Until until) {
-  Outcome outcome(this, proposed, until);
-  const absl::Status waited = co_await outcome.Wait();
+  SlotWaiter waiter(this, proposed, until);
+  const absl::Status waited = co_await waiter.Wait();
   if (waited.ok()) co_return proposed;
-  if (!outcome.settled()) co_return OutcomeUnknown(id_, proposed.slot, waited.message());
+  if (!waiter.settled()) co_return OutcomeUnknown(id_, proposed.slot, waited.message());
   co_return waited;
 }
 
 void Group::SettleOutcomes(Until until, Slot slot, const std::vector<Chosen>& chosen) {
-  const std::multimap<Slot, Outcome*>& waiting = outcomes_[until];
+  const std::multimap<Slot, SlotWaiter*>& waiting = slot_waiters_[until];
   while (!waiting.empty() && waiting.begin()->first <= slot) {
-    Outcome& outcome = *waiting.begin()->second;
-    const Proposed& proposed = outcome.proposed();
+    SlotWaiter& waiter = *waiting.begin()->second;
+    const Proposed& proposed = waiter.proposed();
     if (chosen.empty() || proposed.slot < chosen.front().slot) {
-      outcome.Settle(OutcomeUnknown(id_, proposed.slot, "it was applied unseen"));
+      waiter.Settle(OutcomeUnknown(id_, proposed.slot, "it was applied unseen"));
       continue;
     }
     // PX-MONOTONE, PX-CEILING: a timestamp is assigned once. But the no-op that fills the gap where a
     // proposal was lost takes one from below what follows it, and that may be the lost one's.
     const Entry& entry = chosen[proposed.slot.value() - chosen.front().slot.value()].entry;
     const bool same = entry.kind != EntryKind::kNoOp && entry.timestamp == proposed.timestamp;
-    outcome.Settle(same ? absl::OkStatus() : NotLeading());
+    waiter.Settle(same ? absl::OkStatus() : NotLeading());
   }
 }
 
 void Group::AbandonOutcomes(Slot slot, absl::string_view why) {
-  for (const auto& [until, waiting] : outcomes_) {
+  for (const auto& [until, waiting] : slot_waiters_) {
     while (!waiting.empty() && waiting.begin()->first <= slot) {
-      Outcome& outcome = *waiting.begin()->second;
-      outcome.Settle(OutcomeUnknown(id_, outcome.proposed().slot, why));
+      SlotWaiter& waiter = *waiting.begin()->second;
+      waiter.Settle(OutcomeUnknown(id_, waiter.proposed().slot, why));
     }
   }
 }
@@ -236,15 +236,15 @@ std::optional<Ballot> Group::leading() const {
 
 absl::Status Group::Pin(Timestamp timestamp) {
   if (ended_) return NoSuchGroup(id_);
-  return NotNowUnlessJudged(replica_.Pin(timestamp, home_.Now()));
+  return ToPromiseError(replica_.Pin(timestamp, home_.Now()));
 }
 
 absl::Status Group::Guard(Timestamp timestamp) {
   if (ended_) return NoSuchGroup(id_);
-  return NotNowUnlessJudged(replica_.Guard(timestamp, home_.Now()));
+  return ToPromiseError(replica_.Guard(timestamp, home_.Now()));
 }
 
-absl::Status Group::NotNowUnlessJudged(const absl::Status& promised) const {
+absl::Status Group::ToPromiseError(const absl::Status& promised) const {
   if (promised.ok()) return promised;
   const absl::Status judged = Judge(promised);
   return judged.ok() ? NotNow(id_, promised.message()) : judged;
@@ -374,7 +374,7 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
   const MonotonicTime end = In(home_.options().hand_over_max);
   MonotonicTime asked = In(Duration(0));
   Slot chosen = replica_.chosen_through();
-  TellNow();
+  AnnounceChosen();
   while (!ended_ && replica_.leads(home_.Now()) && replica_.configuration().IsVoter(successor)) {
     const Peer* const peer = replica_.FindPeer(successor);
     const MonotonicTime now = In(Duration(0));
@@ -384,7 +384,7 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
       // It still learns what it has missed, and is as far behind.
       asked = now;
       chosen = replica_.chosen_through();
-      TellNow();
+      AnnounceChosen();
     }
     if (now >= end) {
       co_return NotNow(id_, answers ? "the successor does not have the log yet"
@@ -421,8 +421,8 @@ runtime::Task<absl::Status> Group::Abdicate(ReplicaId successor) {
   co_return NoSuchGroup(id_);
 }
 
-void Group::TellNow() {
-  replica_.TellNow();
+void Group::AnnounceChosen() {
+  replica_.AnnounceChosen();
   Changed();
 }
 
@@ -431,16 +431,16 @@ void Group::SetPreferredLeader(ReplicaId replica) {
   Changed();
 }
 
-void Group::HearOfMembers(const Configuration& said, Slot since) {
+void Group::OnReportedMembers(const Configuration& said, Slot since) {
   const bool is_news = since > replica_.hard_state().configuration_slot;
   if (ended_ || !is_news || said.Find(replica_.self()) != nullptr) return;
   for (const Member& member : said.members()) NoteNode(member.replica, member.node);
-  replica_.HearOfMembers(said);
+  replica_.OnReportedMembers(said);
   Changed();
 }
 
-void Group::LetStandFirst(ReplicaId first) {
-  replica_.LetStandFirst(first, home_.Now());
+void Group::SetFirstCandidate(ReplicaId first) {
+  replica_.SetFirstCandidate(first, home_.Now());
   Changed();
 }
 

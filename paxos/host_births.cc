@@ -107,7 +107,7 @@ Task<absl::Status> Host::Core::TryBringToLife(GroupId id) {
   const std::shared_ptr<Group> from = FindGroup(parent);
   const ReplicaId leader = from == nullptr ? ReplicaId() : from->replica().leader_hint();
   // Whoever served these keys goes on with them.
-  if (leader != ReplicaId()) group->LetStandFirst(leader);
+  if (leader != ReplicaId()) group->SetFirstCandidate(leader);
   co_return absl::OkStatus();
 }
 

@@ -122,7 +122,7 @@ void Host::Core::ReceiveRenewed(const wire::Renewed& renewed) {
   for (size_t i = 0; i < asked.voters.size(); ++i) {
     const Asked::Voter& voter = asked.voters[i];
     if (refused[i]) {
-      voter.group->TellNow();
+      voter.group->AnnounceChosen();
     } else {
       voter.group->Extended(voter.replica, voter.ballot, asked.expiry, moment);
     }

@@ -2,7 +2,7 @@
 # What every script here shares. Sourced, never run; expects `set -euo pipefail` and a function `usage`.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-PRESETS=(release profile debug asan tsan fuzz)
+PRESETS=(release profile debug quick asan tsan fuzz)
 
 # Bad input: one sentence, exit status 2.
 refuse() {

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "cluster/calls.h"
 #include "runtime/deadline.h"
 #include "runtime/executor.h"
 #include "runtime/format.h"
@@ -14,7 +15,6 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "server/calls.h"
 #include "server/transaction_rows.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/system_views.h"
@@ -24,6 +24,8 @@
 #include "truetime/fixed_source.h"
 
 namespace server {
+
+namespace wire = ::isochron::server;
 
 using runtime::Duration;
 using runtime::NodeId;
@@ -43,8 +45,8 @@ constexpr Duration kSettles = 2s;
 }  // namespace
 
 ClusterViews::ClusterViews(runtime::World* world, truetime::TrueTime* truetime,
-                           ShardDirectory* directory, ShardMaster* master, NodeViews* own,
-                           bool experiments)
+                           cluster::ShardDirectory* directory, shardmaster::ShardMaster* master,
+                           NodeViews* own, bool experiments)
     : world_(*world),
       truetime_(*truetime),
       directory_(*directory),
@@ -54,10 +56,11 @@ ClusterViews::ClusterViews(runtime::World* world, truetime::TrueTime* truetime,
       experiments_(experiments) {
   runtime::Executor* const loop = &runtime::Executor::Current();
   answering_.push_back(runtime::Serve<wire::ShowRequest, wire::ShowReply>(
-      &world_.network(), kShow, loop,
+      &world_.network(), cluster::kShow, loop,
       [this](NodeId, wire::ShowRequest request) { return AnswerShow(std::move(request)); }));
   answering_.push_back(runtime::Serve<wire::SetEpsilonRequest, wire::SetEpsilonReply>(
-      &world_.network(), kSetEpsilon, loop, [this](NodeId, wire::SetEpsilonRequest request) {
+      &world_.network(), cluster::kSetEpsilon, loop,
+      [this](NodeId, wire::SetEpsilonRequest request) {
         return AnswerSetEpsilon(std::move(request));
       }));
 }
@@ -82,9 +85,9 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Read(const sql::Table* view
 Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfNode(NodeId node, const sql::Table* view) {
   wire::ShowRequest request;
   request.set_view(view->name);
-  CO_ASSIGN_OR_RETURN(
-      const wire::ShowReply reply,
-      co_await runtime::Call(&world_.network(), kShow, node, std::move(request), kCallTimeout));
+  CO_ASSIGN_OR_RETURN(const wire::ShowReply reply,
+                      co_await runtime::Call(&world_.network(), cluster::kShow, node,
+                                             std::move(request), kCallTimeout));
   Rows rows;
   for (const wire::ShowReply::Row& in : reply.rows()) {
     Row& row = rows.emplace_back();
@@ -149,11 +152,12 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Call(std::string function, 
   const std::optional<absl::StatusOr<std::vector<std::string>>> lines =
       co_await shard_functions_.Call(name, texts, session);
   if (!lines) {
-    co_return sql::SqlError({.sqlstate = sql::sqlstate::kUndefinedFunction,
-                             .message = absl::StrCat("function ", function, " with ", texts.size(),
-                                                     " arguments does not exist"),
-                             .hint = absl::StrCat("There are ", ShardFunctions::Usage(),
-                                                  " and isochron.set_epsilon(node, '7ms').")});
+    co_return sql::SqlError(
+        {.sqlstate = sql::sqlstate::kUndefinedFunction,
+         .message = absl::StrCat("function ", function, " with ", texts.size(),
+                                 " arguments does not exist"),
+         .hint = absl::StrCat("There are ", shardmaster::ShardFunctions::Usage(),
+                              " and isochron.set_epsilon(node, '7ms').")});
   }
   CO_RETURN_IF_ERROR(lines->status());
   Rows rows;
@@ -190,7 +194,7 @@ Task<absl::Status> ClusterViews::SetEpsilon(NodeId node, Duration epsilon) {
   }
   wire::SetEpsilonRequest request;
   request.set_epsilon(epsilon.count());
-  const absl::Status set = (co_await runtime::Call(&world_.network(), kSetEpsilon, node,
+  const absl::Status set = (co_await runtime::Call(&world_.network(), cluster::kSetEpsilon, node,
                                                    std::move(request), kSettles + kCallTimeout))
                                .status();
   if (absl::IsPermissionDenied(set)) {

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/shard_directory.h"
 #include "runtime/network.h"
 #include "server/node_views.h"
-#include "server/shard_directory.h"
-#include "server/shard_functions.h"
 #include "server/shard_views.h"
+#include "shardmaster/functions.h"
 #include "sql/exec/execute.h"
 
 namespace isochron::server {
@@ -30,8 +30,9 @@ namespace server {
 class ClusterViews final : public sql::SystemViews {
  public:
   // `experiments`: whether this node's clock may be made worse.
-  ClusterViews(runtime::World* world, truetime::TrueTime* truetime, ShardDirectory* directory,
-               ShardMaster* master, NodeViews* own, bool experiments);
+  ClusterViews(runtime::World* world, truetime::TrueTime* truetime,
+               cluster::ShardDirectory* directory, shardmaster::ShardMaster* master, NodeViews* own,
+               bool experiments);
   // Ends the answers under way.
   void Close() { answering_.clear(); }
 
@@ -56,10 +57,10 @@ class ClusterViews final : public sql::SystemViews {
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
-  ShardDirectory& directory_;
+  cluster::ShardDirectory& directory_;
   NodeViews& own_;
   ShardViews shard_views_;
-  ShardFunctions shard_functions_;
+  shardmaster::ShardFunctions shard_functions_;
   const bool experiments_;
   std::vector<runtime::Network::Registration> answering_;
 };

@@ -32,7 +32,7 @@ Task<void> Front::Close(runtime::Duration grace) {
 }
 
 Task<std::string> Front::StatusPage() {
-  const NodeRecord& self = base_.directory->self();
+  const cluster::NodeRecord& self = base_.directory->self();
   const truetime::Interval now = base_.truetime->Now();
   nlohmann::ordered_json status = {
       {"cluster", base_.directory->cluster()},

@@ -8,15 +8,15 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "cluster/shard_directory.h"
 #include "runtime/byte_stream.h"
 #include "runtime/task.h"
 #include "server/cluster_views.h"
 #include "server/http/http_server.h"
 #include "server/node_views.h"
-#include "server/shard_directory.h"
 #include "sql/session/database.h"
 #include "sql/wire/server.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace server {
 
@@ -30,8 +30,8 @@ struct FrontOptions {
 struct FrontBase {
   runtime::World* world;
   truetime::TrueTime* truetime;
-  ShardDirectory* directory;
-  ShardMaster* master;
+  cluster::ShardDirectory* directory;
+  shardmaster::ShardMaster* master;
   txn::ShardServer* shards;
   txn::Gateway* gateway;
   // Whether the node is open.

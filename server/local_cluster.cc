@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/founding.h"
 #include "runtime/blocking.h"
 #include "runtime/random.h"
 #include "runtime/real/listen_address.h"
 #include "runtime/status_macros.h"
-#include "server/founding.h"
 #include "sql/catalog/key_space.h"
 
 namespace server {
@@ -59,18 +59,19 @@ absl::StatusOr<int> Found(const LocalClusterOptions& options) {
   leveldb::Env* const files = &nobody->files();
   int count = 0;
   while (true) {
-    ASSIGN_OR_RETURN(const std::optional<Identity> identity,
-                     DataDirectory::Read(files, DirectoryOf(options, count + 1)));
+    ASSIGN_OR_RETURN(const std::optional<cluster::Identity> identity,
+                     cluster::DataDirectory::Read(files, DirectoryOf(options, count + 1)));
     if (!identity) break;
     ++count;
   }
   if (count > 0) return count;
   runtime::Random random = nobody->RunUntilDone(NewRandom(nobody.get()));
-  const Founding founding = PlanFounding(&random, options.nodes, options.shards, /*replicas=*/3);
+  const cluster::Founding founding =
+      cluster::PlanFounding(&random, options.nodes, options.shards, /*replicas=*/3);
   // Node 1 last: without it, nothing has begun.
   for (int node = options.nodes; node >= 1; --node) {
-    RETURN_IF_ERROR(MakeFoundingNode(files, DirectoryOf(options, node),
-                                     NodeId(static_cast<uint32_t>(node)), founding));
+    RETURN_IF_ERROR(cluster::MakeFoundingNode(files, DirectoryOf(options, node),
+                                              NodeId(static_cast<uint32_t>(node)), founding));
   }
   return options.nodes;
 }
@@ -114,7 +115,7 @@ LocalCluster::~LocalCluster() {
 }
 
 absl::Status LocalCluster::StartNodes(std::vector<RealNodeOptions> nodes) {
-  Directory all;
+  cluster::Directory all;
   for (RealNodeOptions& node : nodes) {
     ASSIGN_OR_RETURN(std::unique_ptr<RealNode> made, RealNode::Create(std::move(node)));
     all.Merge(made->self());

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/group_record.h"
+#include "cluster/records.h"
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
@@ -17,8 +19,6 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "server/group_record.h"
-#include "server/records.h"
 #include "sql/exec/scan_program.h"
 
 namespace server {
@@ -40,7 +40,8 @@ constexpr Duration kLastWords = 500ms;
 constexpr Duration kServingPause = 20ms;
 
 // Later than that of the last start, whatever the clock says.
-NodeRecord RecordOf(runtime::World* world, const DataDirectory& data, NodeRecord self) {
+cluster::NodeRecord OwnRecord(runtime::World* world, const cluster::DataDirectory& data,
+                              cluster::NodeRecord self) {
   self.node = data.identity().node;
   self.started = std::max(self.started, world->clocks().Realtime());
   const auto last = data.known().nodes().find(self.node);
@@ -72,13 +73,13 @@ FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter
 }  // namespace
 
 Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
-           std::unique_ptr<DataDirectory> data, NodeOptions options)
+           std::unique_ptr<cluster::DataDirectory> data, NodeOptions options)
     : world_(*world),
       options_(std::move(options)),
       data_(std::move(data)),
       truetime_(world, std::move(source), options_.truetime),
       clock_exchange_(world, {}),
-      directory_(world, data_->identity().cluster, RecordOf(world, *data_, options_.self),
+      directory_(world, data_->identity().cluster, OwnRecord(world, *data_, options_.self),
                  data_->known(), options_.directory),
       shards_(world, &truetime_, &directory_,
               ShardOptionsWith([this](GroupId group) { Tell(group); }, options_.shards)),
@@ -209,7 +210,8 @@ Task<void> Node::HandOver() {
 
 void Node::Tell(GroupId id) {
   const std::shared_ptr<paxos::Group> group = host_ == nullptr ? nullptr : host_->FindGroup(id);
-  const std::optional<ShardRecord> record = group == nullptr ? std::nullopt : RecordOf(group.get());
+  const std::optional<cluster::ShardRecord> record =
+      group == nullptr ? std::nullopt : cluster::RecordOf(group.get());
   if (record) directory_.Learn(*record);
 }
 
@@ -218,11 +220,11 @@ Task<void> Node::TellDirectory() {
   do {
     const runtime::MonotonicTime begin = runtime::Now();
     for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
-      const std::optional<ShardRecord> record = RecordOf(group.get());
+      const std::optional<cluster::ShardRecord> record = cluster::RecordOf(group.get());
       if (record) directory_.Learn(*record);
       const auto known = directory_.known().shards().find(group->id());
       if (known == directory_.known().shards().end()) continue;
-      group->HearOfMembers(known->second.configuration, known->second.configured_at);
+      group->OnReportedMembers(known->second.configuration, known->second.configured_at);
     }
     rest = runtime::RestAfter(begin, kTellEvery);
     const absl::Status made = co_await founder_.MakeMissing(host_.get(), &directory_.known());

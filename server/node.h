@@ -18,23 +18,23 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "cluster/data_directory.h"
+#include "cluster/enrolment.h"
+#include "cluster/founder.h"
+#include "cluster/shard_directory.h"
 #include "paxos/host.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "server/data_directory.h"
-#include "server/enrolment.h"
-#include "server/founder.h"
 #include "server/front.h"
-#include "server/new_shards.h"
 #include "server/row_counts.h"
-#include "server/shard_agent.h"
-#include "server/shard_directory.h"
-#include "server/shard_master.h"
+#include "shardmaster/agent.h"
+#include "shardmaster/master.h"
+#include "shardmaster/new_shards.h"
 #include "truetime/clock_exchange.h"
 #include "truetime/truetime.h"
-#include "txn/gateway.h"
-#include "txn/shard_options.h"
-#include "txn/shard_server.h"
+#include "txn/gateway/gateway.h"
+#include "txn/leader/shard_options.h"
+#include "txn/leader/shard_server.h"
 
 namespace server {
 
@@ -46,13 +46,13 @@ struct NodeOptions {
   }
 
   // Its addresses and its zone, as others are told.
-  NodeRecord self;
+  cluster::NodeRecord self;
   truetime::TrueTimeOptions truetime;
   paxos::HostOptions host;  // The directories are the node's own.
   txn::ShardServerOptions shards;
   txn::GatewayOptions gateway;
-  ShardDirectoryOptions directory;
-  ShardMasterOptions master;
+  cluster::ShardDirectoryOptions directory;
+  shardmaster::ShardMasterOptions master;
   FrontOptions front;
   // For clients that are in a transaction when the node stops.
   runtime::Duration grace = std::chrono::seconds(5);
@@ -61,7 +61,7 @@ struct NodeOptions {
 class Node {
  public:
   Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
-       std::unique_ptr<DataDirectory> data, NodeOptions options);
+       std::unique_ptr<cluster::DataDirectory> data, NodeOptions options);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
@@ -79,11 +79,11 @@ class Node {
 
   runtime::World& world() { return world_; }
   truetime::TrueTime& truetime() { return truetime_; }
-  ShardDirectory& directory() { return directory_; }
+  cluster::ShardDirectory& directory() { return directory_; }
   txn::ShardServer& shards() { return shards_; }
   txn::Gateway& gateway() { return gateway_; }
   Front& front() { return front_; }
-  ShardMaster& master() { return master_; }
+  shardmaster::ShardMaster& master() { return master_; }
   // Null while it is not open.
   paxos::Host* host() { return host_.get(); }
 
@@ -101,19 +101,19 @@ class Node {
 
   runtime::World& world_;
   const NodeOptions options_;
-  const std::unique_ptr<DataDirectory> data_;
+  const std::unique_ptr<cluster::DataDirectory> data_;
   truetime::TrueTime truetime_;
   truetime::ClockExchange clock_exchange_;
-  ShardDirectory directory_;
+  cluster::ShardDirectory directory_;
   txn::ShardServer shards_;
   txn::Gateway gateway_;
-  Founder founder_;
-  ShardAgent shard_agent_;
-  ShardMaster master_;
-  NewShards new_shards_;
+  cluster::Founder founder_;
+  shardmaster::ShardAgent shard_agent_;
+  shardmaster::ShardMaster master_;
+  shardmaster::NewShards new_shards_;
   RowCounts row_counts_;
   Front front_;
-  Enrolment enrolment_;
+  cluster::Enrolment enrolment_;
   std::unique_ptr<paxos::Host> host_;
   runtime::TaskScope scope_;
 };

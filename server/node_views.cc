@@ -8,7 +8,7 @@
 #include "paxos/group.h"
 #include "runtime/executor.h"
 #include "server/sql_values.h"
-#include "txn/shard.h"
+#include "txn/leader/shard.h"
 
 namespace server {
 

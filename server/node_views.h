@@ -13,7 +13,7 @@
 #include "sql/session/database.h"
 #include "sql/types/datum.h"
 #include "truetime/truetime.h"
-#include "txn/shard_server.h"
+#include "txn/leader/shard_server.h"
 
 namespace txn {
 class LockTable;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cluster/arrival.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"
@@ -14,7 +15,6 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
-#include "server/arrival.h"
 #include "sql/catalog/key_space.h"
 #include "truetime/chrony_source.h"
 #include "truetime/fixed_source.h"
@@ -47,14 +47,14 @@ Task<absl::Status> CheckTime(runtime::World* world, RealNodeOptions options) {
                    "--time fixed:1ms"));
 }
 
-Task<absl::StatusOr<Identity>> Identify(runtime::World* world, RealNodeOptions options,
-                                        std::string address) {
+Task<absl::StatusOr<cluster::Identity>> Identify(runtime::World* world, RealNodeOptions options,
+                                                 std::string address) {
   CO_RETURN_IF_ERROR(co_await CheckTime(world, options));
-  co_return co_await Arrive(world, {.data = options.data,
-                                    .address = std::move(address),
-                                    .join = options.join,
-                                    .shards = options.shards,
-                                    .replicas = options.replicas});
+  co_return co_await cluster::Arrive(world, {.data = options.data,
+                                             .address = std::move(address),
+                                             .join = options.join,
+                                             .shards = options.shards,
+                                             .replicas = options.replicas});
 }
 
 absl::Status CheckSizes(const RealNodeOptions& options) {
@@ -165,7 +165,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));
   }
-  Identity identity;
+  cluster::Identity identity;
   {
     ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
     ASSIGN_OR_RETURN(identity, nobody->RunUntilDone(Identify(nobody.get(), options, address)));
@@ -186,7 +186,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   }
   ASSIGN_OR_RETURN(std::unique_ptr<real::RealWorld> world,
                    real::RealWorld::Create(std::move(world_options)));
-  NodeRecord self{
+  cluster::NodeRecord self{
       .node = identity.node, .zone = options.zone, .started = world->clocks().Realtime()};
   ASSIGN_OR_RETURN(self.address, AddressToTell(options, world->port()));
   std::unique_ptr<RealNode> node(
@@ -203,7 +203,8 @@ absl::Status RealNode::Listen() {
   return absl::OkStatus();
 }
 
-RealNode::RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world, NodeRecord self)
+RealNode::RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
+                   cluster::NodeRecord self)
     : options_(std::move(options)), world_(std::move(world)), self_(std::move(self)) {}
 
 RealNode::~RealNode() { Close(Node::Leaving::kWithAll); }
@@ -215,17 +216,17 @@ std::unique_ptr<truetime::TimeSource> RealNode::MakeSource() {
   return std::make_unique<truetime::ChronySource>(world_.get(), ChronyOptions(options_));
 }
 
-absl::Status RealNode::Open(const Directory& news) {
+absl::Status RealNode::Open(const cluster::Directory& news) {
   return world_->RunUntilDone(OpenNode(this, news));
 }
 
-Task<absl::Status> RealNode::OpenNode(RealNode* node, Directory news) {
+Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   real::RealWorld* const world = node->world_.get();
   CO_ASSIGN_OR_RETURN(
-      std::unique_ptr<DataDirectory> data,
+      std::unique_ptr<cluster::DataDirectory> data,
       co_await runtime::RunBlocking(&world->blocking(),
                                     [files = &world->files(), path = node->options_.data] {
-                                      return DataDirectory::Open(files, path);
+                                      return cluster::DataDirectory::Open(files, path);
                                     }));
   NodeOptions options;
   options.self = node->self_;

@@ -79,7 +79,7 @@ class RealNode {
   RealNode& operator=(const RealNode&) = delete;
 
   // `news`: what is known of other nodes besides what the data directory says.
-  absl::Status Open(const Directory& news);
+  absl::Status Open(const cluster::Directory& news);
   // Until all shards answer.
   absl::Status WaitUntilServing(runtime::Duration timeout);
   // Until options.stopped says so. FAILED_PRECONDITION: the others have removed this node.
@@ -92,18 +92,19 @@ class RealNode {
   // Its time source and the state of its clock, in words.
   std::string DescribeTime();
   // As others are told.
-  const NodeRecord& self() const { return self_; }
+  const cluster::NodeRecord& self() const { return self_; }
 
  private:
-  RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world, NodeRecord self);
+  RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
+           cluster::NodeRecord self);
   absl::Status Listen();
-  static runtime::Task<absl::Status> OpenNode(RealNode* node, Directory news);
+  static runtime::Task<absl::Status> OpenNode(RealNode* node, cluster::Directory news);
   static runtime::Task<void> CloseNode(RealNode* node, Node::Leaving leaving);
   std::unique_ptr<truetime::TimeSource> MakeSource();
 
   const RealNodeOptions options_;
   const std::unique_ptr<real::RealWorld> world_;
-  NodeRecord self_;
+  cluster::NodeRecord self_;
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;
   std::unique_ptr<Node> node_;

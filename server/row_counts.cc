@@ -5,18 +5,20 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/calls.h"
 #include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "server/calls.h"
 #include "storage/range_survey.h"
 #include "storage/store.h"
-#include "txn/first_error.h"
+#include "txn/gateway/first_error.h"
 #include "txn/kernel/lock.h"
 
 namespace server {
+
+namespace wire = ::isochron::server;
 
 using runtime::NodeId;
 using runtime::Task;
@@ -37,7 +39,7 @@ struct RowCounts::Question {
 void RowCounts::Start(paxos::Host* host) {
   host_ = host;
   answering_ = runtime::Serve<wire::CountRowsRequest, wire::CountRowsReply>(
-      &world_.network(), kCountRows, &runtime::Executor::Current(),
+      &world_.network(), cluster::kCountRows, &runtime::Executor::Current(),
       [this](NodeId, wire::CountRowsRequest request) { return Answer(std::move(request)); });
 }
 
@@ -87,7 +89,7 @@ Task<absl::StatusOr<std::vector<uint64_t>>> RowCounts::Count(std::vector<KeyRang
 
 Task<absl::Status> RowCounts::Ask(NodeId node, Question question, std::vector<uint64_t>* rows) {
   CO_ASSIGN_OR_RETURN(const wire::CountRowsReply reply,
-                      co_await runtime::Call(&world_.network(), kCountRows, node,
+                      co_await runtime::Call(&world_.network(), cluster::kCountRows, node,
                                              std::move(question.request), kCountTimeout));
   if (static_cast<size_t>(reply.rows_size()) != question.ranges.size()) {
     co_return absl::DataLossError(absl::StrCat("node ", node.value(), " counted something else"));

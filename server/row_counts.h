@@ -17,7 +17,7 @@
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "sql/session/counted_tables.h"
-#include "txn/shard_map.h"
+#include "txn/calls/shard_map.h"
 
 namespace isochron::server {
 class CountRowsReply;

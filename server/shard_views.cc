@@ -6,17 +6,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cluster/calls.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "server/calls.h"
 #include "server/sql_values.h"
-#include "shardmaster/placements.h"
+#include "shardmaster/kernel/placements.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/rows/key_names.h"
 
 namespace server {
+
+namespace wire = ::isochron::server;
 
 using runtime::NodeId;
 using runtime::Task;
@@ -90,13 +92,14 @@ Task<wire::HealthReply> ShardViews::AskMaster(const Picture* picture) {
   const auto first = std::ranges::find(picture->shards, kMasterShard, &Picture::Shard::group);
   if (first == picture->shards.end()) co_return wire::HealthReply();
   absl::StatusOr<wire::HealthReply> reply = co_await runtime::Call(
-      &world_.network(), kHealth, first->leader, wire::HealthRequest(), kCallTimeout);
+      &world_.network(), cluster::kHealth, first->leader, wire::HealthRequest(), kCallTimeout);
   co_return reply.ok() ? *std::move(reply) : wire::HealthReply();
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
   const Picture picture = co_await master_.TakePicture();
-  const absl::StatusOr<MasterRows::Wishes> wishes = co_await master_.rows().ReadWishes();
+  const absl::StatusOr<shardmaster::MasterRows::Wishes> wishes =
+      co_await master_.rows().ReadWishes();
   std::map<NodeId, double> suspicions;
   const wire::HealthReply health = co_await AskMaster(&picture);
   for (const auto& one : health.suspicions()) {
@@ -114,7 +117,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
   for (const Picture::Node& seen : picture.nodes) {
     const auto record = directory_.known().nodes().find(seen.node);
     if (record == directory_.known().nodes().end()) continue;  // It was removed just now.
-    const NodeRecord& node = record->second;
+    const cluster::NodeRecord& node = record->second;
     Datum drained;
     if (wishes.ok()) {
       const auto& all = wishes->drained();

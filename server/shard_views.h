@@ -9,16 +9,17 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cluster/shard_directory.h"
 #include "runtime/task.h"
-#include "server/shard_directory.h"
-#include "server/shard_master.h"
+#include "shardmaster/master.h"
 #include "sql/expression/evaluate.h"
 
 namespace server {
 
 class ShardViews {
  public:
-  ShardViews(runtime::World* world, ShardDirectory* directory, ShardMaster* master)
+  ShardViews(runtime::World* world, cluster::ShardDirectory* directory,
+             shardmaster::ShardMaster* master)
       : world_(*world), directory_(*directory), master_(*master) {}
 
   static bool Has(const std::string& view);
@@ -37,8 +38,8 @@ class ShardViews {
   runtime::Task<isochron::server::HealthReply> AskMaster(const shardmaster::Picture* picture);
 
   runtime::World& world_;
-  ShardDirectory& directory_;
-  ShardMaster& master_;
+  cluster::ShardDirectory& directory_;
+  shardmaster::ShardMaster& master_;
 };
 
 }  // namespace server

@@ -1,16 +1,24 @@
 add_floor(
   shardmaster
   SOURCES
-    by_hand.cc
-    decide.cc
-    failure_detector.cc
-    known_loads.cc
-    leads.cc
-    ledger.cc
-    load_meter.cc
-    members.cc
-    order.cc
-    placements.cc
-    sizes.cc
-  FLOORS runtime storage paxos
+    agent.cc
+    functions.cc
+    gauge.cc
+    kernel/by_hand.cc
+    kernel/decide.cc
+    kernel/failure_detector.cc
+    kernel/known_loads.cc
+    kernel/leads.cc
+    kernel/ledger.cc
+    kernel/members.cc
+    kernel/order.cc
+    kernel/placements.cc
+    kernel/sizes.cc
+    master.cc
+    master_records.cc
+    master_rows.cc
+    new_shards.cc
+    reshape.cc
+    wants.cc
+  FLOORS runtime storage paxos txn sql/catalog sql/schema sql/session cluster
   PACKAGES absl::status absl::statusor absl::strings absl::span)

@@ -48,7 +48,7 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
   shards->participant.inquire_after = OneOf<Duration>(random, {100ms, 500ms, 1s});
   gateway->keep_alive_every = shards->participant.silence_max / 5;
   shards->coordinator.reports_max = OneOf<Duration>(random, {200ms, 1s, 4s});
-  shards->participant.company_max = OneOf<Duration>(random, {0ms, 1ms, 20ms});
+  shards->participant.outcome_delay_max = OneOf<Duration>(random, {0ms, 1ms, 20ms});
   shards->coordinator.outcomes_per_message = OneOf<size_t>(random, {1, 3, 256});
   shards->coordinator.outcome_messages_max = OneOf<size_t>(random, {1, 2, 8});
   shards->coordinator.resolve_pause = OneOf<Duration>(random, {50ms, 200ms});

@@ -9,8 +9,8 @@
 
 #include "paxos/host_options.h"
 #include "runtime/random.h"
-#include "txn/gateway.h"
-#include "txn/shard_options.h"
+#include "txn/gateway/gateway.h"
+#include "txn/leader/shard_options.h"
 
 namespace simulation {
 

@@ -36,7 +36,7 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master) : uni
   Random& random = universe_.random();
   const int nodes = OneOf<int>(&random, {3, 3, 4, 5});
   const auto shards = static_cast<int>(random.Uniform(1, 3));
-  founding_.plan = server::PlanFounding(&random, nodes, shards, kReplicas);
+  founding_.plan = cluster::PlanFounding(&random, nodes, shards, kReplicas);
   DrawOptions(master);
   for (const NodeId id : founding_.plan.nodes) {
     universe_.AddNode(id, {.program = [this](runtime::World& world) {

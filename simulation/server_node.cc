@@ -10,7 +10,7 @@
 #include "runtime/status_macros.h"
 #include "simulation/shard_unrest.h"
 #include "simulation/simulated_source.h"
-#include "txn/shard_machine.h"
+#include "txn/shard/shard_machine.h"
 
 namespace simulation {
 
@@ -63,13 +63,13 @@ Task<absl::Status> ServerNode::Open() {
     CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
         &world_.blocking(),
         [files = &world_.files(), node = world_.node(), plan = &founding_.plan] {
-          return server::MakeFoundingNode(files, kData, node, *plan);
+          return cluster::MakeFoundingNode(files, kData, node, *plan);
         }));
     founding_.begun.insert(world_.node());
   }
-  CO_ASSIGN_OR_RETURN(std::unique_ptr<server::DataDirectory> data,
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<cluster::DataDirectory> data,
                       co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files()] {
-                        return server::DataDirectory::Open(files, kData);
+                        return cluster::DataDirectory::Open(files, kData);
                       }));
   server::NodeOptions options = options_;
   options.self.address = absl::StrCat("node ", world_.node().value());

@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
+#include "cluster/founding.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"
-#include "server/founding.h"
 #include "server/node.h"
 #include "simulation/host_program.h"
 #include "simulation/session_connection.h"
@@ -18,7 +18,7 @@ namespace simulation {
 
 // The cluster as it was founded, and the nodes that have begun: their data must never be made anew.
 struct ServerFounding {
-  server::Founding plan;
+  cluster::Founding plan;
   std::set<runtime::NodeId> begun;
 };
 

@@ -14,7 +14,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "simulation/transaction_truth.h"
-#include "txn/reshaping.h"
+#include "txn/leader/reshaping.h"
 
 namespace simulation {
 

@@ -3,8 +3,8 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
-#include "txn/shard.h"
-#include "txn/shard_machine.h"
+#include "txn/leader/shard.h"
+#include "txn/shard/shard_machine.h"
 
 namespace simulation {
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "txn/kernel/lock_conflict.h"
-#include "txn/shard.h"
+#include "txn/leader/shard.h"
 
 namespace simulation {
 

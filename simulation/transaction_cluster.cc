@@ -152,7 +152,7 @@ std::vector<TransactionNode*> TransactionCluster::Programs() const {
 
 std::vector<txn::ShardLocation> TransactionCluster::Shards() const {
   if (!options_.reshapes) return truth_.shards;
-  server::Directory all;
+  cluster::Directory all;
   for (const TransactionNode* const program : Programs()) all.Merge(program->known());
   std::vector<txn::ShardLocation> shards;
   for (const auto& [group, shard] : all.shards()) {

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/group_record.h"
 #include "paxos/group.h"
 #include "runtime/clocks.h"
 #include "runtime/sleep.h"
-#include "server/group_record.h"
 #include "simulation/shard_unrest.h"
 
 namespace simulation {
@@ -26,11 +26,11 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
     : HostNode(universe, world, world, &truth->beginning, options.of_host),
       truth_(*truth),
       map_(truth->shards),
-      directory_(options.reshaping ? std::optional<server::ShardDirectory>(
+      directory_(options.reshaping ? std::optional<cluster::ShardDirectory>(
                                          std::in_place, world, "simulated",
-                                         server::NodeRecord{.node = world->node(),
-                                                            .started = world->clocks().Realtime()},
-                                         Founding(), server::ShardDirectoryOptions{})
+                                         cluster::NodeRecord{.node = world->node(),
+                                                             .started = world->clocks().Realtime()},
+                                         Founding(), cluster::ShardDirectoryOptions{})
                                    : std::nullopt),
       shards_(world, &truetime(), map(), WithNews(options.shards)),
       gateway_(world, &truetime(), map(), &shards_, options.gateway) {
@@ -59,14 +59,14 @@ txn::ShardServerOptions TransactionNode::WithNews(txn::ShardServerOptions option
   return options;
 }
 
-server::Directory TransactionNode::Founding() const {
-  server::Directory founding;
+cluster::Directory TransactionNode::Founding() const {
+  cluster::Directory founding;
   for (const auto& [group, members] : truth_.beginning.groups) {
     const txn::ShardLocation& shard = truth_.shards.at(group.value() - 1);
-    founding.Merge(server::ShardRecord{
+    founding.Merge(cluster::ShardRecord{
         .group = group, .descriptor = {shard.range, shard.generation}, .configuration = members});
     for (const paxos::Member& member : members.members()) {
-      founding.Merge(server::NodeRecord{.node = member.node});
+      founding.Merge(cluster::NodeRecord{.node = member.node});
     }
   }
   return founding;
@@ -74,7 +74,7 @@ server::Directory TransactionNode::Founding() const {
 
 void TransactionNode::Tell(GroupId id) {
   const auto group = host() == nullptr ? nullptr : host()->FindGroup(id);
-  const auto record = group == nullptr ? std::nullopt : server::RecordOf(group.get());
+  const auto record = group == nullptr ? std::nullopt : cluster::RecordOf(group.get());
   if (record) directory_->Learn(*record);
 }
 

@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
+#include "cluster/shard_directory.h"
 #include "runtime/simulated/universe.h"
-#include "server/shard_directory.h"
 #include "simulation/host_node.h"
 #include "simulation/shard_operator.h"
 #include "simulation/transaction_client.h"
 #include "simulation/transaction_truth.h"
-#include "txn/gateway.h"
-#include "txn/shard_machine.h"
-#include "txn/shard_server.h"
+#include "txn/gateway/gateway.h"
+#include "txn/leader/shard_server.h"
+#include "txn/shard/shard_machine.h"
 
 namespace simulation {
 
@@ -41,7 +41,7 @@ class TransactionNode final : public HostNode {
   txn::Gateway& gateway() { return gateway_; }
   txn::ShardServer& shards() { return shards_; }
   // What is known here of shards that change.
-  const server::Directory& known() const { return directory_->known(); }
+  const cluster::Directory& known() const { return directory_->known(); }
   // A client of its own, for whoever drives the cluster; on the node's loop.
   workload::WorkloadClient NewClient();
   // How many of its clients are in the midst of something.
@@ -59,13 +59,13 @@ class TransactionNode final : public HostNode {
 
   txn::ShardMap* map();
   txn::ShardServerOptions WithNews(txn::ShardServerOptions options);
-  server::Directory Founding() const;
+  cluster::Directory Founding() const;
   void Tell(storage::GroupId group);
   runtime::Task<void> TellAll();
 
   TransactionTruth& truth_;
   txn::StaticShardMap map_;
-  std::optional<server::ShardDirectory> directory_;  // Instead of it, if shards change.
+  std::optional<cluster::ShardDirectory> directory_;  // Instead of it, if shards change.
   txn::ShardServer shards_;
   txn::Gateway gateway_;
   std::vector<std::unique_ptr<TransactionClient>> clients_;

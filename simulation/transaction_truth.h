@@ -8,7 +8,7 @@
 
 #include "runtime/simulated/universe.h"
 #include "simulation/host_node.h"
-#include "txn/shard_map.h"
+#include "txn/calls/shard_map.h"
 #include "workload/transaction_journal.h"
 #include "workload/transaction_workload.h"
 

@@ -19,8 +19,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
-#include "txn/read_only.h"
-#include "txn/transaction.h"
+#include "txn/gateway/read_only.h"
+#include "txn/gateway/transaction.h"
 #include "workload/checker/history_builder.h"
 #include "workload/transaction_workload.h"
 

@@ -22,9 +22,9 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
+#include "txn/gateway/read_only.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/transaction_id.h"
-#include "txn/read_only.h"
 #include "workload/checker/check.h"
 #include "workload/checker/history_builder.h"
 

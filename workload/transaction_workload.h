@@ -20,7 +20,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/random.h"
 #include "runtime/task.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 #include "workload/key_space.h"
 #include "workload/transaction_journal.h"
 

@@ -42,7 +42,7 @@ void Leadership::ForgetThrough(Slot chosen_through) {
   }
 }
 
-void Leadership::Told(Slot chosen_through) {
+void Leadership::MarkAnnounced(Slot chosen_through) {
   told_chosen = chosen_through;
   if (second_wave.entries.empty()) tell_by.reset();
 }

@@ -34,7 +34,7 @@ class Leadership {
   bool HasMajority(const Configuration& configuration, Slot slot) const;
   void ForgetThrough(Slot chosen_through);
   // All are told now what is chosen.
-  void Told(Slot chosen_through);
+  void MarkAnnounced(Slot chosen_through);
   // No other leadership assigns anything at or below it.
   Timestamp s_max() const { return std::max(last_timestamp, guarded); }
   // The slot of the next proposal.

@@ -166,14 +166,14 @@ class Replica {
   // Hands the lead to `successor`, a voter; see PX-ABDICATE.
   absl::Status Abdicate(ReplicaId successor, const Moment& moment);
   // A leader tells the others at once what is chosen, and not with the next entry; they answer what they have.
-  void TellNow();
+  void AnnounceChosen();
   // The lead is given to this member whenever it is healthy. 0: anyone.
   void SetPreferredLeader(ReplicaId replica) { preferred_ = replica; }
   // Nobody has led the group yet: `first` stands at once, and the others give it time.
-  void LetStandFirst(ReplicaId first, const Moment& moment);
+  void SetFirstCandidate(ReplicaId first, const Moment& moment);
   // Somebody says that these are the members by now, and this replica is none of them. It asks them whether it was removed:
   // those that it knows may have left, too.
-  void HearOfMembers(const Configuration& said);
+  void OnReportedMembers(const Configuration& said);
 
   Ready TakeReady(const Moment& moment);
 

@@ -18,7 +18,7 @@ void Replica::StandIn(Duration wait, const Moment& moment) {
   WakeBy(*stand_at_);
 }
 
-void Replica::LetStandFirst(ReplicaId first, const Moment& moment) {
+void Replica::SetFirstCandidate(ReplicaId first, const Moment& moment) {
   StandIn(first == self() ? Duration(0) : options_.election_jitter + Jitter(), moment);
 }
 
@@ -75,7 +75,7 @@ void Replica::AskWhetherMember(const Configuration& members) {
   }
 }
 
-void Replica::HearOfMembers(const Configuration& said) {
+void Replica::OnReportedMembers(const Configuration& said) {
   if (role_ != Role::kRemoved) AskWhetherMember(said);
 }
 

@@ -48,7 +48,7 @@ void Replica::Renew(const Moment& moment) {
   if (!leader.second_wave.entries.empty()) TellChosen(moment);
   Accept accept = NewAccept();
   accept.vote = VoteRequest{moment.now.earliest + options_.lease, options_.lease};
-  leader.Told(chosen_through());
+  leader.MarkAnnounced(chosen_through());
   SendToOthers(accept);
   if (!AcceptOwn(accept, moment)) LoseLead();
 }
@@ -65,7 +65,7 @@ void Replica::TellChosenInTime(const Moment& moment) {
   TellChosen(moment);
 }
 
-void Replica::TellNow() {
+void Replica::AnnounceChosen() {
   if (!leadership_) return;
   leadership_->renew_at = MonotonicTime::Min();
   wake_ = MonotonicTime::Min();
@@ -88,7 +88,7 @@ void Replica::TellChosen(const Moment& moment) {
       outbox_.Send(member.replica, news);
     }
   }
-  leader.Told(chosen_through());
+  leader.MarkAnnounced(chosen_through());
   ChooseFirstWave(configuration(), self(), moment.monotonic, &leader.peers);
 }
 
@@ -226,7 +226,7 @@ void Replica::SendUnsent(const Moment& moment) {
     leader.unsent.erase(leader.unsent.begin(), end);
     leader.unsent_bytes -= bytes;
     leader.unsent_from = Slot(leader.unsent_from.value() + accept.entries.size());
-    leader.Told(chosen_through());
+    leader.MarkAnnounced(chosen_through());
     wake_ = MonotonicTime::Min();
     SendInWaves(accept, bytes, moment);
     if (!AcceptOwn(accept, moment)) return LoseLead();

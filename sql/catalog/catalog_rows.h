@@ -13,8 +13,8 @@
 #include "runtime/time.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/table.h"
-#include "txn/read_only.h"
-#include "txn/transaction.h"
+#include "txn/gateway/read_only.h"
+#include "txn/gateway/transaction.h"
 
 namespace sql {
 

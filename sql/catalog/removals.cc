@@ -6,7 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

@@ -8,8 +8,8 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "storage/coding.h"
-#include "txn/gateway.h"
-#include "txn/shard_map.h"
+#include "txn/calls/shard_map.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

@@ -14,7 +14,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/table_ids.h"
 #include "truetime/truetime.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

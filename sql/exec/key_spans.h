@@ -11,7 +11,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
-#include "txn/transaction.h"
+#include "txn/gateway/transaction.h"
 
 namespace sql {
 

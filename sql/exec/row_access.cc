@@ -4,7 +4,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
-#include "txn/first_error.h"
+#include "txn/gateway/first_error.h"
 
 namespace sql {
 

@@ -10,9 +10,9 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/plan/plan.h"
-#include "txn/read_only.h"
-#include "txn/row_program.h"
-#include "txn/transaction.h"
+#include "txn/calls/row_program.h"
+#include "txn/gateway/read_only.h"
+#include "txn/gateway/transaction.h"
 
 namespace sql {
 

@@ -1,4 +1,4 @@
-// ScanProgram: what is done with the rows of a scan at their shards (txn/row_program.h), so that few have to travel: those
+// ScanProgram: what is done with the rows of a scan at their shards (txn/calls/row_program.h), so that few have to travel: those
 // that the filter drops stay there, or all of them do, and sums come in their place.
 //
 // It is the same code as above the scan, on copies of all it needs. What a filter fails on it lets pass: whoever asked
@@ -18,7 +18,7 @@
 #include "sql/exec/groups.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
-#include "txn/row_program.h"
+#include "txn/calls/row_program.h"
 
 namespace sql {
 

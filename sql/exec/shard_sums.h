@@ -11,7 +11,7 @@
 #include "sql/exec/key_spans.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
-#include "txn/row_program.h"
+#include "txn/calls/row_program.h"
 
 namespace sql {
 

@@ -8,7 +8,7 @@
 #include "sql/catalog/key_space.h"
 #include "storage/coding.h"
 #include "truetime/truetime.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

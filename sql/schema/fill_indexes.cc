@@ -14,7 +14,7 @@
 #include "sql/schema/row_work.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

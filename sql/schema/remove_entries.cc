@@ -7,7 +7,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/rows/row_codec.h"
 #include "sql/schema/row_work.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

@@ -25,7 +25,7 @@
 #include "sql/schema/table_shards.h"
 #include "sql/schema/tables_editor.h"
 #include "truetime/truetime.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

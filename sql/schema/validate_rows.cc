@@ -11,7 +11,7 @@
 #include "sql/rows/row_codec.h"
 #include "sql/schema/row_work.h"
 #include "sql/types/error.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

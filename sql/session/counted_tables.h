@@ -22,7 +22,7 @@
 #include "runtime/task_scope.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/plan/table_sizes.h"
-#include "txn/transaction.h"
+#include "txn/gateway/transaction.h"
 
 namespace sql {
 

@@ -20,7 +20,7 @@
 #include "sql/session/database.h"
 #include "sql/session/statement_cache.h"
 #include "truetime/truetime.h"
-#include "txn/gateway.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 

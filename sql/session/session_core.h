@@ -27,7 +27,7 @@
 #include "sql/session/statement_cache.h"
 #include "sql/session/transaction_block.h"
 #include "sql/syntax/role_statement.h"
-#include "txn/timeline.h"
+#include "txn/gateway/timeline.h"
 
 namespace sql {
 

@@ -10,7 +10,7 @@
 #include "sql/exec/execute.h"
 #include "sql/session/database_core.h"
 #include "sql/session/settings.h"
-#include "txn/timeline.h"
+#include "txn/gateway/timeline.h"
 
 namespace sql {
 

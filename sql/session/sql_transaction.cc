@@ -6,7 +6,7 @@
 #include "sql/rows/key_names.h"
 #include "sql/session/timeout_scope.h"
 #include "sql/types/error.h"
-#include "txn/shard_map.h"
+#include "txn/calls/shard_map.h"
 
 namespace sql {
 

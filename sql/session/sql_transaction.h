@@ -21,8 +21,8 @@
 #include "runtime/time.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/exec/row_access.h"
-#include "txn/gateway.h"
-#include "txn/timeline.h"
+#include "txn/gateway/gateway.h"
+#include "txn/gateway/timeline.h"
 
 namespace sql {
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/processes/chrony_pair.h"
 #include "runtime/clocks.h"
 #include "runtime/datagrams.h"
 #include "runtime/deadline.h"
@@ -17,11 +18,10 @@
 #include "runtime/real/real_world.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "tests/cluster/chrony_pair.h"
 #include "truetime/chrony_source.h"
 #include "truetime/truetime.h"
 
-namespace cluster {
+namespace processes {
 namespace {
 
 using real::RealWorld;
@@ -305,4 +305,4 @@ TEST_F(ChronyTest, AnUpstreamsOwnClockIsNoReference) {
 }
 
 }  // namespace
-}  // namespace cluster
+}  // namespace processes

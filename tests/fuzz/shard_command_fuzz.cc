@@ -5,8 +5,8 @@
 #include <string>
 
 #include "runtime/check.h"
-#include "txn/commands.h"
-#include "txn/shard_records.h"
+#include "txn/shard/commands.h"
+#include "txn/shard/shard_records.h"
 
 namespace txn {
 namespace {

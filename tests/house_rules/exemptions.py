@@ -30,11 +30,6 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
     # Tests of what is real stand outside the loops that they watch.
     Exemption(
-        "tests/cluster/*",
-        {"clock", "environment", "file", "sleep", "socket", "thread"},
-        "starts and stops real processes, in temporary directories and on free ports",
-    ),
-    Exemption(
         "tests/runtime/real/*",
         {"file", "lock", "socket", "thread"},
         "calls into the loops from the test's threads, and answers them on bare sockets",
@@ -52,8 +47,8 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("tests/server/local_cluster_test.cc", {"file"}, "removes the real files of its cluster at the end"),
     Exemption("tests/truetime/host_check_test.cc", {"file"}, "checks configuration files, which it writes first"),
     Exemption(
-        "tests/bench/*",
-        {"clock", "file", "lock", "sleep", "socket", "thread"},
+        "bench/*",
+        {"clock", "environment", "file", "lock", "sleep", "socket", "thread"},
         "measures the machine from outside any World, bare system calls and bare gRPC beside ours",
     ),
     # Planted: the test of determinism must notice an address as a key.

@@ -114,7 +114,7 @@ class FloorsTest(RuleTest):
         self.assertEqual(["libraries"], check_library("storage/store.cc", "grpcpp/grpcpp.h"))
         self.assertEqual(["libraries"], check_library("truetime/chrony.cc", "boost/asio/ip/udp.hpp"))
         self.assertEqual([], check_library("runtime/real/loop.cc", "boost/asio/ip/udp.hpp"))
-        self.assertEqual([], check_library("tests/bench/raw_grpc.cc", "grpcpp/grpcpp.h"))
+        self.assertEqual([], check_library("bench/raw_grpc.cc", "grpcpp/grpcpp.h"))
 
     def test_files_are_in_no_circle(self):
         a = Source("runtime/a.h", '#include "runtime/b.h"\n')
@@ -299,7 +299,7 @@ class CoroutinesTest(RuleTest):
         for bad in ["Task<void> F();", "co_await F();", '#include "runtime/world.h"\n']:
             self.refuses(coroutines.check_kernel, bad, "kernel", path=kernel)
         self.accepts(coroutines.check_kernel, '#include "runtime/time.h"\nint F(Timestamp now);', path=kernel)
-        self.accepts(coroutines.check_kernel, "co_await F();", path="txn/participant.cc")
+        self.accepts(coroutines.check_kernel, "co_await F();", path="txn/leader/participant.cc")
 
 
 class ShapeTest(RuleTest):

@@ -285,7 +285,7 @@ TEST(RepairTest, ARemovedReplicaWhoseFellowsWereRemovedTooFindsOutFromWhoIsSaidT
   cluster.RunFor(10s);
   ASSERT_NE(cluster.group(away), nullptr);
   const HardState& now = cluster.group(3)->replica().hard_state();
-  cluster.group(away)->HearOfMembers(now.configuration, now.configuration_slot);
+  cluster.group(away)->OnReportedMembers(now.configuration, now.configuration_slot);
   EXPECT_TRUE(cluster.RunUntil([&] { return cluster.group(away) == nullptr; }, 1s));
 }
 

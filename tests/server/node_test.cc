@@ -6,15 +6,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cluster/calls.h"
 #include "paxos/group.h"
 #include "runtime/status_macros.h"
-#include "server/calls.h"
-#include "server/shard_functions.h"
+#include "shardmaster/functions.h"
 #include "sql/session/session.h"
 #include "tests/server/simulated_node.h"
 
 namespace server {
 namespace {
+
+namespace wire = ::isochron::server;
 
 using runtime::Duration;
 using runtime::NodeId;
@@ -197,8 +199,8 @@ NodeId LeaderOf(Universe* universe, storage::GroupId group) {
 
 Task<void> Order(Node* node, NodeId leader, wire::ChangeRequest request,
                  std::optional<absl::Status>* result) {
-  *result = (co_await runtime::Call(&node->world().network(), kChange, leader, std::move(request),
-                                    Duration(5s)))
+  *result = (co_await runtime::Call(&node->world().network(), cluster::kChange, leader,
+                                    std::move(request), Duration(5s)))
                 .status();
 }
 
@@ -266,7 +268,7 @@ class NoTables final : public sql::SessionFacts {
 
 Task<void> Ask(Node* node, std::string function, std::vector<std::string> arguments,
                std::string* answer) {
-  ShardFunctions functions(&node->master());
+  shardmaster::ShardFunctions functions(&node->master());
   const NoTables session;
   const auto lines = co_await functions.Call(std::move(function), std::move(arguments), &session);
   if (!lines || !lines->ok()) {
@@ -347,7 +349,7 @@ TEST(ShardMasterTest, ANodeThatIsRemovedIsReplacedAtOnceAndStaysAway) {
       },
       kLimit));
   universe.RunFor(2s);
-  const Directory& known = FindNode(&universe, NodeId(3))->node()->directory().known();
+  const cluster::Directory& known = FindNode(&universe, NodeId(3))->node()->directory().known();
   EXPECT_FALSE(known.nodes().contains(NodeId(1)));
 }
 
@@ -369,7 +371,8 @@ TEST(ShardMasterTest, ARemovalOutlivesWhoWasAskedForIt) {
   asked->Spawn(WriteRemovalDown(asked->node()));
   EXPECT_TRUE(universe.RunUntil(
       [&] {
-        const Directory& known = FindNode(&universe, NodeId(3))->node()->directory().known();
+        const cluster::Directory& known =
+            FindNode(&universe, NodeId(3))->node()->directory().known();
         return known.removed().contains(NodeId(1));
       },
       kLimit));
@@ -411,7 +414,7 @@ TEST(ShardMasterTest, AReplicaGoesWhereItIsSent) {
   }
   EXPECT_EQ(AskNode(&universe, NodeId(2), "plan_rebalance", {}), rest);
   // Nodes 1 and 4 are in one zone, so three shards have two replicas on one of them, and one on the other.
-  const auto shards = [&]() -> const std::map<storage::GroupId, ShardRecord>& {
+  const auto shards = [&]() -> const std::map<storage::GroupId, cluster::ShardRecord>& {
     return FindNode(&universe, NodeId(2))->node()->directory().known().shards();
   };
   const auto count = [&](NodeId node) {
@@ -433,7 +436,7 @@ TEST(ShardMasterTest, AReplicaGoesWhereItIsSent) {
   const auto replica = [&] { return FindNode(&universe, to)->node()->host()->FindGroup(moved); };
   const auto went = [&] { return replica()->replica().configuration().FindNode(from) == nullptr; };
   EXPECT_TRUE(universe.RunUntil([&] { return replica() != nullptr; }, kLimit));
-  EXPECT_TRUE(universe.RunUntil(went, ShardMasterOptions().look_again))
+  EXPECT_TRUE(universe.RunUntil(went, shardmaster::ShardMasterOptions().look_again))
       << "there is little to copy, and each step was to follow the one before at once";
   EXPECT_TRUE(universe.RunUntil([&] { return has(moved, to) && !has(moved, from); }, kLimit));
   universe.RunFor(20s);

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/arrival.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
-#include "server/arrival.h"
 #include "tests/txn/wide_source.h"
 
 namespace server {
@@ -26,15 +26,15 @@ Task<void> SimulatedNode::Main() {
 }
 
 Task<absl::Status> SimulatedNode::Begin() {
-  ArrivalOptions arrival{.data = "data", .address = {}, .join = {}, .shards = shards_};
+  cluster::ArrivalOptions arrival{.data = "data", .address = {}, .join = {}, .shards = shards_};
   if (world_.node() != NodeId(1)) arrival.join = {"node 1"};
-  CO_ASSIGN_OR_RETURN(const Identity identity, co_await Arrive(&world_, arrival));
+  CO_ASSIGN_OR_RETURN(const cluster::Identity identity, co_await cluster::Arrive(&world_, arrival));
   if (identity.node != world_.node()) {
     co_return absl::InternalError(absl::StrCat("it is node ", identity.node.value()));
   }
-  CO_ASSIGN_OR_RETURN(std::unique_ptr<DataDirectory> data,
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<cluster::DataDirectory> data,
                       co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files()] {
-                        return DataDirectory::Open(files, "data");
+                        return cluster::DataDirectory::Open(files, "data");
                       }));
   NodeOptions options;
   options.front.clients.secret = std::string(32, 's');

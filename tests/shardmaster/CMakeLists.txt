@@ -6,6 +6,5 @@ add_isochron_test(
     failure_detector_test.cc
     followed_picture.cc
     known_loads_test.cc
-    load_meter_test.cc
     rest_test.cc
   LINK shardmaster)

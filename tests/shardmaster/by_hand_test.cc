@@ -1,5 +1,5 @@
 // What people ask for by hand, and what they are told when it cannot be.
-#include "shardmaster/by_hand.h"
+#include "shardmaster/kernel/by_hand.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

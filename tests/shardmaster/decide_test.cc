@@ -1,5 +1,5 @@
 // Orders are followed until there are none: then the picture is what it should be.
-#include "shardmaster/decide.h"
+#include "shardmaster/kernel/decide.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "shardmaster/sizes.h"
+#include "shardmaster/kernel/sizes.h"
 #include "tests/shardmaster/followed_picture.h"
 
 namespace shardmaster {

@@ -1,5 +1,5 @@
 // Suspicion grows with silence, and faster for who used to be regular.
-#include "shardmaster/failure_detector.h"
+#include "shardmaster/kernel/failure_detector.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "shardmaster/decide.h"
+#include "shardmaster/kernel/decide.h"
 
 namespace shardmaster {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "shardmaster/order.h"
-#include "shardmaster/picture.h"
+#include "shardmaster/kernel/order.h"
+#include "shardmaster/kernel/picture.h"
 
 namespace shardmaster {
 

@@ -1,10 +1,10 @@
 // A busy shard is led by another node, split, or merged. Its new leader knows nothing yet, and the master still knows what it costs.
-#include "shardmaster/known_loads.h"
+#include "shardmaster/kernel/known_loads.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "shardmaster/decide.h"
+#include "shardmaster/kernel/decide.h"
 #include "tests/shardmaster/followed_picture.h"
 
 namespace shardmaster {

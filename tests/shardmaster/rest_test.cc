@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
-#include "shardmaster/decide.h"
+#include "shardmaster/kernel/decide.h"
 #include "tests/shardmaster/followed_picture.h"
 #include "tests/walk_seeds.h"
 

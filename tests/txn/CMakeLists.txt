@@ -23,5 +23,6 @@ add_isochron_test(
     transaction_cluster.cc
     transaction_test.cc
     write_buffer_test.cc
+    load_meter_test.cc
   LINK txn runtime_simulated)
 add_subdirectory(kernel)

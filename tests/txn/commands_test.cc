@@ -1,5 +1,5 @@
 // Commands and records as bytes: what is written is read again, and everything else is refused.
-#include "txn/commands.h"
+#include "txn/shard/commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "txn/shard_records.h"
+#include "txn/shard/shard_records.h"
 
 namespace txn {
 namespace {
@@ -37,7 +37,8 @@ std::vector<ShardCommand> OneOfEach() {
       Abort{.id = kId, .why = "a reason", .participants = {GroupId(2)}},
       Resolve{.id = kId, .outcome = Outcome::Committed(Timestamp(12))},
       Resolve{.id = kId, .outcome = Outcome::Aborted("a reason")},
-      Settle{{{kId, Outcome::Committed(Timestamp(7))}}, {{kId, Outcome::Aborted("given up")}}},
+      OutcomeBatch{{{kId, Outcome::Committed(Timestamp(7))}},
+                   {{kId, Outcome::Aborted("given up")}}},
       Forget{{kId, {Timestamp(1), NodeId(2), 3}}},
       Trim{Timestamp(1234)},
       Split{.generation = 3, .at = "m", .child = GroupId(8), .floor = Timestamp(77)},
@@ -114,9 +115,9 @@ TEST(Commands, SayUntilWhenTheyAreWaitedFor) {
   EXPECT_EQ(shown(Resolve{kId, Outcome::Aborted("")}), Timestamp::Min());
   EXPECT_EQ(shown(Prepare{.id = kId, .age = {}, .coordinator = GroupId(1)}), Timestamp::Min());
   EXPECT_EQ(shown(Abort{.id = kId, .why = ""}), Timestamp::Min());
-  EXPECT_EQ(
-      shown(Settle{{{kId, Outcome::Committed(Timestamp(40))}}, {{kId, Outcome::Aborted("")}}}),
-      Timestamp(40));
+  EXPECT_EQ(shown(OutcomeBatch{{{kId, Outcome::Committed(Timestamp(40))}},
+                               {{kId, Outcome::Aborted("")}}}),
+            Timestamp(40));
   EXPECT_EQ(shown(Forget{}), Timestamp::Min());
   EXPECT_EQ(shown(Trim{}), Timestamp::Min());
   EXPECT_EQ(ShownAt("", t), Timestamp::Min());

@@ -1,5 +1,5 @@
 // Those who wait at a leader's lock table.
-#include "txn/leader_locks.h"
+#include "txn/leader/leader_locks.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // What a transaction remembers of its locks, and the order in which a gateway asks replicas.
-#include "txn/lock_ledger.h"
+#include "txn/gateway/lock_ledger.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,8 +7,8 @@
 #include "runtime/random.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
-#include "txn/nearest.h"
-#include "txn/shard_map.h"
+#include "txn/calls/shard_map.h"
+#include "txn/gateway/nearest.h"
 
 namespace txn {
 namespace {

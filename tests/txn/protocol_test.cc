@@ -7,8 +7,8 @@
 #include "paxos/group.h"
 #include "runtime/sleep.h"
 #include "tests/txn/protocol_fixture.h"
-#include "txn/call_parts.h"
-#include "txn/refusal.h"
+#include "txn/calls/call_parts.h"
+#include "txn/shard/refusal.h"
 
 namespace txn {
 namespace {
@@ -119,7 +119,7 @@ class ProtocolWithLateOutcomes : public Protocol {
  protected:
   static TransactionClusterOptions Options() {
     TransactionClusterOptions options;
-    options.shards.participant.company_max = 1s;
+    options.shards.participant.outcome_delay_max = 1s;
     return options;
   }
   ProtocolWithLateOutcomes() : Protocol(Options()) {}

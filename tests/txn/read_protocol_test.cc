@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "storage/database.h"
 #include "tests/txn/protocol_fixture.h"
-#include "txn/refusal.h"
+#include "txn/shard/refusal.h"
 
 namespace txn {
 namespace {

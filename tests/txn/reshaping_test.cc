@@ -1,5 +1,5 @@
 // Which orders to split and to merge shards are refused, and how.
-#include "txn/reshaping.h"
+#include "txn/leader/reshaping.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Programs that run where rows are read: at a replica of the same node, and at another one, over several shards.
-#include "txn/row_program.h"
+#include "txn/calls/row_program.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,7 +4,7 @@
 
 #include "paxos/group.h"
 #include "runtime/check.h"
-#include "txn/call_parts.h"
+#include "txn/calls/call_parts.h"
 
 namespace txn {
 

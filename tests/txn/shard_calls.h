@@ -11,10 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "tests/txn/transaction_cluster.h"
-#include "txn/attempt.h"
-#include "txn/calls.h"
-#include "txn/commands.h"
+#include "txn/calls/calls.h"
 #include "txn/kernel/lock.h"
+#include "txn/leader/attempt.h"
+#include "txn/shard/commands.h"
 
 namespace txn {
 

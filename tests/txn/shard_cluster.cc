@@ -11,7 +11,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "tests/txn/wide_source.h"
-#include "txn/errors.h"
+#include "txn/shard/errors.h"
 
 namespace txn {
 

@@ -15,7 +15,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"
 #include "truetime/truetime.h"
-#include "txn/shard_machine.h"
+#include "txn/shard/shard_machine.h"
 
 namespace txn {
 

@@ -39,7 +39,7 @@ void MakeNeighbours(ShardCluster& cluster) {
   WriteTo(cluster, "t", "2", kRight);
 }
 
-// What the leaders of the two do one after the other, in txn/shard_merging.cc.
+// What the leaders of the two do one after the other, in txn/leader/merge_protocol.cc.
 struct Merging {
   TransactionId id;
   Timestamp offered_at = Timestamp::Min();

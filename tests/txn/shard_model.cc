@@ -103,9 +103,9 @@ CommandResult ShardModel::Do(const Resolve& resolve, Timestamp) {
   return Of(resolve.outcome);
 }
 
-CommandResult ShardModel::Do(const Settle& settle, Timestamp t) {
-  for (const Decide& one : settle.decides) Do(one, t);
-  for (const Resolve& one : settle.resolves) Do(one, t);
+CommandResult ShardModel::Do(const OutcomeBatch& outcomes, Timestamp t) {
+  for (const Decide& one : outcomes.decides) Do(one, t);
+  for (const Resolve& one : outcomes.resolves) Do(one, t);
   return {};
 }
 

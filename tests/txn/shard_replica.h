@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "tests/storage/store_rig.h"
-#include "txn/commands.h"
-#include "txn/shard_state.h"
+#include "txn/shard/commands.h"
+#include "txn/shard/shard_state.h"
 
 namespace txn {
 

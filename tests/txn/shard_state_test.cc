@@ -1,5 +1,5 @@
 // What each command does to a shard, alone and after others.
-#include "txn/shard_state.h"
+#include "txn/shard/shard_state.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -143,18 +143,18 @@ ShardCommand ShardWalk::SomeOutcome() {
   return Resolve{id, Outcome::Aborted("given up")};
 }
 
-Settle ShardWalk::SomeSettle() {
-  Settle settle;
+OutcomeBatch ShardWalk::SomeOutcomeBatch() {
+  OutcomeBatch outcomes;
   std::set<TransactionId> ids;
   for (int64_t count = random_.Uniform(0, 3); count > 0; --count) {
     ShardCommand one = SomeOutcome();
     if (auto* const decide = std::get_if<Decide>(&one)) {
-      if (ids.insert(decide->id).second) settle.decides.push_back(std::move(*decide));
+      if (ids.insert(decide->id).second) outcomes.decides.push_back(std::move(*decide));
     } else if (auto* const resolve = std::get_if<Resolve>(&one)) {
-      if (ids.insert(resolve->id).second) settle.resolves.push_back(std::move(*resolve));
+      if (ids.insert(resolve->id).second) outcomes.resolves.push_back(std::move(*resolve));
     }
   }
-  return settle;
+  return outcomes;
 }
 
 ShardCommand ShardWalk::SomeCommand() {
@@ -182,7 +182,7 @@ ShardCommand ShardWalk::SomeCommand() {
     case 6:
       return SomeOutcome();
     case 7:
-      return SomeSettle();
+      return SomeOutcomeBatch();
     case 8:
       return Forget{{SomeId(), SomeId()}};
     default:

@@ -37,7 +37,7 @@ class ShardWalk {
   ShardCommand SomeCommand();
   ShardCommand SomeOutcome();
   // Several of those.
-  Settle SomeSettle();
+  OutcomeBatch SomeOutcomeBatch();
   TransactionId SomeId();
   // Of keys that nobody has prepared, mostly in the range.
   std::vector<Write> SomeWrites();

@@ -14,9 +14,9 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"
 #include "truetime/truetime.h"
-#include "txn/gateway.h"
-#include "txn/shard_map.h"
-#include "txn/shard_server.h"
+#include "txn/calls/shard_map.h"
+#include "txn/gateway/gateway.h"
+#include "txn/leader/shard_server.h"
 
 namespace txn {
 

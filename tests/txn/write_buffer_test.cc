@@ -1,6 +1,6 @@
 // A transaction's writes: savepoints, bounds, and pages of scans with them laid over, alone and on
 // random walks beside the plainest model. ISOCHRON_WALK_SEEDS=FROM-TO walks more.
-#include "txn/write_buffer.h"
+#include "txn/gateway/write_buffer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include "runtime/random.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
-#include "txn/page_maker.h"
+#include "txn/gateway/page_maker.h"
 
 namespace txn {
 namespace {

@@ -7,7 +7,7 @@
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/system_views.h"
-#include "txn/shard_map.h"
+#include "txn/calls/shard_map.h"
 
 namespace sql {
 namespace {

@@ -1,0 +1,19 @@
+add_floor(
+  cluster
+  SOURCES
+    arrival.cc
+    data_directory.cc
+    directory.cc
+    enrolment.cc
+    founder.cc
+    founding.cc
+    group_record.cc
+    records.cc
+    row_numbers.cc
+    shard_directory.cc
+    shard_numbers.cc
+  PROTOS master.proto records.proto service.proto
+  FLOORS runtime truetime storage paxos txn sql/catalog
+  PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
+# records.proto uses messages of paxos.
+target_link_libraries(cluster_proto PUBLIC paxos_proto)

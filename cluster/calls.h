@@ -1,0 +1,33 @@
+// The calls of cluster/service.proto.
+#ifndef CLUSTER_CALLS_H_
+#define CLUSTER_CALLS_H_
+
+#include "cluster/service.pb.h"
+#include "runtime/rpc.h"
+
+namespace cluster {
+
+namespace wire = ::isochron::server;
+
+inline constexpr runtime::Method<wire::CompareRequest, wire::CompareReply> kCompare{
+    "/isochron.server.Node/Compare"};
+inline constexpr runtime::Method<wire::JoinRequest, wire::JoinReply> kJoin{
+    "/isochron.server.Node/Join"};
+inline constexpr runtime::Method<wire::LeadsRequest, wire::LeadsReply> kLeads{
+    "/isochron.server.Node/Leads"};
+inline constexpr runtime::Method<wire::HealthRequest, wire::HealthReply> kHealth{
+    "/isochron.server.Node/Health"};
+inline constexpr runtime::Method<wire::ChangeRequest, wire::ChangeReply> kChange{
+    "/isochron.server.Node/Change"};
+inline constexpr runtime::Method<wire::ShowRequest, wire::ShowReply> kShow{
+    "/isochron.server.Node/Show"};
+inline constexpr runtime::Method<wire::SetEpsilonRequest, wire::SetEpsilonReply> kSetEpsilon{
+    "/isochron.server.Node/SetEpsilon"};
+inline constexpr runtime::Method<wire::FoundRequest, wire::FoundReply> kFound{
+    "/isochron.server.Node/Found"};
+inline constexpr runtime::Method<wire::CountRowsRequest, wire::CountRowsReply> kCountRows{
+    "/isochron.server.Node/CountRows"};
+
+}  // namespace cluster
+
+#endif  // CLUSTER_CALLS_H_

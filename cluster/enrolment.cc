@@ -1,0 +1,102 @@
+#include "cluster/enrolment.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cluster/calls.h"
+#include "cluster/records.h"
+#include "cluster/row_numbers.h"
+#include "runtime/executor.h"
+#include "runtime/log.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/world.h"
+#include "sql/catalog/key_space.h"
+
+namespace cluster {
+
+using runtime::NodeId;
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration kPause = std::chrono::milliseconds(200);
+
+absl::Status PutRow(txn::Transaction* transaction, const NodeRecord& node) {
+  wire::Node row;
+  Encode(node, &row);
+  return transaction->Put(sql::SystemKey(sql::SystemRows::kNodes, node.node.value()),
+                          row.SerializeAsString());
+}
+
+Task<absl::Status> PutRowTask(txn::Transaction* transaction, NodeRecord node) {
+  co_return PutRow(transaction, node);
+}
+
+// The next number, in a row of its own. None up to `used` is taken.
+Task<absl::Status> TakeNumber(txn::Transaction* transaction, NodeId used, NodeId* number) {
+  CO_ASSIGN_OR_RETURN(const uint64_t last,
+                      co_await LastNumber(transaction, sql::SystemRows::kNodes, used.value()));
+  *number = NodeId(static_cast<uint32_t>(last + 1));
+  co_return PutRow(transaction, {.node = *number});
+}
+
+}  // namespace
+
+Enrolment::Enrolment(runtime::World* world, ShardDirectory* directory, txn::Gateway* gateway)
+    : world_(*world),
+      directory_(*directory),
+      gateway_(*gateway),
+      scope_(runtime::Executor::Current()) {}
+
+void Enrolment::Start() {
+  answering_ = runtime::Serve<wire::JoinRequest, wire::JoinReply>(
+      &world_.network(), kJoin, &runtime::Executor::Current(),
+      [this](NodeId, const wire::JoinRequest&) { return Join(); });
+  scope_.Spawn(WriteOwnRow());
+}
+
+Task<void> Enrolment::Close() {
+  answering_ = {};
+  co_await scope_.Close();
+}
+
+Task<void> Enrolment::WriteOwnRow() {
+  const txn::Gateway::Body body = [self = directory_.self()](txn::Transaction* transaction) {
+    return PutRowTask(transaction, self);
+  };
+  while (!(co_await gateway_.Run(body)).ok()) {
+    if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
+  }
+}
+
+Task<absl::StatusOr<wire::JoinReply>> Enrolment::Join() {
+  const auto& nodes = directory_.known().nodes();
+  const NodeId used = nodes.empty() ? NodeId() : nodes.rbegin()->first;
+  NodeId number;
+  const txn::Gateway::Body body = [used, &number](txn::Transaction* transaction) {
+    return TakeNumber(transaction, used, &number);
+  };
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
+  world_.log().Write(runtime::Severity::kInfo, "server.node_joins", {{"node", number.value()}});
+  wire::JoinReply reply;
+  reply.set_cluster(directory_.cluster());
+  reply.set_node(number.value());
+  Encode(directory_.known(), reply.mutable_directory());
+  co_return reply;
+}
+
+Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, NodeId node,
+                                       runtime::Duration timeout) {
+  CO_ASSIGN_OR_RETURN(const wire::JoinReply reply,
+                      co_await runtime::Call(network, kJoin, node, wire::JoinRequest(), timeout));
+  Joined joined{.identity = {.cluster = reply.cluster(), .node = NodeId(reply.node())},
+                .known = {}};
+  if (reply.node() == 0 || reply.cluster().empty()) {
+    co_return absl::DataLossError("what answered gave no number");
+  }
+  CO_ASSIGN_OR_RETURN(joined.known, Decode(reply.directory()));
+  co_return joined;
+}
+
+}  // namespace cluster

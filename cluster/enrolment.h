@@ -1,0 +1,57 @@
+// Enrolment: the rows of the cluster's nodes in the first shard, and how a new node gets its number.
+//
+// Each node writes its own row when it starts. A number is given once, by a transaction, whichever node is
+// asked for it.
+//
+// Place:       one per node, on the loop of its gateway, which outlives it.
+#ifndef CLUSTER_ENROLMENT_H_
+#define CLUSTER_ENROLMENT_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cluster/data_directory.h"
+#include "cluster/shard_directory.h"
+#include "runtime/network.h"
+#include "runtime/task.h"
+#include "runtime/task_scope.h"
+#include "txn/gateway/gateway.h"
+
+namespace isochron::server {
+class JoinReply;
+}
+
+namespace cluster {
+
+class Enrolment {
+ public:
+  Enrolment(runtime::World* world, ShardDirectory* directory, txn::Gateway* gateway);
+
+  // Begins to answer, and writes this node's row as soon as the first shard takes it.
+  void Start();
+  runtime::Task<void> Close();
+
+ private:
+  runtime::Task<void> WriteOwnRow();
+  runtime::Task<absl::StatusOr<isochron::server::JoinReply>> Join();
+
+  runtime::World& world_;
+  ShardDirectory& directory_;
+  txn::Gateway& gateway_;
+  runtime::Network::Registration answering_;
+  runtime::TaskScope scope_;
+};
+
+struct Joined {
+  Identity identity;
+  Directory known;
+};
+// Asks `node` for a number. Any node of a cluster can give one, while the first shard has a majority.
+runtime::Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, runtime::NodeId node,
+                                                runtime::Duration timeout);
+
+}  // namespace cluster
+
+#endif  // CLUSTER_ENROLMENT_H_

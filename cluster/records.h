@@ -1,0 +1,30 @@
+// Records to and from their wire forms (cluster/records.proto).
+#ifndef CLUSTER_RECORDS_H_
+#define CLUSTER_RECORDS_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "cluster/directory.h"
+#include "cluster/records.pb.h"
+
+namespace cluster {
+
+namespace wire = ::isochron::server;
+
+void Encode(const NodeRecord& node, wire::Node* out);
+NodeRecord Decode(const wire::Node& in);
+void Encode(const ShardRecord& shard, wire::Shard* out);
+// DATA_LOSS: no configuration that a group can have.
+absl::StatusOr<ShardRecord> Decode(const wire::Shard& in);
+void Encode(const Directory& directory, wire::Directory* out);
+absl::StatusOr<Directory> Decode(const wire::Directory& in);
+
+// The same as bytes: equal directories have equal ones.
+std::string ToBytes(const Directory& directory);
+absl::StatusOr<Directory> DirectoryFromBytes(absl::string_view bytes);
+
+}  // namespace cluster
+
+#endif  // CLUSTER_RECORDS_H_

@@ -1,0 +1,26 @@
+#include "cluster/shard_numbers.h"
+
+#include "cluster/records.h"
+#include "cluster/row_numbers.h"
+#include "runtime/status_macros.h"
+
+namespace cluster {
+
+using runtime::Task;
+using storage::GroupId;
+
+Task<absl::Status> TakeShardNumbers(txn::Transaction* transaction, GroupId used,
+                                    std::vector<ShardRecord>* shards) {
+  CO_ASSIGN_OR_RETURN(uint64_t number,
+                      co_await LastNumber(transaction, sql::SystemRows::kShards, used.value()));
+  for (ShardRecord& shard : *shards) {
+    shard.group = GroupId(++number);
+    wire::Shard row;
+    Encode(shard, &row);
+    CO_RETURN_IF_ERROR(transaction->Put(sql::SystemKey(sql::SystemRows::kShards, number),
+                                        row.SerializeAsString()));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace cluster

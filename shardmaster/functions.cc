@@ -1,0 +1,337 @@
+#include "shardmaster/functions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+#include "runtime/executor.h"
+#include "runtime/format.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "shardmaster/kernel/by_hand.h"
+#include "shardmaster/kernel/decide.h"
+#include "sql/catalog/catalog.h"
+#include "sql/rows/key_names.h"
+#include "sql/schema/create_table.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+
+namespace shardmaster {
+
+using runtime::NodeId;
+using runtime::Task;
+using storage::GroupId;
+
+namespace {
+
+// A shard has no leader for as long as a lease lasts, at most.
+constexpr runtime::Duration kLeaderMax = std::chrono::seconds(10);
+constexpr runtime::Duration kLookAgain = std::chrono::milliseconds(100);
+// A node that starts again is silent for a few seconds.
+constexpr runtime::Duration kReplaceAfterMin = std::chrono::seconds(10);
+constexpr runtime::Duration kReplaceAfterMax = std::chrono::days(30);
+
+absl::Status Reject(const std::string& why) {
+  return sql::SqlError(sql::sqlstate::kInvalidParameter, why);
+}
+
+// What the floors below refuse, as SQL does.
+absl::Status ToSql(const absl::Status& status) {
+  if (status.ok()) return status;
+  const std::string message(status.message());
+  if (absl::IsInvalidArgument(status)) return Reject(message);
+  return sql::SqlError(sql::sqlstate::kNotInPrerequisiteState, message);
+}
+
+// Whether to look again: a shard without a leader gets one.
+bool MayChange(const absl::Status& found, runtime::MonotonicTime end) {
+  return absl::IsUnavailable(found) && runtime::Executor::Current().Now() < end;
+}
+
+absl::StatusOr<uint32_t> ReadNumber(const std::string& text, const char* what) {
+  uint32_t number = 0;
+  if (absl::SimpleAtoi(text, &number) && number > 0) return number;
+  return Reject(absl::StrCat(what, " is a number from 1 on, not \"", text, "\""));
+}
+
+absl::StatusOr<NodeId> ReadNode(const std::string& text) {
+  ASSIGN_OR_RETURN(const uint32_t number, ReadNumber(text, "a node"));
+  return NodeId(number);
+}
+
+absl::StatusOr<GroupId> ReadShard(const std::string& text) {
+  ASSIGN_OR_RETURN(const uint32_t number, ReadNumber(text, "a shard"));
+  return GroupId(number);
+}
+
+// Where a shard begins whose first row has these values: "1000", or "(1000, 'x')" for several columns.
+absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_view name,
+                                     const std::string& values) {
+  absl::ConsumePrefix(&name, "public.");
+  const sql::Table* const table = catalog.FindTable("public", std::string(name));
+  if (table == nullptr || table->kind != sql::Table::Kind::kStored) {
+    return sql::SqlError(sql::sqlstate::kUndefinedTable,
+                         absl::StrCat("relation \"", name, "\" does not exist"));
+  }
+  if (table->interleave_in) {
+    const std::string& parent = catalog.FindTable(*table->interleave_in)->name;
+    return Reject(absl::StrCat("rows of \"", name, "\" stand with those of \"", parent,
+                               "\": split that one"));
+  }
+  if (table->columns[table->primary().columns[0].column].hidden) {
+    return Reject(absl::StrCat("\"", name, "\" has no primary key to split it at"));
+  }
+  sql::Table cut = *table;
+  cut.split_at = absl::StartsWith(values, "(")
+                     ? values
+                     : absl::StrCat("('", absl::StrReplaceAll(values, {{"'", "''"}}), "')");
+  const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, cut);
+  if (!ranges.ok() || ranges->size() != 2) {
+    return Reject(absl::StrCat("\"", values, "\" is no value of the primary key of \"", name,
+                               "\": write 1000, or (1000, 'x') for several columns"));
+  }
+  return ranges->back().start;
+}
+
+}  // namespace
+
+const std::vector<ShardFunctions::Entry>& ShardFunctions::Entries() {
+  static const auto* const entries = new std::vector<Entry>{
+      {"split_at", 2, "split_at('table', 'key')", &ShardFunctions::SplitAt},
+      {"merge_at", 2, "merge_at('table', 'key')", &ShardFunctions::MergeAt},
+      {"move_replica", 3, "move_replica(shard, from, to)", &ShardFunctions::MoveReplica},
+      {"transfer_leader", 2, "transfer_leader(shard, node)", &ShardFunctions::TransferLeader},
+      {"drain", 1, "drain(node)", &ShardFunctions::Drain},
+      {"undrain", 1, "undrain(node)", &ShardFunctions::Undrain},
+      {"remove_node", 1, "remove_node(node)", &ShardFunctions::RemoveNode},
+      {"replace_after", 1, "replace_after('10 minutes')", &ShardFunctions::ReplaceAfter},
+      {"set_replicas", 1, "set_replicas(count)", &ShardFunctions::SetReplicas},
+      {"plan_rebalance", 0, "plan_rebalance()", &ShardFunctions::PlanRebalance},
+  };
+  return *entries;
+}
+
+std::string ShardFunctions::Usage() {
+  std::string usage;
+  for (const Entry& entry : Entries()) {
+    absl::StrAppend(&usage, usage.empty() ? "" : ", ", "isochron.", entry.usage);
+  }
+  return usage;
+}
+
+Task<std::optional<absl::StatusOr<std::vector<std::string>>>> ShardFunctions::Call(
+    std::string function, Arguments arguments, const sql::SessionFacts* session) {
+  for (const Entry& entry : Entries()) {
+    if (function != entry.name || arguments.size() != entry.arguments) continue;
+    co_return co_await (this->*entry.function)(std::move(arguments), session);
+  }
+  co_return std::nullopt;
+}
+
+// --- Orders ---
+
+Task<absl::StatusOr<ShardFunctions::Planned>> ShardFunctions::Plan(Planner planner) {
+  const runtime::MonotonicTime end = runtime::Executor::Current().Now() + kLeaderMax;
+  while (true) {
+    const Picture picture = co_await master_.TakePicture();
+    absl::StatusOr<Order> order = planner(picture);
+    if (order.ok()) {
+      const auto shard = std::ranges::find(picture.shards, order->group, &Picture::Shard::group);
+      co_return Planned{*std::move(order), shard->leader};
+    }
+    if (!MayChange(order.status(), end)) co_return ToSql(order.status());
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAgain));
+  }
+}
+
+absl::Status ShardFunctions::CheckKnown(GroupId group) const {
+  if (master_.Knows(group)) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("there is no shard ", group.value(),
+                                                 ": isochron.shards has those that there are"));
+}
+
+Task<absl::Status> ShardFunctions::Check(Checker checker) {
+  const runtime::MonotonicTime end = runtime::Executor::Current().Now() + kLeaderMax;
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
+    const absl::Status checked = checker(picture);
+    if (!MayChange(checked, end)) co_return ToSql(checked);
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAgain));
+  }
+}
+
+Task<absl::Status> ShardFunctions::Give(Planned planned) {
+  co_return ToSql(co_await master_.Give(std::move(planned.order), planned.leader));
+}
+
+Task<absl::Status> ShardFunctions::SetCut(storage::Key key, bool wanted) {
+  co_return co_await master_.rows().ChangeWishes([&key, wanted](MasterRows::Wishes* wishes) {
+    auto* const cuts = wishes->mutable_cuts();
+    cuts->erase(std::remove(cuts->begin(), cuts->end(), key), cuts->end());
+    if (wanted) *cuts->Add() = key;
+    return absl::OkStatus();
+  });
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::SplitAt(Arguments arguments,
+                                                    const sql::SessionFacts* session) {
+  CO_ASSIGN_OR_RETURN(const storage::Key key,
+                      ReadKey(session->catalog(), arguments[0], arguments[1]));
+  CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan([key](const Picture& picture) {
+                        return shardmaster::SplitAt(picture, key);
+                      }));
+  // First, so that it is not merged away at once.
+  CO_RETURN_IF_ERROR(co_await SetCut(key, /*wanted=*/true));
+  const absl::Status done = co_await Give(planned);
+  if (!done.ok()) {
+    (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
+    co_return done;
+  }
+  co_return Arguments{absl::StrCat("shard ", planned.order.group.value(), " ends there now")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
+                                                    const sql::SessionFacts* session) {
+  CO_ASSIGN_OR_RETURN(const storage::Key key,
+                      ReadKey(session->catalog(), arguments[0], arguments[1]));
+  CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan([key](const Picture& picture) {
+                        return shardmaster::MergeAt(picture, key);
+                      }));
+  CO_RETURN_IF_ERROR(co_await Give(planned));
+  CO_RETURN_IF_ERROR(co_await SetCut(key, /*wanted=*/false));
+  co_return Arguments{absl::StrCat("shard ", planned.order.group.value(), " has the rows of shard ",
+                                   planned.order.other.value(), ", too")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
+                                                           const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const GroupId group, ReadShard(arguments[0]));
+  CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[1]));
+  CO_ASSIGN_OR_RETURN(
+      const Planned planned,
+      co_await Plan([this, group, node](const Picture& picture) -> absl::StatusOr<Order> {
+        RETURN_IF_ERROR(CheckKnown(group));
+        return shardmaster::TransferLeader(picture, group, node);
+      }));
+  CO_RETURN_IF_ERROR(co_await Give(planned));
+  co_return Arguments{absl::StrCat("node ", node.value(), " leads shard ", group.value())};
+}
+
+// --- Wishes ---
+
+Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments,
+                                                        const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const GroupId group, ReadShard(arguments[0]));
+  CO_ASSIGN_OR_RETURN(const NodeId from, ReadNode(arguments[1]));
+  CO_ASSIGN_OR_RETURN(const NodeId to, ReadNode(arguments[2]));
+  CO_RETURN_IF_ERROR(co_await Check([=, this](const Picture& picture) {
+    RETURN_IF_ERROR(CheckKnown(group));
+    return CheckMove(picture, {group, from, to});
+  }));
+  CO_RETURN_IF_ERROR(co_await master_.rows().ChangeWishes([=](MasterRows::Wishes* wishes) {
+    auto* const moves = wishes->mutable_moves();
+    // The newest wish for a shard counts.
+    moves->erase(
+        std::remove_if(moves->begin(), moves->end(),
+                       [group](const auto& move) { return move.group() == group.value(); }),
+        moves->end());
+    auto* const move = moves->Add();
+    move->set_group(group.value());
+    move->set_from(from.value());
+    move->set_to(to.value());
+    return absl::OkStatus();
+  }));
+  co_return Arguments{absl::StrCat("the replica of shard ", group.value(), " goes from node ",
+                                   from.value(), " to node ", to.value(),
+                                   ": isochron.operations shows how far it is")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::Drain(Arguments arguments, const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[0]));
+  CO_RETURN_IF_ERROR(
+      co_await Check([node](const Picture& picture) { return CheckDrain(picture, node); }));
+  CO_RETURN_IF_ERROR(co_await master_.rows().ChangeWishes([node](MasterRows::Wishes* wishes) {
+    const auto& drained = wishes->drained();
+    if (std::find(drained.begin(), drained.end(), node.value()) == drained.end()) {
+      wishes->add_drained(node.value());
+    }
+    return absl::OkStatus();
+  }));
+  co_return Arguments{absl::StrCat("node ", node.value(),
+                                   " gives all replicas away: it can be stopped when "
+                                   "isochron.nodes shows none there")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::Undrain(Arguments arguments, const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[0]));
+  CO_RETURN_IF_ERROR(
+      co_await master_.rows().ChangeWishes([node](MasterRows::Wishes* wishes) -> absl::Status {
+        auto* const drained = wishes->mutable_drained();
+        const auto found = std::find(drained->begin(), drained->end(), node.value());
+        if (found == drained->end()) {
+          return Reject(absl::StrCat("node ", node.value(), " is not drained"));
+        }
+        drained->erase(found);
+        return absl::OkStatus();
+      }));
+  co_return Arguments{absl::StrCat("node ", node.value(), " takes replicas again")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::RemoveNode(Arguments arguments,
+                                                       const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[0]));
+  const Picture picture = co_await master_.TakePicture();
+  CO_RETURN_IF_ERROR(ToSql(CheckRemoveNode(picture, node)));
+  CO_RETURN_IF_ERROR(co_await master_.RemoveNode(node));
+  co_return Arguments{absl::StrCat("node ", node.value(), " is no part of the cluster any more")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::ReplaceAfter(Arguments arguments,
+                                                         const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const sql::Datum read,
+                      sql::FromText({.id = sql::TypeId::kInterval}, arguments[0], {}));
+  const sql::Interval& interval = read.interval();
+  const runtime::Duration length =
+      std::chrono::microseconds(interval.microseconds) + std::chrono::days(interval.days);
+  if (interval.months != 0 || length < kReplaceAfterMin || length > kReplaceAfterMax) {
+    co_return Reject(
+        absl::StrCat("nodes are replaced after 10 seconds to 30 days, not after ", arguments[0]));
+  }
+  CO_RETURN_IF_ERROR(co_await master_.rows().ChangeWishes([length](MasterRows::Wishes* wishes) {
+    wishes->set_replace_after(length.count());
+    return absl::OkStatus();
+  }));
+  co_return Arguments{
+      absl::StrCat("replicas of a node are made elsewhere when it has been silent for ",
+                   runtime::FormatDuration(length))};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::SetReplicas(Arguments arguments,
+                                                        const sql::SessionFacts*) {
+  CO_ASSIGN_OR_RETURN(const uint32_t count, ReadNumber(arguments[0], "the number of replicas"));
+  CO_RETURN_IF_ERROR(co_await Check(
+      [count](const Picture& picture) { return CheckRules(picture, {.replicas = count}); }));
+  CO_RETURN_IF_ERROR(co_await master_.rows().ChangeWishes([count](MasterRows::Wishes* wishes) {
+    wishes->set_replicas(count);
+    return absl::OkStatus();
+  }));
+  co_return Arguments{absl::StrCat("shards get ", count, " replicas")};
+}
+
+Task<ShardFunctions::Lines> ShardFunctions::PlanRebalance(Arguments,
+                                                          const sql::SessionFacts* session) {
+  CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
+  Arguments lines;
+  for (const Order& order : Decide(picture)) {
+    lines.push_back(absl::StrCat(ToText(order, sql::NameKey(session->catalog(), order.at)),
+                                 ", because ", order.reason));
+  }
+  if (lines.empty()) lines.emplace_back("nothing: all is as it is wanted");
+  co_return lines;
+}
+
+}  // namespace shardmaster

@@ -1,0 +1,243 @@
+#include "shardmaster/kernel/by_hand.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+
+namespace shardmaster {
+
+using runtime::NodeId;
+using storage::GroupId;
+using storage::Key;
+
+namespace {
+
+constexpr char kByHand[] = "it was asked for";
+
+absl::Status Refuse(const std::string& why) { return absl::InvalidArgumentError(why); }
+
+// "1, 2 and 5"
+template <typename Names>
+std::string List(const Names& names) {
+  const std::vector<std::string> all(names.begin(), names.end());
+  if (all.size() < 2) return absl::StrJoin(all, "");
+  return absl::StrCat(absl::StrJoin(all.begin(), all.end() - 1, ", "), " and ", all.back());
+}
+
+std::string ListNodes(const std::vector<NodeId>& nodes) {
+  std::vector<std::string> names;
+  for (const NodeId node : nodes) names.push_back(absl::StrCat(node.value()));
+  return absl::StrCat(nodes.size() == 1 ? "node " : "nodes ", List(names));
+}
+
+std::string Name(const Picture::Shard& shard) {
+  return absl::StrCat("shard ", shard.group.value());
+}
+
+absl::StatusOr<const Picture::Node*> FindNode(const Picture& picture, NodeId id) {
+  const auto found = std::ranges::find(picture.nodes, id, &Picture::Node::node);
+  if (found != picture.nodes.end()) return &*found;
+  std::vector<NodeId> all;
+  for (const Picture::Node& node : picture.nodes) all.push_back(node.node);
+  return Refuse(absl::StrCat("there is no node ", id.value(), ": there are ", ListNodes(all)));
+}
+
+absl::StatusOr<const Picture::Shard*> FindShard(const Picture& picture, GroupId group) {
+  const auto found = std::ranges::find(picture.shards, group, &Picture::Shard::group);
+  if (found != picture.shards.end()) return &*found;
+  return absl::UnavailableError(absl::StrCat("nobody leads shard ", group.value()));
+}
+
+absl::StatusOr<const Picture::Shard*> FindKey(const Picture& picture, const Key& key) {
+  const auto found = std::ranges::find_if(
+      picture.shards, [&key](const Picture::Shard& shard) { return shard.range.Contains(key); });
+  if (found != picture.shards.end()) return &*found;
+  return absl::UnavailableError(
+      "the shard of this key has no leader, and so nobody who could do it");
+}
+
+std::vector<NodeId> MembersOf(const Picture::Shard& shard) {
+  std::vector<NodeId> nodes;
+  for (const paxos::Member& member : shard.configuration.members()) nodes.push_back(member.node);
+  std::sort(nodes.begin(), nodes.end());
+  return nodes;
+}
+
+std::set<std::string> ZonesOf(const Picture& picture) {
+  std::set<std::string> zones;
+  for (const Picture::Node& node : picture.nodes) zones.insert(node.zone);
+  return zones;
+}
+
+absl::Status CheckZone(const Picture& picture, const std::string& zone) {
+  const std::set<std::string> zones = ZonesOf(picture);
+  if (zones.contains(zone)) return absl::OkStatus();
+  return Refuse(absl::StrCat("there is no zone \"", zone, "\": the nodes are in ", List(zones)));
+}
+
+}  // namespace
+
+absl::StatusOr<Order> SplitAt(const Picture& picture, const Key& key) {
+  ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindKey(picture, key));
+  if (key == shard->range.start) {
+    return Refuse(
+        absl::StrCat(Name(*shard), " begins at this key already: split it at a later one"));
+  }
+  return Order{.kind = Order::Kind::kSplit,
+               .group = shard->group,
+               .at = key,
+               .reason = kByHand,
+               .generation = shard->generation,
+               .configured_at = shard->configured_at};
+}
+
+absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
+  ASSIGN_OR_RETURN(const Picture::Shard* const right, FindKey(picture, key));
+  if (key != right->range.start) {
+    return Refuse(absl::StrCat("no shard begins at this key, which is inside of ", Name(*right),
+                               ": name the key where the second of the two begins"));
+  }
+  const auto left = std::ranges::find(picture.shards, key,
+                                      [](const Picture::Shard& shard) { return shard.range.end; });
+  if (key.empty() || left == picture.shards.end()) {
+    return Refuse(absl::StrCat("there is no shard before ", Name(*right), " to become one with"));
+  }
+  if (MembersOf(*left) != MembersOf(*right)) {
+    return Refuse(absl::StrCat(Name(*left), " is on ", ListNodes(MembersOf(*left)), " and ",
+                               Name(*right), " on ", ListNodes(MembersOf(*right)),
+                               ": isochron.move_replica() brings them together"));
+  }
+  return Order{.kind = Order::Kind::kMerge,
+               .group = left->group,
+               .other = right->group,
+               .other_generation = right->generation,
+               .reason = kByHand,
+               .generation = left->generation,
+               .configured_at = left->configured_at};
+}
+
+absl::StatusOr<Order> TransferLeader(const Picture& picture, GroupId group, NodeId to) {
+  ASSIGN_OR_RETURN(const Picture::Node* const node, FindNode(picture, to));
+  ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindShard(picture, group));
+  if (shard->leader == to) {
+    return Refuse(absl::StrCat("node ", to.value(), " leads ", Name(*shard), " already"));
+  }
+  const paxos::Member* const member = shard->configuration.FindNode(to);
+  if (member == nullptr || !member->voter) {
+    return Refuse(absl::StrCat("node ", to.value(), " has no replica of ", Name(*shard),
+                               " that votes: it is on ", ListNodes(MembersOf(*shard))));
+  }
+  if (node->standing != Picture::Standing::kAlive) {
+    return Refuse(absl::StrCat("node ", to.value(), " does not answer, and could not lead"));
+  }
+  return Order{.kind = Order::Kind::kLead,
+               .group = group,
+               .node = to,
+               .replica = member->replica,
+               .reason = kByHand,
+               .generation = shard->generation,
+               .configured_at = shard->configured_at};
+}
+
+absl::Status CheckMove(const Picture& picture, const Picture::Move& move) {
+  ASSIGN_OR_RETURN(const Picture::Node* const from, FindNode(picture, move.from));
+  ASSIGN_OR_RETURN(const Picture::Node* const to, FindNode(picture, move.to));
+  ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindShard(picture, move.group));
+  if (shard->configuration.FindNode(move.from) == nullptr) {
+    return Refuse(absl::StrCat("node ", move.from.value(), " has no replica of ", Name(*shard),
+                               ": it is on ", ListNodes(MembersOf(*shard))));
+  }
+  if (shard->configuration.FindNode(move.to) != nullptr) {
+    std::vector<NodeId> others;
+    for (const Picture::Node& node : picture.nodes) {
+      if (shard->configuration.FindNode(node.node) == nullptr) others.push_back(node.node);
+    }
+    return Refuse(absl::StrCat("node ", move.to.value(), " has a replica of ", Name(*shard),
+                               " already: ",
+                               others.empty() ? "all nodes have, so there is none to move it to"
+                                              : ListNodes(others) + " could take it"));
+  }
+  const auto in_zone = [&](const std::string& zone) {
+    return std::ranges::count_if(picture.nodes, [&](const Picture::Node& node) {
+      return node.zone == zone && node.node != move.from &&
+             shard->configuration.FindNode(node.node) != nullptr;
+    });
+  };
+  if (in_zone(to->zone) > in_zone(from->zone)) {
+    return Refuse(absl::StrCat("zone \"", to->zone, "\" has a replica of ", Name(*shard),
+                               " already, so it would be moved back: take a node of zone \"",
+                               from->zone, "\""));
+  }
+  if (to->standing != Picture::Standing::kAlive || to->drained) {
+    return Refuse(absl::StrCat("node ", move.to.value(),
+                               to->drained ? " is drained" : " does not answer",
+                               ", and takes no replicas"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckDrain(const Picture& picture, NodeId id) {
+  ASSIGN_OR_RETURN(const Picture::Node* const node, FindNode(picture, id));
+  if (node->drained) return Refuse(absl::StrCat("node ", id.value(), " is drained already"));
+  size_t in_zone = 0;
+  size_t others = 0;
+  for (const Picture::Node& other : picture.nodes) {
+    if (other.node == id || other.drained || other.standing == Picture::Standing::kGone) continue;
+    ++others;
+    in_zone += other.zone == node->zone ? 1 : 0;
+  }
+  if (others < picture.rules.replicas) {
+    return Refuse(absl::StrCat("without node ", id.value(), " there are ", others,
+                               " nodes for shards with ", picture.rules.replicas,
+                               " replicas: add a node first, or want fewer with "
+                               "isochron.set_replicas()"));
+  }
+  if (in_zone == 0) {
+    return Refuse(absl::StrCat("node ", id.value(), " is the last one of zone \"", node->zone,
+                               "\", without which the shards would bear less: add another one "
+                               "there first"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckRemoveNode(const Picture& picture, NodeId id) {
+  ASSIGN_OR_RETURN(const Picture::Node* const node, FindNode(picture, id));
+  if (node->standing != Picture::Standing::kAlive) return absl::OkStatus();
+  return Refuse(absl::StrCat("node ", id.value(),
+                             " is running: stop it first, after isochron.drain(", id.value(),
+                             ") has given its replicas away"));
+}
+
+absl::Status CheckRules(const Picture& picture, const Rules& rules) {
+  for (const std::string& zone : rules.zones) RETURN_IF_ERROR(CheckZone(picture, zone));
+  if (!rules.leader_zone.empty()) {
+    RETURN_IF_ERROR(CheckZone(picture, rules.leader_zone));
+    const auto named = std::ranges::find(rules.zones, rules.leader_zone);
+    if (!rules.zones.empty() && named == rules.zones.end()) {
+      return Refuse(absl::StrCat("the leader cannot be in zone \"", rules.leader_zone,
+                                 "\" while replicas are only in ", List(rules.zones)));
+    }
+  }
+  if (rules.replicas % 2 == 0) {
+    return Refuse(absl::StrCat(
+        rules.replicas, " replicas bear no more failures than one fewer: ", "take an odd number"));
+  }
+  const auto nodes = std::ranges::count_if(picture.nodes, [&rules](const Picture::Node& node) {
+    const bool allowed =
+        rules.zones.empty() || std::ranges::find(rules.zones, node.zone) != rules.zones.end();
+    return allowed && !node.drained;
+  });
+  if (static_cast<size_t>(nodes) < rules.replicas) {
+    return Refuse(absl::StrCat("there are ", nodes, " nodes for ", rules.replicas, " replicas",
+                               rules.zones.empty() ? "" : " in zones " + List(rules.zones),
+                               ": add nodes, or want fewer"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace shardmaster

@@ -1,0 +1,131 @@
+#include "shardmaster/kernel/decide.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "shardmaster/kernel/leads.h"
+#include "shardmaster/kernel/ledger.h"
+#include "shardmaster/kernel/members.h"
+#include "shardmaster/kernel/sizes.h"
+
+namespace shardmaster {
+
+using runtime::NodeId;
+using storage::GroupId;
+
+namespace {
+
+// The shard's replicas as they will be when it is done. Empty: there is nothing to do any more.
+std::vector<NodeId> MembersAfter(const Picture::Shard& shard, const Picture::Move& move) {
+  std::vector<NodeId> nodes;
+  bool begun = false;
+  for (const paxos::Member& member : shard.configuration.members()) {
+    if (member.node == move.from) begun = true;
+    if (member.node != move.from && member.node != move.to) nodes.push_back(member.node);
+  }
+  if (!begun) return {};
+  nodes.push_back(move.to);
+  return nodes;
+}
+
+std::optional<Order> MoveByHand(Ledger* ledger, size_t shard, const Picture::Move& move) {
+  const std::vector<NodeId> nodes = MembersAfter(ledger->shard(shard), move);
+  if (nodes.empty()) return std::nullopt;
+  return StepTowards(ledger, shard, nodes,
+                     absl::StrCat("it was asked for: from node ", move.from.value(), " to node ",
+                                  move.to.value()));
+}
+
+class Round {
+ public:
+  explicit Round(const Picture* picture) : ledger_(picture), shards_(picture->shards.size()) {
+    FindSpares(&ledger_);
+  }
+
+  // Asks for an order for each shard that has none yet.
+  template <typename Ask>
+  void ForEachIdle(Ask ask) {
+    for (size_t shard = 0; shard < shards_; ++shard) {
+      if (ledger_.busy(shard)) continue;
+      if (std::optional<Order> order = ask(&ledger_, shard)) orders_.push_back(*std::move(order));
+    }
+  }
+
+  // Each says of what it was computed (SH-FENCE).
+  std::vector<Order> Take(const Picture& picture) {
+    std::map<GroupId, const Picture::Shard*> ordered;
+    for (const Order& order : orders_) ordered[order.group] = nullptr;
+    for (const Picture::Shard& shard : picture.shards) {
+      const auto found = ordered.find(shard.group);
+      if (found != ordered.end()) found->second = &shard;
+    }
+    for (Order& order : orders_) {
+      order.generation = ordered[order.group]->generation;
+      order.configured_at = ordered[order.group]->configured_at;
+    }
+    return std::move(orders_);
+  }
+
+ private:
+  Ledger ledger_;
+  const size_t shards_;
+  std::vector<Order> orders_;
+};
+
+}  // namespace
+
+std::vector<Order> Decide(const Picture& picture) {
+  Round round(&picture);
+  std::map<GroupId, Picture::Move> moves;
+  for (const Picture::Move& move : picture.moves) moves.emplace(move.group, move);
+  if (!moves.empty()) {
+    round.ForEachIdle([&](Ledger* ledger, size_t shard) {
+      const auto move = moves.find(picture.shards[shard].group);
+      return move == moves.end() ? std::nullopt : MoveByHand(ledger, shard, move->second);
+    });
+  }
+  // Before the members are repaired: who is on its way to those of its neighbour looks as if it had one too many.
+  round.ForEachIdle(MergeWithNext);
+  round.ForEachIdle(RepairMembers);
+  round.ForEachIdle(SplitShard);
+  round.ForEachIdle(LevelLead);
+  round.ForEachIdle(SplitToLevel);
+  round.ForEachIdle(LevelReplicas);
+  return round.Take(picture);
+}
+
+std::vector<std::vector<NodeId>> PlaceNew(const Picture& picture, size_t count) {
+  const Ledger ledger(&picture);
+  std::set<std::tuple<double, NodeId, size_t>> nodes;  // The lightest first.
+  for (const Picture::Node& node : picture.nodes) {
+    const Ledger::Node* const found = ledger.FindNode(node.node);
+    if (found->takes()) nodes.emplace(found->replicas, found->id, found->zone);
+  }
+  std::vector<std::vector<NodeId>> places(count);
+  for (std::vector<NodeId>& members : places) {
+    std::map<size_t, size_t> in_zone;
+    while (members.size() < std::min(ledger.default_wants().replicas, nodes.size())) {
+      const auto best =
+          std::min_element(nodes.begin(), nodes.end(), [&](const auto& a, const auto& b) {
+            const auto rank = [&](const auto& node) {
+              const bool has = std::find(members.begin(), members.end(), std::get<NodeId>(node)) !=
+                               members.end();
+              return std::tuple(has, in_zone[std::get<2>(node)], node);
+            };
+            return rank(a) < rank(b);
+          });
+      const auto [weight, node, zone] = *best;
+      members.push_back(node);
+      ++in_zone[zone];
+      nodes.erase(best);
+      nodes.emplace(weight + 1, node, zone);
+    }
+  }
+  return places;
+}
+
+}  // namespace shardmaster

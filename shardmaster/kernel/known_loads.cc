@@ -1,0 +1,65 @@
+#include "shardmaster/kernel/known_loads.h"
+
+#include <algorithm>
+#include <span>
+
+namespace shardmaster {
+
+using storage::KeyRange;
+
+namespace {
+
+// Of what is ascending, those that have keys in common with `range`.
+template <typename Ranged>
+std::span<const Ranged> Overlapping(const std::vector<Ranged>& all, const KeyRange& range) {
+  const auto begin = std::ranges::partition_point(all, [&range](const Ranged& one) {
+    return !one.range.end.empty() && one.range.end <= range.start;
+  });
+  const auto end = std::partition_point(begin, all.end(), [&range](const Ranged& one) {
+    return range.end.empty() || one.range.start < range.end;
+  });
+  return {begin, end};
+}
+
+}  // namespace
+
+void KnownLoads::Complete(Picture* picture) {
+  for (Picture::Shard& shard : picture->shards) {
+    ShardLoad& load = shard.load;
+    if (load.settled && load.sized) continue;
+    const Known known = Recall(*picture, shard.range);
+    if (!load.sized) load.bytes = known.bytes;
+    if (load.settled) continue;
+    load.requests = std::max(load.requests, known.requests);
+    load.writes = std::max(load.writes, known.writes);
+  }
+  Remember(*picture);
+}
+
+KnownLoads::Known KnownLoads::Recall(const Picture& picture, const KeyRange& range) const {
+  Known sum;
+  for (const Known& known : Overlapping(known_, range)) {
+    // Two may say for a moment that they lead the same keys.
+    const size_t parts = std::max<size_t>(Overlapping(picture.shards, known.range).size(), 1);
+    sum.requests += known.requests / static_cast<double>(parts);
+    sum.writes += known.writes / static_cast<double>(parts);
+    sum.bytes += known.bytes / parts;
+  }
+  return sum;
+}
+
+void KnownLoads::Remember(const Picture& picture) {
+  // A shard that nobody leads at the moment is not in the picture, and comes back.
+  std::erase_if(known_, [&picture](const Known& known) {
+    return !Overlapping(picture.shards, known.range).empty();
+  });
+  const bool some_are_absent = !known_.empty();
+  for (const Picture::Shard& shard : picture.shards) {
+    known_.push_back({shard.range, shard.load.requests, shard.load.writes, shard.load.bytes});
+  }
+  if (!some_are_absent) return;
+  std::ranges::sort(known_,
+                    [](const Known& a, const Known& b) { return a.range.start < b.range.start; });
+}
+
+}  // namespace shardmaster

@@ -1,0 +1,261 @@
+#include "shardmaster/kernel/members.h"
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+
+namespace shardmaster {
+
+using runtime::NodeId;
+using Seat = Ledger::Seat;
+
+namespace {
+
+// Nodes that differ by less are left alone: that of an idle shard, or this share of the mean. So what was moved is
+// not moved back, and load that only trembles moves nothing.
+constexpr double kMarginMin = 1;
+constexpr double kMarginShare = 0.05;
+
+Order Make(const Ledger& ledger, size_t shard, Order::Kind kind, const Seat& seat,
+           std::string reason) {
+  return {.kind = kind,
+          .group = ledger.shard(shard).group,
+          .node = ledger.node(seat.node).id,
+          .replica = seat.member->replica,
+          .reason = std::move(reason)};
+}
+
+Order Add(Ledger* ledger, size_t shard, size_t node, std::string reason) {
+  ledger->AddReplica(node, ReplicaWeight(ledger->shard(shard).load));
+  return {.kind = Order::Kind::kAddLearner,
+          .group = ledger->shard(shard).group,
+          .node = ledger->node(node).id,
+          .reason = std::move(reason)};
+}
+
+std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
+  // Whoever is left has to be a majority by itself.
+  size_t voters = 0;
+  size_t alive = 0;
+  for (const Seat& other : ledger->seats(shard)) {
+    if (!other.member->voter || other.node == seat.node) continue;
+    ++voters;
+    alive += ledger->node(other.node).alive() ? 1 : 0;
+  }
+  if (seat.member->voter && alive <= voters / 2) return std::nullopt;
+  if (ledger->spare(shard) != &seat) {
+    ledger->RemoveReplica(seat.node, ReplicaWeight(ledger->shard(shard).load));
+  }
+  return Make(*ledger, shard, Order::Kind::kRemove, seat, std::move(reason));
+}
+
+std::string WhyLeaving(const Ledger& ledger, const Seat& seat) {
+  const Ledger::Node& node = ledger.node(seat.node);
+  if (node.gone()) return absl::StrCat("node ", node.id.value(), " is gone");
+  if (node.drained) return absl::StrCat("node ", node.id.value(), " is drained");
+  return absl::StrCat("it is not to be in zone ", ledger.zone_name(node.zone));
+}
+
+// A learner becomes a voter, or goes: it counts for nothing yet, and must not keep others from being copied.
+std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) {
+  if (ledger->Leaving(shard, learner)) {
+    return Remove(ledger, shard, learner, WhyLeaving(*ledger, learner));
+  }
+  if (!ledger->node(learner.node).alive()) {
+    return Remove(ledger, shard, learner, "its node fell silent before it was copied");
+  }
+  return Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
+}
+
+// Where a new replica is best: where the shard is least dense, then on the node that has least to do.
+struct Spot {
+  size_t in_zone;
+  double weight;
+  size_t node;
+
+  friend auto operator<=>(const Spot&, const Spot&) = default;
+};
+
+std::optional<Spot> FindSpot(const Ledger& ledger, size_t shard) {
+  std::optional<Spot> best;
+  for (size_t zone = 0; zone < ledger.zones(); ++zone) {
+    if (!ledger.wants(shard).zones[zone]) continue;
+    const std::optional<size_t> node = ledger.LightestIn(zone, ledger.seats(shard));
+    if (!node) continue;
+    const Spot spot{ledger.CountInZone(shard, zone), ledger.node(*node).replicas, *node};
+    if (!best || spot < *best) best = spot;
+  }
+  return best;
+}
+
+// Of those that vote: who is leaving first, then where the shard is densest, then who has most to do; the leader rather stays.
+const Seat& FindSpare(const Ledger& ledger, size_t shard) {
+  const Seat* spare = nullptr;
+  std::tuple<bool, bool, size_t, double, bool, NodeId> most;
+  for (const Seat& seat : ledger.seats(shard)) {
+    if (!seat.member->voter) continue;
+    const Ledger::Node& node = ledger.node(seat.node);
+    const bool leaving = ledger.Leaving(shard, seat);
+    const std::tuple rank(node.gone(), leaving, leaving ? 0 : ledger.CountInZone(shard, node.zone),
+                          node.replicas, node.id != ledger.shard(shard).leader, node.id);
+    if (spare == nullptr || rank > most) {
+      spare = &seat;
+      most = rank;
+    }
+  }
+  return *spare;
+}
+
+std::string WhySpare(const Ledger& ledger, size_t shard, const Seat& spare) {
+  if (ledger.Leaving(shard, spare)) return WhyLeaving(ledger, spare);
+  return absl::StrCat("it has ", ledger.shard(shard).configuration.voters(), " replicas and needs ",
+                      ledger.wants(shard).replicas, "; node ", ledger.node(spare.node).id.value(),
+                      " can spare one best, with weight ",
+                      FormatWeight(ledger.node(spare.node).replicas));
+}
+
+// A voter that is nowhere never comes back as itself. Without it the others bear as much as before, and its node can
+// get a new one.
+std::optional<Order> RemoveAbsent(Ledger* ledger, size_t shard) {
+  const std::vector<NodeId>& absent = ledger->shard(shard).absent;
+  for (const Seat& seat : ledger->seats(shard)) {
+    const NodeId node = ledger->node(seat.node).id;
+    if (!seat.member->voter || std::find(absent.begin(), absent.end(), node) == absent.end()) {
+      continue;
+    }
+    std::optional<Order> order =
+        Remove(ledger, shard, seat, absl::StrCat("node ", node.value(), " does not have it"));
+    if (order) ledger->SetBusy(shard);
+    return order;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void FindSpares(Ledger* ledger) {
+  for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
+    if (ledger->seats(shard).size() <= ledger->wants(shard).replicas) continue;
+    ledger->SetSpare(shard, &FindSpare(*ledger, shard));
+  }
+}
+
+std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
+  const absl::Span<const Seat> seats = ledger->seats(shard);
+  if (std::optional<Order> order = RemoveAbsent(ledger, shard)) return order;
+  const size_t wanted = ledger->wants(shard).replicas;
+  size_t staying = 0;
+  const Seat* gone = nullptr;
+  const Seat* leaving = nullptr;
+  for (const Seat& seat : seats) {
+    if (!seat.member->voter) {
+      ledger->SetBusy(shard);
+      return EndCopy(ledger, shard, seat);
+    }
+    if (!ledger->Leaving(shard, seat)) {
+      ++staying;
+      continue;
+    }
+    leaving = &seat;
+    if (ledger->node(seat.node).gone()) gone = &seat;
+  }
+  if (seats.size() > wanted && staying >= wanted) {
+    const Seat& spare = *ledger->spare(shard);
+    ledger->SetBusy(shard);
+    return Remove(ledger, shard, spare, WhySpare(*ledger, shard, spare));
+  }
+  if (staying >= wanted) return std::nullopt;
+  const std::optional<Spot> spot = FindSpot(*ledger, shard);
+  if (spot) {
+    ledger->SetBusy(shard);
+    if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
+    return Add(ledger, shard, spot->node,
+               leaving != nullptr ? WhyLeaving(*ledger, *leaving)
+                                  : absl::StrCat("it has ", staying, " of ", wanted, " replicas"));
+  }
+  // Nobody can take its place. Without it the others bear more: three of three, not three of five.
+  if (gone == nullptr || staying < 3 || staying % 2 == 0) return std::nullopt;
+  ledger->SetBusy(shard);
+  return Remove(ledger, shard, *gone,
+                WhyLeaving(*ledger, *gone) + ", and no node can take its place");
+}
+
+std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const std::vector<NodeId>& nodes,
+                                 const std::string& reason) {
+  const auto wanted = [&](const Seat& seat) {
+    return std::find(nodes.begin(), nodes.end(), ledger->node(seat.node).id) != nodes.end();
+  };
+  ledger->SetBusy(shard);
+  const absl::Span<const Seat> seats = ledger->seats(shard);
+  for (const Seat& seat : seats) {
+    if (seat.member->voter) continue;
+    if (!wanted(seat)) return Remove(ledger, shard, seat, reason);
+    return EndCopy(ledger, shard, seat);
+  }
+  for (const NodeId id : nodes) {
+    const Ledger::Node* const node = ledger->FindNode(id);
+    const bool there = std::any_of(seats.begin(), seats.end(), [&](const Seat& seat) {
+      return ledger->node(seat.node).id == id;
+    });
+    if (there) continue;
+    if (node == nullptr || !node->takes()) return std::nullopt;
+    if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
+    return Add(ledger, shard, ledger->IndexOf(id), reason);
+  }
+  for (const Seat& seat : seats) {
+    if (!wanted(seat)) return Remove(ledger, shard, seat, reason);
+  }
+  return std::nullopt;
+}
+
+std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
+  // Below strength there are more important things, and soon more nodes.
+  const Ledger::Wants& wants = ledger->wants(shard);
+  if (wants.replicas + 1 < wants.rules->replicas ||
+      ledger->copies() >= ledger->picture().copies_max)
+    return std::nullopt;
+  const ShardLoad& load = ledger->shard(shard).load;
+  const double weight = ReplicaWeight(load);
+  const double margin = std::max(kMarginMin, kMarginShare * ledger->mean_replicas());
+  const auto eases = [&](const Ledger::Node& node, double target) {
+    return load.settled && target + weight + margin <= node.replicas;
+  };
+  std::optional<Spot> best;
+  const Seat* from = nullptr;
+  for (const Seat& seat : ledger->seats(shard)) {
+    const Ledger::Node& node = ledger->node(seat.node);
+    const size_t dense = ledger->CountInZone(shard, node.zone);
+    // Nearly all are neither too dense nor too heavy, which is seen at once.
+    if (dense < 2 && node.replicas < ledger->mean_replicas()) continue;
+    for (size_t zone = 0; zone < ledger->zones(); ++zone) {
+      if (!wants.zones[zone]) continue;
+      const std::optional<size_t> other = ledger->LightestIn(zone, ledger->seats(shard));
+      if (!other) continue;
+      const size_t there = ledger->CountInZone(shard, zone) + (zone == node.zone ? 0 : 1);
+      const double target = ledger->node(*other).replicas;
+      const bool spreads = there < dense;
+      if (!spreads && (there > dense || !eases(node, target))) continue;
+      const Spot spot{there, target, *other};
+      if (best && !(spot < *best)) continue;
+      best = spot;
+      from = &seat;
+    }
+  }
+  if (!best) return std::nullopt;
+  const Ledger::Node& node = ledger->node(from->node);
+  const Ledger::Node& other = ledger->node(best->node);
+  std::string reason =
+      best->in_zone < ledger->CountInZone(shard, node.zone)
+          ? absl::StrCat("zone ", ledger->zone_name(node.zone), " has ",
+                         ledger->CountInZone(shard, node.zone), " of its replicas, and zone ",
+                         ledger->zone_name(other.zone), " ", ledger->CountInZone(shard, other.zone))
+          : absl::StrCat("node ", node.id.value(), " carries weight ", FormatWeight(node.replicas),
+                         ", node ", other.id.value(), " ", FormatWeight(other.replicas));
+  ledger->SetBusy(shard);
+  ledger->SetSpare(shard, from);
+  return Add(ledger, shard, best->node, std::move(reason));
+}
+
+}  // namespace shardmaster

@@ -1,0 +1,51 @@
+#include "shardmaster/kernel/order.h"
+
+#include <cmath>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+
+namespace shardmaster {
+
+const char* KindName(Order::Kind kind) {
+  switch (kind) {
+    case Order::Kind::kAddLearner:
+      return "add replica";
+    case Order::Kind::kPromote:
+      return "promote replica";
+    case Order::Kind::kRemove:
+      return "remove replica";
+    case Order::Kind::kLead:
+      return "transfer leader";
+    case Order::Kind::kSplit:
+      return "split";
+    case Order::Kind::kMerge:
+      return "merge";
+  }
+  return "?";
+}
+
+std::string ToText(const Order& order, absl::string_view at) {
+  const std::string text = absl::StrCat("shard ", order.group.value(), ": ", KindName(order.kind));
+  switch (order.kind) {
+    case Order::Kind::kAddLearner:
+    case Order::Kind::kPromote:
+    case Order::Kind::kRemove:
+      return absl::StrCat(text, " on node ", order.node.value());
+    case Order::Kind::kLead:
+      return absl::StrCat(text, " to node ", order.node.value());
+    case Order::Kind::kSplit:
+      return at.empty() ? text : absl::StrCat(text, " at ", at);
+    case Order::Kind::kMerge:
+      return absl::StrCat(text, " with shard ", order.other.value());
+  }
+  return text;
+}
+
+std::ostream& operator<<(std::ostream& out, const Order& order) {
+  return out << ToText(order, absl::StrCat("\"", absl::CHexEscape(order.at), "\""));
+}
+
+std::string FormatWeight(double weight) { return absl::StrCat(std::round(10 * weight) / 10); }
+
+}  // namespace shardmaster

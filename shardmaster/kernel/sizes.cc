@@ -1,0 +1,138 @@
+#include "shardmaster/kernel/sizes.h"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "shardmaster/kernel/members.h"
+
+namespace shardmaster {
+
+using storage::Key;
+using storage::KeyRange;
+
+namespace {
+
+// Of what a node leads on average: a shard that is less can be led elsewhere as it is.
+constexpr double kLevelShare = 0.25;
+// Of the requests that a shard is split for, neighbours that become one have at most this share together. It is half of
+// what a shard has that is split to level leads (leads.cc).
+constexpr double kIdleShare = 0.025;
+
+std::string Megabytes(uint64_t bytes) { return absl::StrCat((bytes + (1 << 19)) >> 20, " MB"); }
+
+// Whether the key is where a new shard could begin.
+bool Cuts(const KeyRange& range, const Key& key) {
+  return !key.empty() && key > range.start && range.Contains(key);
+}
+
+bool IsTooBusy(const Picture& picture, const ShardLoad& load) {
+  return load.settled && load.requests > picture.requests_max;
+}
+
+// The first edge of a place that lies inside of the range; none is empty.
+Key FindEdge(const Picture& picture, const KeyRange& range) {
+  const auto place = std::partition_point(
+      picture.places.begin(), picture.places.end(), [&range](const Picture::Place& one) {
+        return !one.range.end.empty() && one.range.end <= range.start;
+      });
+  if (place == picture.places.end()) return {};
+  if (Cuts(range, place->range.start)) return place->range.start;
+  return Cuts(range, place->range.end) ? place->range.end : Key();
+}
+
+bool IsKept(const Picture& picture, const Key& cut) {
+  if (std::binary_search(picture.cuts.begin(), picture.cuts.end(), cut)) return true;
+  return std::any_of(picture.places.begin(), picture.places.end(), [&cut](const auto& place) {
+    return place.range.start == cut || place.range.end == cut;
+  });
+}
+
+bool IsKnown(const ShardLoad& load) { return load.settled && load.sized; }
+
+// Whether it has all that it needs, and nothing more.
+bool IsSettled(const Ledger& ledger, size_t shard) {
+  const absl::Span<const Ledger::Seat> seats = ledger.seats(shard);
+  return seats.size() == ledger.wants(shard).replicas &&
+         std::all_of(seats.begin(), seats.end(), [&](const Ledger::Seat& seat) {
+           return seat.member->voter && !ledger.Leaving(shard, seat);
+         });
+}
+
+std::vector<runtime::NodeId> NodesOf(const Ledger& ledger, size_t shard) {
+  std::vector<runtime::NodeId> nodes;
+  for (const Ledger::Seat& seat : ledger.seats(shard)) nodes.push_back(ledger.node(seat.node).id);
+  std::sort(nodes.begin(), nodes.end());
+  return nodes;
+}
+
+}  // namespace
+
+std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
+  const Picture& picture = ledger->picture();
+  const Picture::Shard& whole = ledger->shard(shard);
+  const ShardLoad& load = whole.load;
+  const Rules& rules = *ledger->wants(shard).rules;
+  Order order{.kind = Order::Kind::kSplit, .group = whole.group};
+  if (order.at = FindEdge(picture, whole.range); !order.at.empty()) {
+    order.reason = "a table with settings of its own gets shards of its own";
+  } else if (load.bytes > rules.bytes_max && Cuts(whole.range, load.middle)) {
+    order.at = load.middle;
+    order.reason = absl::StrCat("it has ", Megabytes(load.bytes), ", and ",
+                                Megabytes(rules.bytes_max), " are the most");
+  } else if (IsTooBusy(picture, load) && Cuts(whole.range, load.half) && ledger->taking() > 1 &&
+             LeadWeight(load) > kLevelShare * ledger->mean_leads()) {
+    order.at = load.half;
+    order.reason =
+        absl::StrCat("it has ", std::lround(load.requests), " requests a second, and ",
+                     std::lround(picture.requests_max), " are the most; half of them are below");
+  } else {
+    return std::nullopt;
+  }
+  ledger->SetBusy(shard);
+  return order;
+}
+
+std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load) {
+  if (load.bytes > rules.bytes_max && load.middle.empty()) {
+    return load.why_whole.empty() ? "all of its bytes are in one row" : load.why_whole;
+  }
+  if (!IsTooBusy(picture, load) || !load.half.empty()) return "";
+  return load.why_whole.empty() ? "too few of its requests have been seen yet" : load.why_whole;
+}
+
+std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
+  const Picture& picture = ledger->picture();
+  if (!picture.merges || shard + 1 >= picture.shards.size() || ledger->busy(shard) ||
+      ledger->busy(shard + 1)) {
+    return std::nullopt;
+  }
+  const Picture::Shard& left = ledger->shard(shard);
+  const Picture::Shard& right = ledger->shard(shard + 1);
+  const uint64_t bytes = left.load.bytes + right.load.bytes;
+  const double requests = left.load.requests + right.load.requests;
+  if (left.range.end.empty() || left.range.end != right.range.start ||
+      bytes >= ledger->wants(shard).rules->bytes_min || !IsKnown(left.load) ||
+      !IsKnown(right.load) || requests >= kIdleShare * picture.requests_max ||
+      IsKept(picture, right.range.start) || !IsSettled(*ledger, shard)) {
+    return std::nullopt;
+  }
+  std::string reason = absl::StrCat("together they have ", Megabytes(bytes), " and ",
+                                    std::lround(requests), " requests a second");
+  const std::vector<runtime::NodeId> nodes = NodesOf(*ledger, shard);
+  ledger->SetBusy(shard);
+  ledger->SetBusy(shard + 1);
+  if (nodes != NodesOf(*ledger, shard + 1)) {
+    return StepTowards(
+        ledger, shard + 1, nodes,
+        absl::StrCat("it is to become one with shard ", left.group.value(), ": ", reason));
+  }
+  return Order{.kind = Order::Kind::kMerge,
+               .group = left.group,
+               .other = right.group,
+               .other_generation = right.generation,
+               .reason = std::move(reason)};
+}
+
+}  // namespace shardmaster

@@ -1,0 +1,352 @@
+#include "shardmaster/master.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "cluster/calls.h"
+#include "cluster/records.h"
+#include "cluster/shard_numbers.h"
+#include "paxos/group.h"
+#include "runtime/clocks.h"
+#include "runtime/deadline.h"
+#include "runtime/executor.h"
+#include "runtime/log.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "runtime/world.h"
+#include "shardmaster/kernel/decide.h"
+#include "shardmaster/master_records.h"
+#include "shardmaster/wants.h"
+
+namespace shardmaster {
+
+using runtime::MonotonicTime;
+using runtime::NodeId;
+using runtime::Task;
+using storage::GroupId;
+
+namespace {
+
+// Whoever leads it is at work.
+constexpr GroupId kFirstShard(1);
+// One in a hundred million silences of a node that lives is as long.
+constexpr double kSilentPhi = 8;
+
+using runtime::Now;
+
+bool HasCome(const Picture& picture, const Picture::Move& move) {
+  const auto shard = std::ranges::find(picture.shards, move.group, &Picture::Shard::group);
+  return shard != picture.shards.end() && shard->configuration.FindNode(move.from) == nullptr;
+}
+
+}  // namespace
+
+ShardMaster::ShardMaster(runtime::World* world, cluster::ShardDirectory* directory,
+                         txn::Gateway* gateway, ShardMasterOptions options)
+    : world_(*world),
+      directory_(*directory),
+      gateway_(*gateway),
+      options_(std::move(options)),
+      rows_(gateway),
+      replace_after_(options_.replace_after),
+      scope_(runtime::Executor::Current()) {}
+
+void ShardMaster::Start(paxos::Host* host, CatalogSource catalog) {
+  host_ = host;
+  catalog_ = std::move(catalog);
+  answering_ = runtime::Serve<wire::HealthRequest, wire::HealthReply>(
+      &world_.network(), cluster::kHealth, &runtime::Executor::Current(),
+      [this](NodeId, const wire::HealthRequest&) { return Answer(); });
+  scope_.Spawn(Work());
+  scope_.Spawn(Beat());
+}
+
+Task<void> ShardMaster::Close() {
+  answering_ = {};
+  co_await scope_.Close();
+}
+
+// --- At work ---
+
+bool ShardMaster::AtWork() const {
+  const std::shared_ptr<paxos::Group> first = host_->FindGroup(kFirstShard);
+  return first != nullptr && first->leading();
+}
+
+Task<void> ShardMaster::Work() {
+  runtime::Duration pause = options_.look_again;
+  runtime::Duration looked(0);
+  while ((co_await Rest(pause, looked)).ok()) {
+    pause = options_.look_again;
+    const MonotonicTime began = Now();
+    if (!AtWork()) {
+      under_way_.clear();
+      loads_ = {};
+    } else if (!co_await LookAfterAll()) {
+      pause = options_.look_every;
+    }
+    looked = Now() - began;
+  }
+}
+
+Task<absl::Status> ShardMaster::Rest(runtime::Duration pause, runtime::Duration looked) {
+  // What ends at about the same time is looked after together, and whoever has many shards is not asked all the time.
+  constexpr int kTimesAsLong = 4;
+  const runtime::Duration least =
+      std::min(pause, std::max(options_.look_soon, kTimesAsLong * looked));
+  const auto stepped = [](runtime::Event* event) -> Task<absl::Status> {
+    co_return co_await event->Wait();
+  };
+  (co_await runtime::WithTimeout(pause - least, stepped(&stepped_))).IgnoreError();
+  const absl::Status rested = co_await runtime::SleepFor(least);
+  stepped_.Reset();
+  co_return rested;
+}
+
+Task<bool> ShardMaster::LookAfterAll() {
+  absl::StatusOr<Picture> picture = co_await TakeWholePicture();
+  if (!picture.ok()) co_return true;
+  JudgeNodes(&*picture);
+  loads_.Complete(&*picture);
+  std::vector<Picture::Move> done;
+  for (const Picture::Move& move : picture->moves) {
+    if (HasCome(*picture, move)) done.push_back(move);
+  }
+  if (!done.empty()) co_await EndMoves(std::move(done));
+  std::vector<Order> orders = Decide(*picture);
+  const bool something = !orders.empty();
+  BeginOrders(std::move(orders), *picture);
+  co_return something;
+}
+
+void ShardMaster::BeginOrders(std::vector<Order> orders, const Picture& picture) {
+  if (scope_.closed()) return;  // While it looked at the cluster.
+  std::set<OrderKey> wanted;
+  for (const Order& order : orders) wanted.emplace(order.group, order.kind);
+  std::erase_if(under_way_, [&wanted](const auto& one) {
+    return !one.second.waits && !wanted.contains(one.first);
+  });
+  std::map<GroupId, NodeId> leaders;
+  for (const Picture::Shard& shard : picture.shards) leaders[shard.group] = shard.leader;
+  for (Order& order : orders) {
+    const auto [found, added] = under_way_.try_emplace({order.group, order.kind});
+    UnderWay& one = found->second;
+    if (!added && (one.waits || Now() < one.again_at)) continue;
+    const std::string said = one.operation.state();
+    one.waits = true;
+    one.operation = ToOperation(order, world_.clocks().Realtime());
+    one.operation.set_state(said);
+    const NodeId leader = leaders[order.group];
+    scope_.Spawn(CarryOut(std::move(order), leader));
+  }
+}
+
+Task<void> ShardMaster::CarryOut(Order order, NodeId leader) {
+  const OrderKey key(order.group, order.kind);
+  const absl::Status done = co_await Give(order, leader);
+  const auto found = under_way_.find(key);
+  if (found == under_way_.end()) co_return;
+  if (done.ok()) {
+    under_way_.erase(found);
+    if (order.kind == Order::Kind::kAddLearner || order.kind == Order::Kind::kPromote) {
+      stepped_.Set();
+    }
+    co_return;
+  }
+  UnderWay& one = found->second;
+  one.waits = false;
+  // Who has to catch up is asked again at once: the question itself takes a while. And a leader that is to go has
+  // handed over first.
+  const bool at_once = order.kind == Order::Kind::kPromote ||
+                       (order.kind == Order::Kind::kRemove && order.node == leader);
+  one.again_at = Now() + (at_once ? runtime::Duration(0) : options_.refused_pause);
+  // Said once, however often it is tried.
+  if (one.operation.state() == done.message()) co_return;
+  one.operation.set_state(std::string(done.message()));
+  world_.log().Write(runtime::Severity::kInfo, "server.order_refused",
+                     {{"order", one.operation.order()},
+                      {"reason", one.operation.reason()},
+                      {"why", done.message()}});
+}
+
+Task<void> ShardMaster::EndMoves(std::vector<Picture::Move> done) {
+  const auto is_done = [&done](const wire::ShardWishes::Move& move) {
+    return std::ranges::any_of(done, [&move](const Picture::Move& one) {
+      return one.group.value() == move.group() && one.from.value() == move.from();
+    });
+  };
+  const absl::Status changed = co_await rows_.ChangeWishes([&is_done](wire::ShardWishes* wishes) {
+    auto* const moves = wishes->mutable_moves();
+    moves->erase(std::remove_if(moves->begin(), moves->end(), is_done), moves->end());
+    return absl::OkStatus();
+  });
+  changed.IgnoreError();  // The next look finds them again.
+}
+
+// --- Orders ---
+
+Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(Order order) {
+  std::vector<cluster::ShardRecord> shards(1);
+  shards[0].descriptor.range.start = order.at;
+  const GroupId used = directory_.known().shards().rbegin()->first;
+  const txn::Gateway::Body body = [used, &shards](txn::Transaction* transaction) {
+    return cluster::TakeShardNumbers(transaction, used, &shards);
+  };
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
+  co_return shards[0].group;
+}
+
+Task<absl::Status> ShardMaster::Give(Order order, NodeId leader) {
+  wire::Operation operation = ToOperation(order, world_.clocks().Realtime());
+  if (order.kind == Order::Kind::kSplit) {
+    CO_ASSIGN_OR_RETURN(order.other, co_await TakeNumber(order));
+  }
+  CO_RETURN_IF_ERROR((co_await runtime::Call(&world_.network(), cluster::kChange, leader,
+                                             ToRequest(order), options_.change_timeout))
+                         .status());
+  world_.log().Write(runtime::Severity::kInfo, "server.order_done",
+                     {{"order", operation.order()}, {"reason", operation.reason()}});
+  operation.set_ended(world_.clocks().Realtime().nanoseconds());
+  operation.set_state("done");
+  // It is done, whether that can be written down or not.
+  (co_await rows_.Record(std::move(operation))).IgnoreError();
+  co_return absl::OkStatus();
+}
+
+bool ShardMaster::Knows(GroupId group) const {
+  const auto& shards = directory_.known().shards();
+  const auto found = shards.find(group);
+  return found != shards.end() && !found->second.descriptor.range.empty();
+}
+
+Task<absl::Status> ShardMaster::RemoveNode(NodeId node) {
+  // Written down first: nodes tell it each other, and whoever was asked may go before it has told anybody.
+  CO_RETURN_IF_ERROR(co_await rows_.ChangeWishes([node](wire::ShardWishes* wishes) {
+    auto* const drained = wishes->mutable_drained();
+    drained->erase(std::remove(drained->begin(), drained->end(), node.value()), drained->end());
+    wishes->add_removed(node.value());
+    return absl::OkStatus();
+  }));
+  directory_.Remove(node);
+  world_.log().Write(runtime::Severity::kInfo, "server.node_removed", {{"node", node.value()}});
+  co_return absl::OkStatus();
+}
+
+// --- Pictures ---
+
+Task<absl::StatusOr<wire::LeadsReply>> ShardMaster::AskLeads(NodeId node) {
+  co_return co_await runtime::Call(&world_.network(), cluster::kLeads, node, wire::LeadsRequest(),
+                                   options_.call_timeout);
+}
+
+Task<Picture> ShardMaster::TakePicture() {
+  std::vector<NodeId> nodes;
+  std::vector<Task<absl::StatusOr<wire::LeadsReply>>> asking;
+  for (const auto& [node, record] : directory_.known().nodes()) {
+    nodes.push_back(node);
+    asking.push_back(AskLeads(node));
+  }
+  const std::vector<absl::StatusOr<wire::LeadsReply>> replies =
+      co_await runtime::WhenAll(std::move(asking));
+  Picture picture{.rules = options_.rules, .requests_max = options_.requests_max};
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    const auto record = directory_.known().nodes().find(nodes[i]);
+    if (record == directory_.known().nodes().end()) continue;  // It was removed just now.
+    const bool answers = replies[i].ok();
+    picture.nodes.push_back(
+        {.node = nodes[i],
+         .zone = record->second.zone,
+         .standing = answers ? Picture::Standing::kAlive : Picture::Standing::kSilent});
+    if (!answers) continue;
+    for (const wire::LeadsReply::Led& led : replies[i]->shards()) {
+      const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());
+      if (!shard.ok()) continue;
+      directory_.Learn(*shard);
+      if (shard->descriptor.range.empty()) continue;  // It has given its keys away, and will end.
+      picture.shards.push_back({.group = shard->group,
+                                .range = shard->descriptor.range,
+                                .generation = shard->descriptor.generation,
+                                .configuration = shard->configuration,
+                                .configured_at = shard->configured_at,
+                                .leader = nodes[i],
+                                .load = Decode(led.load()),
+                                .absent = {led.absent().begin(), led.absent().end()}});
+    }
+  }
+  std::ranges::sort(picture.shards, {}, [](const Picture::Shard& shard) {
+    return std::tie(shard.range.start, shard.group);
+  });
+  co_return picture;
+}
+
+Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> catalog, co_await catalog_());
+  CO_ASSIGN_OR_RETURN(const wire::ShardWishes wishes, co_await rows_.ReadWishes());
+  replace_after_ = wishes.replace_after() == 0 ? options_.replace_after
+                                               : runtime::Duration(wishes.replace_after());
+  for (const uint32_t node : wishes.removed()) directory_.Remove(NodeId(node));
+  Picture picture = co_await TakePicture();
+  AddWants(wishes, *catalog, &picture);
+  co_return picture;
+}
+
+// --- Health ---
+
+Task<void> ShardMaster::Beat() {
+  while ((co_await runtime::SleepFor(options_.beat_every)).ok()) {
+    if (!AtWork()) {
+      health_.clear();
+      continue;
+    }
+    for (const auto& [node, record] : directory_.known().nodes()) {
+      if (node == world_.node()) continue;
+      Health& health =
+          health_.try_emplace(node, Health{.detector = FailureDetector(options_.beat_every, Now())})
+              .first->second;
+      if (!std::exchange(health.asking, true)) scope_.Spawn(AskHealth(node));
+    }
+  }
+}
+
+Task<void> ShardMaster::AskHealth(NodeId node) {
+  // Who is slow answers late, and is learned to be slow.
+  const bool answered =
+      (co_await runtime::Call(&world_.network(), cluster::kHealth, node, wire::HealthRequest(),
+                              10 * options_.beat_every, runtime::Lane::kShared))
+          .ok();
+  const auto health = health_.find(node);
+  if (health == health_.end()) co_return;
+  health->second.asking = false;
+  if (!answered) co_return;
+  health->second.detector.Heard(Now());
+  health->second.heard = true;
+}
+
+void ShardMaster::JudgeNodes(Picture* picture) const {
+  for (Picture::Node& node : picture->nodes) {
+    const auto found = health_.find(node.node);
+    if (node.standing == Picture::Standing::kAlive || found == health_.end()) continue;
+    const Health& health = found->second;
+    if (health.detector.silence(Now()) >= replace_after_) {
+      node.standing = Picture::Standing::kGone;
+    } else if (health.heard && health.detector.Phi(Now()) < kSilentPhi) {
+      node.standing = Picture::Standing::kAlive;
+    }
+  }
+}
+
+Task<absl::StatusOr<wire::HealthReply>> ShardMaster::Answer() {
+  wire::HealthReply reply;
+  for (const auto& [node, health] : health_) {
+    wire::HealthReply::Suspicion* const suspicion = reply.add_suspicions();
+    suspicion->set_node(node.value());
+    suspicion->set_phi(health.detector.Phi(Now()));
+  }
+  for (const auto& [key, one] : under_way_) *reply.add_operations() = one.operation;
+  co_return reply;
+}
+
+}  // namespace shardmaster

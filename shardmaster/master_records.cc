@@ -1,0 +1,77 @@
+#include "shardmaster/master_records.h"
+
+namespace shardmaster {
+
+namespace {
+
+wire::ChangeRequest::Kind Encode(Order::Kind kind) {
+  switch (kind) {
+    case Order::Kind::kAddLearner:
+      return wire::ChangeRequest::ADD_LEARNER;
+    case Order::Kind::kPromote:
+      return wire::ChangeRequest::PROMOTE;
+    case Order::Kind::kRemove:
+      return wire::ChangeRequest::REMOVE;
+    case Order::Kind::kLead:
+      return wire::ChangeRequest::LEAD;
+    case Order::Kind::kSplit:
+      return wire::ChangeRequest::SPLIT;
+    case Order::Kind::kMerge:
+      return wire::ChangeRequest::MERGE;
+  }
+  return wire::ChangeRequest::LEAD;
+}
+
+}  // namespace
+
+void Encode(const ShardLoad& load, wire::Load* out) {
+  out->set_requests(load.requests);
+  out->set_writes(load.writes);
+  out->set_bytes(load.bytes);
+  out->set_middle(load.middle);
+  out->set_half(load.half);
+  out->set_why_whole(load.why_whole);
+  out->set_settled(load.settled);
+  out->set_sized(load.sized);
+  for (const storage::Key& key : load.eighths) out->add_eighths(key);
+}
+
+ShardLoad Decode(const wire::Load& in) {
+  return {.requests = in.requests(),
+          .writes = in.writes(),
+          .bytes = in.bytes(),
+          .settled = in.settled(),
+          .sized = in.sized(),
+          .middle = in.middle(),
+          .half = in.half(),
+          .eighths = {in.eighths().begin(), in.eighths().end()},
+          .why_whole = in.why_whole()};
+}
+
+wire::ChangeRequest ToRequest(const Order& order) {
+  wire::ChangeRequest request;
+  request.set_kind(Encode(order.kind));
+  request.set_group(order.group.value());
+  request.set_node(order.node.value());
+  request.set_replica(order.replica.value());
+  request.set_generation(order.generation);
+  request.set_key(order.at);
+  request.set_other(order.other.value());
+  request.set_other_generation(order.other_generation);
+  request.set_configured_at(order.configured_at.value());
+  return request;
+}
+
+wire::Operation ToOperation(const Order& order, runtime::Timestamp began) {
+  wire::Operation operation;
+  operation.set_kind(KindName(order.kind));
+  operation.set_group(order.group.value());
+  operation.set_node(order.node.value());
+  operation.set_order(ToText(order));
+  operation.set_at(order.at);
+  operation.set_reason(order.reason);
+  operation.set_began(began.nanoseconds());
+  return operation;
+}
+
+}  // namespace shardmaster

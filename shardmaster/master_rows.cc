@@ -1,0 +1,103 @@
+#include "shardmaster/master_rows.h"
+
+#include <memory>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "storage/key_encoding.h"
+
+namespace shardmaster {
+
+using runtime::Task;
+using Operation = MasterRows::Operation;
+using Wishes = MasterRows::Wishes;
+
+namespace {
+
+constexpr uint64_t kOperationsMax = 1000;
+
+txn::Key WishesKey() { return sql::SystemPrefix(sql::SystemRows::kShardWishes); }
+txn::Key OperationKey(uint64_t number) {
+  return sql::SystemKey(sql::SystemRows::kOperations, number);
+}
+storage::KeyRange OperationRange() {
+  return storage::PrefixRange(sql::SystemPrefix(sql::SystemRows::kOperations));
+}
+
+template <typename Message>
+absl::StatusOr<Message> Parse(const std::string& value) {
+  Message message;
+  if (message.ParseFromString(value)) return message;
+  return absl::DataLossError("a row of the shard master cannot be read");
+}
+
+absl::StatusOr<Wishes> ParseWishes(const txn::Values& values) {
+  return values.at(0) ? Parse<Wishes>(*values[0]) : Wishes();
+}
+
+Task<absl::Status> Change(txn::Transaction* transaction,
+                          const std::function<absl::Status(Wishes*)>* change) {
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await transaction->Get({WishesKey()}, txn::LockMode::kExclusive));
+  CO_ASSIGN_OR_RETURN(Wishes wishes, ParseWishes(values));
+  CO_RETURN_IF_ERROR((*change)(&wishes));
+  co_return transaction->Put(WishesKey(), wishes.SerializeAsString());
+}
+
+Task<absl::Status> Append(txn::Transaction* transaction, Operation operation) {
+  CO_ASSIGN_OR_RETURN(
+      const txn::ScanPage last,
+      co_await transaction->Scan({.range = OperationRange(), .backward = true, .rows_max = 1},
+                                 txn::LockMode::kExclusive));
+  uint64_t number = 1;
+  if (!last.rows.empty()) {
+    CO_ASSIGN_OR_RETURN(const Operation newest, Parse<Operation>(last.rows[0].value));
+    number = newest.number() + 1;
+  }
+  operation.set_number(number);
+  if (number > kOperationsMax) {
+    CO_RETURN_IF_ERROR(transaction->Delete(OperationKey(number - kOperationsMax)));
+  }
+  CO_RETURN_IF_ERROR(transaction->Put(sql::SystemPrefix(sql::SystemRows::kLast), ""));
+  co_return transaction->Put(OperationKey(number), operation.SerializeAsString());
+}
+
+}  // namespace
+
+Task<absl::StatusOr<Wishes>> MasterRows::ReadWishes() {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await reads->Get({WishesKey()}));
+  co_return ParseWishes(values);
+}
+
+Task<absl::Status> MasterRows::ChangeWishes(std::function<absl::Status(Wishes*)> change) {
+  const txn::Gateway::Body body = [&change](txn::Transaction* transaction) {
+    return Change(transaction, &change);
+  };
+  co_return (co_await gateway_.Run(body)).status();
+}
+
+Task<absl::StatusOr<std::vector<Operation>>> MasterRows::ReadOperations() {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
+  std::vector<Operation> operations;
+  std::optional<storage::KeyRange> rest = OperationRange();
+  while (rest) {
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan({.range = *rest}));
+    for (const txn::ScannedRow& row : page.rows) {
+      CO_ASSIGN_OR_RETURN(Operation operation, Parse<Operation>(row.value));
+      operations.push_back(std::move(operation));
+    }
+    rest = std::move(page.rest);
+  }
+  co_return operations;
+}
+
+Task<absl::Status> MasterRows::Record(Operation operation) {
+  const txn::Gateway::Body body = [&operation](txn::Transaction* transaction) {
+    return Append(transaction, operation);
+  };
+  co_return (co_await gateway_.Run(body)).status();
+}
+
+}  // namespace shardmaster

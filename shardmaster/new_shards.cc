@@ -1,0 +1,122 @@
+#include "shardmaster/new_shards.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cluster/calls.h"
+#include "cluster/records.h"
+#include "cluster/shard_numbers.h"
+#include "runtime/executor.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "runtime/world.h"
+#include "shardmaster/kernel/by_hand.h"
+#include "shardmaster/kernel/decide.h"
+#include "shardmaster/wants.h"
+#include "sql/types/error.h"
+
+namespace shardmaster {
+
+namespace wire = ::isochron::server;
+
+using runtime::NodeId;
+using runtime::Task;
+using storage::GroupId;
+
+namespace {
+
+constexpr runtime::Duration kTellTimeout = std::chrono::seconds(5);
+// Of which the nodes are told at a time.
+constexpr size_t kToldMax = 256;
+
+}  // namespace
+
+NewShards::NewShards(runtime::World* world, cluster::ShardDirectory* directory,
+                     txn::Gateway* gateway, ShardMaster* master, cluster::Founder* founder)
+    : world_(*world),
+      directory_(*directory),
+      gateway_(*gateway),
+      master_(*master),
+      founder_(*founder) {}
+
+void NewShards::Start(paxos::Host* host) {
+  host_ = host;
+  answering_ = runtime::Serve<wire::FoundRequest, wire::FoundReply>(
+      &world_.network(), cluster::kFound, &runtime::Executor::Current(),
+      [this](NodeId, wire::FoundRequest request) { return Answer(std::move(request)); });
+}
+
+Task<absl::Status> NewShards::Found(std::vector<storage::KeyRange> ranges) {
+  const Picture picture = co_await master_.TakePicture();
+  const std::vector<std::vector<NodeId>> places = PlaceNew(picture, ranges.size());
+  std::vector<cluster::ShardRecord> shards;
+  for (size_t i = 0; i < ranges.size(); ++i) {
+    if (places[i].empty()) co_return absl::UnavailableError("no node answers that could have it");
+    shards.push_back({.group = {},
+                      .descriptor = {.range = std::move(ranges[i]), .generation = 1},
+                      .configuration = paxos::Configuration::Initial(places[i])});
+  }
+  const GroupId used = directory_.known().shards().rbegin()->first;
+  const txn::Gateway::Body body = [used, &shards](txn::Transaction* transaction) {
+    return cluster::TakeShardNumbers(transaction, used, &shards);
+  };
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
+  for (size_t begin = 0; begin < shards.size(); begin += kToldMax) {
+    const size_t end = std::min(shards.size(), begin + kToldMax);
+    CO_RETURN_IF_ERROR(co_await TellAll({shards.begin() + static_cast<ptrdiff_t>(begin),
+                                         shards.begin() + static_cast<ptrdiff_t>(end)}));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> NewShards::TellAll(std::vector<cluster::ShardRecord> shards) {
+  std::vector<NodeId> nodes;
+  std::vector<Task<absl::Status>> telling;
+  for (const auto& [node, record] : directory_.known().nodes()) {
+    nodes.push_back(node);
+    telling.push_back(Tell(node, shards));
+  }
+  const std::vector<absl::Status> told = co_await runtime::WhenAll(std::move(telling));
+  for (const cluster::ShardRecord& shard : shards) {
+    size_t made = 0;
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      if (told[i].ok() && shard.configuration.FindNode(nodes[i]) != nullptr) ++made;
+    }
+    if (made >= shard.configuration.majority()) continue;
+    co_return absl::UnavailableError(
+        absl::StrCat("too few nodes answer for shard ", shard.group.value(), " to begin"));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> NewShards::Place(sql::TableId table, sql::TablePlacement placement) {
+  CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
+  co_return co_await master_.rows().ChangeWishes([&](MasterRows::Wishes* wishes) -> absl::Status {
+    const wire::ShardWishes::Table wish = ChangeTable(table, placement, wishes);
+    const absl::Status possible = CheckRules(picture, RulesOf(wish, picture.rules));
+    if (possible.ok()) return possible;
+    return sql::SqlError(sql::sqlstate::kInvalidParameter, possible.message());
+  });
+}
+
+Task<absl::Status> NewShards::Tell(NodeId node, std::vector<cluster::ShardRecord> shards) {
+  wire::FoundRequest request;
+  for (const cluster::ShardRecord& shard : shards) Encode(shard, request.add_shards());
+  co_return (co_await runtime::Call(&world_.network(), cluster::kFound, node, std::move(request),
+                                    kTellTimeout))
+      .status();
+}
+
+Task<absl::StatusOr<wire::FoundReply>> NewShards::Answer(wire::FoundRequest request) {
+  std::vector<cluster::ShardRecord> shards;
+  for (const wire::Shard& in : request.shards()) {
+    CO_ASSIGN_OR_RETURN(cluster::ShardRecord shard, cluster::Decode(in));
+    shards.push_back(std::move(shard));
+  }
+  CO_RETURN_IF_ERROR(co_await founder_.Make(host_, shards));
+  for (const cluster::ShardRecord& shard : shards) directory_.Learn(shard);
+  co_return wire::FoundReply();
+}
+
+}  // namespace shardmaster

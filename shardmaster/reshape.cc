@@ -1,0 +1,32 @@
+#include "shardmaster/reshape.h"
+
+#include <utility>
+
+#include "cluster/calls.h"
+
+namespace shardmaster {
+
+namespace wire = ::isochron::server;
+
+using runtime::Task;
+using storage::GroupId;
+
+bool ChangesKeys(const wire::ChangeRequest& request) {
+  return request.kind() == wire::ChangeRequest::SPLIT ||
+         request.kind() == wire::ChangeRequest::MERGE;
+}
+
+Task<absl::Status> Reshape(txn::ShardServer* shards, wire::ChangeRequest request) {
+  const GroupId group(request.group());
+  const GroupId other(request.other());
+  if (request.kind() == wire::ChangeRequest::MERGE) {
+    co_return co_await shards->Merge(group, {.generation = request.generation(),
+                                             .right = other,
+                                             .right_generation = request.other_generation()});
+  }
+  co_return co_await shards->Split(group, {.generation = request.generation(),
+                                           .at = std::move(*request.mutable_key()),
+                                           .child = other});
+}
+
+}  // namespace shardmaster

@@ -1,0 +1,110 @@
+#include "shardmaster/wants.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "sql/catalog/key_space.h"
+#include "sql/rows/row_family.h"
+#include "sql/schema/create_table.h"
+
+namespace shardmaster {
+
+using runtime::NodeId;
+using storage::GroupId;
+namespace wire = ::isochron::server;
+
+namespace {
+
+// Where shards may begin that a cluster was founded with: tables are spread over them by their ids, and a cluster
+// without any tables is to keep them.
+void AddFoundingCuts(std::vector<storage::Key>* cuts) {
+  for (const storage::KeyRange& range : sql::FoundingRanges(sql::kFoundingShardsMax)) {
+    cuts->push_back(range.end);
+  }
+}
+
+void AddTableCuts(const sql::Catalog& catalog, std::vector<storage::Key>* cuts) {
+  for (const std::shared_ptr<const sql::Table>& table : catalog.tables()) {
+    const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, *table);
+    // What cannot be read any more was written for other columns.
+    if (!ranges.ok()) continue;
+    for (const storage::KeyRange& range : *ranges) {
+      cuts->push_back(range.start);
+      cuts->push_back(range.end);
+    }
+  }
+}
+
+// A shard is cut between rows with all that is interleaved in them, or not at all.
+void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
+  ShardLoad& load = shard->load;
+  for (storage::Key& cut : load.eighths) cut = sql::FamilyStart(catalog, cut);
+  for (storage::Key* const cut : {&load.middle, &load.half}) {
+    if (cut->empty()) continue;
+    *cut = sql::FamilyStart(catalog, *cut);
+    if (*cut > shard->range.start) continue;
+    cut->clear();
+    load.why_whole = "half of it is one row with those that are interleaved there";
+  }
+}
+
+}  // namespace
+
+Rules RulesOf(const wire::ShardWishes::Table& wish, Rules all) {
+  if (wish.replicas() != 0) all.replicas = wish.replicas();
+  if (wish.zones_size() > 0) all.zones = {wish.zones().begin(), wish.zones().end()};
+  if (!wish.leader_zone().empty()) all.leader_zone = wish.leader_zone();
+  if (wish.max_shard_size() != 0) all.bytes_max = wish.max_shard_size();
+  if (wish.min_shard_size() != 0) all.bytes_min = wish.min_shard_size();
+  // Or else what was split would be merged again.
+  all.bytes_min = std::min(all.bytes_min, all.bytes_max / 2);
+  return all;
+}
+
+wire::ShardWishes::Table ChangeTable(sql::TableId table, const sql::TablePlacement& placement,
+                                     wire::ShardWishes* wishes) {
+  auto* const tables = wishes->mutable_tables();
+  auto found = std::find_if(tables->begin(), tables->end(),
+                            [table](const auto& wish) { return wish.table() == table.value(); });
+  wire::ShardWishes::Table* const wish = found == tables->end() ? tables->Add() : &*found;
+  wish->set_table(table.value());
+  if (placement.replicas) wish->set_replicas(*placement.replicas);
+  if (placement.zones) {
+    wish->clear_zones();
+    for (const std::string& zone : *placement.zones) wish->add_zones(zone);
+  }
+  if (placement.leader_zone) wish->set_leader_zone(*placement.leader_zone);
+  if (placement.min_shard_size) wish->set_min_shard_size(*placement.min_shard_size);
+  if (placement.max_shard_size) wish->set_max_shard_size(*placement.max_shard_size);
+  return *wish;
+}
+
+void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& catalog,
+              Picture* picture) {
+  if (wishes.replicas() != 0) picture->rules.replicas = wishes.replicas();
+  for (const uint32_t node : wishes.drained()) {
+    const auto found = std::ranges::find(picture->nodes, NodeId(node), &Picture::Node::node);
+    if (found != picture->nodes.end()) found->drained = true;
+  }
+  for (const auto& move : wishes.moves()) {
+    picture->moves.push_back({GroupId(move.group()), NodeId(move.from()), NodeId(move.to())});
+  }
+  for (Picture::Shard& shard : picture->shards) CutBetweenFamilies(catalog, &shard);
+  for (const wire::ShardWishes::Table& wish : wishes.tables()) {
+    const Rules rules = RulesOf(wish, picture->rules);
+    // It may have been dropped, or have nothing of its own any more.
+    if (catalog.FindTable(sql::TableId(wish.table())) == nullptr || rules == picture->rules)
+      continue;
+    picture->places.push_back({sql::TableRange(sql::TableId(wish.table())), rules});
+  }
+  std::ranges::sort(picture->places, {},
+                    [](const Picture::Place& place) { return place.range.start; });
+  std::vector<storage::Key>& cuts = picture->cuts;
+  cuts.assign(wishes.cuts().begin(), wishes.cuts().end());
+  AddFoundingCuts(&cuts);
+  AddTableCuts(catalog, &cuts);
+  std::sort(cuts.begin(), cuts.end());
+  cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
+}
+
+}  // namespace shardmaster

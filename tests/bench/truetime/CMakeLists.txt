@@ -1,1 +1,0 @@
-add_isochron_benchmark(truetime_bench SOURCES truetime_bench.cc LINK cluster_processes truetime runtime_real)

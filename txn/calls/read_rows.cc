@@ -1,0 +1,63 @@
+#include "txn/calls/read_rows.h"
+
+#include <utility>
+
+#include "runtime/status_macros.h"
+
+namespace txn {
+namespace {
+
+// As many are read in the time that two changes of threads take.
+constexpr size_t kFewRows = 16;
+
+void RunProgram(const RowProgram& program, storage::ScanResult* scanned) {
+  std::vector<ScannedRow> rows;
+  rows.reserve(scanned->rows.size());
+  for (storage::Row& row : scanned->rows) {
+    rows.push_back({std::move(row.key), std::move(row.value)});
+  }
+  scanned->rows.clear();
+  for (ScannedRow& row : program.Run(std::move(rows))) {
+    scanned->rows.push_back({std::move(row.key), {}, std::move(row.value)});
+  }
+}
+
+absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted) {
+  RowsFound found;
+  if (!wanted.get.empty()) {
+    ASSIGN_OR_RETURN(found.cells, read->Get(wanted.get));
+  }
+  if (wanted.scan) {
+    ASSIGN_OR_RETURN(found.scanned,
+                     read->Scan(wanted.scan->range,
+                                {.order = wanted.scan->backward ? storage::ScanOrder::kReverse
+                                                                : storage::ScanOrder::kForward,
+                                 .rows_max = wanted.scan->rows_max,
+                                 .bytes_max = wanted.scan->bytes_max}));
+    if (wanted.program != nullptr) RunProgram(*wanted.program, &found.scanned);
+  }
+  return found;
+}
+
+}  // namespace
+
+std::vector<KeyRange> RowsWanted::ranges() const {
+  std::vector<KeyRange> ranges;
+  ranges.reserve(get.size() + 1);
+  for (const Key& key : get) ranges.push_back(PointRange(key));
+  if (scan) ranges.push_back(scan->range);
+  return ranges;
+}
+
+runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,
+                                                  RowsWanted wanted) {
+  const bool few =
+      wanted.get.size() <= kFewRows && (!wanted.scan || wanted.scan->rows_max <= kFewRows);
+  auto shared =
+      std::make_shared<std::pair<ShardRead, RowsWanted>>(std::move(read), std::move(wanted));
+  co_return co_await runtime::RunBlocking(
+      blocking, [shared] { return ReadNow(&shared->first, shared->second); },
+      few ? runtime::Blocks::kSeldom : runtime::Blocks::kLong);
+}
+
+}  // namespace txn

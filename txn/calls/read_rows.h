@@ -1,0 +1,39 @@
+// What one request reads of a shard, keys or a range of them, and how: away from the loop.
+#ifndef TXN_CALLS_READ_ROWS_H_
+#define TXN_CALLS_READ_ROWS_H_
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "runtime/blocking.h"
+#include "runtime/task.h"
+#include "storage/view.h"
+#include "txn/calls/row_program.h"
+#include "txn/kernel/rows.h"
+#include "txn/shard/shard_read.h"
+
+namespace txn {
+
+struct RowsWanted {
+  std::vector<Key> get = {};
+  std::optional<ScanQuery> scan = {};
+  RowProgramPtr program = {};  // For what is scanned; null: it is wanted as it is.
+
+  // All keys that are looked at.
+  std::vector<KeyRange> ranges() const;
+  bool empty() const { return get.empty() && !scan; }
+};
+
+struct RowsFound {
+  std::vector<std::optional<storage::Cell>> cells = {};  // One for each key of `get`.
+  storage::ScanResult scanned = {};
+};
+
+runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,
+                                                  RowsWanted wanted);
+
+}  // namespace txn
+
+#endif  // TXN_CALLS_READ_ROWS_H_

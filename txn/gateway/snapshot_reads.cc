@@ -1,0 +1,187 @@
+#include "txn/gateway/snapshot_reads.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "txn/gateway/first_error.h"
+#include "txn/gateway/page_maker.h"
+#include "txn/gateway/session_errors.h"
+#include "txn/shard/refusal.h"
+
+namespace txn {
+
+using runtime::Duration;
+using runtime::Task;
+using runtime::Timestamp;
+using storage::GroupId;
+
+absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, bool alone) {
+  ReplicaRead read{.group = group};
+  if (!timestamp_ && bound_.kind == ReadBound::Kind::kAt) timestamp_ = bound_.timestamp;
+  if (!timestamp_ && bound_.kind == ReadBound::Kind::kStrong && bound_.single && alone) {
+    read.at = ReplicaRead::At::kNewest;
+    return read;
+  }
+  if (!timestamp_) {
+    ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
+    const Timestamp stale = now - std::max(bound_.staleness, Duration(0));
+    if (bound_.kind == ReadBound::Kind::kBounded) {
+      read.at = ReplicaRead::At::kAtLeast;
+      read.timestamp = stale;
+      return read;
+    }
+    timestamp_ = bound_.kind == ReadBound::Kind::kStale ? stale : now;
+  }
+  read.timestamp = *timestamp_;
+  return read;
+}
+
+Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, MonotonicTime deadline) {
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await core_.replicas().Read(std::move(read), deadline));
+  if (!timestamp_) timestamp_ = rows.timestamp;
+  co_return rows;
+}
+
+Task<absl::StatusOr<Values>> SnapshotReads::Get(std::vector<Key> keys) {
+  if (keys.size() == 1) return GetOne(std::move(keys.front()));
+  return GetAll(std::move(keys));
+}
+
+Task<absl::StatusOr<Values>> SnapshotReads::GetOne(Key key) {
+  const MonotonicTime deadline = core_.Deadline();
+  for (;;) {
+    const std::optional<ShardLocation> location = core_.map().Find(key);
+    if (!location) co_return ReadError(NoShard(PointRange(key)));
+    absl::StatusOr<ReplicaRead> read = ReadOf(location->group, /*alone=*/true);
+    if (!read.ok()) co_return ReadError(read.status());
+    read->wanted.get.push_back(key);
+    absl::StatusOr<ReplicaRows> found = co_await Read(*std::move(read), deadline);
+    if (IsWrongRange(found.status())) {
+      const absl::Status known = co_await core_.Refresh(location->group, found.status(), deadline);
+      if (!known.ok()) co_return ReadError(known);
+      continue;
+    }
+    if (!found.ok()) co_return ReadError(found.status());
+    Values values(1);
+    if (std::optional<storage::Cell>& cell = found->found.cells[0])
+      values[0] = std::move(cell->value);
+    co_return values;
+  }
+}
+
+Task<absl::StatusOr<Values>> SnapshotReads::GetAll(std::vector<Key> keys) {
+  Rows rows;
+  const absl::Status fetched =
+      co_await Fetch(std::set<Key>(keys.begin(), keys.end()), core_.Deadline(), &rows);
+  if (!fetched.ok()) co_return ReadError(fetched);
+  Values values;
+  values.reserve(keys.size());
+  for (const Key& key : keys) values.push_back(rows.at(key));
+  co_return values;
+}
+
+Task<absl::Status> SnapshotReads::Fetch(std::set<Key> keys, MonotonicTime deadline, Rows* rows) {
+  while (!keys.empty()) {
+    std::map<GroupId, std::vector<Key>> split;
+    for (const Key& key : keys) {
+      const std::optional<ShardLocation> location = core_.map().Find(key);
+      if (!location) co_return NoShard(PointRange(key));
+      split[location->group].push_back(key);
+    }
+    std::vector<Task<absl::Status>> tasks;
+    for (auto& [group, its_keys] : split) {
+      CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(group, split.size() == 1));
+      read.wanted.get = std::move(its_keys);
+      tasks.push_back(FetchFrom(std::move(read), deadline, rows, &keys));
+      // The others are read at the timestamp that this one finds.
+      if (!timestamp_) break;
+    }
+    CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> SnapshotReads::FetchFrom(ReplicaRead read, MonotonicTime deadline, Rows* rows,
+                                            std::set<Key>* missing) {
+  absl::StatusOr<ReplicaRows> found = co_await Read(read, deadline);
+  // Their keys are asked for again, wherever they are then.
+  if (IsWrongRange(found.status())) {
+    co_return co_await core_.Refresh(read.group, found.status(), deadline);
+  }
+  CO_RETURN_IF_ERROR(found.status());
+  for (size_t i = 0; i < read.wanted.get.size(); ++i) {
+    std::optional<storage::Cell>& cell = found->found.cells[i];
+    missing->erase(read.wanted.get[i]);
+    std::optional<std::string>& value = (*rows)[std::move(read.wanted.get[i])];
+    if (cell) value = std::move(cell->value);
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<SnapshotReads::Stretch>> SnapshotReads::ReadStretch(ScanQuery query,
+                                                                        RowProgramPtr program,
+                                                                        bool alone,
+                                                                        MonotonicTime deadline) {
+  const KeyRange left = query.range;
+  for (;;) {
+    const std::optional<ShardLocation> location =
+        query.backward ? core_.map().FindBelow(left.end) : core_.map().Find(left.start);
+    if (!location) co_return ReadError(NoShard(left));
+    query.range = Intersection(left, location->range);
+    CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(location->group, alone && query.range == left));
+    read.wanted = {.scan = query, .program = program};
+    absl::StatusOr<ReplicaRows> found = co_await Read(std::move(read), deadline);
+    if (IsWrongRange(found.status())) {
+      const absl::Status known = co_await core_.Refresh(location->group, found.status(), deadline);
+      if (!known.ok()) co_return ReadError(known);
+      continue;
+    }
+    if (!found.ok()) co_return ReadError(found.status());
+    Stretch stretch{.range = std::move(query.range), .rest = std::move(found->found.scanned.rest)};
+    stretch.rows.reserve(found->found.scanned.rows.size());
+    for (storage::Row& row : found->found.scanned.rows) {
+      stretch.rows.push_back({std::move(row.key), std::move(row.value)});
+    }
+    co_return stretch;
+  }
+}
+
+Task<absl::StatusOr<ScanPage>> SnapshotReads::Scan(ScanQuery query) {
+  const MonotonicTime deadline = core_.Deadline();
+  const WriteBuffer no_writes(0);
+  PageMaker page(query, &no_writes);
+  while (!page.done()) {
+    const ScanQuery next{.range = page.left(),
+                         .backward = query.backward,
+                         .rows_max = page.rows_wanted(),
+                         .bytes_max = page.bytes_wanted()};
+    CO_ASSIGN_OR_RETURN(Stretch stretch,
+                        co_await ReadStretch(next, nullptr, next.range == query.range, deadline));
+    page.Add(stretch.range, std::move(stretch.rows), stretch.rest);
+  }
+  co_return page.Take();
+}
+
+Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgramPtr program) {
+  if (query.range.empty()) co_return ScanPage();
+  KeyRange left = query.range;
+  const bool backward = query.backward;
+  CO_ASSIGN_OR_RETURN(Stretch stretch, co_await ReadStretch(std::move(query), std::move(program),
+                                                            /*alone=*/true, core_.Deadline()));
+  ScanPage page;
+  page.rows = std::move(stretch.rows);
+  // What the shard has left, and what lies beyond it.
+  const std::optional<KeyRange>& rest = stretch.rest;
+  const bool whole = backward ? stretch.range.start == left.start : stretch.range.end == left.end;
+  if (!rest && whole) co_return page;
+  if (backward) {
+    left.end = rest ? rest->end : stretch.range.start;
+  } else {
+    left.start = rest ? rest->start : stretch.range.end;
+  }
+  page.rest = std::move(left);
+  co_return page;
+}
+
+}  // namespace txn

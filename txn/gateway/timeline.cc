@@ -1,0 +1,63 @@
+#include "txn/gateway/timeline.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace txn {
+
+using runtime::Duration;
+using runtime::MonotonicTime;
+
+const char* StepName(TimelineStep::Kind kind) {
+  using enum TimelineStep::Kind;
+  switch (kind) {
+    case kSession:
+      return "session";
+    case kLockWait:
+      return "lock wait";
+    case kRead:
+      return "read";
+    case kLock:
+      return "lock writes";
+    case kPrepare:
+      return "prepare";
+    case kReplication:
+      return "replication";
+    case kCommitWait:
+      return "commit wait";
+    case kApply:
+      return "apply";
+    case kWay:
+      return "messages";
+    case kWholeCommitWait:
+      return "whole commit wait";
+    case kSave:
+      return "leader's disk";
+  }
+  return "?";
+}
+
+void Timeline::Spend(TimelineStep::Kind kind, MonotonicTime now, storage::GroupId group) {
+  Add(kind, now - end_, now, group);
+}
+
+void Timeline::Add(TimelineStep::Kind kind, Duration length, MonotonicTime now,
+                   storage::GroupId group, std::string detail) {
+  length = std::min(length, now - end_);
+  if (length <= Duration(0)) return;
+  steps_.push_back({.kind = kind,
+                    .begin = end_ - begin_,
+                    .length = length,
+                    .group = group,
+                    .detail = std::move(detail)});
+  end_ = end_ + length;
+}
+
+void Timeline::AddBeside(TimelineStep::Kind kind, Duration before, Duration length,
+                         storage::GroupId group) {
+  if (length <= Duration(0)) return;
+  steps_.push_back(
+      {.kind = kind, .begin = end_ - begin_ - before, .length = length, .group = group});
+}
+
+}  // namespace txn

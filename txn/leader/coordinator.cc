@@ -1,0 +1,258 @@
+#include "txn/leader/coordinator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/experiments.h"
+#include "runtime/status_macros.h"
+#include "txn/calls/call_parts.h"
+#include "txn/leader/commitment.h"
+
+namespace txn {
+
+namespace proto = ::isochron::txn;
+
+using runtime::Duration;
+using runtime::Task;
+using runtime::Timestamp;
+using storage::GroupId;
+
+Coordinator::Coordinator(const ShardContext* context, GroupId group, Participant* participant,
+                         runtime::TaskScope* scope)
+    : context_(*context),
+      group_(group),
+      participant_(*participant),
+      scope_(*scope),
+      commit_waits_(!context->world.experiments().Without("TX-COMMIT-WAIT")),
+      sender_(context, scope) {}
+Coordinator::~Coordinator() = default;
+
+// --- The lead ---
+
+void Coordinator::Begin(ShardMachine* machine) {
+  End();
+  for (const auto& [id, participants] : machine->waiting()) {
+    const absl::StatusOr<std::optional<Outcome>> outcome = machine->OutcomeOf(id);
+    // What cannot be read now is asked for by who is in doubt.
+    if (outcome.ok() && *outcome) sender_.Add(id, **outcome, participants);
+  }
+}
+
+void Coordinator::End() {
+  sender_.End();
+  for (const auto& [id, commit] : std::exchange(commits_, {})) {
+    commit->refused = absl::StrCat("group ", group_.value(), " changed its leader");
+    commit->changed.Raise();
+  }
+}
+
+void Coordinator::HasEnded(const Ended& ended, const ShardMachine& machine) {
+  const auto waiting = machine.waiting().find(ended.id);
+  if (waiting != machine.waiting().end()) sender_.Add(ended.id, ended.outcome, waiting->second);
+}
+
+void Coordinator::RunPeriodicWork(const GroupPtr& group) {
+  if (!participant_.ballot()) return;
+  // Reports of commits that nobody will ask for.
+  std::erase_if(commits_, [this](const auto& one) {
+    return !one.second->asked && !participant_.IsOpen(one.first);
+  });
+  for (const auto& [id, prepared] : MachineOf(group).prepared().entries()) {
+    if (prepared->coordinator == group_) UnderWay(group, id);
+  }
+  if (std::vector<TransactionId> delivered = sender_.TakeDelivered(); !delivered.empty()) {
+    scope_.Spawn(ProposeForget(group, std::move(delivered)));
+  }
+  const std::optional<Trim> trim = MachineOf(group).TrimDue();
+  if (trim && !std::exchange(trimming_, true)) scope_.Spawn(ProposeTrim(group, *trim));
+  if (MachineOf(group).CloseDue() && !std::exchange(closing_, true)) {
+    scope_.Spawn(ProposeClose(group));
+  }
+}
+
+Task<void> Coordinator::ProposeForget(GroupPtr group, std::vector<TransactionId> ids) {
+  std::sort(ids.begin(), ids.end());
+  const absl::Status done =
+      (co_await group->Propose(EncodeCommand(Forget{ids}), Timestamp::Min())).status();
+  // The next leader tells the participants again.
+  if (!done.ok() && participant_.ballot()) sender_.GiveBack(std::move(ids));
+}
+
+Task<void> Coordinator::ProposeTrim(GroupPtr group, Trim trim) {
+  (co_await group->Propose(EncodeCommand(trim), Timestamp::Min())).IgnoreError();
+  trimming_ = false;
+}
+
+Task<void> Coordinator::ProposeClose(GroupPtr group) {
+  (co_await group->Propose(EncodeCommand(Close()), Timestamp::Min())).status().IgnoreError();
+  closing_ = false;
+}
+
+// --- A commit ---
+
+Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group,
+                                                             proto::CommitRequest request) {
+  const TransactionId id = wire::Decode(request.id());
+  CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
+  proto::CommitReply reply;
+  if (known && known->committed) {
+    reply.set_timestamp(known->committed->nanoseconds());
+    co_return reply;
+  }
+  if (known) co_return Refuse(Refusal::Kind::kAborted, known->why);
+  CommitmentPtr commit = UnderWay(group, id);
+  if (commit == nullptr && MachineOf(group).TooOld(id)) {
+    co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+  }
+  if (commit == nullptr) {
+    const absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
+    absl::StatusOr<CommitmentPtr> begun = BeginCommit(group, std::move(request));
+    const bool final = absl::IsAborted(begun.status()) || absl::IsResourceExhausted(begun.status());
+    if (writers.ok() && !writers->empty() && final) {
+      // They may be prepared already, and keep others from their keys until they hear of it.
+      scope_.Spawn(TellOfAbort(group, id, std::string(begun.status().message()), *writers));
+    }
+    CO_RETURN_IF_ERROR(begun.status());
+    commit = *std::move(begun);
+  }
+  if (const absl::Status waited = co_await commit->done.Wait(); !waited.ok()) {
+    // It goes on.
+    co_return Refuse(Refusal::Kind::kUnknown, waited.message());
+  }
+  CO_RETURN_IF_ERROR(commit->result.status());
+  reply.set_timestamp(commit->result->nanoseconds());
+  if (commit->timed) *reply.mutable_times() = commit->times;
+  co_return reply;
+}
+
+Coordinator::CommitmentPtr Coordinator::UnderWay(const GroupPtr& group, const TransactionId& id) {
+  const auto found = commits_.find(id);
+  if (found != commits_.end() && found->second->asked) return found->second;
+  const auto& prepared = MachineOf(group).prepared().entries();
+  const auto left = prepared.find(id);
+  if (!participant_.ballot() || left == prepared.end() || left->second->coordinator != group_) {
+    return nullptr;
+  }
+  const auto commit = std::make_shared<Commitment>();
+  commit->attempt = {.id = id, .age = left->second->age};
+  commit->ballot = *participant_.ballot();
+  commit->asked = true;
+  commit->writers = left->second->participants;
+  commit->reports[group_] = {left->second->timestamp, left->second->valid_through};
+  // Its client may have been told that it has committed.
+  commit->decided = true;
+  commits_[id] = commit;
+  scope_.Spawn(ResolveInherited(group, commit));
+  return commit;
+}
+
+absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupPtr& group,
+                                                                    proto::CommitRequest request) {
+  const Attempt attempt = AttemptOf(request);
+  RETURN_IF_ERROR(participant_.Enter(group, attempt));
+  CommitmentPtr& commit = commits_[attempt.id];
+  if (commit == nullptr) commit = std::make_shared<Commitment>();
+  const CommitmentPtr begun = commit;
+  const auto refuse = [&](Refusal::Kind kind, absl::string_view why) {
+    commits_.erase(attempt.id);
+    return Refuse(kind, why);
+  };
+  const size_t commits_max = context_.options.coordinator.commits_max;
+  if (commits_.size() > commits_max || sender_.size() > commits_max) {
+    return refuse(Refusal::Kind::kOverloaded,
+                  absl::StrCat("group ", group_.value(), " has too many commits under way"));
+  }
+  absl::StatusOr<std::vector<Write>> writes = wire::Decode(request.mutable_writes());
+  absl::StatusOr<std::vector<Lock>> locks = wire::Decode(request.locks());
+  absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
+  absl::StatusOr<std::vector<GroupId>> readers = wire::Decode(request.readers());
+  const bool readable = writes.ok() && locks.ok() && writers.ok() && readers.ok();
+  const auto names_this = [this](const std::vector<GroupId>& groups) {
+    return std::find(groups.begin(), groups.end(), group_) != groups.end();
+  };
+  if (!readable || writes->empty() || names_this(*writers) || names_this(*readers))
+    return refuse(Refusal::Kind::kInvalid, "no such commit");
+  // A transaction that waits for a lock must not be prepared elsewhere.
+  if (!locks->empty() && !(writers->empty() && readers->empty())) {
+    return refuse(Refusal::Kind::kInvalid, "locks are to be taken before a commit over groups");
+  }
+  begun->asked = true;
+  begun->attempt = attempt;
+  begun->ballot = *participant_.ballot();
+  begun->writes = *std::move(writes);
+  begun->locks = *std::move(locks);
+  begun->wait_max = Duration(request.wait_max());
+  begun->writers = *std::move(writers);
+  begun->readers = *std::move(readers);
+  if (request.commit_by() != 0) begun->commit_by = Timestamp(request.commit_by());
+  begun->timed = request.timed();
+  // It goes on when the gateway has gone.
+  scope_.Spawn(RunCommit(group, begun));
+  return begun;
+}
+
+// --- Reports, and outcomes ---
+
+Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
+                                                             proto::ReportRequest request) {
+  const TransactionId id = wire::Decode(request.id());
+  CO_ASSIGN_OR_RETURN(std::optional<Outcome> outcome, OutcomeAt(group, id));
+  proto::ReportReply reply;
+  const bool open = participant_.ballot() && participant_.IsOpen(id);
+  if (!outcome && request.in_doubt() && !open) {
+    // Nobody is committing it here, and nobody will (TX-2PC).
+    CO_ASSIGN_OR_RETURN(outcome, co_await OutcomeFor(group, id, "", {}));
+  }
+  if (outcome) {
+    wire::Encode(*outcome, reply.mutable_outcome());
+    co_return reply;
+  }
+  // Who sent it here is to try again: the leader waits for it.
+  if (!request.in_doubt()) CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
+  if (request.in_doubt() || !open) co_return reply;
+  CommitmentPtr& commit = commits_[id];
+  if (commit == nullptr) commit = std::make_shared<Commitment>();
+  if (request.refused().empty()) {
+    commit->reports[GroupId(request.participant())] = {
+        .timestamp = Timestamp(request.timestamp()),
+        .guarded_until = Timestamp(request.guarded_until())};
+  } else {
+    commit->refused = request.refused();
+  }
+  commit->changed.Raise();
+  co_return reply;
+}
+
+Task<absl::StatusOr<proto::ConcludeReply>> Coordinator::Conclude(GroupPtr group,
+                                                                 proto::ConcludeRequest request) {
+  const TransactionId id = wire::Decode(request.id());
+  CO_ASSIGN_OR_RETURN(std::vector<GroupId> participants, wire::Decode(request.participants()));
+  CO_ASSIGN_OR_RETURN(const Outcome outcome,
+                      co_await OutcomeFor(group, id, std::move(*request.mutable_give_up()),
+                                          std::move(participants)));
+  proto::ConcludeReply reply;
+  wire::Encode(outcome, reply.mutable_outcome());
+  co_return reply;
+}
+
+Task<absl::StatusOr<Outcome>> Coordinator::OutcomeFor(GroupPtr group, TransactionId id,
+                                                      std::string give_up,
+                                                      std::vector<GroupId> participants) {
+  CO_ASSIGN_OR_RETURN(std::optional<Outcome> known, OutcomeAt(group, id));
+  if (known) co_return *std::move(known);
+  if (const CommitmentPtr commit = UnderWay(group, id); commit != nullptr) {
+    if (!give_up.empty() && !commit->decided) {
+      if (!commit->refused) commit->refused = give_up;
+      commit->changed.Raise();
+    }
+    CO_RETURN_IF_ERROR(co_await commit->done.Wait());
+    if (commit->result.ok()) co_return Outcome::Committed(*commit->result);
+    // An abort may not be in the log; then it is now, so that it stays the answer.
+    give_up = std::string(commit->result.status().message());
+  }
+  if (give_up.empty()) give_up = "nobody was committing it when its outcome was asked for";
+  co_return co_await LogAbort(std::move(group), id, std::move(give_up), std::move(participants));
+}
+
+}  // namespace txn

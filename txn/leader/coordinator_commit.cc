@@ -1,0 +1,346 @@
+// How a commit is decided: by one entry if one group was written, otherwise by all prepares together (TX-2PC).
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/executor.h"
+#include "runtime/format.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "txn/calls/calls.h"
+#include "txn/leader/commitment.h"
+#include "txn/leader/coordinator.h"
+#include "txn/shard/wire.h"
+
+namespace txn {
+
+using runtime::Task;
+using runtime::Timestamp;
+using storage::GroupId;
+
+namespace {
+
+using runtime::Now;
+
+Outcome OutcomeOf(const CommandResult& result) {
+  return result.kind == CommandResult::Kind::kCommitted ? Outcome::Committed(result.timestamp)
+                                                        : Outcome::Aborted(result.why);
+}
+
+bool IsCertain(const absl::Status& refused) {
+  return Translate(refused).kind != Refusal::Kind::kUnknown;
+}
+
+}  // namespace
+
+Task<void> Coordinator::RunCommit(GroupPtr group, CommitmentPtr commit) {
+  if (commit->writers.empty()) {
+    absl::StatusOr<Timestamp> committed = co_await CommitHere(group, commit);
+    if (!committed.ok()) committed = GiveUp(*commit, committed.status());
+    commit->Answer(std::move(committed));
+  } else {
+    co_await CommitOverGroups(group, commit);
+  }
+  Remove(*commit);
+}
+
+void Coordinator::Remove(const Commitment& commit) {
+  const auto found = commits_.find(commit.attempt.id);
+  if (found != commits_.end() && found->second.get() == &commit) commits_.erase(found);
+}
+
+absl::Status Coordinator::GiveUp(const Commitment& commit, const absl::Status& why) {
+  const Refusal refusal = Translate(why);
+  if (IsCertain(why) && participant_.ballot() == commit.ballot) {
+    participant_.GiveUp(commit.attempt.id, refusal.why);
+  }
+  return ToStatus(refusal);
+}
+
+absl::Status Coordinator::CheckLeads(const Commitment& commit) const {
+  if (participant_.ballot() == commit.ballot) return absl::OkStatus();
+  return Refuse(Refusal::Kind::kAborted,
+                absl::StrCat("group ", group_.value(), " changed its leader"));
+}
+
+Task<absl::Status> Coordinator::AwaitReports(CommitmentPtr commit, std::vector<GroupId> groups) {
+  const MonotonicTime end = Now() + context_.options.coordinator.reports_max;
+  while (!commit->refused && !commit->HaveReported(groups) && Now() < end) {
+    CO_RETURN_IF_ERROR(co_await commit->changed.Wait(end));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
+  CO_RETURN_IF_ERROR(co_await AwaitReports(commit, commit->readers));
+  if (commit->refused) co_return Refuse(Refusal::Kind::kAborted, *commit->refused);
+  if (commit->HaveReported(commit->readers)) co_return absl::OkStatus();
+  co_return Refuse(Refusal::Kind::kAborted,
+                   absl::StrCat("a group in which it had read did not answer within ",
+                                runtime::FormatDuration(context_.options.coordinator.reports_max)));
+}
+
+absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& commit) const {
+  // TX-COMMIT-TS: taken after the request came; above what was read.
+  ASSIGN_OR_RETURN(const Timestamp latest, participant_.NextWrite());
+  Limits limits{.at_least = latest, .valid_through = commit.commit_by};
+  for (const GroupId reader : commit.readers) {
+    const Commitment::Report& report = commit.reports.at(reader);
+    limits.at_least = std::max(limits.at_least, report.timestamp);
+    limits.valid_through = std::min(limits.valid_through, report.guarded_until);
+  }
+  // TX-READ-GUARD. The replicas check it again: the timestamp may come out later.
+  if (limits.at_least <= limits.valid_through) return limits;
+  return Refuse(Refusal::Kind::kAborted,
+                limits.at_least > commit.commit_by
+                    ? "it came after the time by which it had to commit"
+                    : "it took so long to commit that what it read is not guarded any more");
+}
+
+// --- One group ---
+
+Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, CommitmentPtr commit) {
+  const MonotonicTime begin = Now();
+  CO_RETURN_IF_ERROR((co_await participant_.TakeLocks(group, commit->ballot, commit->attempt,
+                                                      commit->locks, commit->wait_max))
+                         .status());
+  const MonotonicTime locked = Now();
+  CO_RETURN_IF_ERROR(CheckLeads(*commit));
+  CO_RETURN_IF_ERROR(participant_.BeginCommit(commit->attempt.id, commit->writes));
+  const uint64_t generation = MachineOf(group).descriptor().generation;
+  CO_RETURN_IF_ERROR(co_await AwaitGuards(commit));
+  commit->times.set_locks((locked - begin).count());
+  commit->times.set_guards((Now() - locked).count());
+  CO_ASSIGN_OR_RETURN(const Limits limits, LimitsOf(*commit));
+  const absl::StatusOr<Timestamp> committed =
+      co_await LogCommit(group, commit, limits.at_least,
+                         {.id = commit->attempt.id,
+                          .writes = std::move(commit->writes),
+                          .valid_through = limits.valid_through,
+                          .generation = generation});
+  if (committed.ok()) NoteTimes(*committed, commit->proposal.chosen, commit.get());
+  co_return committed;
+}
+
+Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, CommitmentPtr commit,
+                                                       Timestamp at_least, txn::Commit command) {
+  commit->decided = true;
+  participant_.outcomes().FlushWithNextEntry();
+  const absl::StatusOr<paxos::Proposed> proposed = co_await group->Propose(
+      EncodeCommand(std::move(command)), at_least, paxos::Until::kApplied,
+      participant_.Epoch(commit->ballot), commit->timed ? &commit->proposal : nullptr);
+  if (!proposed.ok()) {
+    const Refusal refusal = Translate(proposed.status());
+    if (refusal.kind != Refusal::Kind::kNotLeader) co_return ToStatus(refusal);
+    // Something else stands where it would have been: it never commits.
+    co_return Refuse(Refusal::Kind::kAborted,
+                     absl::StrCat("group ", group_.value(), " changed its leader as it committed"));
+  }
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed->slot));
+  switch (result.kind) {
+    case CommandResult::Kind::kCommitted:
+      co_return result.timestamp;
+    case CommandResult::Kind::kTooOld:
+      co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+    case CommandResult::Kind::kWrongRange:
+      co_return Refuse(Refusal::Kind::kAborted, absl::StrCat("group ", group_.value(),
+                                                             " does not have all of these keys any "
+                                                             "more: the shard was split"));
+    default:
+      co_return Refuse(Refusal::Kind::kAborted, result.why);
+  }
+}
+
+// --- Several groups ---
+
+Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
+  const TransactionId id = commit->attempt.id;
+  const absl::Status prepared = co_await PrepareHere(group, commit);
+  if (!prepared.ok()) {
+    // Those that are prepared hear of it soon, or ask.
+    if (IsCertain(prepared)) {
+      co_await TellOfAbort(group, id, Translate(prepared).why, commit->writers);
+    }
+    co_return commit->Answer(GiveUp(*commit, prepared));
+  }
+  absl::Status known = co_await AwaitReports(commit, commit->writers);
+  if (known.ok()) known = co_await AskForVotes(commit);
+  const Outcome outcome =
+      known.ok() ? commit->Result(group_) : Outcome::Aborted(std::string(known.message()));
+  if (outcome.committed) {
+    // Whoever asks all participants finds that it has: nobody has to wait until it is written down.
+    commit->decided = true;
+    scope_.Spawn(Acknowledge(commit, *outcome.committed));
+    // If that fails, the next leader finds the same.
+    co_return (co_await participant_.outcomes().Write(group, commit->ballot, {id, outcome}))
+        .IgnoreError();
+  }
+  const absl::StatusOr<Outcome> logged = co_await LogDecision(group, commit->ballot, {id, outcome});
+  // The next leader may find that all are prepared.
+  commit->Answer(logged.ok() ? Refuse(Refusal::Kind::kAborted, logged->why)
+                             : Refuse(Refusal::Kind::kUnknown, logged.status().message()));
+}
+
+Task<absl::Status> Coordinator::PrepareHere(GroupPtr group, CommitmentPtr commit) {
+  CO_RETURN_IF_ERROR(CheckLeads(*commit));
+  const MonotonicTime begin = Now();
+  CO_ASSIGN_OR_RETURN(const Timestamp guarded_until,
+                      participant_.BeginPrepare(group, commit->attempt.id, commit->writes));
+  CO_RETURN_IF_ERROR(co_await AwaitGuards(commit));
+  commit->times.set_guards((Now() - begin).count());
+  CO_ASSIGN_OR_RETURN(const Limits limits, LimitsOf(*commit));
+  const Timestamp valid_through = std::min(limits.valid_through, guarded_until);
+  const absl::StatusOr<Timestamp> timestamp = co_await participant_.LogPrepare(
+      group, commit->ballot,
+      {.id = commit->attempt.id,
+       .age = commit->attempt.age,
+       .coordinator = group_,
+       .writes = std::move(commit->writes),
+       .valid_through = valid_through,
+       .participants = commit->writers},
+      limits.at_least, commit->timed ? &commit->proposal : nullptr);
+  if (!timestamp.ok()) {
+    const Refusal refusal = Translate(timestamp.status());
+    if (refusal.kind == Refusal::Kind::kUnknown) co_return timestamp.status();
+    co_return Refuse(Refusal::Kind::kAborted, refusal.why);
+  }
+  commit->reports[group_] = {*timestamp, valid_through};
+  co_return absl::OkStatus();
+}
+
+Task<void> Coordinator::Acknowledge(CommitmentPtr commit, Timestamp committed) {
+  const MonotonicTime decided = Now();
+  if (commit_waits_) {
+    const absl::Status passed = co_await context_.truetime.WaitUntilAfter(committed);
+    if (!passed.ok()) {
+      co_return commit->Answer(Refuse(Refusal::Kind::kUnknown, passed.message()));
+    }
+  }
+  NoteTimes(committed, decided, commit.get());
+  commit->Answer(committed);
+}
+
+Task<absl::StatusOr<Outcome>> Coordinator::LogDecision(GroupPtr group, paxos::Ballot ballot,
+                                                       txn::Decide decide) {
+  const Timestamp at_least = decide.outcome.committed.value_or(Timestamp::Min());
+  CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                      co_await group->Propose(EncodeCommand(std::move(decide)), at_least,
+                                              paxos::Until::kApplied, ballot));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  co_return OutcomeOf(result);
+}
+
+// --- What an earlier leader has left prepared ---
+
+Task<void> Coordinator::ResolveInherited(GroupPtr group, CommitmentPtr commit) {
+  const absl::Status known = co_await AskForVotes(commit);
+  absl::StatusOr<Outcome> outcome = absl::UnknownError(known.message());
+  if (known.ok()) {
+    outcome =
+        co_await LogDecision(group, commit->ballot, {commit->attempt.id, commit->Result(group_)});
+  }
+  if (!outcome.ok()) {
+    commit->Answer(Refuse(Refusal::Kind::kUnknown, outcome.status().message()));
+  } else if (outcome->committed) {
+    commit->Answer(*outcome->committed);
+  } else {
+    commit->Answer(Refuse(Refusal::Kind::kAborted, outcome->why));
+  }
+  Remove(*commit);
+}
+
+Task<absl::Status> Coordinator::AskForVotes(CommitmentPtr commit) {
+  std::vector<Task<absl::Status>> votes;
+  for (const GroupId writer : commit->writers) {
+    if (commit->refused || commit->reports.contains(writer)) continue;
+    votes.push_back(AskForVote(commit, writer));
+  }
+  absl::Status known;
+  for (const absl::Status& vote : co_await runtime::WhenAll(std::move(votes))) known.Update(vote);
+  co_return commit->refused ? absl::OkStatus() : known;
+}
+
+Task<absl::Status> Coordinator::AskForVote(CommitmentPtr commit, GroupId participant) {
+  proto::VoteRequest request;
+  wire::Encode(commit->attempt.id, request.mutable_id());
+  const absl::StatusOr<proto::VoteReply> vote = co_await context_.caller.Call(
+      kVote, participant, std::move(request), Now() + 2 * context_.options.calls.attempt_max);
+  const std::optional<Refusal> refusal = RefusalOf(vote.status());
+  if (refusal && refusal->kind == Refusal::Kind::kTooOld) {
+    // Who is prepared stays so until this group has decided: so it is not, and never will be.
+    commit->refused = refusal->why;
+    co_return absl::OkStatus();
+  }
+  CO_RETURN_IF_ERROR(vote.status());
+  if (vote->refused().empty()) {
+    commit->reports[participant] = {Timestamp(vote->timestamp()), Timestamp(vote->valid_through())};
+  } else {
+    commit->refused = vote->refused();
+  }
+  co_return absl::OkStatus();
+}
+
+// --- Aborts ---
+
+Task<absl::StatusOr<Outcome>> Coordinator::LogAbort(GroupPtr group, TransactionId id,
+                                                    std::string why,
+                                                    std::vector<GroupId> participants) {
+  Abort abort{.id = id, .why = std::move(why), .participants = std::move(participants)};
+  CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                      co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  switch (result.kind) {
+    case CommandResult::Kind::kTooOld:
+      co_return Refuse(Refusal::Kind::kTooOld,
+                       "it began so long ago that its outcome is not known any more");
+    case CommandResult::Kind::kPrepared:
+      co_return Refuse(Refusal::Kind::kNotNow, absl::StrCat("group ", group_.value(),
+                                                            " has prepared it and does not know "
+                                                            "yet how it ends"));
+    default:
+      co_return OutcomeOf(result);
+  }
+}
+
+Task<void> Coordinator::TellOfAbort(GroupPtr group, TransactionId id, std::string why,
+                                    std::vector<GroupId> participants) {
+  const absl::StatusOr<Outcome> logged = co_await LogAbort(std::move(group), id, why, participants);
+  if (!logged.ok() && !participants.empty()) {
+    scope_.Spawn(HaveConcluded(id, std::move(why), std::move(participants)));
+  }
+}
+
+Task<void> Coordinator::HaveConcluded(TransactionId id, std::string why,
+                                      std::vector<GroupId> participants) {
+  proto::ConcludeRequest request;
+  wire::Encode(id, request.mutable_id());
+  request.set_give_up(std::move(why));
+  for (const GroupId participant : participants) request.add_participants(participant.value());
+  // If nobody hears it, the participants ask.
+  (co_await context_.caller.Call(kConclude, group_, std::move(request),
+                                 Now() + 2 * context_.options.calls.attempt_max))
+      .status()
+      .IgnoreError();
+}
+
+// --- Where its time went ---
+
+void Coordinator::NoteTimes(Timestamp committed, MonotonicTime decided, Commitment* commit) const {
+  const paxos::ProposalTimes& seen = commit->proposal;
+  const MonotonicTime now = Now();
+  if (!commit->timed || seen.chosen == MonotonicTime::Min()) return;
+  // What the clock says now tells when it was past the timestamp.
+  const MonotonicTime passed = now - (context_.truetime.Now().earliest - committed);
+  const MonotonicTime shown = std::clamp(passed, decided, now);
+  commit->times.set_replication((seen.chosen - seen.assigned).count());
+  commit->times.set_prepares((decided - seen.chosen).count());
+  commit->times.set_commit_wait((shown - decided).count());
+  commit->times.set_apply((now - shown).count());
+  commit->times.set_whole_commit_wait((passed - seen.assigned).count());
+  if (seen.saved != MonotonicTime::Min()) {
+    commit->times.set_save((seen.saved - seen.assigned).count());
+  }
+}
+
+}  // namespace txn

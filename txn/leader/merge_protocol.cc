@@ -1,0 +1,198 @@
+// What the leaders of two neighbours do so that they become one (SH-MERGE).
+//
+//   left                                  right
+//   Offer ->                              locks all of its keys, logs the offer, waits until all its replicas have it
+//                             <- OfferReply
+//   logs the merge, or an abort
+//   Resolve ->                            has no keys any more, or has them back
+//
+// Whoever fails on the way leaves nothing behind: the right shard is prepared like any participant, and asks the left one.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "paxos/errors.h"
+#include "runtime/executor.h"
+#include "runtime/random.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "txn/calls/call_parts.h"
+#include "txn/calls/calls.h"
+#include "txn/leader/shard.h"
+
+namespace txn {
+
+using runtime::MonotonicTime;
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+// What is locked in the right shard is waited for so long, and then its slowest replica.
+constexpr runtime::Duration kLocksMax = std::chrono::seconds(1);
+constexpr runtime::Duration kCopiesMax = std::chrono::milliseconds(500);
+constexpr runtime::Duration kCopiesLook = std::chrono::milliseconds(2);
+
+MonotonicTime In(runtime::Duration length) { return runtime::Executor::Current().Now() + length; }
+
+std::vector<uint32_t> MemberNodes(const paxos::Configuration& members) {
+  std::vector<uint32_t> nodes;
+  for (const paxos::Member& member : members.members()) nodes.push_back(member.node.value());
+  std::ranges::sort(nodes);
+  return nodes;
+}
+
+bool AllHave(const paxos::Replica& leader, storage::Slot slot) {
+  return std::ranges::all_of(
+      leader.configuration().members(), [&leader, slot](const paxos::Member& member) {
+        const paxos::Peer* const peer = leader.FindPeer(member.replica);
+        return member.voter && peer != nullptr && peer->durable_through >= slot;
+      });
+}
+
+}  // namespace
+
+// --- Left ---
+
+Task<absl::Status> Shard::Merge(GroupPtr group, MergeOrder order) {
+  const auto state = std::make_shared<Order>();
+  // It goes on when whoever ordered it has gone: the neighbour's keys are locked until it is decided.
+  scope_.Spawn(RunMerge(std::move(group), std::move(order), state));
+  CO_RETURN_IF_ERROR(co_await state->done.Wait());
+  co_return state->result;
+}
+
+Task<void> Shard::RunMerge(GroupPtr group, MergeOrder order, std::shared_ptr<Order> state) {
+  state->result = co_await OfferAndMerge(std::move(group), order);
+  state->done.Set();
+}
+
+Task<absl::Status> Shard::OfferAndMerge(GroupPtr group, MergeOrder order) {
+  CO_ASSIGN_OR_RETURN(const Timestamp now, context_.NowLatest());
+  const TransactionId id{now, context_.world.node(), context_.world.random().Next() >> 2};
+  proto::OfferRequest request;
+  wire::Encode(id, request.mutable_id());
+  wire::Encode(Age::Of(id), request.mutable_age());
+  request.set_generation(order.right_generation);
+  request.set_to(group->id().value());
+  const absl::StatusOr<proto::OfferReply> offer =
+      co_await context_.caller.Call(kOffer, order.right, std::move(request),
+                                    In(2 * (kLocksMax + kCopiesMax)), GroupCaller::Repeat::kOnce);
+  if (!offer.ok() && Translate(offer.status()).kind != Refusal::Kind::kUnknown) {
+    co_return offer.status();
+  }
+  const absl::Status merged =
+      offer.ok() ? co_await LogMerge(group, order, id, *offer) : offer.status();
+  if (merged.ok()) co_return merged;
+  // The neighbour hears of it at once; without an entry it would ask in time.
+  Abort abort{.id = id, .why = std::string(merged.message()), .participants = {order.right}};
+  (co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()))
+      .status()
+      .IgnoreError();
+  co_return merged;
+}
+
+Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, TransactionId id,
+                                   proto::OfferReply offer) {
+  // The rows are given from replica to replica, so each node has one of both.
+  if (MemberNodes(group->replica().configuration()) !=
+      std::vector<uint32_t>(offer.nodes().begin(), offer.nodes().end())) {
+    co_return absl::UnavailableError(
+        "a replica of either shard is behind, or its node is away, or it has moved");
+  }
+  const txn::Merge merge{.id = id,
+                         .generation = order.generation,
+                         .right = order.right,
+                         .right_range = wire::Decode(offer.range()),
+                         .right_generation = order.right_generation,
+                         .offered_at = Timestamp(offer.timestamp()),
+                         .offered_in = storage::Slot(offer.slot())};
+  // What is written here next is above all that was read there.
+  CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                      co_await group->Propose(EncodeCommand(merge), merge.offered_at));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  if (result.kind == CommandResult::Kind::kCommitted) co_return absl::OkStatus();
+  if (result.kind == CommandResult::Kind::kAborted) co_return absl::AbortedError(result.why);
+  co_return absl::FailedPreconditionError(
+      absl::StrCat("shard ", group->id().value(), " has changed since the order was made"));
+}
+
+// --- Right ---
+
+struct Shard::Offered {
+  absl::StatusOr<proto::OfferReply> result = absl::UnknownError("");
+  runtime::Event done;
+};
+
+Task<absl::StatusOr<proto::OfferReply>> Shard::Offer(GroupPtr group, proto::OfferRequest request) {
+  const auto state = std::make_shared<Offered>();
+  // It goes on when the other shard's leader has gone: until it is known what stands in the log, the locks stay.
+  scope_.Spawn(RunOffer(std::move(group), std::move(request), state));
+  CO_RETURN_IF_ERROR(co_await state->done.Wait());
+  co_return state->result;
+}
+
+Task<void> Shard::RunOffer(GroupPtr group, proto::OfferRequest request,
+                           std::shared_ptr<Offered> state) {
+  state->result = co_await LogOffer(std::move(group), std::move(request));
+  state->done.Set();
+}
+
+Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
+                                                        proto::OfferRequest request) {
+  const Attempt attempt{.id = wire::Decode(request.id()), .age = wire::Decode(request.age())};
+  if (participant_.IsOpen(attempt.id)) co_return Refuse(Refusal::Kind::kUnknown, "it came twice");
+  CO_RETURN_IF_ERROR(participant_.Enter(group, attempt));
+  const ShardDescriptor shard = MachineOf(group).descriptor();
+  const paxos::Ballot ballot = *participant_.ballot();
+  const absl::StatusOr<paxos::Proposed> offered =
+      co_await LockAndPropose(group, ballot,
+                              {.id = attempt.id,
+                               .age = attempt.age,
+                               .generation = request.generation(),
+                               .to = storage::GroupId(request.to())});
+  if (!offered.ok()) {
+    // What may be in the log stays locked until that is known.
+    const bool certain = Translate(offered.status()).kind != Refusal::Kind::kUnknown;
+    if (certain && participant_.ballot() == ballot) {
+      participant_.GiveUp(attempt.id, "the keys were not offered");
+    }
+    co_return offered.status();
+  }
+  proto::OfferReply reply;
+  wire::Encode(shard.range, reply.mutable_range());
+  reply.set_timestamp(offered->timestamp.nanoseconds());
+  reply.set_slot(offered->slot.value());
+  group->AnnounceChosen();
+  const MonotonicTime end = In(kCopiesMax);
+  while (!AllHave(group->replica(), offered->slot)) {
+    if (In({}) >= end || participant_.ballot() != ballot) co_return reply;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kCopiesLook));
+  }
+  for (const uint32_t node : MemberNodes(group->replica().configuration())) reply.add_nodes(node);
+  co_return reply;
+}
+
+Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxos::Ballot ballot,
+                                                            txn::Offer offer) {
+  // Then nobody else has a lock here, and nothing is prepared. What was read has ended, or its guard has.
+  const ShardDescriptor shard = MachineOf(group).descriptor();
+  const absl::Status fenced = CheckGeneration(group->id(), shard, offer.generation);
+  if (!fenced.ok()) co_return Refuse(Refusal::Kind::kAborted, fenced.message());
+  CO_RETURN_IF_ERROR(
+      (co_await participant_.TakeLocks(group, ballot, {.id = offer.id, .age = offer.age},
+                                       {{shard.range, LockMode::kExclusive}}, kLocksMax))
+          .status());
+  if (participant_.ballot() != ballot) co_return paxos::NotLeader(group->id(), std::nullopt);
+  CO_RETURN_IF_ERROR(participant_.BeginCommit(offer.id, {}));
+  CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                      co_await group->Propose(EncodeCommand(offer), Timestamp::Min(),
+                                              paxos::Until::kApplied, participant_.Epoch(ballot)));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  if (result.kind == CommandResult::Kind::kPrepared) co_return proposed;
+  co_return Refuse(Refusal::Kind::kAborted, absl::StrCat("shard ", group->id().value(),
+                                                         " has changed since the order was made"));
+}
+
+}  // namespace txn

@@ -1,0 +1,83 @@
+#include "txn/leader/outcome_log.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "runtime/executor.h"
+#include "runtime/status_macros.h"
+
+namespace txn {
+
+using runtime::Task;
+
+namespace {
+
+using runtime::Now;
+
+// Who wanted keys that were being committed may want their outcomes for so long.
+constexpr runtime::Duration kHurry = std::chrono::milliseconds(10);
+// In one entry.
+constexpr size_t kOutcomesMax = 256;
+
+}  // namespace
+
+Task<absl::Status> OutcomeLog::Write(GroupPtr group, paxos::Ballot ballot, Decide decide) {
+  const BatchPtr batch = Join(group, ballot);
+  batch->outcomes.decides.push_back(std::move(decide));
+  CO_RETURN_IF_ERROR(co_await batch->done.Wait());
+  co_return batch->status;
+}
+
+Task<absl::Status> OutcomeLog::Write(GroupPtr group, std::optional<paxos::Ballot> ballot,
+                                     std::vector<Resolve> resolves) {
+  if (resolves.empty()) co_return absl::OkStatus();
+  const BatchPtr batch = Join(group, ballot);
+  std::ranges::move(resolves, std::back_inserter(batch->outcomes.resolves));
+  CO_RETURN_IF_ERROR(co_await batch->done.Wait());
+  co_return batch->status;
+}
+
+OutcomeLog::BatchPtr OutcomeLog::Join(const GroupPtr& group, std::optional<paxos::Ballot> ballot) {
+  const auto takes_more = [&] {
+    const OutcomeBatch& outcomes = gathering_->outcomes;
+    return gathering_->ballot == ballot &&
+           outcomes.decides.size() + outcomes.resolves.size() < kOutcomesMax;
+  };
+  if (gathering_ == nullptr || !takes_more()) {
+    gathering_ = std::make_shared<Batch>();
+    gathering_->ballot = ballot;
+    scope_.Spawn(Run(group, gathering_));
+  }
+  return gathering_;
+}
+
+Task<void> OutcomeLog::Run(GroupPtr group, BatchPtr batch) {
+  batch->status = co_await WaitForNextEntry();
+  if (gathering_ == batch) gathering_.reset();
+  if (batch->status.ok()) batch->status = co_await Propose(std::move(group), batch);
+  batch->done.Set();
+}
+
+Task<absl::Status> OutcomeLog::WaitForNextEntry() {
+  const runtime::MonotonicTime now = Now();
+  if (now < hurry_until_) co_return absl::OkStatus();
+  co_return co_await next_entry_.Wait(now + context_.options.participant.outcome_delay_max);
+}
+
+void OutcomeLog::Hurry() {
+  hurry_until_ = Now() + kHurry;
+  next_entry_.Raise();
+}
+
+Task<absl::Status> OutcomeLog::Propose(GroupPtr group, BatchPtr batch) {
+  CO_ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
+  std::string command = EncodeCommand(std::move(batch->outcomes));
+  // What is locked here next commits above it.
+  const Timestamp at_least = std::max(latest, ShownAt(command, latest));
+  co_return (
+      co_await group->Propose(std::move(command), at_least, paxos::Until::kApplied, batch->ballot))
+      .status();
+}
+
+}  // namespace txn

@@ -1,0 +1,273 @@
+#include "txn/leader/participant.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "paxos/errors.h"
+#include "runtime/check.h"
+#include "runtime/executor.h"
+#include "runtime/experiments.h"
+#include "runtime/format.h"
+#include "runtime/status_macros.h"
+#include "txn/calls/call_parts.h"
+#include "txn/shard/errors.h"
+
+namespace txn {
+
+namespace proto = ::isochron::txn;
+
+using paxos::Ballot;
+using runtime::Duration;
+using runtime::Task;
+using runtime::Timestamp;
+using storage::GroupId;
+
+namespace {
+
+using runtime::Now;
+
+LockTableOptions TableOptions(const ShardContext& context) {
+  LockTableOptions options = context.options.participant.locks;
+  options.without.wound_wait = context.world.experiments().Without("TX-LOCKS");
+  return options;
+}
+
+}  // namespace
+
+Participant::Participant(const ShardContext* context, GroupId group, runtime::TaskScope* scope)
+    : context_(*context),
+      group_(group),
+      scope_(*scope),
+      checks_epoch_(!context->world.experiments().Without("TX-EPOCH")),
+      closes_keys_(!context->world.experiments().Without("SH-SPLIT")),
+      locks_(group, TableOptions(*context), context->options.participant.print_keys),
+      outcomes_(context, scope) {}
+
+// --- The lead ---
+
+void Participant::Begin(Ballot ballot,
+                        const std::map<TransactionId, PreparedTable::Entry>& prepared) {
+  End();
+  locks_.Begin(ballot, prepared);
+  for (const auto& [id, entry] : prepared) {
+    open_.emplace(id, Open{.heard_at = Now(), .committing = true});
+  }
+}
+
+void Participant::End() {
+  locks_.End();
+  open_.clear();
+  ended_.clear();
+  ended_order_.clear();
+  doubts_.clear();
+  closed_.reset();
+  // Who leads next assigns above it anyway.
+  read_through_ = Timestamp::Min();
+}
+
+void Participant::HasEnded(const Ended& ended) {
+  doubts_.erase(ended.id);
+  if (!locks_.ballot()) return;
+  Remember(ended.id, ended.outcome.committed ? "it committed" : ended.outcome.why);
+  open_.erase(ended.id);
+  locks_.Release(ended.id);
+}
+
+void Participant::GiveUp(const TransactionId& id, const std::string& why) {
+  if (!locks_.ballot()) return;
+  Remember(id, why);
+  open_.erase(id);
+  locks_.Release(id);
+}
+
+void Participant::Remember(const TransactionId& id, const std::string& why) {
+  if (!ended_.try_emplace(id, why).second) return;
+  ended_order_.push_back(id);
+  while (ended_order_.size() > context_.options.participant.ended_max) {
+    ended_.erase(ended_order_.front());
+    ended_order_.pop_front();
+  }
+}
+
+// --- Asked by gateways ---
+
+absl::Status Participant::NotLeading(const GroupPtr& group) const {
+  std::optional<runtime::NodeId> leader = group->leader_node();
+  if (leader == context_.world.node()) leader.reset();
+  return ToStatus(Translate(paxos::NotLeader(group_, leader)));
+}
+
+absl::Status Participant::CheckNotEnded(const TransactionId& id) const {
+  const auto ended = ended_.find(id);
+  if (ended == ended_.end()) return absl::OkStatus();
+  return Refuse(Refusal::Kind::kAborted,
+                absl::StrCat("transaction ", ToText(id), " has ended: ", ended->second));
+}
+
+absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
+  if (!group->leading()) {
+    // A lease that is late may still be renewed.
+    if (locks_.ballot()) return Refuse(Refusal::Kind::kNotNow, "the lease is being renewed");
+    return NotLeading(group);
+  }
+  RETURN_IF_ERROR(CheckNotEnded(attempt.id));
+  // TX-EPOCH: locks live in one ballot.
+  if (checks_epoch_ && attempt.ballot && attempt.ballot != locks_.ballot()) {
+    return Refuse(Refusal::Kind::kAborted,
+                  absl::StrCat("group ", group_.value(), " changed its leader, and transaction ",
+                               ToText(attempt.id), " lost the locks that it held there"));
+  }
+  RETURN_IF_ERROR(locks_.CheckNotWounded(attempt.id));
+  const auto found = open_.find(attempt.id);
+  if (found != open_.end()) {
+    found->second.heard_at = Now();
+    return absl::OkStatus();
+  }
+  if (checks_epoch_ && attempt.ballot) {
+    return Refuse(Refusal::Kind::kAborted,
+                  absl::StrCat("transaction ", ToText(attempt.id), " holds no locks in group ",
+                               group_.value(), " any more"));
+  }
+  if (open_.size() >= context_.options.participant.transactions_max) {
+    return Refuse(Refusal::Kind::kOverloaded,
+                  absl::StrCat("group ", group_.value(), " has ", open_.size(),
+                               " open transactions, and takes no more"));
+  }
+  open_.emplace(attempt.id, Open{.heard_at = Now()});
+  return absl::OkStatus();
+}
+
+absl::Status Participant::CheckInShard(const GroupPtr& group,
+                                       const std::vector<Lock>& locks) const {
+  const ShardDescriptor& shard = MachineOf(group).descriptor();
+  for (const Lock& lock : locks) {
+    if (!shard.range.Contains(lock.range)) return NotInShard(group_, lock.range, shard);
+    if (closed_ && Overlap(*closed_, lock.range)) {
+      return Refuse(Refusal::Kind::kNotNow, "its keys are being given to another shard");
+    }
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot ballot,
+                                                      Attempt attempt, std::vector<Lock> locks,
+                                                      Duration wait_max, std::string* waits_for) {
+  CO_RETURN_IF_ERROR(CheckInShard(group, locks));
+  if (locks.empty()) co_return Duration(0);
+  for (const Lock& lock : locks) MachineOf(group).load().Count(lock.range.start);
+  const PreparedTable& prepared = MachineOf(group).prepared();
+  if (std::ranges::any_of(locks, [&prepared](const Lock& lock) {
+        return prepared.SafeTime(lock.range) != Timestamp::Max();
+      })) {
+    outcomes_.Hurry();
+  }
+  const uint64_t changes = key_changes_;
+  CO_ASSIGN_OR_RETURN(const Duration waited,
+                      co_await locks_.Acquire(ballot, attempt.id, attempt.age, std::move(locks),
+                                              wait_max, waits_for));
+  if (changes != key_changes_) {
+    co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
+  }
+  co_return waited;
+}
+
+Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
+                                                             proto::AccessRequest request) {
+  const Attempt attempt = AttemptOf(request);
+  CO_ASSIGN_OR_RETURN(std::vector<Lock> locks, wire::Decode(request.locks()));
+  CO_ASSIGN_OR_RETURN(RowsWanted wanted, wire::TakeWanted(&request));
+  CO_RETURN_IF_ERROR(Enter(group, attempt));
+  const Ballot ballot = *locks_.ballot();
+  proto::AccessReply reply;
+  wire::Encode(ballot, reply.mutable_ballot());
+  std::string waits_for;
+  CO_ASSIGN_OR_RETURN(
+      const Duration waited,
+      co_await TakeLocks(group, ballot, attempt, std::move(locks), Duration(request.wait_max()),
+                         request.timed() ? &waits_for : nullptr));
+  reply.set_lock_wait(waited.count());
+  reply.set_waited_for(std::move(waits_for));
+  // The lead may have ended since, be it that nobody waited.
+  if (locks_.ballot() != ballot) co_return NotLeading(group);
+  if (!wanted.empty()) {
+    CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, attempt.id, std::move(wanted)));
+    wire::SetFound(std::move(found), &reply);
+    reply.set_read_through(MachineOf(group).newest_commit().nanoseconds());
+  }
+  // PX-STALL: after the last wait. Locks that went meanwhile are noticed at the latest when it
+  // commits.
+  CO_RETURN_IF_ERROR(group->CheckLease(ballot));
+  if (const auto open = open_.find(attempt.id); open != open_.end()) open->second.heard_at = Now();
+  co_return reply;
+}
+
+Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId id,
+                                                  RowsWanted wanted) {
+  const std::vector<KeyRange> ranges = wanted.ranges();
+  for (const KeyRange& range : ranges) {
+    if (locks_.Holds(id, {range, LockMode::kShared})) continue;
+    CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    co_return Refuse(Refusal::Kind::kInvalid,
+                     absl::StrCat(PrintKeys(range), " is to be read and is not locked"));
+  }
+  // A store that was opened again, or made anew, gets back what was written before bit by bit.
+  if (!group->current()) co_return NoState(group_);
+  if (!wanted.scan) {
+    auto recent = MachineOf(group).FindRecent(wanted.get);
+    if (recent) co_return RowsFound{.cells = *std::move(recent)};
+  }
+  CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead(ranges));
+  co_return co_await ReadRows(&context_.world.blocking(), std::move(read), std::move(wanted));
+}
+
+absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id,
+                                  Timestamp committed) {
+  RETURN_IF_ERROR(CheckLeads(group));
+  read_through_ = std::max(read_through_, committed);
+  const auto found = open_.find(id);
+  // Its coordinator's outcome ends it; a reader has no other.
+  if (found != open_.end() && found->second.committing && !found->second.guarded_until) {
+    return absl::OkStatus();
+  }
+  GiveUp(id, "its gateway has ended it");
+  return absl::OkStatus();
+}
+
+absl::Status Participant::KeepAlive(const GroupPtr& group, const Attempt& attempt,
+                                    Timestamp commits_at) {
+  RETURN_IF_ERROR(Enter(group, attempt));
+  if (commits_at == Timestamp::Min()) return absl::OkStatus();
+  // TX-READ-GUARD: also if its gateway is never heard of again, or the next leader's clock is behind.
+  RETURN_IF_ERROR(group->Guard(commits_at));
+  read_through_ = std::max(read_through_, commits_at);
+  return absl::OkStatus();
+}
+
+// --- Now and then ---
+
+void Participant::RunPeriodicWork(const GroupPtr& group) {
+  if (!locks_.ballot()) return;
+  const MonotonicTime now = Now();
+  const ParticipantOptions& options = context_.options.participant;
+  std::vector<std::pair<TransactionId, std::string>> over;
+  for (const auto& [id, open] : open_) {
+    if (open.guarded_until && context_.truetime.After(*open.guarded_until)) {
+      over.emplace_back(id, "its read locks were guarded for long enough");
+    } else if (!open.committing && now - open.heard_at > options.silence_max) {
+      over.emplace_back(id, absl::StrCat("nothing was heard of it for ",
+                                         runtime::FormatDuration(now - open.heard_at)));
+    }
+  }
+  for (const auto& [id, why] : over) GiveUp(id, why);
+  for (const auto& [id, prepared] : MachineOf(group).prepared().entries()) {
+    if (prepared->coordinator == group_) continue;  // The coordinator settles it.
+    Doubt& doubt =
+        doubts_.try_emplace(id, Doubt{.ask_at = now + options.inquire_after}).first->second;
+    if (doubt.asking || now < doubt.ask_at) continue;
+    doubt.asking = true;
+    scope_.Spawn(Inquire(group, id, prepared->coordinator));
+  }
+}
+
+}  // namespace txn

@@ -1,0 +1,295 @@
+// Phase 1 at a participant, and how it hears of the outcome (TX-2PC).
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/check.h"
+#include "runtime/executor.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "txn/calls/call_parts.h"
+#include "txn/leader/participant.h"
+#include "txn/shard/errors.h"
+
+namespace txn {
+
+namespace proto = ::isochron::txn;
+
+using paxos::Ballot;
+using runtime::NodeId;
+using runtime::Task;
+using runtime::Timestamp;
+using storage::GroupId;
+
+namespace {
+
+using runtime::Now;
+
+// Between two attempts to reach the coordinator.
+constexpr runtime::Duration kReportPause = std::chrono::milliseconds(100);
+
+// Of phase 1; its timestamp is still to come.
+proto::ReportRequest NewReport(const proto::PrepareRequest& request, GroupId participant,
+                               Timestamp guarded_until) {
+  proto::ReportRequest report;
+  report.set_group(request.coordinator());
+  *report.mutable_id() = request.id();
+  report.set_participant(participant.value());
+  report.set_guarded_until(guarded_until.nanoseconds());
+  return report;
+}
+
+}  // namespace
+
+// --- Before a commit ---
+
+absl::Status Participant::BeginCommit(const TransactionId& id, const std::vector<Write>& writes) {
+  // Its locks may have been taken away since they were granted: the keys went to another shard (SH-SPLIT).
+  RETURN_IF_ERROR(CheckNotEnded(id));
+  if (!open_.contains(id)) {
+    return Refuse(Refusal::Kind::kAborted,
+                  absl::StrCat("transaction ", ToText(id), " holds no locks in group ",
+                               group_.value(), " any more"));
+  }
+  for (const Write& write : writes) {
+    if (!checks_epoch_ || locks_.Holds(id, {PointRange(write.key), LockMode::kExclusive})) continue;
+    RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    return Refuse(Refusal::Kind::kInvalid, absl::StrCat(PrintKeys(PointRange(write.key)),
+                                                        " is to be written and is not locked"));
+  }
+  // It waits for no lock: nobody who does may be prepared.
+  const absl::Status marked = locks_.MarkPrepared(id);
+  if (checks_epoch_) RETURN_IF_ERROR(marked);
+  open_.at(id).committing = true;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group, const TransactionId& id,
+                                                    const std::vector<Write>& writes) {
+  Timestamp guarded_until = Timestamp::Max();
+  if (HoldsBesides(id, writes)) {
+    ASSIGN_OR_RETURN(guarded_until, Guard(group));
+  }
+  RETURN_IF_ERROR(BeginCommit(id, writes));
+  Open& open = open_.at(id);
+  if (writes.empty()) open.guarded_until = guarded_until;
+  if (guarded_until != Timestamp::Max()) open.guard = guarded_until;
+  return guarded_until;
+}
+
+bool Participant::HoldsBesides(const TransactionId& id, const std::vector<Write>& writes) const {
+  const std::vector<HeldLock>& held = locks_.table().HeldBy(id);
+  return std::any_of(held.begin(), held.end(), [&writes](const HeldLock& one) {
+    const KeyRange& range = one.lock.range;
+    const auto write = std::lower_bound(
+        writes.begin(), writes.end(), range.start,
+        [](const Write& written, const Key& start) { return written.key < start; });
+    return write == writes.end() || range != PointRange(write->key);
+  });
+}
+
+absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group) const {
+  // In this ballot the locks stay until it has passed; other leaders assign above it.
+  ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
+  const Timestamp until = std::min(latest + context_.options.participant.guard_length,
+                                   group->lease_end() - runtime::Duration(1));
+  RETURN_IF_ERROR(group->Guard(until));
+  return until;
+}
+
+absl::StatusOr<Timestamp> Participant::NextWrite() const {
+  ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
+  return std::max(latest, read_through_ + runtime::Duration(1));
+}
+
+// --- Phase 1 ---
+
+Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
+                                                               proto::PrepareRequest request) {
+  const Attempt attempt = AttemptOf(request);
+  if (!attempt.ballot) co_return Refuse(Refusal::Kind::kInvalid, "it holds no locks here");
+  txn::Prepare prepare{
+      .id = attempt.id, .age = attempt.age, .coordinator = GroupId(request.coordinator())};
+  absl::StatusOr<std::vector<Write>> writes = wire::Decode(request.mutable_writes());
+  if (!writes.ok() || prepare.coordinator == GroupId() || prepare.coordinator == group_) {
+    co_return Refuse(Refusal::Kind::kInvalid, "no such prepare");
+  }
+  prepare.writes = *std::move(writes);
+  CO_RETURN_IF_ERROR(Enter(group, attempt));
+  if (open_.at(attempt.id).committing) {  // It was sent twice.
+    ReportAgain(group, request);
+    co_return proto::PrepareReply();
+  }
+  const ShardDescriptor& shard = MachineOf(group).descriptor();
+  for (const Write& write : prepare.writes) {
+    if (!shard.range.Contains(write.key)) {
+      co_return NotInShard(group_, PointRange(write.key), shard);
+    }
+  }
+  CO_ASSIGN_OR_RETURN(prepare.valid_through, BeginPrepare(group, attempt.id, prepare.writes));
+
+  proto::ReportRequest report = NewReport(request, group_, prepare.valid_through);
+  const auto awaited = request.report_here() ? std::make_shared<Awaited>() : nullptr;
+  // It goes on when the gateway has gone: what may be in the log is not to be forgotten here.
+  scope_.Spawn(RunPrepare(std::move(group), *attempt.ballot, std::move(prepare),
+                          NodeId(request.coordinator_node()), std::move(report), awaited));
+  proto::PrepareReply reply;
+  if (awaited == nullptr) co_return reply;
+  const absl::Status waited = co_await awaited->done.Wait();
+  awaited->by_gateway = waited.ok();
+  CO_RETURN_IF_ERROR(waited);
+  *reply.mutable_report() = std::move(awaited->report);
+  co_return reply;
+}
+
+void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest& request) {
+  const TransactionId id = wire::Decode(request.id());
+  const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
+  Open& open = open_.at(id);
+  if (prepared == nullptr && !open.guarded_until) return;  // It will report.
+  proto::ReportRequest report;
+  if (prepared != nullptr) {
+    // What stands in the log, since that is what others may ask for.
+    report = NewReport(request, group_, prepared->valid_through);
+    report.set_timestamp(prepared->timestamp.nanoseconds());
+  } else {
+    // What it has read is still locked, so it can be guarded anew.
+    const absl::StatusOr<Timestamp> guarded_until = Guard(group);
+    if (!guarded_until.ok()) return;
+    open.guard = std::max(open.guard, *guarded_until);
+    open.guarded_until = open.guard;
+    report = NewReport(request, group_, *guarded_until);
+    report.set_timestamp(group->last_timestamp().nanoseconds());
+  }
+  scope_.Spawn(Report(group, NodeId(request.coordinator_node()), std::move(report),
+                      /*prepared=*/prepared != nullptr));
+}
+
+Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare prepare,
+                                   NodeId coordinator_node, proto::ReportRequest report,
+                                   std::shared_ptr<Awaited> awaited) {
+  const TransactionId id = prepare.id;
+  const bool only_read = prepare.writes.empty();
+  absl::StatusOr<Timestamp> timestamp = group->last_timestamp();
+  if (!only_read) {
+    timestamp = co_await LogPrepare(group, ballot, std::move(prepare), Timestamp::Min());
+  }
+  if (timestamp.ok()) {
+    report.set_timestamp(timestamp->nanoseconds());
+  } else {
+    const Refusal refusal = Translate(timestamp.status());
+    report.set_refused(refusal.why);
+    // What may be in the log stays locked until that is known.
+    if (locks_.ballot() == ballot && refusal.kind != Refusal::Kind::kUnknown) {
+      GiveUp(id, refusal.why);
+    }
+  }
+  if (awaited != nullptr && awaited->by_gateway) {
+    awaited->report = std::move(report);
+    awaited->done.Set();
+    co_return;
+  }
+  co_await Report(std::move(group), coordinator_node, std::move(report),
+                  timestamp.ok() && !only_read);
+}
+
+Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot ballot,
+                                                        txn::Prepare prepare, Timestamp at_least,
+                                                        paxos::ProposalTimes* times) {
+  CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
+  outcomes_.FlushWithNextEntry();
+  CO_ASSIGN_OR_RETURN(
+      const paxos::Proposed proposed,
+      co_await group->Propose(EncodeCommand(std::move(prepare)), std::max(at_least, latest),
+                              paxos::Until::kApplied, Epoch(ballot), times));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  switch (result.kind) {
+    case CommandResult::Kind::kPrepared:
+      co_return result.timestamp;
+    case CommandResult::Kind::kWrongRange:
+      co_return NotInShard(group_, result.descriptor.range, result.descriptor);
+    case CommandResult::Kind::kTooOld:
+      co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+    default:
+      co_return Refuse(Refusal::Kind::kAborted, result.why);
+  }
+}
+
+Task<void> Participant::Report(GroupPtr group, NodeId coordinator_node, proto::ReportRequest report,
+                               bool prepared) {
+  const MonotonicTime end = Now() + context_.options.coordinator.reports_max;
+  const TransactionId id = wire::Decode(report.id());
+  while (Now() < end) {
+    const absl::StatusOr<proto::ReportReply> reply =
+        co_await CallNode(&context_.world.network(), kReport, coordinator_node, report,
+                          context_.options.calls.attempt_max);
+    // Of who only read nothing is in the log, and nothing is to be.
+    if (reply.ok() && reply->has_outcome() && prepared) {
+      (co_await Resolve(&context_, group, id, wire::Decode(reply->outcome()))).IgnoreError();
+    }
+    // Another leader knows nothing of this commit, and is asked in time.
+    if (reply.ok() || RefusalOf(reply.status())) co_return;
+    if (!(co_await runtime::SleepFor(kReportPause)).ok()) co_return;
+  }
+}
+
+Task<absl::StatusOr<proto::VoteReply>> Participant::Vote(GroupPtr group,
+                                                         proto::VoteRequest request) {
+  const TransactionId id = wire::Decode(request.id());
+  proto::VoteReply reply;
+  if (MachineOf(group).prepared().Find(id) == nullptr) {
+    // The log says which comes first, this or a prepare that is still on its way.
+    Abort abort{.id = id, .why = "a participant had not prepared it when it was asked"};
+    CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                        co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()));
+    CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+    if (result.kind == CommandResult::Kind::kTooOld) {
+      co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+    }
+    if (result.kind == CommandResult::Kind::kAborted) {
+      reply.set_refused(result.why);
+      co_return reply;
+    }
+  }
+  const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
+  // Then whoever asks does not lead any more.
+  if (prepared == nullptr) co_return Refuse(Refusal::Kind::kNotNow, "it has ended here");
+  reply.set_timestamp(prepared->timestamp.nanoseconds());
+  reply.set_valid_through(prepared->valid_through.nanoseconds());
+  co_return reply;
+}
+
+// --- The outcome ---
+
+Task<void> Participant::Inquire(GroupPtr group, TransactionId id, GroupId coordinator) {
+  proto::ReportRequest request;
+  wire::Encode(id, request.mutable_id());
+  request.set_participant(group_.value());
+  request.set_in_doubt(true);
+  const runtime::Duration pause = context_.options.participant.inquire_after;
+  const absl::StatusOr<proto::ReportReply> reply =
+      co_await context_.caller.Call(kReport, coordinator, std::move(request), Now() + 2 * pause);
+  std::optional<Outcome> outcome;
+  if (reply.ok() && reply->has_outcome()) outcome = wire::Decode(reply->outcome());
+  const std::optional<Refusal> refusal = RefusalOf(reply.status());
+  // Commits are kept until all participants have them: so this is none.
+  if (refusal && refusal->kind == Refusal::Kind::kTooOld) outcome = Outcome::Aborted(refusal->why);
+  if (outcome) {
+    (co_await Resolve(&context_, group, id, *std::move(outcome))).IgnoreError();
+  }
+  const auto doubt = doubts_.find(id);
+  if (doubt != doubts_.end()) doubt->second = {.ask_at = Now() + pause};
+}
+
+Task<absl::Status> Participant::Resolve(const ShardContext* context, GroupPtr group,
+                                        TransactionId id, Outcome outcome) {
+  CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
+  if (known) co_return absl::OkStatus();
+  // What is locked here next commits above it.
+  CO_ASSIGN_OR_RETURN(Timestamp at_least, context->NowLatest());
+  if (outcome.committed) at_least = std::max(at_least, *outcome.committed);
+  txn::Resolve resolve{.id = id, .outcome = std::move(outcome)};
+  co_return (co_await group->Propose(EncodeCommand(std::move(resolve)), at_least)).status();
+}
+
+}  // namespace txn

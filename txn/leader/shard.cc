@@ -1,0 +1,98 @@
+#include "txn/leader/shard.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "paxos/errors.h"
+#include "runtime/executor.h"
+#include "runtime/status_macros.h"
+#include "txn/shard/wire.h"
+
+namespace txn {
+
+Shard::Shard(const ShardContext* context, storage::GroupId group)
+    : context_(*context),
+      scope_(runtime::Executor::Current()),
+      participant_(context, group, &scope_),
+      coordinator_(context, group, &participant_, &scope_) {}
+
+void Shard::RunPeriodicWork(const GroupPtr& group) {
+  participant_.RunPeriodicWork(group);
+  coordinator_.RunPeriodicWork(group);
+}
+
+runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::ResolveRequest request) {
+  std::vector<txn::Resolve> resolves;
+  for (const isochron::txn::ResolveRequest::One& one : request.outcomes()) {
+    const TransactionId id = wire::Decode(one.id());
+    CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
+    if (!known) resolves.push_back({id, wire::Decode(one.outcome())});
+  }
+  co_return co_await participant_.outcomes().Write(std::move(group), participant_.ballot(),
+                                                   std::move(resolves));
+}
+
+// --- Its keys ---
+
+runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
+  CO_RETURN_IF_ERROR(CheckSplit(group->id(), MachineOf(group).descriptor(), order));
+  const auto state = std::make_shared<Order>();
+  // It goes on when whoever ordered it has gone: until it is known what stands in the log, the keys stay closed.
+  scope_.Spawn(RunSplit(std::move(group), std::move(order), state));
+  CO_RETURN_IF_ERROR(co_await state->done.Wait());
+  co_return state->result;
+}
+
+runtime::Task<void> Shard::RunSplit(GroupPtr group, SplitOrder order,
+                                    std::shared_ptr<Order> state) {
+  const std::optional<paxos::Ballot> ballot = participant_.ballot();
+  const KeyRange given{order.at, MachineOf(group).descriptor().range.end};
+  state->result = ballot ? participant_.Close(group, given) : paxos::NotLeader(group->id(), {});
+  if (state->result.ok()) {
+    state->result = co_await LogSplit(group, *ballot, std::move(order));
+    if (participant_.ballot() == ballot) participant_.Reopen();
+  }
+  state->done.Set();
+}
+
+runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot,
+                                            SplitOrder order) {
+  const ShardDescriptor before = MachineOf(group).descriptor();
+  const txn::Split split{.generation = order.generation,
+                         .at = order.at,
+                         .child = order.child,
+                         .floor = participant_.GuardedIn({order.at, before.range.end})};
+  CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                      co_await group->Propose(EncodeCommand(split), runtime::Timestamp::Min(),
+                                              paxos::Until::kApplied, ballot));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  if (result.kind == CommandResult::Kind::kDone) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckSplit(group->id(), result.descriptor, order));
+  co_return absl::FailedPreconditionError(absl::StrCat(
+      "shard ", group->id().value(), " is about to become one with its left neighbour"));
+}
+
+void Shard::RangeChanged(const ShardDescriptor& descriptor) {
+  participant_.RangeChanged(descriptor);
+  if (context_.options.range_changed) context_.options.range_changed(participant_.group());
+}
+
+// --- What happens to the group ---
+
+void Shard::HasEnded(const Ended& ended) {
+  participant_.HasEnded(ended);
+  if (participant_.ballot()) coordinator_.HasEnded(ended, *machine_);
+}
+
+void Shard::LeadershipGained(paxos::Ballot ballot) {
+  participant_.Begin(ballot, machine_->prepared().entries());
+  coordinator_.Begin(machine_);
+}
+
+void Shard::LeadershipLost(paxos::Ballot) {
+  participant_.End();
+  coordinator_.End();
+}
+
+}  // namespace txn

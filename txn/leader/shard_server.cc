@@ -1,0 +1,366 @@
+#include "txn/leader/shard_server.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "paxos/errors.h"
+#include "paxos/host.h"
+#include "runtime/executor.h"
+#include "runtime/rest.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/task_scope.h"
+#include "txn/calls/call_parts.h"
+#include "txn/calls/calls.h"
+#include "txn/leader/replica_reads.h"
+#include "txn/leader/shard.h"
+
+namespace txn {
+
+using runtime::NodeId;
+using runtime::Task;
+using storage::GroupId;
+
+namespace {
+
+// Between two looks at what does not announce itself.
+constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(100);
+constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
+
+}  // namespace
+
+class ShardServer::Core {
+ public:
+  Core(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
+       ShardServerOptions options)
+      : options_(std::move(options)),
+        world_(*world),
+        truetime_(*truetime),
+        caller_(world, map, options_.calls),
+        context_{*world, *truetime, caller_, options_},
+        reads_(world, truetime),
+        scope_(runtime::Executor::Current()) {
+    reads_.SetCommitsUnderWay([this](GroupId group, const KeyRange& range) {
+      Shard* const shard = FindShard(group);
+      const LockTable* const locks = shard == nullptr ? nullptr : shard->participant().lock_table();
+      const bool under_way = locks != nullptr && locks->IsBeingCommitted(range);
+      if (under_way) shard->participant().outcomes().Hurry();
+      return under_way;
+    });
+    ServeAll();
+    scope_.Spawn(RunPeriodicWork());
+  }
+
+  std::unique_ptr<paxos::StateMachine> MakeMachine(GroupId group, ShardDescriptor founding);
+  void SetHost(paxos::Host* host) {
+    host_ = host;
+    reads_.SetHost(host);
+  }
+  Task<void> AwaitIdle();
+  Task<void> Close();
+  Task<absl::Status> Split(GroupId group, SplitOrder order);
+  Task<absl::Status> Merge(GroupId group, MergeOrder order);
+  ReplicaReads& reads() { return reads_; }
+  Shard* FindShard(GroupId group) {
+    const auto found = shards_.find(group);
+    return found == shards_.end() ? nullptr : found->second.get();
+  }
+
+ private:
+  using ShardPtr = std::shared_ptr<Shard>;
+  struct Here {
+    GroupPtr group;
+    ShardPtr shard;
+  };
+
+  // A shard that is here, or where else it may be.
+  absl::StatusOr<Here> Find(uint64_t group) const;
+  // Serves a method with `answer(shard, group, request)`.
+  template <typename Request, typename Reply, typename Answer>
+  void Serve(runtime::Method<Request, Reply> method, Answer answer);
+  template <typename Request, typename Reply, typename Answer>
+  static Task<absl::StatusOr<Reply>> Handle(Core* core, Answer answer, Request request);
+  void ServeAll();
+  Task<void> RunPeriodicWork();
+
+  const ShardServerOptions options_;
+  runtime::World& world_;
+  truetime::TrueTime& truetime_;
+  GroupCaller caller_;
+  const ShardContext context_;
+  ReplicaReads reads_;
+  paxos::Host* host_ = nullptr;
+  std::map<GroupId, ShardPtr> shards_;
+  std::vector<ShardPtr> retired_;  // Of groups that have ended here, until their work has.
+  runtime::TaskScope scope_;
+  std::vector<runtime::Network::Registration> served_;
+};
+
+std::unique_ptr<paxos::StateMachine> ShardServer::Core::MakeMachine(GroupId group,
+                                                                    ShardDescriptor founding) {
+  auto machine = std::make_unique<ShardMachine>(&world_, &truetime_, group, std::move(founding),
+                                                options_.machine);
+  auto shard = std::make_shared<Shard>(&context_, group);
+  shard->SetMachine(machine.get());
+  machine->SetListener(shard);
+  ShardPtr& here = shards_[group];
+  if (here != nullptr) {
+    here->Stop();
+    retired_.push_back(std::move(here));
+  }
+  here = std::move(shard);
+  return machine;
+}
+
+Task<void> ShardServer::Core::AwaitIdle() {
+  const auto idle = [](const auto& one) { return one.second->idle(); };
+  while (!std::all_of(shards_.begin(), shards_.end(), idle)) {
+    if (!(co_await runtime::SleepFor(kIdlePause)).ok()) co_return;
+  }
+}
+
+Task<void> ShardServer::Core::Close() {
+  served_.clear();
+  co_await scope_.Close();
+  for (auto& [group, shard] : std::exchange(shards_, {})) retired_.push_back(std::move(shard));
+  for (const ShardPtr& shard : retired_) co_await shard->Join();
+  retired_.clear();
+}
+
+absl::StatusOr<ShardServer::Core::Here> ShardServer::Core::Find(uint64_t id) const {
+  const GroupId group(id);
+  // What is forgotten of it was no commit that anybody still waits for.
+  if (host_ != nullptr && host_->IsOver(group)) {
+    return Refuse(
+        Refusal::Kind::kTooOld,
+        absl::StrCat("shard ", id, " has become a part of its neighbour, so long ago that ",
+                     "nothing is known of its transactions any more"));
+  }
+  const auto shard = shards_.find(group);
+  GroupPtr here = host_ == nullptr ? nullptr : host_->FindGroup(group);
+  if (here == nullptr || shard == shards_.end()) return paxos::NoSuchGroup(group);
+  return Here{std::move(here), shard->second};
+}
+
+namespace {
+
+absl::Status CheckLeads(const GroupPtr& group) {
+  if (group->leading()) return absl::OkStatus();
+  return paxos::NotLeader(group->id(), group->leader_node());
+}
+
+}  // namespace
+
+Task<absl::Status> ShardServer::Core::Split(GroupId group, SplitOrder order) {
+  CO_ASSIGN_OR_RETURN(const Here here, Find(group.value()));
+  CO_RETURN_IF_ERROR(CheckLeads(here.group));
+  co_return co_await here.shard->Split(here.group, std::move(order));
+}
+
+Task<absl::Status> ShardServer::Core::Merge(GroupId group, MergeOrder order) {
+  CO_ASSIGN_OR_RETURN(const Here left, Find(group.value()));
+  CO_RETURN_IF_ERROR(CheckLeads(left.group));
+  CO_ASSIGN_OR_RETURN(const Here right, Find(order.right.value()));
+  CO_RETURN_IF_ERROR(CheckMerge({.group = group,
+                                 .shard = MachineOf(left.group).descriptor(),
+                                 .members = left.group->replica().configuration()},
+                                {.group = order.right,
+                                 .shard = MachineOf(right.group).descriptor(),
+                                 .members = right.group->replica().configuration()},
+                                order));
+  co_return co_await left.shard->Merge(left.group, order);
+}
+
+template <typename Request, typename Reply, typename Answer>
+Task<absl::StatusOr<Reply>> ShardServer::Core::Handle(Core* core, Answer answer, Request request) {
+  absl::StatusOr<Here> here = core->Find(request.group());
+  absl::Status error = here.status();
+  if (here.ok()) {
+    absl::StatusOr<Reply> reply = co_await answer(here->shard, here->group, std::move(request));
+    if (reply.ok()) co_return reply;
+    error = std::move(reply).status();
+  }
+  Reply refused;
+  Encode(Translate(error), refused.mutable_refusal());
+  co_return refused;
+}
+
+template <typename Request, typename Reply, typename Answer>
+void ShardServer::Core::Serve(runtime::Method<Request, Reply> method, Answer answer) {
+  served_.push_back(runtime::Serve<Request, Reply>(
+      &world_.network(), method, &runtime::Executor::Current(),
+      [this, answer](NodeId, Request request) -> Task<absl::StatusOr<Reply>> {
+        return Handle<Request, Reply, Answer>(this, answer, std::move(request));
+      }));
+}
+
+namespace {
+
+Task<absl::StatusOr<proto::AccessReply>> AnswerAccess(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                      proto::AccessRequest request) {
+  co_return co_await shard->participant().Access(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::PrepareReply>> AnswerPrepare(std::shared_ptr<Shard> shard,
+                                                        GroupPtr group,
+                                                        proto::PrepareRequest request) {
+  co_return co_await shard->participant().Prepare(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::CommitReply>> AnswerCommit(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                      proto::CommitRequest request) {
+  co_return co_await shard->coordinator().Commit(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::ReportReply>> AnswerReport(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                      proto::ReportRequest request) {
+  co_return co_await shard->coordinator().Report(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::VoteReply>> AnswerVote(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                  proto::VoteRequest request) {
+  co_return co_await shard->participant().Vote(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::ResolveReply>> AnswerResolve(std::shared_ptr<Shard> shard,
+                                                        GroupPtr group,
+                                                        proto::ResolveRequest request) {
+  CO_RETURN_IF_ERROR(co_await shard->Resolve(std::move(group), std::move(request)));
+  co_return proto::ResolveReply();
+}
+
+Task<absl::StatusOr<proto::ConcludeReply>> AnswerConclude(std::shared_ptr<Shard> shard,
+                                                          GroupPtr group,
+                                                          proto::ConcludeRequest request) {
+  co_return co_await shard->coordinator().Conclude(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::ReleaseReply>> AnswerRelease(std::shared_ptr<Shard> shard,
+                                                        GroupPtr group,
+                                                        proto::ReleaseRequest request) {
+  CO_RETURN_IF_ERROR(shard->participant().Release(group, wire::Decode(request.id()),
+                                                  runtime::Timestamp(request.committed())));
+  co_return proto::ReleaseReply();
+}
+
+Task<absl::StatusOr<proto::KeepAliveReply>> AnswerKeepAlive(std::shared_ptr<Shard> shard,
+                                                            GroupPtr group,
+                                                            proto::KeepAliveRequest request) {
+  const runtime::Timestamp commits_at = request.commits_at() == 0
+                                            ? runtime::Timestamp::Min()
+                                            : runtime::Timestamp(request.commits_at());
+  CO_RETURN_IF_ERROR(shard->participant().KeepAlive(group, AttemptOf(request), commits_at));
+  co_return proto::KeepAliveReply();
+}
+
+Task<absl::StatusOr<proto::OfferReply>> AnswerOffer(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                    proto::OfferRequest request) {
+  co_return co_await shard->Offer(std::move(group), std::move(request));
+}
+
+absl::StatusOr<RowProgramPtr> ReadProgram(const RowProgramReader& reader, absl::string_view bytes) {
+  if (bytes.empty()) return RowProgramPtr();
+  if (reader == nullptr) return absl::InvalidArgumentError("no programs are run here");
+  return reader(bytes);
+}
+
+Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
+                                                  const RowProgramReader* programs,
+                                                  proto::ReadRequest request) {
+  ReplicaRead read{.group = GroupId(request.group()),
+                   .wait_max = runtime::Duration(request.wait_max())};
+  if (request.has_at()) {
+    read.timestamp = runtime::Timestamp(request.at());
+  } else if (request.has_at_least()) {
+    read.at = ReplicaRead::At::kAtLeast;
+    read.timestamp = runtime::Timestamp(request.at_least());
+  } else {
+    read.at = ReplicaRead::At::kNewest;
+  }
+  CO_ASSIGN_OR_RETURN(read.wanted, wire::TakeWanted(&request));
+  CO_ASSIGN_OR_RETURN(read.wanted.program, ReadProgram(*programs, request.program()));
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
+  proto::ReadReply reply;
+  reply.set_timestamp(rows.timestamp.nanoseconds());
+  reply.set_safe_time(rows.safe_time.nanoseconds());
+  reply.set_leader(rows.leader.value());
+  wire::SetFound(std::move(rows.found), &reply);
+  co_return reply;
+}
+
+// Keeps the compiler from seeing a capturing coroutine.
+struct ReadAnswerer {
+  ReplicaReads* reads;
+  const RowProgramReader* programs;
+  Task<absl::StatusOr<proto::ReadReply>> operator()(std::shared_ptr<Shard>, GroupPtr,
+                                                    proto::ReadRequest request) const {
+    return AnswerRead(reads, programs, std::move(request));
+  }
+};
+
+}  // namespace
+
+void ShardServer::Core::ServeAll() {
+  Serve(kAccess, &AnswerAccess);
+  Serve(kPrepare, &AnswerPrepare);
+  Serve(kCommit, &AnswerCommit);
+  Serve(kReport, &AnswerReport);
+  Serve(kVote, &AnswerVote);
+  Serve(kResolve, &AnswerResolve);
+  Serve(kConclude, &AnswerConclude);
+  Serve(kRelease, &AnswerRelease);
+  Serve(kKeepAlive, &AnswerKeepAlive);
+  Serve(kOffer, &AnswerOffer);
+  Serve(kRead, ReadAnswerer{&reads_, &options_.programs});
+}
+
+Task<void> ShardServer::Core::RunPeriodicWork() {
+  runtime::Duration rest = kLookEvery;
+  while ((co_await runtime::SleepFor(rest)).ok()) {
+    const runtime::MonotonicTime begin = runtime::Now();
+    std::erase_if(retired_,
+                  [](const ShardPtr& shard) { return shard->idle() && shard.use_count() == 1; });
+    for (const auto& [group, shard] : shards_) {
+      if (host_ == nullptr || !shard->participant().ballot()) continue;
+      if (const GroupPtr here = host_->FindGroup(group)) shard->RunPeriodicWork(here);
+    }
+    rest = runtime::RestAfter(begin, kLookEvery);
+  }
+}
+
+// --- ShardServer ---
+
+ShardServer::ShardServer(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
+                         ShardServerOptions options)
+    : core_(std::make_unique<Core>(world, truetime, map, std::move(options))) {}
+
+ShardServer::~ShardServer() = default;
+
+paxos::StateMachineFactory ShardServer::Factory(std::function<ShardDescriptor(GroupId)> founding) {
+  return [this, founding = std::move(founding)](GroupId group) {
+    return core_->MakeMachine(group, founding(group));
+  };
+}
+
+void ShardServer::SetHost(paxos::Host* host) { core_->SetHost(host); }
+
+Task<void> ShardServer::AwaitIdle() { co_await core_->AwaitIdle(); }
+
+Task<void> ShardServer::Close() { co_await core_->Close(); }
+
+Task<absl::Status> ShardServer::Split(GroupId group, SplitOrder order) {
+  return core_->Split(group, std::move(order));
+}
+
+Task<absl::Status> ShardServer::Merge(GroupId group, MergeOrder order) {
+  return core_->Merge(group, order);
+}
+
+ReplicaReads& ShardServer::reads() { return core_->reads(); }
+
+Shard* ShardServer::FindShard(GroupId group) { return core_->FindShard(group); }
+
+}  // namespace txn

@@ -1,0 +1,68 @@
+// How a shard takes the keys of its right neighbour (SH-MERGE): a transaction over the two, in which the right one is a
+// participant that has locked all that it has, and the left one decides.
+#include <algorithm>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "txn/shard/shard_records.h"
+#include "txn/shard/shard_state.h"
+
+namespace txn {
+
+absl::StatusOr<CommandResult> ShardState::Apply(Offer* offer, Timestamp t) {
+  ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(offer->id));
+  if (known) return *known;
+  const auto has_keys = [](const auto& one) {
+    return !one.second->writes.empty() || !one.second->locks.empty();
+  };
+  // SH-FENCE. What is prepared here is decided first: the offer has locked all keys, so there is nothing.
+  if (offer->generation != descriptor_.generation || descriptor_.range.empty() ||
+      std::ranges::any_of(prepared_, has_keys)) {
+    return WrongRange();
+  }
+  auto prepared =
+      std::make_shared<const PreparedTransaction>(PreparedTransaction{.id = offer->id,
+                                                                      .age = offer->age,
+                                                                      .timestamp = t,
+                                                                      .coordinator = offer->to,
+                                                                      .locks = {descriptor_.range},
+                                                                      .offers_keys = true});
+  offers_keys_ = true;
+  changes_.emplace_back(BecamePrepared{prepared});
+  prepared_.emplace(offer->id, std::move(prepared));
+  return CommandResult{.kind = CommandResult::Kind::kPrepared, .timestamp = t};
+}
+
+void ShardState::GiveKeysAway() {
+  // The rows stay until the other shard's replica here takes them.
+  descriptor_ = {{descriptor_.range.start, descriptor_.range.start}, descriptor_.generation + 1};
+}
+
+absl::StatusOr<CommandResult> ShardState::Apply(Merge* merge, Timestamp t) {
+  ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(merge->id));
+  if (known) return *known;
+  // SH-FENCE. One that has given its keys away gets none any more.
+  if (merge->generation != descriptor_.generation || descriptor_.range.empty() || offers_keys_ ||
+      descriptor_.range.end.empty() || descriptor_.range.end != merge->right_range.start ||
+      t < merge->offered_at) {
+    return WrongRange();
+  }
+  descriptor_ = {{descriptor_.range.start, merge->right_range.end},
+                 std::max(descriptor_.generation, merge->right_generation) + 1};
+  rows_ = descriptor_.range;
+  takeover_ = paxos::Takeover{.group = merge->right, .slot = merge->offered_in};
+  return End(merge->id, Outcome::Committed(t), {merge->right});
+}
+
+bool ShardState::MayClose() const {
+  const OutcomeMarks& marks = outcomes_.marks();
+  return descriptor_.range.empty() && prepared_.empty() && outcomes_.waiting().empty() &&
+         outcomes_.swept() && marks.newest.begun <= marks.forgotten_before;
+}
+
+absl::StatusOr<CommandResult> ShardState::Apply(Close*, Timestamp) {
+  closed_ = closed_ || MayClose();
+  return CommandResult{};
+}
+
+}  // namespace txn
