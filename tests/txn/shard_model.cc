@@ -103,9 +103,9 @@ CommandResult ShardModel::Do(const Resolve& resolve, Timestamp) {
   return Of(resolve.outcome);
 }
 
-CommandResult ShardModel::Do(const OutcomeBatch& outcomes, Timestamp t) {
-  for (const Decide& one : outcomes.decides) Do(one, t);
-  for (const Resolve& one : outcomes.resolves) Do(one, t);
+CommandResult ShardModel::Do(const OutcomeBatch& batch, Timestamp t) {
+  for (const Decide& one : batch.decides) Do(one, t);
+  for (const Resolve& one : batch.resolves) Do(one, t);
   return {};
 }
 

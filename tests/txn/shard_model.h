@@ -38,7 +38,7 @@ class ShardModel {
   CommandResult Do(const Decide& decide, Timestamp t);
   CommandResult Do(const Abort& abort, Timestamp t);
   CommandResult Do(const Resolve& resolve, Timestamp t);
-  CommandResult Do(const OutcomeBatch& outcomes, Timestamp t);
+  CommandResult Do(const OutcomeBatch& batch, Timestamp t);
   CommandResult Do(const Forget& forget, Timestamp t);
   CommandResult Do(const Trim& trim, Timestamp t);
   CommandResult Do(const Split& split, Timestamp t);
