@@ -7,11 +7,7 @@ add_floor(
     database.cc
     exact_time.cc
     held_results.cc
-    information_schema.cc
     query_run.cc
-    role_views.cc
-    relation_views.cc
-    server_views.cc
     session_copy.cc
     session_cursor.cc
     session_explain.cc
@@ -26,9 +22,7 @@ add_floor(
     settings.cc
     sql_transaction.cc
     statement_cache.cc
-    system_catalog.cc
     transaction_block.cc
-    type_views.cc
-    view_rows.cc
   FLOORS runtime truetime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec sql/schema sql/roles
+         sql/views
   PACKAGES absl::span absl::status absl::statusor absl::strings)

@@ -138,15 +138,18 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> Show(const syntax::Show* show, ResultSink* sink);
   absl::StatusOr<StatementDescription> DescribeShow(const std::string& name) const;
   absl::Status DiscardAll();
-  runtime::Task<absl::Status> Analyze(ResultSink* sink);
   runtime::Task<absl::Status> Truncate(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> DeleteRows(const ParsedText* deletions, SqlTransaction* transaction);
-  runtime::Task<absl::Status> ChangeSchema(const syntax::Statement* statement, ResultSink* sink);
   void Warn(absl::string_view sqlstate, absl::string_view message);
   absl::Status RequireBlock(absl::string_view what) const;
 
+  // --- session_schema.cc ---
+  runtime::Task<absl::Status> ChangeSchema(const syntax::Statement* statement, ResultSink* sink);
+  runtime::Task<absl::Status> Comment(const BoundStatement* bound, ResultSink* sink);
+  runtime::Task<absl::Status> Maintain(const syntax::Maintenance* command, ResultSink* sink);
+  runtime::Task<absl::Status> SetConstraints(const syntax::SetConstraints* set, ResultSink* sink);
+
   // --- session_roles.cc ---
-  runtime::Task<absl::Status> RunRoleStatement(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> ChangeRole(const syntax::ChangeRole* change, ResultSink* sink);
   runtime::Task<absl::Status> WriteRole(SqlTransaction* transaction,
                                         const syntax::ChangeRole* change,

@@ -32,14 +32,6 @@ std::string NewSalt(runtime::Random* random) {
 
 }  // namespace
 
-Task<absl::Status> Session::Core::RunRoleStatement(const BoundStatement* bound, ResultSink* sink) {
-  CO_ASSIGN_OR_RETURN(const syntax::RoleStatement statement,
-                      syntax::ParseRoleStatement(bound->statement->text));
-  const auto* const change = std::get_if<syntax::ChangeRole>(&statement);
-  if (change != nullptr) co_return co_await ChangeRole(change, sink);
-  co_return co_await DropRoles(&std::get<syntax::DropRole>(statement), sink);
-}
-
 Task<absl::Status> Session::Core::ChangeRole(const syntax::ChangeRole* change, ResultSink* sink) {
   const std::string tag = change->create ? syntax::kCreateRole : syntax::kAlterRole;
   syntax::ChangeRole named = *change;

@@ -37,4 +37,17 @@ Task<absl::Status> Session::Core::ChangeSchema(const syntax::Statement* statemen
   co_return co_await sink->Complete(std::move(result.tag));
 }
 
+Task<absl::Status> Session::Core::Comment(const BoundStatement*, ResultSink* sink) {
+  return sink->Complete("COMMENT");
+}
+
+Task<absl::Status> Session::Core::Maintain(const syntax::Maintenance* command, ResultSink* sink) {
+  if (command->analyze) CO_RETURN_IF_ERROR(co_await database_.sizes().CountAll());
+  co_return co_await sink->Complete(command->tag);
+}
+
+Task<absl::Status> Session::Core::SetConstraints(const syntax::SetConstraints*, ResultSink* sink) {
+  return sink->Complete("SET CONSTRAINTS");
+}
+
 }  // namespace sql

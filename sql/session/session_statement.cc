@@ -91,12 +91,17 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
                           node.name.empty() ? "CLOSE CURSOR ALL" : "CLOSE CURSOR", sink);
           },
           [&](const syntax::Explain&) { return Explain(bound, sink); },
-          [&](const syntax::Nothing& nothing) {
-            if (absl::EndsWith(nothing.tag, " ROLE")) return RunRoleStatement(bound, sink);
-            if (nothing.tag == "ANALYZE") return Analyze(sink);
-            return Answer(nothing.tag == "DISCARD ALL" ? DiscardAll() : absl::OkStatus(),
-                          nothing.tag, sink);
+          [&](const syntax::Discard& discard) {
+            const bool all = discard.kind == syntax::Discard::Kind::kAll;
+            return Answer(all ? DiscardAll() : absl::OkStatus(), discard.tag, sink);
           },
+          [&](const syntax::Unlisten&) { return sink->Complete("UNLISTEN"); },
+          [&](const syntax::LockTable&) { return sink->Complete("LOCK TABLE"); },
+          [&](const syntax::SetConstraints& set) { return SetConstraints(&set, sink); },
+          [&](const syntax::Comment&) { return Comment(bound, sink); },
+          [&](const syntax::Maintenance& command) { return Maintain(&command, sink); },
+          [&](const syntax::ChangeRole& role) { return ChangeRole(&role, sink); },
+          [&](const syntax::DropRole& drop) { return DropRoles(&drop, sink); },
       },
       bound->statement->node);
 }
@@ -275,11 +280,6 @@ absl::StatusOr<StatementDescription> Session::Core::DescribeShow(const std::stri
   return StatementDescription{
       .parameters = {},
       .columns = {{text(index.has_value() ? SettingDefinitions()[*index].name : name)}}};
-}
-
-Task<absl::Status> Session::Core::Analyze(ResultSink* sink) {
-  CO_RETURN_IF_ERROR(co_await database_.sizes().CountAll());
-  co_return co_await sink->Complete("ANALYZE");
 }
 
 absl::Status Session::Core::DiscardAll() {

@@ -9,10 +9,11 @@
 #include "runtime/world.h"
 #include "sql/catalog/oids.h"
 #include "sql/session/exact_time.h"
-#include "sql/session/role_views.h"
-#include "sql/session/system_catalog.h"
-#include "sql/session/view_rows.h"
+#include "sql/session/setting_table.h"
 #include "sql/types/error.h"
+#include "sql/views/role_views.h"
+#include "sql/views/system_catalog.h"
+#include "sql/views/view_rows.h"
 
 namespace sql {
 
@@ -21,6 +22,24 @@ using runtime::Task;
 namespace {
 
 constexpr double kSleepMax = 1e9;  // Seconds.
+
+std::vector<Row> ReadPgSettings(const Table& view, const SessionFacts& session) {
+  ViewRows rows(view);
+  for (const SettingDefinition& setting : SettingDefinitions()) {
+    const std::optional<std::string> value = session.Setting(setting.name);
+    const bool is_default = !value || *value == setting.initial;
+    rows.Add({{"name", Text(setting.name)},
+              {"setting", Text(value.value_or(""))},
+              {"category", Datum("Client Connection Defaults")},
+              {"short_desc", Text(setting.description)},
+              {"context", Datum(setting.check == nullptr ? "internal" : "user")},
+              {"vartype", Datum("string")},
+              {"source", Datum(is_default ? "default" : "session")},
+              {"boot_val", Text(setting.initial)},
+              {"reset_val", Text(setting.initial)}});
+  }
+  return rows.Take();
+}
 
 }  // namespace
 
@@ -73,6 +92,7 @@ std::vector<Row> SessionViews::Timeline() const {
 Task<absl::StatusOr<std::vector<Row>>> SessionViews::Read(const Table* view,
                                                           const SessionFacts* session) {
   if (view->name == "pg_stat_activity") co_return Activity(*view, *session);
+  if (view->name == "pg_settings") co_return ReadPgSettings(*view, *session);
   if (IsRoleView(*view)) {
     CO_ASSIGN_OR_RETURN(std::vector<Role> roles, co_await database_.Roles());
     co_return ReadRoleView(*view, std::move(roles), session->user());

@@ -14,6 +14,7 @@ add_floor(
     nesting.cc
     parse.cc
     pg_tree.cc
-    role_statement.cc
+    convert_role.cc
+    convert_utility.cc
   FLOORS sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -100,6 +100,11 @@ absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& set, Conversion* conve
 absl::StatusOr<DeclareCursor> ToDeclareCursor(const PgQuery__DeclareCursorStmt& declare,
                                               absl::string_view text, Conversion* conversion);
 absl::StatusOr<Fetch> ToFetch(const PgQuery__FetchStmt& fetch);
+absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
+                                                Conversion* conversion);
+// Converts COMMENT, LOCK, VACUUM and the like. Refuses any other statement with 0A000.
+absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::string_view text,
+                                          Conversion* conversion);
 
 // --- Names and options ---
 std::vector<std::string> ToStrings(PgNodes nodes);

@@ -7,7 +7,6 @@
 #include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
-#include "sql/syntax/role_statement.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -68,52 +67,6 @@ Truncate ToTruncate(const PgQuery__TruncateStmt& written, Conversion* conversion
   return truncate;
 }
 
-absl::string_view DiscardTag(PgQuery__DiscardMode mode) {
-  switch (mode) {
-    case PG_QUERY__DISCARD_MODE__DISCARD_PLANS:
-      return "DISCARD PLANS";
-    case PG_QUERY__DISCARD_MODE__DISCARD_SEQUENCES:
-      return "DISCARD SEQUENCES";
-    case PG_QUERY__DISCARD_MODE__DISCARD_TEMP:
-      return "DISCARD TEMP";
-    default:
-      return "DISCARD ALL";
-  }
-}
-
-// What has nothing to do here is answered as if it was done, unless the session reads more of it
-// (role_statement.h); the rest is refused by its name.
-Converted ToNothing(const PgQuery__Node& node, absl::string_view text) {
-  switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_VACUUM_STMT:
-      return Nothing{node.vacuum_stmt->is_vacuumcmd ? "VACUUM" : "ANALYZE"};
-    case PG_QUERY__NODE__NODE_DISCARD_STMT:
-      return Nothing{std::string(DiscardTag(node.discard_stmt->target))};
-    case PG_QUERY__NODE__NODE_COMMENT_STMT:
-      return Nothing{"COMMENT"};
-    case PG_QUERY__NODE__NODE_LOCK_STMT:
-      return Nothing{"LOCK TABLE"};
-    case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
-      return Nothing{"UNLISTEN"};
-    case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
-      return Nothing{"CHECKPOINT"};
-    case PG_QUERY__NODE__NODE_REINDEX_STMT:
-      return Nothing{"REINDEX"};
-    case PG_QUERY__NODE__NODE_CLUSTER_STMT:
-      return Nothing{"CLUSTER"};
-    case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
-      return Nothing{"SET CONSTRAINTS"};
-    case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
-      return Nothing{kCreateRole};
-    case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
-      return Nothing{kAlterRole};
-    case PG_QUERY__NODE__NODE_DROP_ROLE_STMT:
-      return Nothing{kDropRole};
-    default:
-      return NotSupported(FeatureOf(text), 0);
-  }
-}
-
 Converted ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
                          Conversion* conversion) {
   switch (node.node_case) {
@@ -138,7 +91,7 @@ Converted ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
     default:
       break;
   }
-  return ToNothing(node, text);
+  return ToUtility(node, text, conversion);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sql/syntax/expression.h"
+#include "sql/syntax/role_statement.h"
 
 namespace sql::syntax {
 
@@ -114,12 +115,14 @@ struct OnConflict {
 };
 
 struct Insert {
+  enum class Overriding : uint8_t { kNone, kSystemValue, kUserValue };
   TableName table;
   std::vector<std::string> columns = {};  // Empty: all, in their order.
   std::unique_ptr<Select> source = {};    // Null: DEFAULT VALUES.
   std::unique_ptr<OnConflict> on_conflict = {};
   std::vector<SelectItem> returning = {};
   std::vector<CommonTable> with = {};
+  Overriding overriding = Overriding::kNone;
   int position = -1;  // Of the table's name.
 };
 
@@ -169,6 +172,7 @@ struct ColumnDefinition {
   ExpressionPtr default_value = {};
   std::string default_text = {};  // As it is written: the catalog keeps it.
   bool identity = false;          // GENERATED ... AS IDENTITY
+  bool generated_always = false;
   int position = -1;
 };
 
@@ -339,11 +343,61 @@ struct Explain {
   std::string format = "text";
 };
 
-// Statements that PostgreSQL's tools send and that have nothing to do with the rows here: VACUUM, ANALYZE,
-// UNLISTEN, COMMENT, LOCK TABLE (all transactions are serializable)... The tag is what the client is
-// answered. "DISCARD ALL" has something to do with the session.
-struct Nothing {
+struct Discard {
+  enum class Kind : uint8_t { kAll, kPlans, kSequences, kTemp };
+  Kind kind = Kind::kAll;
+  std::string tag;  // The command tag: "DISCARD PLANS".
+};
+
+// LISTEN is refused, so there is never a channel to leave.
+struct Unlisten {};
+
+struct LockTable {
+  // In PostgreSQL's order, weakest first.
+  enum class Mode : uint8_t {
+    kAccessShare,
+    kRowShare,
+    kRowExclusive,
+    kShareUpdateExclusive,
+    kShare,
+    kShareRowExclusive,
+    kExclusive,
+    kAccessExclusive,
+  };
+  std::vector<Name> tables;
+  Mode mode = Mode::kAccessExclusive;
+  bool nowait = false;
+};
+
+struct SetConstraints {
+  std::vector<Name> names;  // Empty: ALL.
+  bool deferred = false;
+};
+
+// --- Comments and maintenance ---
+
+struct Comment {
+  enum class Kind : uint8_t { kTable, kColumn, kIndex, kConstraint };
+  Kind kind = Kind::kTable;
+  Name relation = {};
+  std::string member = {};  // The name of the column or constraint.
+  std::string text = {};    // Empty: the comment is removed.
+};
+
+// VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT.
+struct Maintenance {
+  struct Target {
+    enum class Kind : uint8_t { kRelation, kTable, kIndex, kSchema, kDatabase };
+    Kind kind = Kind::kTable;
+    Name name;
+    std::vector<std::string> columns = {};
+    std::string index = {};  // CLUSTER ... USING index
+  };
   std::string tag;
+  std::vector<Target> targets = {};
+  bool analyze = false;
+  // If it cannot run in a transaction block, its name in that error: "REINDEX CONCURRENTLY".
+  std::string refused_in_block = {};
 };
 
 // --- One statement ---
@@ -352,7 +406,8 @@ struct Statement {
   using Node =
       std::variant<Select, Insert, Update, Delete, Copy, CreateTable, AlterTable, CreateIndex, Drop,
                    Truncate, TransactionControl, Set, Show, Prepare, Execute, Deallocate,
-                   DeclareCursor, Fetch, CloseCursor, Explain, Nothing>;
+                   DeclareCursor, Fetch, CloseCursor, Explain, Discard, Unlisten, LockTable,
+                   SetConstraints, Comment, Maintenance, ChangeRole, DropRole>;
 
   Node node;
   // As it was written, without what stands around it. Of one within another: all of that one.

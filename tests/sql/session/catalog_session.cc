@@ -9,9 +9,9 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/plan/planner.h"
-#include "sql/session/system_catalog.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
+#include "sql/views/system_catalog.h"
 
 namespace sql {
 namespace {

@@ -1,5 +1,5 @@
 // The system catalog: the rows that PostgreSQL 15 has for the tables of CatalogSession.
-#include "sql/session/system_catalog.h"
+#include "sql/views/system_catalog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

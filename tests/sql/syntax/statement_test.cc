@@ -225,11 +225,14 @@ TEST(Sessions, HaveCursors) {
   EXPECT_EQ(Read<CloseCursor>("close all").name, "");
 }
 
-TEST(Nothing, IsAnsweredAsIfDone) {
-  EXPECT_EQ(Read<Nothing>("vacuum analyze t").tag, "VACUUM");
-  EXPECT_EQ(Read<Nothing>("analyze").tag, "ANALYZE");
-  EXPECT_EQ(Read<Nothing>("discard all").tag, "DISCARD ALL");
-  EXPECT_EQ(Read<Nothing>("comment on table t is 'x'").tag, "COMMENT");
+TEST(Utility, HasANodeOfItsOwn) {
+  EXPECT_EQ(Read<Maintenance>("vacuum analyze t").tag, "VACUUM");
+  EXPECT_EQ(Read<Maintenance>("analyze").tag, "ANALYZE");
+  EXPECT_EQ(Read<Discard>("discard all").tag, "DISCARD ALL");
+  EXPECT_EQ(Read<LockTable>("lock t, u").tables.size(), 2U);
+  EXPECT_EQ(Read<LockTable>("lock t").mode, LockTable::Mode::kAccessExclusive);
+  EXPECT_EQ(Read<LockTable>("lock t in share mode").mode, LockTable::Mode::kShare);
+  EXPECT_TRUE(Read<LockTable>("lock t nowait").nowait);
 }
 
 }  // namespace

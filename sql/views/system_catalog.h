@@ -3,8 +3,8 @@
 // as a view without rows, so that clients that look for it find nothing.
 //
 // The columns: sql/catalog/system_views.h.
-#ifndef SQL_SESSION_SYSTEM_CATALOG_H_
-#define SQL_SESSION_SYSTEM_CATALOG_H_
+#ifndef SQL_VIEWS_SYSTEM_CATALOG_H_
+#define SQL_VIEWS_SYSTEM_CATALOG_H_
 
 #include <vector>
 
@@ -19,4 +19,4 @@ std::vector<Row> ReadSystemCatalog(const Table& view, const SessionFacts& sessio
 
 }  // namespace sql
 
-#endif  // SQL_SESSION_SYSTEM_CATALOG_H_
+#endif  // SQL_VIEWS_SYSTEM_CATALOG_H_

@@ -8,7 +8,7 @@
 #include "sql/expression/function.h"
 #include "sql/expression/numbered_functions.h"
 #include "sql/expression/registry.h"
-#include "sql/session/catalog_rows.h"
+#include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {

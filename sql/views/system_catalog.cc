@@ -1,9 +1,9 @@
-#include "sql/session/system_catalog.h"
+#include "sql/views/system_catalog.h"
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
-#include "sql/session/catalog_rows.h"
-#include "sql/session/view_rows.h"
+#include "sql/views/catalog_rows.h"
+#include "sql/views/view_rows.h"
 
 namespace sql {
 

@@ -1,4 +1,4 @@
-#include "sql/session/view_rows.h"
+#include "sql/views/view_rows.h"
 
 #include "runtime/check.h"
 #include "sql/catalog/oids.h"

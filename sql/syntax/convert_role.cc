@@ -1,10 +1,8 @@
-#include "sql/syntax/role_statement.h"
-
+// CREATE ROLE, ALTER ROLE and DROP ROLE.
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
-#include "sql/syntax/pg_tree.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -88,15 +86,13 @@ DropRole ToDropRole(const PgQuery__DropRoleStmt& drop) {
 
 }  // namespace
 
-absl::StatusOr<RoleStatement> ParseRoleStatement(const std::string& text) {
-  ASSIGN_OR_RETURN(const PgTree tree, PgTree::Parse(text));
-  Conversion conversion(/*start=*/0, text.size());
-  const PgQuery__Node& statement = *tree.statements().front()->stmt;
+absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
+                                                Conversion* conversion) {
   switch (statement.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
-      return ToChangeRole(*statement.create_role_stmt, &conversion);
+      return ToChangeRole(*statement.create_role_stmt, conversion);
     case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
-      return ToChangeRole(*statement.alter_role_stmt, &conversion);
+      return ToChangeRole(*statement.alter_role_stmt, conversion);
     default:
       return ToDropRole(*statement.drop_role_stmt);
   }

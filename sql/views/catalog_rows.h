@@ -1,6 +1,6 @@
 // The parts of ReadSystemCatalog() (system_catalog.h): one function for each view that has rows.
-#ifndef SQL_SESSION_CATALOG_ROWS_H_
-#define SQL_SESSION_CATALOG_ROWS_H_
+#ifndef SQL_VIEWS_CATALOG_ROWS_H_
+#define SQL_VIEWS_CATALOG_ROWS_H_
 
 #include <cstdint>
 #include <functional>
@@ -8,7 +8,7 @@
 
 #include "absl/types/span.h"
 #include "sql/expression/evaluate.h"
-#include "sql/session/view_rows.h"
+#include "sql/views/view_rows.h"
 
 namespace sql {
 
@@ -20,7 +20,7 @@ struct CatalogView {
 
 absl::Span<const CatalogView> RelationViews();  // pg_class and what belongs to tables.
 absl::Span<const CatalogView> TypeViews();      // pg_type, pg_proc and their kin.
-absl::Span<const CatalogView> ServerViews();    // Schemas, databases, settings.
+absl::Span<const CatalogView> ServerViews();    // Schemas, databases, tablespaces.
 absl::Span<const CatalogView> InformationSchema();
 
 // The system's views first.
@@ -38,4 +38,4 @@ int64_t CollationOf(const Type& type);
 
 }  // namespace sql
 
-#endif  // SQL_SESSION_CATALOG_ROWS_H_
+#endif  // SQL_VIEWS_CATALOG_ROWS_H_

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
-#include "sql/session/catalog_rows.h"
 #include "sql/types/modifier.h"
+#include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {

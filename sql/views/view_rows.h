@@ -5,8 +5,8 @@
 //
 // What is not given is PostgreSQL's "nothing of the kind": 0, false or "" in columns that are never null
 // there, and null in those that may be: texts, arrays and times.
-#ifndef SQL_SESSION_VIEW_ROWS_H_
-#define SQL_SESSION_VIEW_ROWS_H_
+#ifndef SQL_VIEWS_VIEW_ROWS_H_
+#define SQL_VIEWS_VIEW_ROWS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -54,4 +54,4 @@ Datum Numbers(const std::vector<int64_t>& values);
 
 }  // namespace sql
 
-#endif  // SQL_SESSION_VIEW_ROWS_H_
+#endif  // SQL_VIEWS_VIEW_ROWS_H_

@@ -2,8 +2,8 @@
 //
 // The session's own user is always there, as the owner of everything: who comes in without a password needs no
 // role of his own.
-#ifndef SQL_SESSION_ROLE_VIEWS_H_
-#define SQL_SESSION_ROLE_VIEWS_H_
+#ifndef SQL_VIEWS_ROLE_VIEWS_H_
+#define SQL_VIEWS_ROLE_VIEWS_H_
 
 #include <string>
 #include <vector>
@@ -21,4 +21,4 @@ std::vector<Row> ReadRoleView(const Table& view, std::vector<Role> roles, const 
 
 }  // namespace sql
 
-#endif  // SQL_SESSION_ROLE_VIEWS_H_
+#endif  // SQL_VIEWS_ROLE_VIEWS_H_

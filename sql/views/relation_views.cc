@@ -8,7 +8,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/function.h"
 #include "sql/plan/planner.h"
-#include "sql/session/catalog_rows.h"
+#include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {

@@ -1,9 +1,9 @@
-#include "sql/session/role_views.h"
+#include "sql/views/role_views.h"
 
 #include <algorithm>
 
 #include "sql/catalog/oids.h"
-#include "sql/session/view_rows.h"
+#include "sql/views/view_rows.h"
 
 namespace sql {
 namespace {

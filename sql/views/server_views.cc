@@ -1,10 +1,9 @@
-// Schemas, databases and settings: what a client may know of the server.
+// Schemas, databases and tablespaces: what a client may know of the server.
 #include <optional>
 #include <string>
 
 #include "sql/catalog/oids.h"
-#include "sql/session/catalog_rows.h"
-#include "sql/session/setting_table.h"
+#include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {
@@ -39,22 +38,6 @@ void FillTablespace(const SessionFacts&, ViewRows* rows) {
              {"spcowner", Number(kOwnerOid)}});
 }
 
-void FillSettings(const SessionFacts& session, ViewRows* rows) {
-  for (const SettingDefinition& setting : SettingDefinitions()) {
-    const std::optional<std::string> value = session.Setting(setting.name);
-    const bool is_default = !value || *value == setting.initial;
-    rows->Add({{"name", Text(setting.name)},
-               {"setting", Text(value.value_or(""))},
-               {"category", Datum("Client Connection Defaults")},
-               {"short_desc", Text(setting.description)},
-               {"context", Datum(setting.check == nullptr ? "internal" : "user")},
-               {"vartype", Datum("string")},
-               {"source", Datum(is_default ? "default" : "session")},
-               {"boot_val", Text(setting.initial)},
-               {"reset_val", Text(setting.initial)}});
-  }
-}
-
 }  // namespace
 
 absl::Span<const CatalogView> ServerViews() {
@@ -62,7 +45,6 @@ absl::Span<const CatalogView> ServerViews() {
       {"pg_catalog", "pg_namespace", FillNamespace},
       {"pg_catalog", "pg_database", FillDatabase},
       {"pg_catalog", "pg_tablespace", FillTablespace},
-      {"pg_catalog", "pg_settings", FillSettings},
   };
   return kViews;
 }

@@ -1,0 +1,12 @@
+add_floor(
+  sql/views
+  SOURCES
+    information_schema.cc
+    relation_views.cc
+    role_views.cc
+    server_views.cc
+    system_catalog.cc
+    type_views.cc
+    view_rows.cc
+  FLOORS runtime sql/types sql/catalog sql/expression sql/plan sql/roles
+  PACKAGES absl::span absl::strings)
