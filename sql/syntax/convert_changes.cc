@@ -140,6 +140,16 @@ absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& written, absl::string_view 
     copy.query = MakeInner(std::move(*select), text, *conversion);
   }
   for (const PgQuery__Node* node : List(written.n_options, written.options)) {
+    const PgQuery__Node* const argument = node->def_elem->arg;
+    if (argument != nullptr && argument->node_case == PG_QUERY__NODE__NODE_A_STAR) {
+      copy.column_options.emplace_back(node->def_elem->defname, std::vector<std::string>());
+      continue;
+    }
+    if (argument != nullptr && argument->node_case == PG_QUERY__NODE__NODE_LIST) {
+      copy.column_options.emplace_back(
+          node->def_elem->defname, ToStrings(List(argument->list->n_items, argument->list->items)));
+      continue;
+    }
     ASSIGN_OR_RETURN(std::string value, OptionValue(*node->def_elem, conversion));
     copy.options.emplace_back(absl::AsciiStrToLower(node->def_elem->defname), std::move(value));
   }

@@ -153,6 +153,8 @@ struct Copy {
   std::unique_ptr<Statement> query = {};  // COPY (SELECT...) TO
   bool from = false;
   std::vector<std::pair<std::string, std::string>> options = {};  // In lower case: "format", "csv".
+  // Options that name columns, such as "force_quote". An empty list stands for *.
+  std::vector<std::pair<std::string, std::vector<std::string>>> column_options = {};
   int position = -1;
 };
 
