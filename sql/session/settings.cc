@@ -23,8 +23,8 @@ const std::string& Known(const std::vector<std::string>& values, absl::string_vi
 }
 
 // None: there is no bound, which is written 0.
-std::optional<runtime::Duration> Timeout(const std::vector<std::string>& values,
-                                         absl::string_view name) {
+std::optional<runtime::Duration> TimeoutOf(const std::vector<std::string>& values,
+                                           absl::string_view name) {
   const std::optional<runtime::Duration> timeout = ParseDuration(Known(values, name));
   return timeout == runtime::Duration::zero() ? std::nullopt : timeout;
 }
@@ -38,10 +38,10 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.bytea_escape = Known(values, "bytea_output") == "escape";
   CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
   effects.read_only = Known(values, "default_transaction_read_only") == "on";
-  effects.statement_timeout = Timeout(values, "statement_timeout");
-  effects.lock_timeout = Timeout(values, "lock_timeout");
-  effects.idle_session_timeout = Timeout(values, "idle_session_timeout");
-  effects.idle_in_transaction_timeout = Timeout(values, "idle_in_transaction_session_timeout");
+  effects.statement_timeout = TimeoutOf(values, "statement_timeout");
+  effects.lock_timeout = TimeoutOf(values, "lock_timeout");
+  effects.idle_session_timeout = TimeoutOf(values, "idle_session_timeout");
+  effects.idle_in_transaction_timeout = TimeoutOf(values, "idle_in_transaction_session_timeout");
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
   effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));
   const std::string& timestamp = Known(values, "isochron.read_timestamp");
