@@ -29,10 +29,26 @@ Catalog::Catalog(uint64_t version, std::vector<std::shared_ptr<const Table>> tab
   }
 }
 
+const std::shared_ptr<const Catalog>& Catalog::WithSearchPath(
+    const std::vector<std::string>& path) const {
+  std::shared_ptr<const Catalog>& cached = by_search_path_[path];
+  if (cached == nullptr) {
+    auto copy = std::make_shared<Catalog>(version_, tables_);
+    copy->search_path_ = path;
+    cached = std::move(copy);
+  }
+  return cached;
+}
+
 const Table* Catalog::FindTable(std::string_view schema, std::string_view name) const {
   if (schema.empty()) {
-    const Table* const system = FindSystemView("pg_catalog", name);
-    return system != nullptr ? system : FindTable("public", name);
+    if (std::ranges::count(search_path_, "pg_catalog") == 0) {
+      if (const Table* const system = FindSystemView("pg_catalog", name)) return system;
+    }
+    for (const std::string& listed : search_path_) {
+      if (const Table* const table = FindTable(listed, name)) return table;
+    }
+    return nullptr;
   }
   const auto found = by_name_.find(Name(schema, name));
   return found != by_name_.end() ? found->second : FindSystemView(schema, name);
@@ -44,6 +60,7 @@ const Table* Catalog::FindTable(TableId id) const {
 }
 
 const Table* Catalog::FindIndexOwner(std::string_view schema, std::string_view index) const {
+  if (schema.empty() && std::ranges::count(search_path_, "public") == 0) return nullptr;
   const auto found = index_owners_.find(Name(schema.empty() ? "public" : schema, index));
   return found == index_owners_.end() ? nullptr : found->second;
 }

@@ -23,7 +23,14 @@ class Catalog {
 
   uint64_t version() const { return version_; }
 
-  // `schema` empty: pg_catalog, then public. Null: there is none.
+  // The schemas in which unqualified names are looked up, in order. pg_catalog comes first unless
+  // it is listed.
+  const std::vector<std::string>& search_path() const { return search_path_; }
+  // The same tables with another search path, which lists existing schemas, each at most once.
+  // The result is cached for the life of this catalog. On one loop.
+  const std::shared_ptr<const Catalog>& WithSearchPath(const std::vector<std::string>& path) const;
+
+  // `schema` empty: by the search path. Null: there is none.
   const Table* FindTable(std::string_view schema, std::string_view name) const;
   const Table* FindTable(TableId id) const;
   // The table that has this index, by the index's name; null if none has.
@@ -50,6 +57,8 @@ class Catalog {
   std::map<Name, const Table*> by_name_;
   std::map<Name, const Table*> index_owners_;
   mutable std::unique_ptr<Kept> kept_;
+  std::vector<std::string> search_path_ = {"public"};
+  mutable std::map<std::vector<std::string>, std::shared_ptr<const Catalog>> by_search_path_;
 };
 
 }  // namespace sql

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "sql/expression/expression.h"
@@ -40,6 +41,12 @@ class SessionFacts {
   // SHOW; none: there is no such setting.
   virtual std::optional<std::string> Setting(absl::string_view name) const = 0;
   virtual const Catalog& catalog() const = 0;
+
+  // Changes a setting for set_config(). Without a value the setting is reset.
+  using SettingWriter = std::function<absl::Status(
+      const std::string& name, const std::optional<std::string>& value, bool local)>;
+  // Null where the expression does not run in a client's session.
+  virtual const SettingWriter* setting_writer() const { return nullptr; }
 };
 
 struct Evaluation {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -22,8 +23,9 @@ constexpr char kEnd = '\0';
 std::string Encode(const ErrorReport& report) {
   std::string fields;
   const std::string position = absl::StrCat(report.position);
-  for (const std::string* field : {&report.sqlstate, &position, &report.detail, &report.hint,
-                                   &report.table, &report.column, &report.constraint}) {
+  for (const std::string* field :
+       {&report.sqlstate, &position, &report.detail, &report.hint, &report.table, &report.column,
+        &report.constraint, &report.routine}) {
     fields.append(field->c_str()).push_back(kEnd);
   }
   return fields;
@@ -31,14 +33,15 @@ std::string Encode(const ErrorReport& report) {
 
 ErrorReport Decode(absl::string_view message, const std::string& fields) {
   const std::vector<std::string> parts = absl::StrSplit(fields, kEnd);
-  CHECK(parts.size() == 8) << fields.size() << " bytes";
+  CHECK(parts.size() == 9) << fields.size() << " bytes";
   ErrorReport report{.sqlstate = parts[0],
                      .message = std::string(message),
                      .detail = parts[2],
                      .hint = parts[3],
                      .table = parts[4],
                      .column = parts[5],
-                     .constraint = parts[6]};
+                     .constraint = parts[6],
+                     .routine = parts[7]};
   CHECK(absl::SimpleAtoi(parts[1], &report.position)) << parts[1];
   return report;
 }
@@ -72,11 +75,11 @@ constexpr Meaning kMeanings[] = {
      "The transaction might succeed if retried."},
     {absl::StatusCode::kUnknown, sqlstate::kUnknownOutcome,
      "it is not known whether the transaction was committed",
-     "Look whether its changes are there before you repeat it."},
+     "Check whether its changes are there before you repeat it."},
     {absl::StatusCode::kOutOfRange, sqlstate::kSnapshotTooOld,
      "the data as of that time is no longer kept", "Read at a later timestamp."},
     {absl::StatusCode::kUnavailable, sqlstate::kCannotConnectNow,
-     "the data cannot be reached at the moment", "Nothing was done. Try again later."},
+     "the data cannot be reached at the moment", ""},
     {absl::StatusCode::kDeadlineExceeded, sqlstate::kQueryCancelled,
      "canceling statement due to timeout", ""},
     {absl::StatusCode::kCancelled, sqlstate::kQueryCancelled,
@@ -127,6 +130,10 @@ ErrorReport ReportOf(const absl::Status& error) {
             .hint = meaning.hint};
   }
   return {.sqlstate = sqlstate::kInternalError, .message = "internal error", .detail = sentence};
+}
+
+bool IsWarning(absl::string_view sqlstate) {
+  return absl::StartsWith(sqlstate, "01") || absl::StartsWith(sqlstate, "25");
 }
 
 bool HasState(const absl::Status& error, absl::string_view sqlstate) {

@@ -103,6 +103,8 @@ struct ErrorReport {
   std::string table = {};
   std::string column = {};
   std::string constraint = {};
+  // The name of the PostgreSQL routine that raises this error, where drivers depend on it.
+  std::string routine = {};
 };
 
 absl::Status SqlError(ErrorReport report);
@@ -113,6 +115,8 @@ absl::Status NotSupported(absl::string_view feature, int position = -1);
 // Any error but OK, as a client is to see it. ABORTED is 40001, UNKNOWN 40003, CANCELLED 57014...; the
 // sentence of an error without SQLSTATE that a person cannot act on becomes the detail.
 ErrorReport ReportOf(const absl::Status& error);
+// Whether a notice with this SQLSTATE has the severity WARNING rather than NOTICE.
+bool IsWarning(absl::string_view sqlstate);
 // Whether `error` has this SQLSTATE.
 bool HasState(const absl::Status& error, absl::string_view sqlstate);
 // `error` with the position, if it has none.

@@ -132,7 +132,7 @@ Task<absl::StatusOr<Values>> ReadWrite::Get(std::vector<Key> keys, LockMode mode
   std::set<Key> wanted;
   for (const Key& key : keys) {
     // What it wrote itself is no news, and will be locked.
-    if (mode != LockMode::kShared || writes_.Find(key) == nullptr) wanted.insert(key);
+    if (mode != LockMode::kShared || visible_->Find(key) == nullptr) wanted.insert(key);
   }
   Rows rows;
   const absl::Status fetched = co_await Fetch(std::move(wanted), mode, core_.Deadline(), &rows);
@@ -142,7 +142,7 @@ Task<absl::StatusOr<Values>> ReadWrite::Get(std::vector<Key> keys, LockMode mode
   Values values;
   values.reserve(keys.size());
   for (const Key& key : keys) {
-    const WriteBuffer::Value* const own = writes_.Find(key);
+    const WriteBuffer::Value* const own = visible_->Find(key);
     values.push_back(own != nullptr ? *own : rows.at(key));
   }
   co_return values;
@@ -201,7 +201,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
   const MonotonicTime deadline = core_.Deadline();
-  PageMaker page(query, &writes_);
+  PageMaker page(query, visible_);
   while (!page.done()) {
     const std::optional<ShardLocation> location = page.backward()
                                                       ? core_.map().FindBelow(page.left().end)

@@ -47,6 +47,10 @@ class ReadWrite final : public Transaction {
   absl::Status Delete(Key key) override;
   Savepoint Save() override { return writes_.Save(); }
   void RollBackTo(Savepoint savepoint) override { writes_.RollBackTo(savepoint); }
+  const WriteBuffer& writes() const override { return writes_; }
+  void ReadWith(const WriteBuffer* earlier) override {
+    visible_ = earlier != nullptr ? earlier : &writes_;
+  }
   void CommitBy(runtime::Timestamp latest) override { commit_by_ = latest; }
   void KeepTimeline() override { timeline_.emplace(GatewayCore::Now()); }
   const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
@@ -135,6 +139,7 @@ class ReadWrite final : public Transaction {
   State state_ = State::kOpen;
   absl::Status end_;  // Of an ended one: what its calls end with.
   WriteBuffer writes_;
+  const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
   LockLedger ledger_;
   std::optional<storage::GroupId> coordinator_;
   Groups participants_;  // Of the commit: they may be prepared.

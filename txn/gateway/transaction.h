@@ -35,7 +35,8 @@
 
 namespace txn {
 
-class Timeline;  // timeline.h
+class Timeline;     // timeline.h
+class WriteBuffer;  // write_buffer.h
 
 class Transaction {
  public:
@@ -67,6 +68,11 @@ class Transaction {
   virtual Savepoint Save() = 0;
   // Forgets what was written since. The savepoint stays, later ones do not.
   virtual void RollBackTo(Savepoint savepoint) = 0;
+
+  // For readers that must not see later writes, such as cursors. While `earlier`, a copy of
+  // writes(), is set, reads see it in place of the current writes. Null ends that.
+  virtual const WriteBuffer& writes() const = 0;
+  virtual void ReadWith(const WriteBuffer* earlier) = 0;
 
   // From now on it is kept where its time goes; timeline() is null without that.
   virtual void KeepTimeline() = 0;

@@ -52,7 +52,7 @@ TEST(ErrorTest, ErrorsFromBelowHaveAStateAndASentence) {
        "an older transaction wrote the key\nThe transaction might succeed if retried."},
       {absl::UnknownError("no answer"),
        "40003: it is not known whether the transaction was committed\nno answer\n"
-       "Look whether its changes are there before you repeat it."},
+       "Check whether its changes are there before you repeat it."},
       {absl::CancelledError(""), "57014: canceling statement due to user request"},
       {absl::DeadlineExceededError(""), "57014: canceling statement due to timeout"},
       {absl::ResourceExhaustedError("10000 transactions are open, no more are taken"),
