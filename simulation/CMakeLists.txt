@@ -30,7 +30,7 @@ add_floor(
     server_node.cc
     session_connection.cc
     shard_operator.cc
-    shard_unrest.cc
+    pending_work.cc
     shard_watcher.cc
     simulated_source.cc
     sql_scenarios.cc
@@ -44,5 +44,6 @@ add_floor(
     transaction_scenarios.cc
     truetime_liar_scenario.cc
     truetime_scenario.cc
+    cluster_frame.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/session server workload
   PACKAGES leveldb::leveldb)

@@ -50,7 +50,7 @@ bool HostNode::healthy() const {
   return truetime_.TimeSafe() && host_ != nullptr && host_->status().ok();
 }
 
-std::string HostNode::Describe() const {
+std::string HostNode::Describe() {
   std::string text = absl::StrCat(" clock ", truetime::ClockStateName(truetime_.state()));
   if (host_ == nullptr) return absl::StrCat(text, ", no host");
   absl::StrAppend(&text, ", host ", host_->status().ToString());

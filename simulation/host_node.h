@@ -51,10 +51,8 @@ class HostNode : public HostProgram {
   paxos::Moment Now();
   // How often a host was opened by this incarnation.
   uint64_t hosts() const { return hosts_; }
-  // Whether all is well with its clock, its log and its store.
-  bool healthy() const;
-  // How it and its replicas stand, for people.
-  std::string Describe() const;
+  bool healthy() const override;
+  std::string Describe() override;
   void Reopen() override { reopen_ = true; }
   void Spawn(runtime::Task<void> task) override { scope_.Spawn(std::move(task)); }
   runtime::NodeId node() const { return world_.node(); }

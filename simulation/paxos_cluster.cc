@@ -26,9 +26,6 @@ using simulated::NodeWorld;
 using simulated::Universe;
 using storage::GroupId;
 
-// A promise that was made under a clock stepped by seconds has to be overtaken by true time, and
-// readings have to agree again.
-constexpr Duration kClocksSettle = 90s;
 constexpr Duration kMembersSettle = 60s;
 constexpr Duration kReplicasSettle = 20s;
 constexpr int kReadAttempts = 5;
@@ -60,11 +57,6 @@ class ClientsProgram final : public simulated::NodeProgram {
 
 runtime::Task<void> ProveAlive(std::unique_ptr<RegisterClient> client, GroupId group, int* proved) {
   if ((co_await client->ProveAlive(group)).ok()) ++*proved;
-}
-
-runtime::Task<void> CountUp(runtime::Task<void> task, int* count) {
-  co_await std::move(task);
-  ++*count;
 }
 
 }  // namespace
@@ -109,7 +101,7 @@ void PaxosCluster::AddNodes() {
       return std::make_unique<PaxosNode>(&universe_, static_cast<NodeWorld*>(&world), &truth_,
                                          node_options_);
     };
-    universe_.AddNode(id, options);
+    frame_.AddNode(id, options);
   }
 }
 
@@ -157,31 +149,8 @@ std::vector<PaxosNode*> PaxosCluster::Programs() const {
 }
 
 void PaxosCluster::Chaos(std::vector<Harm> harms, Duration length) {
-  nemesis_.emplace(&universe_, NemesisOptions{.harms = std::move(harms)});
-  int ended = 0;
-  universe_.Spawn(CountUp(nemesis_->Reign(length), &ended));
-  // The nemesis may be at rest when its reign ends.
-  universe_.RunUntil([&ended] { return ended > 0; }, length + 60s);
-  universe_.experiments().SetBuggify(false);
+  frame_.Chaos(std::move(harms), length);
   calm_ = true;
-}
-
-void PaxosCluster::FailForLife(absl::string_view what) {
-  std::string text = absl::StrCat("LIVENESS: ", std::string(what));
-  for (const NodeId id : nodes_) {
-    const PaxosNode* const program = FindPaxosNode(universe_.node(id));
-    absl::StrAppend(&text, "; node ", id.value(),
-                    program == nullptr ? " down" : program->Describe());
-  }
-  universe_.Fail(text);
-}
-
-bool PaxosCluster::AllHealthy() const {
-  for (const NodeId id : nodes_) {
-    const PaxosNode* const program = FindPaxosNode(universe_.node(id));
-    if (program == nullptr || !program->healthy()) return false;
-  }
-  return true;
 }
 
 bool PaxosCluster::AllSettled() const {
@@ -199,12 +168,9 @@ void PaxosCluster::Settle() {
   if (!universe_.violation().ok()) return;
   // A clock that has lied is found out by its next reading.
   if (options_.clocks_lie) universe_.RunFor(2 * node_options_.of_host.truetime.poll_period);
-  if (!universe_.RunUntil([this] { return AllHealthy(); }, kClocksSettle)) {
-    return FailForLife("a node is not well long after all has healed");
-  }
-  if (!universe_.RunUntil([this] { return AllSettled(); }, kMembersSettle)) {
-    return FailForLife("a group does not get the members that it is to have");
-  }
+  if (!frame_.Settle()) return;
+  frame_.Demand([this] { return AllSettled(); }, kMembersSettle,
+                "a group does not get the members that it is to have");
 }
 
 void PaxosCluster::DemandLife() {
@@ -215,8 +181,8 @@ void PaxosCluster::DemandLife() {
     begun += BeginProofs(FindPaxosNode(universe_.node(id)), id, &proved);
   }
   if (!universe_.RunUntil([&] { return proved == begun; }, 3 * lease())) {
-    FailForLife(absl::StrCat("three leases after all was well, ", begun - proved, " of ", begun,
-                             " nodes and groups have no write and read"));
+    frame_.FailLiveness(absl::StrCat("three leases after all was well, ", begun - proved, " of ",
+                                     begun, " nodes and groups have no write and read"));
   }
 }
 
@@ -242,9 +208,9 @@ void PaxosCluster::DemandLifeBesideAStalledDisk() {
   int proved = 0;
   const int begun = BeginProofs(FindPaxosNode(universe_.node(other)), other, &proved);
   if (!universe_.RunUntil([&] { return proved == begun; }, 3 * lease())) {
-    FailForLife(absl::StrCat("PX-STALL: three leases after the disk of node ", leads->value(),
-                             " stood still, ", begun - proved, " of ", begun,
-                             " groups have no write and read"));
+    frame_.FailLiveness(absl::StrCat("PX-STALL: three leases after the disk of node ",
+                                     leads->value(), " stood still, ", begun - proved, " of ",
+                                     begun, " groups have no write and read"));
   }
   universe_.RunFor(2 * lease());
 }
@@ -288,12 +254,12 @@ void PaxosCluster::DemandEquality() {
   // A bit that turned may be found only now, and is repaired then.
   for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
     if (!universe_.RunUntil([this] { return AllApplied(); }, kReplicasSettle)) {
-      return FailForLife("a replica does not catch up long after all has healed");
+      return frame_.FailLiveness("a replica does not catch up long after all has healed");
     }
     if (AllReadable() || !universe_.violation().ok()) return;
     universe_.RunFor(kPause);
   }
-  FailForLife("a replica cannot be read whole");
+  frame_.FailLiveness("a replica cannot be read whole");
 }
 
 void PaxosCluster::JudgeHistory() {

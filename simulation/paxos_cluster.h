@@ -6,11 +6,11 @@
 
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "paxos/host_options.h"
 #include "runtime/simulated/universe.h"
+#include "simulation/cluster_frame.h"
 #include "simulation/nemesis.h"
 #include "simulation/paxos_node.h"
 #include "simulation/paxos_truth.h"
@@ -62,12 +62,9 @@ class PaxosCluster {
   void AddGroups();
   void AddNodes();
   void AddClients();
-  bool AllHealthy() const;
   // Begins to write and read every group from `node`, and counts in `proved` what has succeeded; how
   // many there are.
   int BeginProofs(PaxosNode* node, runtime::NodeId id, int* proved);
-  // Fails for want of life, and says how every node and replica stands.
-  void FailForLife(absl::string_view what);
   bool AllSettled() const;
   bool AllApplied() const;
   // Reads all replicas, and holds them against the truth; whether each had all of its group.
@@ -82,7 +79,7 @@ class PaxosCluster {
   PaxosWatchers watchers_;
   PaxosNodeOptions node_options_;
   std::vector<runtime::NodeId> nodes_;
-  std::optional<Nemesis> nemesis_;  // What undoes its harms sleeps on after its reign.
+  ClusterFrame frame_{&universe_};
   int64_t value_bytes_max_ = 100;
   bool calm_;  // The operator stirs no more.
 };

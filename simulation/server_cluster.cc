@@ -20,15 +20,9 @@ using runtime::operator""s;
 namespace {
 
 constexpr int kReplicas = 3;
-constexpr Duration kClocksSettle = 90s;
 // Clients give a connection up after some seconds, and may meet another one that helps as little.
 constexpr Duration kClientsEnd = 60s;
 constexpr int kMessagesInLine = 100;
-
-Task<void> CountUp(Task<void> task, int* count) {
-  co_await std::move(task);
-  ++*count;
-}
 
 }  // namespace
 
@@ -39,19 +33,14 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master) : uni
   founding_.plan = cluster::PlanFounding(&random, nodes, shards, kReplicas);
   DrawOptions(master);
   for (const NodeId id : founding_.plan.nodes) {
-    universe_.AddNode(id, {.program = [this](runtime::World& world) {
-                        return std::make_unique<ServerNode>(
-                            &universe_, static_cast<simulated::NodeWorld*>(&world), &founding_,
-                            node_options_);
-                      }});
+    frame_.AddNode(id, {.program = [this](runtime::World& world) {
+                     return std::make_unique<ServerNode>(&universe_,
+                                                         static_cast<simulated::NodeWorld*>(&world),
+                                                         &founding_, node_options_);
+                   }});
   }
   const simulated::LinkFaults usual;
-  distance_ = OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms});
-  for (const NodeId from : founding_.plan.nodes) {
-    for (const NodeId to : founding_.plan.nodes) {
-      if (from != to) universe_.link(from, to).delay_mean = distance_;
-    }
-  }
+  frame_.SetDistance(OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms}));
 }
 
 void ServerCluster::DrawOptions(Master master) {
@@ -72,36 +61,16 @@ void ServerCluster::DrawOptions(Master master) {
   node_options_.master.requests_max = OneOf<double>(&random, {20, 5000});
 }
 
-bool ServerCluster::AllHealthy() const {
-  return std::ranges::all_of(founding_.plan.nodes, [this](NodeId id) {
-    const ServerNode* const node = FindServerNode(universe_.node(id));
-    return node != nullptr && node->healthy();
-  });
-}
-
-std::string ServerCluster::Unrest() const {
+std::string ServerCluster::PendingWork() const {
   std::string text;
   for (const NodeId id : founding_.plan.nodes) {
     const ServerNode* const node = FindServerNode(universe_.node(id));
-    absl::StrAppend(&text, node == nullptr ? " down;" : node->Unrest());
+    absl::StrAppend(&text, node == nullptr ? " down;" : node->PendingWork());
   }
   return text;
 }
 
-void ServerCluster::FailForLife(absl::string_view what) {
-  std::string text = absl::StrCat("LIVENESS: ", std::string(what));
-  for (const NodeId id : founding_.plan.nodes) {
-    const ServerNode* const node = FindServerNode(universe_.node(id));
-    absl::StrAppend(&text, "; node ", id.value(), node == nullptr ? " down" : node->Describe());
-  }
-  universe_.Fail(text);
-}
-
-void ServerCluster::Open() {
-  if (!universe_.RunUntil([this] { return AllHealthy(); }, kClocksSettle)) {
-    FailForLife("a node is not well although nothing has happened to it");
-  }
-}
+void ServerCluster::Open() { frame_.Open(); }
 
 void ServerCluster::Begin(Task<absl::Status> work) {
   if (!universe_.violation().ok()) return;
@@ -119,45 +88,31 @@ Task<void> ServerCluster::Judge(Task<absl::Status> work) {
           ? std::string(done.message())
           : absl::StrCat(report.message, report.detail.empty() ? "" : ": ", report.detail);
   if (absl::IsUnavailable(done)) {
-    FailForLife(why);
+    frame_.FailLiveness(why);
   } else {
     universe_.Fail(absl::StrCat("SQL: ", why));
   }
 }
 
 void ServerCluster::DemandEnd(absl::string_view what) {
-  if (!universe_.violation().ok()) return;
-  const Duration limit = kClientsEnd + kMessagesInLine * distance_;
-  if (!universe_.RunUntil([this] { return under_way_ == 0; }, limit)) FailForLife(what);
+  const Duration limit = kClientsEnd + kMessagesInLine * frame_.distance();
+  frame_.Demand([this] { return under_way_ == 0; }, limit, what);
 }
 
 void ServerCluster::Chaos(std::vector<Harm> harms, Duration length) {
-  if (!universe_.violation().ok()) return;
-  nemesis_.emplace(&universe_, NemesisOptions{.harms = std::move(harms)});
-  int ended = 0;
-  universe_.Spawn(CountUp(nemesis_->Reign(length), &ended));
-  // The nemesis may be at rest when its reign ends.
-  universe_.RunUntil([&ended] { return ended > 0; }, length + 60s);
-  universe_.experiments().SetBuggify(false);
+  frame_.Chaos(std::move(harms), length);
 }
 
-void ServerCluster::Settle() {
-  if (!universe_.violation().ok()) return;
-  if (!universe_.RunUntil([this] { return AllHealthy(); }, kClocksSettle)) {
-    FailForLife("a node is not well long after all has healed");
-  }
-}
+void ServerCluster::Settle() { frame_.Settle(); }
 
 void ServerCluster::DemandRest() {
-  if (!universe_.violation().ok()) return;
   const txn::ShardServerOptions& shards = node_options_.shards;
   // A replica knows what it had before until it has a snapshot.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
                          2 * node_options_.host.replica.lease + 5s +
-                         SnapshotMax(node_options_.host, distance_);
-  if (!universe_.RunUntil([this] { return Unrest().empty(); }, limit)) {
-    FailForLife("locks, prepared transactions or outcomes stay when nothing goes on");
-  }
+                         SnapshotMax(node_options_.host, frame_.distance());
+  frame_.Demand([this] { return PendingWork().empty(); }, limit,
+                "locks, prepared transactions or outcomes stay when nothing goes on");
 }
 
 }  // namespace simulation

@@ -11,7 +11,6 @@
 #ifndef SIMULATION_SERVER_CLUSTER_H_
 #define SIMULATION_SERVER_CLUSTER_H_
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task.h"
+#include "simulation/cluster_frame.h"
 #include "simulation/nemesis.h"
 #include "simulation/server_node.h"
 
@@ -55,15 +55,12 @@ class ServerCluster {
  private:
   void DrawOptions(Master master);
   runtime::Task<void> Judge(runtime::Task<absl::Status> work);
-  bool AllHealthy() const;
-  std::string Unrest() const;
-  void FailForLife(absl::string_view what);
+  std::string PendingWork() const;
 
   simulated::Universe& universe_;
   ServerFounding founding_;
   server::NodeOptions node_options_;
-  std::optional<Nemesis> nemesis_;  // What undoes its harms sleeps on after its reign.
-  runtime::Duration distance_{};    // What a message takes in the mean.
+  ClusterFrame frame_{&universe_};
   int under_way_ = 0;
 };
 

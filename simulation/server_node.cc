@@ -8,7 +8,7 @@
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "simulation/shard_unrest.h"
+#include "simulation/pending_work.h"
 #include "simulation/simulated_source.h"
 #include "txn/shard/shard_machine.h"
 
@@ -109,7 +109,7 @@ bool ServerNode::Connect(std::shared_ptr<SessionLine> line) {
   return true;
 }
 
-std::string ServerNode::Describe() const {
+std::string ServerNode::Describe() {
   if (!open_) return " not open";
   std::string text = absl::StrCat(" clock ", truetime::ClockStateName(node_->truetime().state()),
                                   ", host ", node_->host()->status().ToString());
@@ -119,15 +119,15 @@ std::string ServerNode::Describe() const {
                     group->leading() ? " serving" : "", " leader ", status.leader.value(),
                     " chosen ", status.chosen_through.value(), " applied ", status.applied.value());
   }
-  return absl::StrCat(text, Unrest());
+  return absl::StrCat(text, PendingWork());
 }
 
-std::string ServerNode::Unrest() const {
+std::string ServerNode::PendingWork() const {
   if (!open_) return " not open;";
   std::string text;
   for (const std::shared_ptr<paxos::Group>& group : node_->host()->groups()) {
     const auto* const machine = dynamic_cast<const txn::ShardMachine*>(&group->state_machine());
-    text += ShardUnrest(group->id(), machine, node_->shards().FindShard(group->id()));
+    text += PendingWorkOf(group->id(), machine, node_->shards().FindShard(group->id()));
   }
   return text;
 }

@@ -35,14 +35,12 @@ class ServerNode final : public HostProgram {
 
   // Null while it is not open.
   server::Node* node() const { return open_ ? node_.get() : nullptr; }
-  // Whether all is well with its clock, its log and its store.
-  bool healthy() const;
+  bool healthy() const override;
   // Begins a session at the other end of the line; false: nobody listens.
   bool Connect(std::shared_ptr<SessionLine> line);
-  // How it and its replicas stand, for people.
-  std::string Describe() const;
+  std::string Describe() override;
   // What keeps its shards from being at rest; empty if nothing does.
-  std::string Unrest() const;
+  std::string PendingWork() const;
 
  private:
   runtime::Task<void> Main();

@@ -25,7 +25,6 @@ using simulated::Universe;
 using storage::GroupId;
 
 constexpr Duration kBeginning = 60s;
-constexpr Duration kClocksSettle = 90s;
 // The last things that clients began come to their ends, also those that think for long.
 constexpr Duration kClientsEnd = 60s;
 constexpr Duration kConcluded = 20s;
@@ -39,11 +38,6 @@ constexpr Duration kLargestLie = 3s;
 constexpr int kReadAttempts = 10;
 constexpr Duration kPause = 200ms;
 constexpr Duration kLookEvery = 50ms;
-
-Task<void> CountUp(Task<void> task, int* count) {
-  co_await std::move(task);
-  ++*count;
-}
 
 Task<void> PrepareRows(TransactionTruth* truth, TransactionNode* node) {
   workload::WorkloadClient client = node->NewClient();
@@ -90,12 +84,7 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
 
 void TransactionCluster::DrawDistances() {
   const simulated::LinkFaults usual;
-  distance_ = OneOf<Duration>(&universe_.random(), {usual.delay_mean, 5ms, 40ms});
-  for (const NodeId from : nodes_) {
-    for (const NodeId to : nodes_) {
-      if (from != to) universe_.link(from, to).delay_mean = distance_;
-    }
-  }
+  frame_.SetDistance(OneOf<Duration>(&universe_.random(), {usual.delay_mean, 5ms, 40ms}));
 }
 
 void TransactionCluster::DrawOptions() {
@@ -137,7 +126,7 @@ void TransactionCluster::AddNodes() {
       return std::make_unique<TransactionNode>(
           &universe_, static_cast<simulated::NodeWorld*>(&world), &truth_, node_options_);
     };
-    universe_.AddNode(id, options);
+    frame_.AddNode(id, options);
   }
 }
 
@@ -179,27 +168,6 @@ void TransactionCluster::DemandCover() {
   universe_.Fail(absl::StrCat("SH-COVER: the shards do not cover all keys once: see '", end, "'"));
 }
 
-bool TransactionCluster::AllHealthy() const {
-  const std::vector<TransactionNode*> programs = Programs();
-  return programs.size() == nodes_.size() &&
-         std::all_of(programs.begin(), programs.end(),
-                     [](const TransactionNode* program) { return program->healthy(); });
-}
-
-void TransactionCluster::FailForLife(absl::string_view what) {
-  std::string text = absl::StrCat("LIVENESS: ", std::string(what));
-  for (const NodeId id : nodes_) {
-    TransactionNode* const program = FindTransactionNode(universe_.node(id));
-    absl::StrAppend(&text, "; node ", id.value());
-    if (program == nullptr) {
-      absl::StrAppend(&text, " down");
-    } else {
-      absl::StrAppend(&text, program->Describe(), program->Unrest());
-    }
-  }
-  universe_.Fail(text);
-}
-
 bool TransactionCluster::OnEveryNode(const std::function<Task<void>(TransactionNode*)>& task,
                                      Duration limit) {
   const std::vector<TransactionNode*> programs = Programs();
@@ -210,25 +178,17 @@ bool TransactionCluster::OnEveryNode(const std::function<Task<void>(TransactionN
 }
 
 void TransactionCluster::Open() {
-  if (!universe_.RunUntil([this] { return AllHealthy(); }, kClocksSettle)) {
-    return FailForLife("a node is not well although nothing has happened to it");
-  }
+  if (!frame_.Open()) return;
   TransactionNode* const first = Programs().front();
   first->Spawn(PrepareRows(&truth_, first));
   if (!universe_.RunUntil([this] { return truth_.open; }, kBeginning)) {
-    FailForLife("what there has to be in the beginning cannot be written");
+    frame_.FailLiveness("what there has to be in the beginning cannot be written");
   }
   if (options_.clocks_lie) universe_.Spawn(LookForContradictions());
 }
 
 void TransactionCluster::Chaos(std::vector<Harm> harms, Duration length) {
-  if (!universe_.violation().ok()) return;
-  nemesis_.emplace(&universe_, NemesisOptions{.harms = std::move(harms)});
-  int ended = 0;
-  universe_.Spawn(CountUp(nemesis_->Reign(length), &ended));
-  // The nemesis may be at rest when its reign ends.
-  universe_.RunUntil([&ended] { return ended > 0; }, length + 60s);
-  universe_.experiments().SetBuggify(false);
+  frame_.Chaos(std::move(harms), length);
 }
 
 void TransactionCluster::Settle() {
@@ -236,9 +196,7 @@ void TransactionCluster::Settle() {
   truth_.calm = true;
   // A clock that has lied is found out by its next reading.
   if (options_.clocks_lie) universe_.RunFor(2 * node_options_.of_host.truetime.poll_period);
-  if (!universe_.RunUntil([this] { return AllHealthy(); }, kClocksSettle)) {
-    FailForLife("a node is not well long after all has healed");
-  }
+  if (!frame_.Settle()) return;
   // What was committed at a time that is still to come is shown when that has passed.
   if (options_.clocks_lie) universe_.RunFor(kLargestLie);
 }
@@ -272,12 +230,13 @@ void TransactionCluster::DemandLife() {
   if (truth_.workload->locks_ranges()) {
     // All clients take turns, each with all messages of a transaction.
     const auto clients = node_options_.clients * static_cast<int64_t>(nodes_.size());
-    limit += kThoughts + clients * kMessagesInTurn * distance_;
+    limit += kThoughts + clients * kMessagesInTurn * frame_.distance();
   }
   // Where few entries are under way at a time, and each takes long.
-  limit += kMessagesInLine * distance_;
+  limit += kMessagesInLine * frame_.distance();
   if (!OnEveryNode(prove, limit)) {
-    FailForLife("three leases after all was well, a node has not written and read all shards");
+    frame_.FailLiveness(
+        "three leases after all was well, a node has not written and read all shards");
   }
 }
 
@@ -287,9 +246,9 @@ bool TransactionCluster::AllIdle() const {
                      [](const TransactionNode* program) { return program->busy() == 0; });
 }
 
-std::string TransactionCluster::Unrest() const {
+std::string TransactionCluster::PendingWork() const {
   std::string text;
-  for (TransactionNode* const program : Programs()) absl::StrAppend(&text, program->Unrest());
+  for (TransactionNode* const program : Programs()) absl::StrAppend(&text, program->PendingWork());
   return text;
 }
 
@@ -321,21 +280,23 @@ void TransactionCluster::DemandRest() {
   if (!universe_.violation().ok()) return;
   truth_.quiet = true;
   if (!universe_.RunUntil([this] { return AllIdle(); }, kClientsEnd)) {
-    return FailForLife("a client waits for an answer long after all has healed");
+    return frame_.FailLiveness("a client waits for an answer long after all has healed");
   }
   universe_.Note(truth_.journal.doubts().size());
   if (!OnEveryNode([this](TransactionNode* node) { return Conclude(node); }, kConcluded)) {
-    return FailForLife("outcomes cannot be found out");
+    return frame_.FailLiveness("outcomes cannot be found out");
   }
   const txn::ShardServerOptions& shards = node_options_.shards;
   // A replica knows what it had before until it has a snapshot.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
-                         2 * lease() + 5s + SnapshotMax(node_options_.of_host.host, distance_);
-  if (!universe_.RunUntil([this] { return Unrest().empty(); }, limit)) {
-    return FailForLife("locks, prepared transactions or outcomes stay when nothing goes on");
+                         2 * lease() + 5s +
+                         SnapshotMax(node_options_.of_host.host, frame_.distance());
+  if (!universe_.RunUntil([this] { return PendingWork().empty(); }, limit)) {
+    return frame_.FailLiveness(
+        "locks, prepared transactions or outcomes stay when nothing goes on");
   }
   if (!OnEveryNode([this](TransactionNode* node) { return ReadAll(node); }, 3 * lease())) {
-    return FailForLife("what was written cannot be read");
+    return frame_.FailLiveness("what was written cannot be read");
   }
   DemandEquality();
 }
@@ -377,11 +338,12 @@ bool TransactionCluster::AllReadable(AllContents* contents) {
 void TransactionCluster::DemandEquality() {
   AllContents contents;
   // A snapshot may have to come first.
-  const int64_t attempts = kReadAttempts + SnapshotMax(node_options_.of_host.host, distance_) / 1s;
+  const int64_t attempts =
+      kReadAttempts + SnapshotMax(node_options_.of_host.host, frame_.distance()) / 1s;
   for (int64_t attempt = 0; !AllReadable(&contents); ++attempt) {
     if (!universe_.violation().ok()) return;
     if (attempt == attempts) {
-      return FailForLife("a replica does not catch up long after all has healed");
+      return frame_.FailLiveness("a replica does not catch up long after all has healed");
     }
     universe_.RunFor(1s);
   }

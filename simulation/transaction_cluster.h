@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "runtime/simulated/universe.h"
+#include "simulation/cluster_frame.h"
 #include "simulation/nemesis.h"
 #include "simulation/replica_contents.h"
 #include "simulation/shard_watcher.h"
@@ -63,9 +64,8 @@ class TransactionCluster {
   std::vector<txn::ShardLocation> Shards() const;
   // SH-COVER, at rest: each key is in one shard.
   void DemandCover();
-  bool AllHealthy() const;
   bool AllIdle() const;
-  std::string Unrest() const;
+  std::string PendingWork() const;
   // Runs what `task` gives on every node until all have ended; whether they did within `limit`.
   bool OnEveryNode(const std::function<runtime::Task<void>(TransactionNode*)>& task,
                    runtime::Duration limit);
@@ -80,7 +80,6 @@ class TransactionCluster {
   // Where clocks lie, what was lost in real time must have been noticed.
   void JudgeLiars();
   runtime::Task<void> LookForContradictions();
-  void FailForLife(absl::string_view what);
   std::vector<TransactionNode*> Programs() const;
   runtime::Duration lease() const { return node_options_.of_host.host.replica.lease; }
 
@@ -90,8 +89,7 @@ class TransactionCluster {
   TransactionNodeOptions node_options_;
   std::vector<runtime::NodeId> nodes_;
   std::optional<ShardWatcher> watcher_;
-  std::optional<Nemesis> nemesis_;  // What undoes its harms sleeps on after its reign.
-  runtime::Duration distance_{};    // What a message takes in the mean.
+  ClusterFrame frame_{&universe_};
   bool contradiction_seen_ = false;
 };
 

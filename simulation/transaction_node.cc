@@ -8,7 +8,7 @@
 #include "paxos/group.h"
 #include "runtime/clocks.h"
 #include "runtime/sleep.h"
-#include "simulation/shard_unrest.h"
+#include "simulation/pending_work.h"
 
 namespace simulation {
 
@@ -119,17 +119,18 @@ const txn::ShardMachine* TransactionNode::FindMachine(GroupId group) const {
   return here == nullptr ? nullptr : dynamic_cast<txn::ShardMachine*>(&here->state_machine());
 }
 
-std::string TransactionNode::Unrest() {
+std::string TransactionNode::PendingWork() {
   std::string text;
   if (directory_) {
+    if (host() == nullptr) return " not open;";
     for (const std::shared_ptr<paxos::Group>& group : host()->groups()) {
-      text += ShardUnrest(group->id(), FindMachine(group->id()), shards_.FindShard(group->id()));
+      text += PendingWorkOf(group->id(), FindMachine(group->id()), shards_.FindShard(group->id()));
     }
     return text;
   }
   for (const auto& [group, founding] : truth_.beginning.groups) {
     if (founding.FindNode(world().node()) == nullptr) continue;
-    text += ShardUnrest(group, FindMachine(group), shards_.FindShard(group));
+    text += PendingWorkOf(group, FindMachine(group), shards_.FindShard(group));
   }
   return text;
 }

@@ -49,7 +49,8 @@ class TransactionNode final : public HostNode {
   // Null while there is none here.
   const txn::ShardMachine* FindMachine(storage::GroupId group) const;
   // What keeps the shards here from being at rest; empty if nothing does.
-  std::string Unrest();
+  std::string PendingWork();
+  std::string Describe() override { return HostNode::Describe() + PendingWork(); }
 
  private:
   paxos::StateMachineFactory Factory() override;

@@ -1,4 +1,4 @@
-#include "simulation/shard_unrest.h"
+#include "simulation/pending_work.h"
 
 #include <cstddef>
 
@@ -8,8 +8,8 @@
 
 namespace simulation {
 
-std::string ShardUnrest(storage::GroupId group, const txn::ShardMachine* machine,
-                        txn::Shard* shard) {
+std::string PendingWorkOf(storage::GroupId group, const txn::ShardMachine* machine,
+                          txn::Shard* shard) {
   std::string text;
   const auto say = [&text, group](size_t count, const char* what) {
     if (count > 0) absl::StrAppend(&text, " group ", group.value(), ": ", count, " ", what, ";");

@@ -1,0 +1,23 @@
+// Describes the unfinished transactions of a shard replica. A quiet cluster must have none.
+#ifndef SIMULATION_PENDING_WORK_H_
+#define SIMULATION_PENDING_WORK_H_
+
+#include <string>
+
+#include "storage/ids.h"
+
+namespace txn {
+class Shard;
+class ShardMachine;
+}  // namespace txn
+
+namespace simulation {
+
+// Lists locks, prepared transactions and undelivered outcomes; empty if there are none. Null
+// pointers mean that the replica is missing, which is reported too.
+std::string PendingWorkOf(storage::GroupId group, const txn::ShardMachine* machine,
+                          txn::Shard* shard);
+
+}  // namespace simulation
+
+#endif  // SIMULATION_PENDING_WORK_H_
