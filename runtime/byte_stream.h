@@ -32,6 +32,12 @@ class ByteStream {
   virtual Task<absl::Status> StartTls() = 0;
   virtual bool tls() const = 0;
   virtual bool can_start_tls() const = 0;
+  // The tls-server-end-point channel binding (RFC 5929). Empty without TLS, and for a certificate
+  // whose signature algorithm names no hash function.
+  virtual std::string ChannelBinding() const { return ""; }
+
+  // Until this is called, a full listener may close the connection to make room for another one.
+  virtual void MarkAuthenticated() {}
 
   // "127.0.0.1:50312"
   virtual const std::string& peer() const = 0;

@@ -1,5 +1,7 @@
 #include "runtime/log.h"
 
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 
@@ -34,8 +36,10 @@ std::string FormatLogLine(Severity severity, absl::string_view event,
                           std::initializer_list<LogField> fields) {
   std::string line = absl::StrCat(SeverityName(severity), " ", event);
   for (const LogField& field : fields) {
-    const bool plain =
-        !field.value.empty() && field.value.find_first_of(" \"=\n\t\r\\") == std::string::npos;
+    // Values may come from users. Only printable ASCII reaches the terminal that shows the log.
+    const bool plain = !field.value.empty() && std::ranges::all_of(field.value, [](char c) {
+      return c > ' ' && c <= '~' && c != '"' && c != '=' && c != '\\';
+    });
     absl::StrAppend(&line, " ", field.name, "=",
                     plain ? field.value : absl::StrCat("\"", absl::CEscape(field.value), "\""));
   }

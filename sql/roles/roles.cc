@@ -72,7 +72,7 @@ Task<absl::StatusOr<Role>> KnownRole(RowAccess* rows, std::string name) {
   co_return SqlError(
       {.sqlstate = sqlstate::kUndefinedObject,
        .message = absl::StrCat("role \"", name, "\" does not exist"),
-       .hint = "Who comes in without a password needs no role; CREATE ROLE makes one."});
+       .hint = "A trusted client can log in without a role. Create the role with CREATE ROLE."});
 }
 
 }  // namespace
@@ -99,7 +99,17 @@ Task<absl::StatusOr<std::vector<Role>>> ReadRoles(RowAccess* rows, RowLock lock)
 }
 
 absl::StatusOr<std::string> VerifierOf(const std::string& password, std::string salt) {
-  if (password.empty() || ParseScramVerifier(password).ok()) return password;
+  if (password.empty()) return password;
+  if (const absl::StatusOr<ScramVerifier> given = ParseScramVerifier(password); given.ok()) {
+    // The check below cannot be cancelled, and takes time in proportion to the iterations.
+    constexpr int kIterationsMax = 10'000'000;
+    if (given->iterations > kIterationsMax) {
+      return NotSupported("a SCRAM verifier with more than 10000000 iterations");
+    }
+    // An empty password means no password, also when the client has hashed it.
+    const ScramVerifier empty = MakeScramVerifier("", given->salt, given->iterations);
+    return empty.stored_key == given->stored_key ? "" : password;
+  }
   constexpr size_t kMd5Bytes = 35;
   if (absl::StartsWith(password, "md5") && password.size() == kMd5Bytes) {
     return NotSupported("a password that was hashed with MD5");

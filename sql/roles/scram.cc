@@ -16,6 +16,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "runtime/status_macros.h"
+#include "sql/roles/saslprep.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -93,7 +95,8 @@ std::string FormatScramVerifier(const ScramVerifier& verifier) {
 
 ScramVerifier MakeScramVerifier(absl::string_view password, std::string salt, int iterations) {
   std::array<unsigned char, kKeyBytes> salted;
-  CHECK_EQ(PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), Unsigned(salt),
+  const std::string prepared = SaslPrep(password);
+  CHECK_EQ(PKCS5_PBKDF2_HMAC(prepared.data(), static_cast<int>(prepared.size()), Unsigned(salt),
                              static_cast<int>(salt.size()), iterations, EVP_sha256(),
                              static_cast<int>(salted.size()), salted.data()),
            1);
@@ -104,17 +107,41 @@ ScramVerifier MakeScramVerifier(absl::string_view password, std::string salt, in
           .server_key = HmacSha256(key, "Server Key")};
 }
 
-ScramExchange::ScramExchange(ScramVerifier verifier, std::string nonce)
-    : verifier_(std::move(verifier)), nonce_(std::move(nonce)) {}
+ScramExchange::ScramExchange(ScramVerifier verifier, std::string nonce, std::string end_point)
+    : verifier_(std::move(verifier)), end_point_(std::move(end_point)), nonce_(std::move(nonce)) {}
 
-absl::StatusOr<std::string> ScramExchange::First(absl::string_view message) {
-  // "n": the client cannot bind channels. "y": it could, and has seen that we do not offer it.
-  const size_t header_bytes = 3;
-  if (!absl::StartsWith(message, "n,,") && !absl::StartsWith(message, "y,,")) {
-    return Malformed("Channel binding and authorization identities are not supported.");
+absl::Status ScramExchange::TakeHeader(absl::string_view mechanism, absl::string_view* message) {
+  if (mechanism == kScramPlusMechanism && !end_point_.empty()) {
+    constexpr absl::string_view kHeader = "p=tls-server-end-point,,";
+    if (!absl::ConsumePrefix(message, kHeader)) {
+      return Malformed("SCRAM-SHA-256-PLUS requires the channel binding tls-server-end-point.");
+    }
+    channel_binding_ = absl::Base64Escape(absl::StrCat(kHeader, end_point_));
+    return absl::OkStatus();
   }
-  channel_binding_ = absl::Base64Escape(message.substr(0, header_bytes));
-  const absl::string_view bare = message.substr(header_bytes);
+  if (mechanism != kScramMechanism) {
+    return SqlError(sqlstate::kProtocolViolation,
+                    "client selected an invalid SASL authentication mechanism");
+  }
+  // "n": the client does not use channel binding. "y": it would, but saw no offer.
+  const absl::string_view header = message->substr(0, 3);
+  if (header != "n,," && header != "y,,") {
+    return Malformed("SCRAM-SHA-256 takes neither channel binding nor an authorization identity.");
+  }
+  if (header == "y,," && !end_point_.empty()) {
+    return SqlError({.sqlstate = sqlstate::kInvalidAuthorization,
+                     .message = "SCRAM channel binding negotiation error",
+                     .detail = "The server's offer of channel binding did not reach the client."});
+  }
+  channel_binding_ = absl::Base64Escape(header);
+  message->remove_prefix(header.size());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> ScramExchange::First(absl::string_view message,
+                                                 absl::string_view mechanism) {
+  absl::string_view bare = message;
+  RETURN_IF_ERROR(TakeHeader(mechanism, &bare));
   absl::string_view rest = bare;
   // The user's name is that of the startup packet, so this one may be empty.
   if (!absl::StartsWith(rest, "n=")) return Malformed("The user name is missing.");
@@ -132,9 +159,12 @@ absl::StatusOr<ScramExchange::Verdict> ScramExchange::Final(absl::string_view me
   const absl::string_view without_proof = message.substr(0, message.rfind(",p="));
   absl::string_view rest = message;
   if (TakeAttribute('c', &rest) != channel_binding_) {
+    if (!end_point_.empty()) {
+      return SqlError(sqlstate::kInvalidAuthorization, "SCRAM channel binding check failed");
+    }
     return Malformed("The channel binding is not that of the first message.");
   }
-  if (TakeAttribute('r', &rest) != nonce_) return Malformed("The nonce is not ours.");
+  if (TakeAttribute('r', &rest) != nonce_) return Malformed("The nonce does not match.");
   std::string proof;
   if (without_proof.size() == message.size() ||
       !absl::Base64Unescape(message.substr(without_proof.size() + 3), &proof) ||

@@ -14,6 +14,7 @@
 namespace sql {
 
 inline constexpr char kScramMechanism[] = "SCRAM-SHA-256";
+inline constexpr char kScramPlusMechanism[] = "SCRAM-SHA-256-PLUS";  // With channel binding.
 inline constexpr int kScramIterations = 4096;
 
 struct ScramVerifier {
@@ -26,8 +27,7 @@ struct ScramVerifier {
 // INVALID_ARGUMENT: not a verifier.
 absl::StatusOr<ScramVerifier> ParseScramVerifier(absl::string_view text);
 std::string FormatScramVerifier(const ScramVerifier& verifier);
-// Takes milliseconds, on purpose. `salt`: 16 bytes that nobody else has. The password is taken as it is,
-// without the normalisation of RFC 4013, which leaves ASCII and composed letters alone.
+// Takes milliseconds, on purpose. `salt`: 16 unique bytes. The password is normalized by SASLprep.
 ScramVerifier MakeScramVerifier(absl::string_view password, std::string salt,
                                 int iterations = kScramIterations);
 
@@ -38,10 +38,12 @@ std::string HmacSha256(absl::string_view key, absl::string_view text);
 class ScramExchange {
  public:
   // `nonce`: printable, without a comma, and never used before.
-  ScramExchange(ScramVerifier verifier, std::string nonce);
+  // `end_point`: the connection's channel binding; empty if kScramPlusMechanism was not offered.
+  ScramExchange(ScramVerifier verifier, std::string nonce, std::string end_point = "");
 
-  // The answer to the client's first message.
-  absl::StatusOr<std::string> First(absl::string_view message);
+  // The answer to the client's first message. `mechanism` is the one that the client selected.
+  absl::StatusOr<std::string> First(absl::string_view message,
+                                    absl::string_view mechanism = kScramMechanism);
 
   struct Verdict {
     bool proven = false;  // Or else it is the wrong password.
@@ -50,7 +52,11 @@ class ScramExchange {
   absl::StatusOr<Verdict> Final(absl::string_view message);
 
  private:
+  // Takes the GS2 header from the front of `message`, and sets channel_binding_.
+  absl::Status TakeHeader(absl::string_view mechanism, absl::string_view* message);
+
   const ScramVerifier verifier_;
+  const std::string end_point_;
   std::string nonce_;  // The client's, then ours.
   std::string channel_binding_;
   std::string first_messages_;  // What both have to sign.

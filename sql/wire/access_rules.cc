@@ -96,10 +96,10 @@ absl::StatusOr<AccessRules> AccessRules::Parse(const std::vector<std::string>& l
   for (const std::string& line : lines) {
     const std::optional<AccessRule> rule = ParseRule(line);
     if (!rule.has_value()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", line,
-                       "' does not say whom to let in: it is 'local', 'all' or a network like "
-                       "10.1.0.0/16, then 'trust' or 'password', then 'tls' if that is a must"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", line,
+          "' is not an access rule: write 'local', 'all' or a network like 10.1.0.0/16, "
+          "then 'trust' or 'password', then 'tls' to require TLS"));
     }
     rules.push_back(*rule);
   }

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -28,15 +29,16 @@ Task<absl::StatusOr<ClientMessage>> NextProof(ClientChannel* channel) {
 
 Task<absl::Status> AskForPassword(ClientChannel* channel, std::string user, ScramVerifier verifier,
                                   std::string nonce) {
-  ScramExchange exchange(std::move(verifier), std::move(nonce));
-  channel->out().AuthenticationSasl(kScramMechanism);
+  std::string binding = channel->stream().ChannelBinding();
+  std::vector<std::string> mechanisms;
+  if (!binding.empty()) mechanisms.emplace_back(kScramPlusMechanism);
+  mechanisms.emplace_back(kScramMechanism);
+  channel->out().AuthenticationSasl(mechanisms);
+  ScramExchange exchange(std::move(verifier), std::move(nonce), std::move(binding));
   CO_ASSIGN_OR_RETURN(const ClientMessage first, co_await NextProof(channel));
   CO_ASSIGN_OR_RETURN(const SaslInitialResponse response, ReadSaslInitialResponse(first.body));
-  if (response.mechanism != kScramMechanism) {
-    co_return SqlError(sqlstate::kProtocolViolation,
-                       "client selected an invalid SASL authentication mechanism");
-  }
-  CO_ASSIGN_OR_RETURN(const std::string question, exchange.First(response.data));
+  CO_ASSIGN_OR_RETURN(const std::string question,
+                      exchange.First(response.data, response.mechanism));
   channel->out().AuthenticationSaslContinue(question);
   CO_ASSIGN_OR_RETURN(const ClientMessage last, co_await NextProof(channel));
   CO_ASSIGN_OR_RETURN(const ScramExchange::Verdict verdict, exchange.Final(last.body));
@@ -80,7 +82,7 @@ Task<absl::Status> Authenticate(ClientChannel* channel, std::string user, const 
   if (rule == nullptr) {
     co_return SqlError({.sqlstate = sqlstate::kInvalidAuthorization,
                         .message = "this server takes no clients from your address",
-                        .hint = "Its --allow says whom it takes."});
+                        .hint = "Add an --allow rule for this address."});
   }
   if (rule->tls && !stream.tls()) co_return NeedsTls(stream);
   if (rule->password) {
@@ -92,7 +94,6 @@ Task<absl::Status> Authenticate(ClientChannel* channel, std::string user, const 
                          absl::StrCat("role \"", user, "\" is not permitted to log in"));
     }
   }
-  channel->out().AuthenticationOk();
   co_return absl::OkStatus();
 }
 

@@ -15,8 +15,8 @@
 
 namespace sql::wire {
 
-// OK: the client was told that it is in. The errors are fit to tell it: 28000, 28P01, 08P01, and what keeps the
-// database from looking its role up.
+// On success the caller sends AuthenticationOk. The errors are meant for the client: 28000, 28P01,
+// 08P01, and those of looking up the role.
 runtime::Task<absl::Status> Authenticate(ClientChannel* channel, std::string user,
                                          const AccessRules* rules, Database* database,
                                          Secrets* secrets);

@@ -47,6 +47,12 @@ class ClientChannel {
   // Answers such a request with no.
   runtime::Task<absl::Status> Decline() { return Send("N"); }
 
+  // The client has logged in, and may now send messages of this size.
+  void MarkAuthenticated(size_t message_bytes_max) {
+    stream_.MarkAuthenticated();
+    in_.set_message_bytes_max(message_bytes_max);
+  }
+
   const runtime::ByteStream& stream() const { return stream_; }
   const absl::Status& status() const { return status_; }
   // Nobody hears us any more.

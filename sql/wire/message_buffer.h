@@ -67,11 +67,13 @@ class MessageBuffer {
   // Nothing has come that was not taken.
   bool empty() const { return taken_ == bytes_.size() && dropping_ == 0; }
 
+  void set_message_bytes_max(size_t bytes) { message_bytes_max_ = bytes; }
+
  private:
   absl::string_view waiting() const { return absl::string_view(bytes_).substr(taken_); }
   absl::StatusOr<std::optional<ClientMessage>> Drop(ClientMessageType type, size_t body_bytes);
 
-  const size_t message_bytes_max_;
+  size_t message_bytes_max_;
   std::string bytes_;
   size_t taken_ = 0;  // Bytes before it belong to messages that were given.
 

@@ -1,7 +1,9 @@
 #include "sql/wire/server.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/log.h"
@@ -24,6 +26,13 @@ using runtime::Task;
 constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
 // For clients that are sent away to hear why.
 constexpr runtime::Duration kLastWords = std::chrono::seconds(1);
+// At shutdown a client has this long to send its next statement, which is then answered with 57P01
+// and not run. libpq takes an error between statements for a notice, and the application would see
+// only a broken connection.
+constexpr runtime::Duration kNextStatementWait = std::chrono::milliseconds(200);
+// The longest message that is buffered for a client that has not logged in.
+constexpr size_t kLoginMessageBytesMax = 65535;
+constexpr size_t kWarnedNamesMax = 100;
 
 Task<absl::Status> Wait(runtime::Event* event) { co_return co_await event->Wait(); }
 
@@ -74,8 +83,11 @@ Task<void> ClientServer::Accept(runtime::StreamListener* listener) {
 Task<void> ClientServer::Talk(std::unique_ptr<ByteStream> stream) {
   ++streams_;
   CancelScope* const connection = co_await runtime::CurrentCancelScope();
-  ClientChannel channel(stream.get(), connection, options_.message_bytes_max);
+  ClientChannel channel(stream.get(), connection, kLoginMessageBytesMax);
   const absl::Status end = co_await Welcome(&channel, connection);
+  if (HasState(end, sqlstate::kAdminShutdown)) {
+    (void)co_await runtime::WithTimeout(kNextStatementWait, channel.Next());
+  }
   if (!end.ok() && !channel.gone()) {
     const ErrorReport report = ReportOf(end);
     world_.log().Write(
@@ -97,25 +109,53 @@ Task<absl::Status> ClientServer::Welcome(ClientChannel* channel, CancelScope* co
     Cancel(*request);
     co_return absl::OkStatus();  // Which says nothing of whether there was such a session.
   }
-  if (guests_ >= options_.connections_max) {
-    refused_.Add();
-    co_return SqlError(sqlstate::kTooManyConnections, "sorry, too many clients already");
+  co_return co_await LetIn(channel, std::get<SessionOptions>(*startup), deadline, connection);
+}
+
+absl::Status ClientServer::CheckRoom(const SessionOptions& session) const {
+  const bool shell =
+      session.application_name == "psql" || session.application_name == "isochron sql";
+  if (connections() < options_.connections_max + (shell ? kReservedConnections : 0)) {
+    return absl::OkStatus();
   }
-  ++guests_;
-  const absl::Status end =
-      co_await LetIn(channel, std::get<SessionOptions>(*startup), deadline, connection);
-  --guests_;
-  co_return end;
+  return SqlError(sqlstate::kTooManyConnections, "sorry, too many clients already");
+}
+
+absl::Status ClientServer::CheckDatabase(const std::string& name) {
+  const std::vector<std::string>& names = options_.database_names;
+  if (name == "isochron" || name == "postgres" || std::ranges::count(names, name) > 0) {
+    return absl::OkStatus();
+  }
+  if (std::ranges::count(names, "*") == 0) {
+    return SqlError({.sqlstate = sqlstate::kInvalidDatabase,
+                     .message = absl::StrCat("database \"", name, "\" does not exist"),
+                     .hint = "A cluster has one database. Connect to \"isochron\"."});
+  }
+  if (warned_names_.size() == kWarnedNamesMax) warned_names_.clear();
+  if (warned_names_.insert(name).second) {
+    world_.log().Write(runtime::Severity::kWarning, "sql.unknown_database",
+                       {{"database", name},
+                        {"effect", "every database name leads to the same tables"},
+                        {"remedy", "list the names in use with --database-names"}});
+  }
+  return absl::OkStatus();
 }
 
 Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions options,
                                        runtime::MonotonicTime deadline, CancelScope* connection) {
-  const absl::Status proven = co_await runtime::Under(
+  absl::Status admitted = co_await runtime::Under(
       &welcoming_,
       runtime::WithDeadline(
           deadline, Authenticate(channel, options.user, &options_.access, &database_, &secrets_)));
-  if (!proven.ok()) refused_.Add();
-  CO_RETURN_IF_ERROR(InTime(proven));
+  // Only sessions count against the limit, so clients that never log in cannot use it up.
+  if (admitted.ok()) admitted = CheckRoom(options);
+  if (admitted.ok()) {
+    channel->out().AuthenticationOk();
+    admitted = CheckDatabase(options.database);
+  }
+  if (!admitted.ok()) refused_.Add();
+  CO_RETURN_IF_ERROR(InTime(admitted));
+  channel->MarkAuthenticated(options_.message_bytes_max);
   // It may have come in without a wait that would have told it.
   CO_RETURN_IF_ERROR(welcoming_.reason());
   co_return co_await Converse(channel, std::move(options), connection);

@@ -14,7 +14,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "runtime/byte_stream.h"
 #include "runtime/cancel_scope.h"
@@ -38,6 +40,10 @@ namespace sql::wire {
 
 class Conversation;  // conversation.h
 
+// Sessions beyond connections_max that only psql and `isochron sql` get, so that an operator can
+// reach a node that applications have filled.
+inline constexpr size_t kReservedConnections = 5;
+
 struct ClientServerOptions {
   AccessRules access = {};
   // From which the keys for cancelling are made: 32 bytes that nobody can guess, others at each start.
@@ -48,6 +54,9 @@ struct ClientServerOptions {
   runtime::Duration authentication_timeout = std::chrono::seconds(60);
   // Of one message, so of a statement with its parameters. Larger ones are refused with 54000.
   size_t message_bytes_max = size_t{64} << 20;
+  // Names of the database besides "isochron" and "postgres"; others are refused with 3D000. With
+  // "*" among them every name is accepted, and a warning is logged.
+  std::vector<std::string> database_names = {"*"};
 };
 
 class ClientServer {
@@ -77,6 +86,8 @@ class ClientServer {
                                     runtime::CancelScope* connection);
   runtime::Task<absl::Status> Converse(ClientChannel* channel, SessionOptions options,
                                        runtime::CancelScope* connection);
+  absl::Status CheckRoom(const SessionOptions& session) const;
+  absl::Status CheckDatabase(const std::string& name);
   void Cancel(const CancelRequest& request);
   // Whether all have left in time.
   runtime::Task<bool> AllLeft(runtime::Duration timeout);
@@ -92,7 +103,7 @@ class ClientServer {
   runtime::LatencyHistogram& request_times_;
 
   size_t streams_ = 0;
-  size_t guests_ = 0;                               // Streams that take a place of connections_max.
+  std::set<std::string> warned_names_;              // Unknown database names that are in the log.
   std::map<int32_t, Conversation*> conversations_;  // By the process id that clients know.
   runtime::Event all_left_;
   runtime::CancelScope welcoming_;  // Those who are not in yet.

@@ -79,10 +79,10 @@ void ServerMessages::AuthenticationOk() {
   End();
 }
 
-void ServerMessages::AuthenticationSasl(absl::string_view mechanism) {
+void ServerMessages::AuthenticationSasl(const std::vector<std::string>& mechanisms) {
   Begin('R');
   Int32(10);
-  Text(mechanism);
+  for (const std::string& mechanism : mechanisms) Text(mechanism);
   Int8(0);
   End();
 }

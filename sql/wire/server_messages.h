@@ -46,7 +46,7 @@ class ServerMessages {
 
   // --- The beginning ---
   void AuthenticationOk();
-  void AuthenticationSasl(absl::string_view mechanism);
+  void AuthenticationSasl(const std::vector<std::string>& mechanisms);
   void AuthenticationSaslContinue(absl::string_view data);
   void AuthenticationSaslFinal(absl::string_view data);
   // `version`: the newest that we speak. `unknown`: options of the protocol that the client asked for.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "sql/roles/saslprep.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -54,6 +55,26 @@ TEST(Scram, AVerifierIsKeptAsPostgresqlDoes) {
         "SCRAM-SHA-256$4096:W22Z$WG5d:wfPL"}) {
     EXPECT_FALSE(ParseScramVerifier(wrong).ok()) << wrong;
   }
+}
+
+TEST(Scram, PasswordsAreNormalized) {
+  EXPECT_EQ(SaslPrep("pass\u00A0word"), "pass word");
+  EXPECT_EQ(SaslPrep("\u2168\u00AD\uFB01e\u0301"), "IXfi\u00E9");
+  // Empty after mapping, prohibited, unassigned in Unicode 3.2, mixed directions, not UTF-8.
+  for (const char* kept : {"", "\u00AD", "\u2168\a", "\u2168\U0001F600", "\u0627\u2168", "\xff"}) {
+    EXPECT_EQ(SaslPrep(kept), kept);
+  }
+}
+
+TEST(Scram, ChannelBindingCannotBeDroppedOrChanged) {
+  ScramExchange exchange(VerifierOf("pencil"), "s", "our certificate");
+  EXPECT_TRUE(HasState(exchange.First("y,,n=,r=c").status(), sqlstate::kInvalidAuthorization));
+  EXPECT_TRUE(HasState(exchange.First("n,,n=,r=c", kScramPlusMechanism).status(),
+                       sqlstate::kProtocolViolation));
+  ASSERT_TRUE(exchange.First("p=tls-server-end-point,,n=,r=c", kScramPlusMechanism).ok());
+  const std::string other = absl::Base64Escape("p=tls-server-end-point,,another certificate");
+  EXPECT_TRUE(HasState(exchange.Final(absl::StrCat("c=", other, ",r=cs,p=")).status(),
+                       sqlstate::kInvalidAuthorization));
 }
 
 TEST(Scram, MessagesThatDoNotHoldTogetherAreRefused) {
