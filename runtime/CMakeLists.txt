@@ -11,6 +11,9 @@ add_floor(
     random.cc
     task_scope.cc
     unsynced_logs.cc
+    relay/envelope.cc
+    relay/relay_network.cc
+    relay/routes.cc
   PACKAGES absl::status absl::statusor absl::str_format absl::strings absl::any_invocable Boost::headers
            leveldb::leveldb prometheus-cpp::core)
 

@@ -23,7 +23,7 @@ def check_words(path: str, text: str) -> Iterator[Violation]:
             yield Violation(path, number, "promise", "a TODO has the number of its issue: TODO(12).")
 
 
-_RULE_NAME = re.compile(r"\b(?:TT|PX|TX|SH|SC)-[A-Z]+(?:-[A-Z]+)*\b")
+_RULE_NAME = re.compile(r"\b(?:TT|PX|TX|SH|SC|NET)-[A-Z]+(?:-[A-Z]+)*\b")
 
 
 def protocol_rules(text: str) -> Set[str]:

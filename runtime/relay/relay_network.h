@@ -1,0 +1,72 @@
+// RelayNetwork: a Network that routes around broken links (NET-RELAY). When a peer does not answer
+// directly but answers through a third node, that node forwards all calls and messages to it.
+//
+// Place:       one per node, around the network of its World. The node's parts use world().
+// Guarantees:  those of Network. A handler sees the original caller, and runs at most once for a
+//              call: a call that is pending on a broken link ends with UNAVAILABLE and is not sent
+//              again. Messages may be reordered when a route changes.
+// Forwarding:  a relay uses only its direct link, so nothing circles. It has no queue of its own.
+//              Clock stamps cover one hop each.
+// Cost:        traffic on a working link is unchanged, byte for byte.
+// Concurrency: one loop. Close() comes before the destructor, unless the node crashes.
+#ifndef RUNTIME_RELAY_RELAY_NETWORK_H_
+#define RUNTIME_RELAY_RELAY_NETWORK_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/forwarding_world.h"
+#include "runtime/network.h"
+#include "runtime/relay/envelope.h"
+#include "runtime/relay/routes.h"
+
+namespace runtime {
+
+class RelayNetwork final : public Network, private ForwardingWorld {
+ public:
+  // Starts to forward for other nodes. `base` outlives it.
+  explicit RelayNetwork(World* base);
+  Task<void> Close();
+
+  // The base world with this network.
+  World& world() { return *this; }
+  // The members of the cluster. Any other peer is only ever called directly.
+  void SetNodes(std::vector<NodeId> nodes) { routes_.SetNodes(std::move(nodes)); }
+  // The relay that leads to `peer`, or `peer` itself.
+  NodeId NextHop(NodeId peer) const { return routes_.NextHop(peer); }
+
+  NodeId self() const override { return direct_.self(); }
+  void SetPeer(NodeId peer, std::string address) override {
+    direct_.SetPeer(peer, std::move(address));
+  }
+  Task<absl::StatusOr<std::string>> Call(NodeId peer, std::string method, std::string request,
+                                         Duration timeout, Lane lane) override;
+  Registration Serve(std::string method, Executor* executor, CallHandler handler) override;
+  absl::Status Send(NodeId peer, MessageKind kind, std::string payload) override;
+  Task<absl::Status> Writable(NodeId peer) override { return direct_.Writable(NextHop(peer)); }
+  Registration Receive(MessageKind kind, Executor* executor, MessageHandler handler) override;
+  void SetClockStamper(ClockStamper* stamper) override { direct_.SetClockStamper(stamper); }
+
+ private:
+  Network& network() override { return *this; }
+
+  Task<absl::StatusOr<std::string>> CallMember(Envelope call);
+  Task<absl::StatusOr<std::string>> CallThrough(NodeId hop, Envelope call);
+  Task<bool> Ping(NodeId peer, NodeId hop, Duration timeout);
+  // Decodes an envelope that `sender` asks this node to forward.
+  absl::StatusOr<Envelope> Admit(NodeId sender, const std::string& bytes);
+  Task<absl::StatusOr<std::string>> ForwardCall(NodeId caller, std::string bytes);
+  void ForwardMessage(NodeId sender, std::string bytes);
+
+  Network& direct_;
+  Counter& forwarded_;
+  Routes routes_;
+  std::vector<Registration> registrations_;
+};
+
+}  // namespace runtime
+
+#endif  // RUNTIME_RELAY_RELAY_NETWORK_H_

@@ -1,0 +1,139 @@
+#include "runtime/relay/routes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/experiments.h"
+#include "runtime/log.h"
+#include "runtime/sleep.h"
+
+namespace runtime {
+namespace {
+
+// A route with a pending call and no reply for this long is probed.
+constexpr Duration kSuspectAfter = std::chrono::milliseconds(250);
+// The lead of the direct link over a relay. The current relay leads the others by twice as much.
+constexpr Duration kHeadStart = std::chrono::milliseconds(150);
+// A relay that has answered waits this long for the direct ping. When the peer or this node resumes
+// after a pause, all answers arrive together and their order means nothing.
+constexpr Duration kDirectGrace = std::chrono::milliseconds(100);
+// All pings of a probe end together, so that none outlasts the direct one.
+constexpr Duration kProbeMax = std::chrono::milliseconds(1500);
+constexpr Duration kProbePause = std::chrono::milliseconds(250);
+// Nodes that one probe considers as relays. The next probe continues with the following ones.
+constexpr size_t kCandidatesPerProbe = 4;
+
+}  // namespace
+
+Routes::PendingCall::PendingCall(Routes* routes, NodeId peer, CancelScope* parent)
+    : routes_(*routes), route_(routes->routes_.at(peer)), hop_(route_.hop), scope_(parent) {
+  route_.calls.push_back(*this);
+  Executor::Current().StartTimer(*this, Now() + kSuspectAfter);
+}
+
+void Routes::PendingCall::Fire() {
+  routes_.Suspect(&route_);
+  Executor::Current().StartTimer(*this, Now() + kProbePause / 2);
+}
+
+void Routes::PendingCall::Ended(const absl::Status& status) {
+  if (status.ok()) {
+    route_.trusted_until = Now() + kSuspectAfter;
+  } else if (!absl::IsCancelled(status)) {
+    routes_.Suspect(&route_);
+  }
+}
+
+Routes::Routes(World* world, Ping ping)
+    : world_(*world),
+      ping_(std::move(ping)),
+      relayed_peers_(world->metrics().GetGauge(
+          "isochron_peers_relayed", "Peers that this node reaches only through another node", {})),
+      monitors_(Executor::Current()) {}
+
+void Routes::SetNodes(std::vector<NodeId> nodes) {
+  std::erase(nodes, world_.node());
+  std::ranges::sort(nodes);
+  peers_ = std::move(nodes);
+  for (const NodeId peer : peers_) routes_.try_emplace(peer, Route{.peer = peer, .hop = peer});
+}
+
+bool Routes::Covers(NodeId peer) const { return std::ranges::binary_search(peers_, peer); }
+
+NodeId Routes::NextHop(NodeId peer) const {
+  const auto found = routes_.find(peer);
+  return found == routes_.end() ? peer : found->second.hop;
+}
+
+void Routes::Suspect(Route* route) {
+  if (route->monitored || Now() < route->trusted_until || monitors_.closed()) return;
+  if (world_.experiments().Without("NET-RELAY")) return;
+  route->monitored = true;
+  monitors_.Spawn(Monitor(route));
+}
+
+Task<void> Routes::Monitor(Route* route) {
+  do {
+    Switch(route, co_await Probe(route));
+  } while ((co_await SleepFor(kProbePause)).ok() && route->hop != route->peer);
+  // The node may be closing while the route is still relayed.
+  Switch(route, std::nullopt);
+  route->monitored = false;
+}
+
+struct Routes::Race {
+  NodeId peer;
+  TaskScope* pings;
+  std::optional<NodeId> winner = {};
+};
+
+Task<std::optional<NodeId>> Routes::Probe(Route* route) {
+  if (!Covers(route->peer)) co_return std::nullopt;
+  TaskScope pings(Executor::Current(), co_await CurrentCancelScope());
+  Race race{.peer = route->peer, .pings = &pings};
+  pings.Spawn(TryHop(&race, route->peer, Duration(0)));
+  Duration delay = kHeadStart;
+  if (route->hop != route->peer) {
+    pings.Spawn(TryHop(&race, route->hop, delay));
+    delay += 2 * kHeadStart;
+  }
+  for (size_t i = 0; i < std::min(kCandidatesPerProbe, peers_.size()); ++i) {
+    const NodeId relay = peers_[route->next_candidate++ % peers_.size()];
+    if (relay != route->peer && relay != route->hop) pings.Spawn(TryHop(&race, relay, delay));
+  }
+  co_await pings.Join();
+  co_return race.winner;
+}
+
+Task<void> Routes::TryHop(Race* race, NodeId hop, Duration delay) {
+  if (!(co_await SleepFor(delay)).ok()) co_return;
+  if (!co_await ping_(race->peer, hop, kProbeMax - delay)) co_return;
+  if (hop != race->peer && !(co_await SleepFor(kDirectGrace)).ok()) co_return;
+  if (!race->winner) race->winner = hop;
+  race->pings->Cancel();
+}
+
+void Routes::Switch(Route* route, std::optional<NodeId> winner) {
+  const NodeId peer = route->peer;
+  const NodeId hop = winner.value_or(peer);
+  const NodeId before = std::exchange(route->hop, hop);
+  if (hop == before) return;
+  if (hop == peer) {
+    relayed_peers_.Add(-1);
+    world_.log().Write(Severity::kInfo, "network.relay_ended",
+                       {{"peer", peer.value()}, {"reachable", winner.has_value()}});
+    return;
+  }
+  if (before == peer) relayed_peers_.Add(1);
+  world_.log().Write(Severity::kWarning, "network.relayed",
+                     {{"peer", peer.value()}, {"relay", hop.value()}});
+  // These calls may have arrived, so only their callers can decide to repeat them.
+  const absl::Status broken =
+      absl::UnavailableError(absl::StrCat("the link to node ", peer.value(), " is down"));
+  for (PendingCall& call : route->calls) {
+    if (call.hop() != hop) call.scope().Cancel(broken);
+  }
+}
+
+}  // namespace runtime

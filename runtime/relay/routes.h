@@ -1,0 +1,94 @@
+// Routes: the next hop to each node of the cluster, which is the node itself or a relay (NET-RELAY).
+//
+// Detection:   a route is probed only when a call on it is slow or fails, and the peer has answered
+//              no other call lately. A healthy cluster sends no probes.
+// Choice:      a probe is a race of pings, one direct and some through other nodes. The direct ping
+//              has a head start, so a peer that is merely slow keeps its direct route. A peer that
+//              answers no ping is down, and its route is direct too.
+// Recovery:    a relayed route is probed repeatedly until the direct link wins again.
+// Concurrency: one loop. Close() comes before the destructor, unless the node crashes.
+#ifndef RUNTIME_RELAY_ROUTES_H_
+#define RUNTIME_RELAY_ROUTES_H_
+
+#include <boost/intrusive/list.hpp>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/cancel_scope.h"
+#include "runtime/metrics.h"
+#include "runtime/task.h"
+#include "runtime/task_scope.h"
+#include "runtime/world.h"
+
+namespace runtime {
+
+class Routes {
+  struct Route;
+
+ public:
+  // Whether `peer` answers through `hop` within `timeout`.
+  using Ping = std::function<Task<bool>(NodeId peer, NodeId hop, Duration timeout)>;
+
+  // Tracks one call, from the frame of the caller.
+  class PendingCall final : private Timer, public boost::intrusive::list_base_hook<AutoUnlink> {
+   public:
+    // Requires routes->Covers(peer).
+    PendingCall(Routes* routes, NodeId peer, CancelScope* parent);
+
+    NodeId hop() const { return hop_; }
+    // The call runs under this scope. It is cancelled with UNAVAILABLE when a relay replaces the hop.
+    CancelScope& scope() { return scope_; }
+    void Ended(const absl::Status& status);
+
+   private:
+    void Fire() override;
+
+    Routes& routes_;
+    Route& route_;
+    const NodeId hop_;
+    CancelScope scope_;
+  };
+
+  Routes(World* world, Ping ping);
+  Task<void> Close() { return monitors_.Close(); }
+
+  // The members of the cluster. This node may be among them.
+  void SetNodes(std::vector<NodeId> nodes);
+  // Whether `peer` is another member.
+  bool Covers(NodeId peer) const;
+  NodeId NextHop(NodeId peer) const;
+
+ private:
+  struct Route {
+    NodeId peer;
+    NodeId hop;
+    // Until then, a recent reply is proof enough that the route works.
+    MonotonicTime trusted_until = MonotonicTime::Min();
+    bool monitored = false;
+    size_t next_candidate = 0;
+    boost::intrusive::list<PendingCall, boost::intrusive::constant_time_size<false>> calls = {};
+  };
+  struct Race;
+
+  void Suspect(Route* route);
+  Task<void> Monitor(Route* route);
+  // The hop whose ping wins; none if the peer answers no ping.
+  Task<std::optional<NodeId>> Probe(Route* route);
+  Task<void> TryHop(Race* race, NodeId hop, Duration delay);
+  void Switch(Route* route, std::optional<NodeId> winner);
+
+  World& world_;
+  const Ping ping_;
+  Gauge& relayed_peers_;
+  std::vector<NodeId> peers_;       // Sorted.
+  std::map<NodeId, Route> routes_;  // Never erased: calls and monitors point into it.
+  TaskScope monitors_;
+};
+
+}  // namespace runtime
+
+#endif  // RUNTIME_RELAY_ROUTES_H_

@@ -1,0 +1,161 @@
+// RelayNetwork on four simulated nodes (NET-RELAY).
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/relay/relay_network.h"
+#include "runtime/simulated/universe.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+
+namespace runtime {
+namespace {
+
+using namespace std::chrono_literals;
+using Reply = absl::StatusOr<std::string>;
+
+constexpr char kEcho[] = "/test.Relay/Echo";
+constexpr MessageKind kNote{7};
+
+struct EchoNode final : simulated::NodeProgram {
+  explicit EchoNode(World* world) : network(world), scope(world->loop(0)) {
+    network.SetNodes({NodeId(1), NodeId(2), NodeId(3), NodeId(4)});
+    serving = network.Serve(kEcho, &world->loop(0), [this](NodeId caller, std::string request) {
+      return Echo(caller, std::move(request));
+    });
+    receiving =
+        network.Receive(kNote, &world->loop(0), [this](NodeId from, const std::string& note) {
+          notes.push_back(absl::StrCat(note, " from ", from.value()));
+        });
+  }
+
+  Task<Reply> Echo(NodeId caller, std::string request) {
+    ++handled;
+    if (request == "fail") co_return absl::AbortedError("as requested");
+    if (request == "slow") CO_RETURN_IF_ERROR(co_await SleepFor(3s));
+    co_return absl::StrCat(request, " from ", caller.value());
+  }
+
+  RelayNetwork network;
+  TaskScope scope;
+  Network::Registration serving;
+  Network::Registration receiving;
+  int handled = 0;
+  std::vector<std::string> notes;
+};
+
+Task<void> KeepReply(Task<Reply> call, std::optional<Reply>* reply) {
+  *reply = co_await std::move(call);
+}
+
+class RelayTest : public testing::Test {
+ protected:
+  RelayTest() : universe_(1, {.buggify = false}) {
+    for (uint32_t id = 1; id <= 4; ++id) {
+      universe_.AddNode(
+          NodeId(id), {.program = [](World& world) { return std::make_unique<EchoNode>(&world); }});
+    }
+    universe_.RunFor(1s);
+  }
+
+  EchoNode& Node(uint32_t id) {
+    return *static_cast<EchoNode*>(universe_.node(NodeId(id)).program());
+  }
+  void Cut(uint32_t from, uint32_t to) { universe_.link(NodeId(from), NodeId(to)).cut = true; }
+  // From node 1 to node 2, like all traffic of these tests.
+  Reply Call(std::string request, const char* method = kEcho) {
+    std::optional<Reply> reply;
+    Node(1).scope.Spawn(KeepReply(
+        Node(1).network.Call(NodeId(2), method, std::move(request), 10s, Lane::kShared), &reply));
+    universe_.RunUntil([&] { return reply.has_value(); }, 20s);
+    return reply.value_or(absl::InternalError("the call hangs"));
+  }
+  uint32_t Hop() { return Node(1).network.NextHop(NodeId(2)).value(); }
+  // The first call on a broken link fails long before its deadline, and a relay is chosen.
+  void DetectTheCut() {
+    const MonotonicTime begin = universe_.now();
+    EXPECT_TRUE(absl::IsUnavailable(Call("first").status()));
+    EXPECT_TRUE(universe_.RunUntil([this] { return Hop() != 2; }, 1s));
+    EXPECT_LT(universe_.now() - begin, 600ms);
+  }
+
+  simulated::Universe universe_;
+};
+
+TEST_F(RelayTest, CallsErrorsAndMessagesPassWithTheirOrigin) {
+  Cut(1, 2);
+  Cut(2, 1);
+  DetectTheCut();
+  EXPECT_EQ(Call("two\nlines").value_or(""), "two\nlines from 1");
+  EXPECT_EQ(Call("slow").value_or(""), "slow from 1");
+  EXPECT_EQ(Call("fail").status(), absl::AbortedError("as requested"));
+  EXPECT_TRUE(Node(1).network.Send(NodeId(2), kNote, "note").ok());
+  universe_.RunFor(10ms);
+  EXPECT_EQ(Node(2).notes, std::vector<std::string>{"note from 1"});
+}
+
+TEST_F(RelayTest, ACallWhoseReplyIsLostIsNotRepeated) {
+  Cut(2, 1);
+  DetectTheCut();
+  universe_.RunFor(5s);
+  EXPECT_EQ(Node(2).handled, 1);
+}
+
+TEST_F(RelayTest, ARelayThatLosesThePeerIsReplacedAndAHealedLinkIsUsedAgain) {
+  Cut(1, 2);
+  DetectTheCut();
+  const uint32_t first = Hop();
+  EXPECT_FALSE(universe_.RunUntil([&] { return Hop() != first; }, 10s));
+  Cut(first, 2);
+  universe_.RunFor(1s);
+  EXPECT_EQ(Hop(), first == 3 ? 4 : 3);
+  EXPECT_TRUE(Call("hello").ok());
+  universe_.Heal();
+  universe_.RunFor(1s);
+  EXPECT_EQ(Hop(), 2);
+}
+
+TEST_F(RelayTest, ASlowOrPausedPeerKeepsItsRouteAndItsCalls) {
+  EXPECT_TRUE(Call("slow").ok());
+  for (Duration pause = 100ms; pause < 4s; pause += 100ms) {
+    for (const uint32_t to : {1u, 3u, 4u}) universe_.Clog(NodeId(2), NodeId(to), pause);
+    EXPECT_TRUE(Call("slow").ok()) << pause.count();
+    EXPECT_EQ(Hop(), 2);
+  }
+}
+
+TEST_F(RelayTest, ADeadPeerIsProbedOnlyWhileItIsCalled) {
+  const Counter& forwarded =
+      universe_.node(NodeId(3)).metrics().GetCounter("isochron_forwarded_total", "", {});
+  EXPECT_TRUE(Call("slow").ok());
+  EXPECT_EQ(forwarded.value(), 0);
+  universe_.node(NodeId(2)).Crash();
+  universe_.RunFor(1s);
+  EXPECT_FALSE(Call("hello").ok());
+  universe_.RunFor(3s);
+  const double probes = forwarded.value();
+  EXPECT_GT(probes, 0);
+  universe_.RunFor(10s);
+  EXPECT_EQ(forwarded.value(), probes);
+  EXPECT_EQ(Hop(), 2);
+}
+
+TEST_F(RelayTest, BadEnvelopesAreRefused) {
+  constexpr char kForward[] = "/isochron.runtime.Relay/Forward";
+  EXPECT_EQ(Call("1 3 0 1000000000 1 /test.Relay/Echo\nx", kForward).value_or(""), "x from 1");
+  for (const char* bytes :
+       {"", "1 3\n", "1 3 0 0 1 /test.Relay/Echo\n",
+        "1 3 0 9223372036854775807 1 /test.Relay/Echo\n", "4 3 0 1000000000 1 /test.Relay/Echo\n",
+        "1 9 0 1000000000 1 /test.Relay/Echo\n",
+        "1 3 0 1000000000 1 /isochron.runtime.Relay/Forward\n"}) {
+    EXPECT_FALSE(Call(bytes, kForward).ok()) << bytes;
+  }
+  EXPECT_EQ(Node(3).handled, 1);
+}
+
+}  // namespace
+}  // namespace runtime
