@@ -134,13 +134,14 @@ set(ISOCHRON_TEST_ENVIRONMENT
     "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/tsan.supp:second_deadlock_stack=1:external_symbolizer_path=${ISOCHRON_SYMBOLIZER}"
     "UBSAN_OPTIONS=print_stacktrace=1:external_symbolizer_path=${ISOCHRON_SYMBOLIZER}")
 
-# add_isochron_test(<name> SOURCES ... LINK ... [LABELS ...] [TIMEOUT seconds] [SERIAL])
+# add_isochron_test(<name> SOURCES ... LINK ... [LABELS ...] [TIMEOUT seconds] [SERIAL]
+#                   [LONG regex])
 #
 # One GoogleTest binary, each test a CTest entry. Each has its folder under tests/ as a label, besides LABELS; `threads`
 # says that it runs real threads. SERIAL is for tests that measure time or keep both cores busy: CTest runs nothing
-# beside them.
+# beside them. Tests whose names match LONG run only in scripts/test --long.
 function(add_isochron_test name)
-  cmake_parse_arguments(TEST "SERIAL" "TIMEOUT" "SOURCES;LINK;LABELS" ${ARGN})
+  cmake_parse_arguments(TEST "SERIAL" "TIMEOUT;LONG" "SOURCES;LINK;LABELS" ${ARGN})
   if(TEST_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "add_isochron_test(${name}): unknown arguments ${TEST_UNPARSED_ARGUMENTS}")
   endif()
@@ -168,6 +169,11 @@ function(add_isochron_test name)
        "set_tests_properties(\${${name}_TESTS} PROPERTIES\n"
        "  TIMEOUT ${TEST_TIMEOUT} LABELS [[${TEST_LABELS}]] RUN_SERIAL ${TEST_SERIAL}\n"
        "  ENVIRONMENT [[${ISOCHRON_TEST_ENVIRONMENT}]])\n")
+  if(TEST_LONG)
+    file(APPEND ${properties}
+         "list(FILTER ${name}_TESTS INCLUDE REGEX [=[${TEST_LONG}]=])\n"
+         "set_tests_properties(\${${name}_TESTS} PROPERTIES LABELS [[${TEST_LABELS};long]])\n")
+  endif()
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${properties})
 endfunction()
 

@@ -36,6 +36,15 @@ value_of() {
   printf '%s' "$3"
 }
 
+# our_files PATHSPEC...: the matching files that exist and that git does not ignore.
+our_files() {
+  local file
+  git -C "$ROOT" ls-files --cached --others --exclude-standard -- "$@" |
+    while IFS= read -r file; do
+      [[ ! -f $ROOT/$file ]] || printf '%s\n' "$file"
+    done
+}
+
 check_preset() {
   local preset
   for preset in "${PRESETS[@]}"; do

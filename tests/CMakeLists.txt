@@ -14,7 +14,7 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   foreach(fuzzer ${fuzzers})
     cmake_path(GET fuzzer STEM fuzzer)
     add_test(NAME fuzz.${fuzzer} COMMAND ${CMAKE_SOURCE_DIR}/scripts/fuzz --seconds 60 ${fuzzer})
-    set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS fuzz TIMEOUT 1200)
+    set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS "fuzz;long" TIMEOUT 1200)
   endforeach()
   if(TARGET isochron)
     add_test(NAME sanitizer.same_in_every_build
@@ -23,22 +23,35 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
                      runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
                      bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
                      sql-bank,sql-append,sql-schema,sql-rebalance:1)
-    set_tests_properties(sanitizer.same_in_every_build PROPERTIES LABELS sanitizer TIMEOUT 1200)
+    set_tests_properties(sanitizer.same_in_every_build PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
     # A bug for each scenario; scripts/planted without arguments plants them all.
     add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only
                                         latest-not-held,replies-not-judged,acknowledged-before-sync,address-as-a-key)
-    set_tests_properties(planted.slice PROPERTIES LABELS planted TIMEOUT 1200 RUN_SERIAL TRUE)
+    set_tests_properties(planted.slice PROPERTIES LABELS "planted;long" TIMEOUT 1200 RUN_SERIAL TRUE)
   endif()
 endif()
 
 # What scripts/test builds for sanitizer.threads: the tests with the label `threads`.
 add_custom_target(threads)
 
+# add_node_test(<name> <script> [ARGUMENT ...]): a Python script that starts nodes as processes.
+# Its first argument is the executable, and it can import the modules of tests/cluster.
+function(add_node_test name script)
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
+  # Only Debian's Python finds Debian's psycopg2.
+  add_test(NAME ${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${script}
+                                $<TARGET_FILE:isochron> ${ARGN})
+  set_tests_properties(
+    ${name} PROPERTIES LABELS ${folder} TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT
+                       "${ISOCHRON_TEST_ENVIRONMENT};PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/cluster")
+endfunction()
+
 add_subdirectory(bench)
 add_subdirectory(cli)
 add_subdirectory(cluster)
 add_subdirectory(fuzz)
 add_subdirectory(paxos)
+add_subdirectory(releases)
 add_subdirectory(runtime)
 add_subdirectory(server)
 add_subdirectory(shardmaster)

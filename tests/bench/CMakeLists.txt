@@ -6,5 +6,6 @@ foreach(name paxos shards transactions)
   add_test(NAME ${name}_bench.smoke
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                    $<TARGET_FILE:isochron>)
-  set_tests_properties(${name}_bench.smoke PROPERTIES LABELS bench TIMEOUT 600 RUN_SERIAL TRUE)
+  set_tests_properties(${name}_bench.smoke PROPERTIES LABELS "bench;long" TIMEOUT 600
+                                                      RUN_SERIAL TRUE)
 endforeach()

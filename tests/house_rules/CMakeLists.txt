@@ -4,9 +4,11 @@ add_test(NAME house_rules.tree COMMAND ${Python3_EXECUTABLE} -B ${here}/check.py
 add_test(NAME house_rules.rules COMMAND ${Python3_EXECUTABLE} -B ${here}/rules_test.py)
 add_test(NAME house_rules.scripts COMMAND ${Python3_EXECUTABLE} -B ${here}/scripts_test.py)
 add_test(NAME house_rules.format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format --check)
-# Every header compiles alone; scripts/test has built these by now, so this only asks whether they stand.
+# Every header compiles alone.
 add_test(NAME house_rules.headers COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR}
                                           --target all_verify_interface_header_sets)
 set_tests_properties(
-  house_rules.tree house_rules.rules house_rules.scripts house_rules.format house_rules.headers
+  house_rules.tree house_rules.rules house_rules.scripts house_rules.format
   PROPERTIES LABELS house_rules TIMEOUT 600)
+set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TIMEOUT 1800
+                                                    RUN_SERIAL TRUE)

@@ -1,0 +1,1 @@
+add_node_test(releases releases_test.py)

@@ -1,0 +1,77 @@
+"""The data of every release opens whole. Each archive here was recorded by make_fixture.py.
+
+Usage: releases_test.py ISOCHRON [TEST...]
+"""
+
+import json
+import os
+import sys
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from node_process import Node, until
+
+ISOCHRON = sys.argv.pop(1)
+ARCHIVES = sorted(Path(__file__).parent.glob("*.tar.xz"))
+
+
+class Releases(unittest.TestCase):
+    def start(self, nodes, *flags):
+        # The ports differ from the recorded ones, so each node is told where another one is.
+        nodes[0].launch(*flags)
+        for node in nodes[1:]:
+            node.launch("--join", nodes[0].address, *flags)
+        for node in nodes:
+            until("the node answers", node.answers)
+
+    def check_writes(self, node):
+        for statement, error in (("INSERT INTO parent VALUES (99, 'name 7')", "duplicate key"),
+                                 ("INSERT INTO parent VALUES (99, 'x')", "check constraint"),
+                                 ("INSERT INTO parent VALUES (99, NULL)", "not-null"),
+                                 ("TABLE dropped", "does not exist")):
+            with self.assertRaisesRegex(RuntimeError, error):
+                node.sql(statement)
+        node.sql("INSERT INTO counted (note) VALUES ('c'); INSERT INTO altered (id) VALUES (3)")
+        node.sql("ALTER TABLE spread ADD COLUMN fresh int DEFAULT 1")
+
+    def check(self, size, ending):
+        self.assertTrue(ARCHIVES)
+        for path in ARCHIVES:
+            scratch = self.enterContext(tempfile.TemporaryDirectory())
+            name = f"{size}-{ending}"
+            with tarfile.open(path) as archive:
+                archive.extractall(scratch, [one for one in archive if one.name.startswith(name)])
+            nodes = [Node(ISOCHRON, f"{scratch}/{name}", n) for n in range(1, size + 1)]
+            for node in nodes:
+                self.addCleanup(node.end)
+            self.start(nodes)
+            for query, rows in json.loads(Path(scratch, name, "answers.json").read_text()).items():
+                self.assertEqual(rows, nodes[-1].sql(query), f"{path.name}: {query}")
+            self.check_writes(nodes[0])
+            # The data opens again after this build has written to it, and the password works.
+            nodes[0].stop()
+            nodes[0].start("--allow", "local password")
+            with mock.patch.dict(os.environ, PGPASSWORD="pencil"):
+                self.assertEqual(["3|5|273"], nodes[0].sql(
+                    "SELECT count(*), (SELECT added FROM altered WHERE id = 3), "
+                    "(SELECT sum(fresh) FROM spread) FROM counted", user="r_login"))
+            self.doCleanups()
+
+    def test_lone_node_stopped(self):
+        self.check(1, "stopped")
+
+    def test_lone_node_killed(self):
+        self.check(1, "killed")
+
+    def test_cluster_stopped(self):
+        self.check(3, "stopped")
+
+    def test_cluster_killed(self):
+        self.check(3, "killed")
+
+
+if __name__ == "__main__":
+    unittest.main()
