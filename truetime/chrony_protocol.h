@@ -67,6 +67,7 @@ struct ChronyTracking {
 // The reply to `source data`: one of chronyd's sources.
 struct ChronySourceReport {
   static constexpr uint16_t kSelected = 0;
+  static constexpr uint16_t kCombined = 4;  // Its offset is averaged with the selected source's.
 
   std::string address;
   int16_t poll = 0;  // The interval between two polls is 2^poll seconds.

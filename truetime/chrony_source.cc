@@ -10,6 +10,7 @@
 #include "runtime/clocks.h"
 #include "runtime/datagrams.h"
 #include "runtime/status_macros.h"
+#include "truetime/kernel/leap_smear.h"
 
 namespace truetime {
 
@@ -53,17 +54,56 @@ absl::Status CheckSynchronised(const ChronyTracking& tracking) {
   return absl::OkStatus();
 }
 
+// The drift that covers the oscillator as chronyd has measured it (TT-BOUND).
+absl::StatusOr<double> MeasuredDriftPpm(const ChronyTracking& tracking) {
+  // The frequency may change by this much before chronyd measures it again.
+  constexpr double kMarginPpm = 100;
+  // With a larger skew chronyd has no estimate yet (its default of maxupdateskew).
+  constexpr double kSkewMaxPpm = 1000;
+  // Linux cannot steer a clock by more than about 10 %.
+  constexpr double kFrequencyMaxPpm = 100'500;
+  const double frequency = std::abs(tracking.frequency.value);
+  if (!(frequency <= kFrequencyMaxPpm)) {
+    return absl::UnavailableError(
+        absl::StrCat("chronyd reports that the oscillator is off by ", frequency, " ppm"));
+  }
+  return frequency + std::clamp(tracking.skew.value, 0.0, kSkewMaxPpm) + kMarginPpm;
+}
+
+// TT-LEAP: turns a reading of UTC into a reading of the smeared time.
+absl::Status SmearLeapSecond(ChronyLeapStatus status, Reading* reading) {
+  const bool inserted = status == ChronyLeapStatus::kInsertSecond;
+  if (!inserted && status != ChronyLeapStatus::kDeleteSecond) return absl::OkStatus();
+  const LeapSmear smear(reading->interval.earliest, inserted ? 1 : -1);
+  if (smear.IsAmbiguous(reading->interval.latest)) {
+    return absl::UnavailableError("a leap second is in progress");
+  }
+  if (smear.IsNear(reading->interval.latest)) reading->drift_ppm += LeapSmear::kPpm;
+  reading->interval = smear.Apply(reading->interval);
+  reading->leap_at = smear.midnight();
+  return absl::OkStatus();
+}
+
+// How long a source has been silent beyond two polling intervals.
+Duration Overdue(const ChronySourceReport& source) {
+  const double late = source.seconds_since_sample - std::ldexp(2.0, source.poll);
+  return RoundedUp(std::clamp(late, 0.0, kSecondsMax));
+}
+
 }  // namespace
 
 absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
-                                            const ChronyExchange& exchange) {
+                                            const ChronyExchange& exchange,
+                                            const ChronySources& sources) {
   RETURN_IF_ERROR(CheckSynchronised(tracking));
   const double correction = tracking.correction.value;
   const double dispersion = tracking.root_dispersion.value;
   const double delay = tracking.root_delay.value;
   const double rounding = tracking.correction.rounding + tracking.root_dispersion.rounding +
                           tracking.root_delay.rounding / 2;
-  const double bound = dispersion + std::abs(delay) / 2 + rounding;
+  // chronyd reports the root distance d of the selected source, but averages the offsets of n
+  // sources with weights 1 / d_i. The error of that average is at most n / sum(1 / d_i) <= n * d.
+  const double bound = sources.combined * (dispersion + std::abs(delay) / 2 + rounding);
   if (!(dispersion >= 0) || !(bound <= kSecondsMax) || !(std::abs(correction) <= kSecondsMax)) {
     return absl::UnavailableError(absl::StrCat("chronyd's bound makes no sense: correction ",
                                                correction, " s, root dispersion ", dispersion,
@@ -84,6 +124,9 @@ absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
   reading.interval = {exchange.realtime_before + Nearest(correction) - half_width,
                       exchange.realtime_after + Nearest(correction) + half_width};
   reading.updated = tracking.reference_time;
+  reading.overdue = sources.overdue;
+  ASSIGN_OR_RETURN(reading.drift_ppm, MeasuredDriftPpm(tracking));
+  RETURN_IF_ERROR(SmearLeapSecond(static_cast<ChronyLeapStatus>(tracking.leap_status), &reading));
   reading.detail.reference = ChronyReferenceName(tracking);
   reading.detail.stratum = tracking.stratum;
   reading.detail.correction = Nearest(correction);
@@ -111,8 +154,8 @@ runtime::Task<absl::StatusOr<Reading>> ChronySource::Read() {
     }
     // The order matters for people: a chronyd without sources has lost them, whatever it still
     // says.
-    CO_RETURN_IF_ERROR(co_await CheckSources(address));
-    co_return ReadingFromTracking(*tracking, exchange);
+    CO_ASSIGN_OR_RETURN(const ChronySources sources, co_await AskSources(address));
+    co_return ReadingFromTracking(*tracking, exchange, sources);
   }
   co_return absl::NotFoundError(absl::StrCat("chronyd is silent: ", absl::StrJoin(failures, "; ")));
 }
@@ -132,13 +175,15 @@ runtime::Task<absl::StatusOr<ChronyTracking>> ChronySource::AskTracking(std::str
   co_return DecodeTrackingReply(*answer, sequence);
 }
 
-runtime::Task<absl::Status> ChronySource::CheckSources(std::string address) {
+runtime::Task<absl::StatusOr<ChronySources>> ChronySource::AskSources(std::string address) {
   runtime::Datagrams& datagrams = world_->datagrams();
   const uint32_t count_sequence = ++sequence_;
   CO_ASSIGN_OR_RETURN(const std::string count_answer,
                       co_await datagrams.Exchange(address, EncodeSourceCountRequest(count_sequence),
                                                   options_.answer_timeout));
   CO_ASSIGN_OR_RETURN(const uint32_t count, DecodeSourceCountReply(count_answer, count_sequence));
+  ChronySources sources;
+  bool selected = false;
   for (uint32_t index = 0; index < std::min(count, kSourcesMax); ++index) {
     const uint32_t sequence = ++sequence_;
     CO_ASSIGN_OR_RETURN(const std::string answer,
@@ -148,9 +193,12 @@ runtime::Task<absl::Status> ChronySource::CheckSources(std::string address) {
     if (absl::IsNotFound(source.status())) break;  // It has just been removed.
     CO_RETURN_IF_ERROR(source.status());
     if (source->state == ChronySourceReport::kSelected && source->reachability != 0) {
-      co_return absl::OkStatus();
+      selected = true;
+      sources.overdue = Overdue(*source);
     }
+    if (source->state == ChronySourceReport::kCombined) ++sources.combined;
   }
+  if (selected) co_return sources;
   co_return absl::UnavailableError(
       count == 0 ? "chronyd has no sources"
                  : absl::StrCat("none of chronyd's ", count, " sources is reachable and selected"));

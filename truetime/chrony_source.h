@@ -39,10 +39,19 @@ struct ChronyExchange {
   MonotonicTime raw_after;
 };
 
+// The sources behind chronyd's estimate.
+struct ChronySources {
+  // The selected source and the sources that are combined with it.
+  int combined = 1;
+  // The age of the selected source's last sample beyond two polling intervals.
+  Duration overdue{0};
+};
+
 // The reading that follows from chronyd's answer. Or why there is none: chronyd does not know the
 // time, the numbers make no sense, or a clock was stepped meanwhile.
 absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
-                                            const ChronyExchange& exchange);
+                                            const ChronyExchange& exchange,
+                                            const ChronySources& sources = {});
 
 class ChronySource final : public TimeSource {
  public:
@@ -59,8 +68,8 @@ class ChronySource final : public TimeSource {
   // it.
   runtime::Task<absl::StatusOr<ChronyTracking>> AskTracking(std::string address,
                                                             ChronyExchange* exchange);
-  // OK if a source that can be reached is selected.
-  runtime::Task<absl::Status> CheckSources(std::string address);
+  // UNAVAILABLE unless a reachable source is selected.
+  runtime::Task<absl::StatusOr<ChronySources>> AskSources(std::string address);
 
   runtime::World* const world_;
   const ChronySourceOptions options_;

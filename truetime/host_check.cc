@@ -41,6 +41,7 @@ struct Settings {
   std::optional<double> step_updates;  // Set if makestep is; negative: for ever.
   bool sync_rtc = false;
   bool local = false;
+  bool combines = true;
   int sources = 0;
   bool reference_clock = false;
   std::vector<std::string> unreadable;
@@ -73,6 +74,8 @@ void Apply(const Words& words, Settings* settings) {
     settings->leap_second_mode = words[1];
   } else if (directive == "makestep") {
     settings->step_updates = NumberAt(words, 2);
+  } else if (directive == "combinelimit") {
+    settings->combines = NumberAt(words, 1) != 0.0;
   } else if (directive == "rtcsync") {
     settings->sync_rtc = true;
   } else if (directive == "local") {
@@ -195,6 +198,11 @@ void WarnOfSources(const Settings& settings, std::vector<std::string>* warnings)
         "local makes chronyd serve its own clock as if it were right when it has no source: remove "
         "it on nodes.");
   }
+  if (settings.combines && settings.sources > 1) {
+    warnings->push_back(
+        "chronyd averages its sources, which multiplies epsilon by their number: set combinelimit "
+        "0.");
+  }
   if (settings.reference_clock || settings.sources >= kSourcesMin) return;
   warnings->push_back(absl::StrCat(
       "the configuration names ", settings.sources, " time source",
@@ -244,8 +252,9 @@ std::vector<std::string> CheckReading(const ReadingDetail& detail) {
                                     " ago: set a maxpoll of 6 for its sources."));
   }
   if (detail.leap_status == "insert second" || detail.leap_status == "delete second") {
-    warnings.push_back(absl::StrCat("chronyd announces a leap second (", detail.leap_status,
-                                    "): make sure that leapsecmode is slew."));
+    warnings.push_back(
+        absl::StrCat("chronyd announces a leap second (", detail.leap_status,
+                     "): TrueTime spreads it over the last 34 minutes of the day (UTC)."));
   }
   return warnings;
 }

@@ -43,11 +43,6 @@ constexpr std::optional<Interval> Intersect(Interval a, Interval b) {
   return both;
 }
 
-// The smallest interval that contains both.
-constexpr Interval Hull(Interval a, Interval b) {
-  return {std::min(a.earliest, b.earliest), std::max(a.latest, b.latest)};
-}
-
 }  // namespace truetime
 
 #endif  // TRUETIME_INTERVAL_H_

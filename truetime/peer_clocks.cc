@@ -38,7 +38,7 @@ std::optional<Interval> PeerClocks::NotableClaim(runtime::NodeId peer, runtime::
   // Who does not know the time claims nothing, and clients (node 0) have no say.
   const bool claims = stamp.earliest != Timestamp::Min() || stamp.latest != Timestamp::Max();
   if (!comparing_ || !claims || peer == runtime::NodeId()) return std::nullopt;
-  const Interval claim = ClaimOf(stamp, age_max, drift_);
+  const Interval claim = ClaimOf(stamp, age_max, drift_.load(std::memory_order_relaxed));
   const bool contradicts = !Intersect(claim, own).has_value();
   if (contradicts) {
     contradictions_.fetch_add(1, std::memory_order_relaxed);
@@ -54,6 +54,13 @@ std::optional<Interval> PeerClocks::NotableClaim(runtime::NodeId peer, runtime::
     if (!news && !due) return std::nullopt;
     if (slot.compare_exchange_weak(last, next, std::memory_order_relaxed)) return claim;
   }
+}
+
+void PeerClocks::FollowDrift(Drift drift, MonotonicTime now) {
+  if (drift.units() < drift_.load().units() && now < drift_needed_until_) return;
+  drift_needed_until_ = now + options_.forget_after;
+  drift_.store(drift);
+  detector_.SetDrift(drift);
 }
 
 ContradictionDetector::Verdict PeerClocks::Compare(runtime::NodeId peer, Interval claim,

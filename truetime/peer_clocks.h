@@ -45,6 +45,9 @@ class PeerClocks {
                                          Interval own);
   ContradictionDetector::Verdict Judge(MonotonicTime now, Interval own);
   void SetClusterNodes(size_t nodes) { detector_.SetClusterNodes(nodes); }
+  // Follows the drift of this node's clock. A lower drift takes effect only after forget_after,
+  // when the claims that needed the higher one are gone.
+  void FollowDrift(Drift drift, MonotonicTime now);
 
   const ContradictionDetector& detector() const { return detector_; }
   TaintList& taints() { return taints_; }
@@ -59,7 +62,7 @@ class PeerClocks {
   runtime::World* const world_;
   const PeerClocksOptions options_;
   const bool comparing_;  // TT-CONTRADICTION is not switched off.
-  const Drift drift_;
+  std::atomic<Drift> drift_;
   runtime::Counter& contradictions_metric_;
   runtime::Gauge& liars_metric_;
   runtime::Gauge& tainted_metric_;
@@ -73,6 +76,7 @@ class PeerClocks {
   // Loop 0 only.
   ContradictionDetector detector_;
   bool outside_ = false;
+  MonotonicTime drift_needed_until_ = MonotonicTime::Min();
 };
 
 }  // namespace truetime

@@ -57,6 +57,13 @@ struct Reading {
   // reading is news.
   std::optional<Timestamp> updated;
   ReadingDetail detail;
+  // The drift that the source knows the base clock to need. It counts where it is above the
+  // configured drift (TT-BOUND).
+  double drift_ppm = 0;
+  // How long the source's next measurement is overdue. The interval grows by the drift over it.
+  Duration overdue{0};
+  // The moment of an announced leap second, at which the realtime clock may step (TT-LEAP).
+  std::optional<Timestamp> leap_at = std::nullopt;
 };
 
 class TimeSource {

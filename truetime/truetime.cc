@@ -301,6 +301,9 @@ runtime::Task<void> TrueTime::PollOnce() {
   Publish();
   Count(before);
   const auto [at, own] = Look();
+  if (base_ == BaseClock::kRaw && clock_.published().known) {
+    peers_.FollowDrift(clock_.published().drift, at);
+  }
   ApplyVerdict(peers_.Judge(at, own));
 }
 

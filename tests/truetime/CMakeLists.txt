@@ -20,3 +20,5 @@ add_isochron_test(
   SOURCES real_world_test.cc
   LINK truetime runtime_real
   LABELS threads)
+
+add_node_test(truetime.chronyd chronyd_test.py)

@@ -7,6 +7,7 @@
 #include "runtime/when.h"
 #include "tests/truetime/chrony_packets.h"
 #include "tests/truetime/fake_world.h"
+#include "truetime/kernel/interval_clock.h"
 
 namespace truetime {
 namespace {
@@ -92,6 +93,88 @@ TEST(TtBound, AStepDuringTheQuestionGivesNoReading) {
               HasSubstr("stepped while"));
   exchange.realtime_after = exchange.realtime_before - 5ms;
   EXPECT_FALSE(ReadingFromTracking(GoodTracking(), exchange).ok());
+}
+
+TEST(TtBound, TheBoundCoversTheAverageOfCombinedSources) {
+  // Sources at distances of 3, 9 and 9 ms, all wrong by that much, average to an error of 5.4 ms.
+  const auto reading = ReadingFromTracking(GoodTracking(), QuickExchange(), {.combined = 3});
+  ASSERT_TRUE(reading.ok()) << reading.status();
+  EXPECT_TRUE(reading->interval.Contains(kRealtime + 10ms - 5400us));
+}
+
+// A host whose chronyd the test scripts, with the kernel that takes its readings.
+struct ScriptedHost {
+  Interval Poll(const ChronySources& sources = {}) {
+    clock.Observe({raw, realtime, {}});
+    const auto reading = ReadingFromTracking(tracking, {raw, realtime, realtime, raw}, sources);
+    if (reading.ok()) {
+      clock.Accept(*reading);
+    } else {
+      clock.Miss(reading.status().ToString());
+    }
+    const BaseTime base(raw.nanoseconds());
+    return clock.Publish(base).At(base);
+  }
+  void Pass(Duration length) {
+    raw = raw + length;
+    realtime = realtime + length;
+  }
+
+  Timestamp realtime = kRealtime;
+  MonotonicTime raw{0};
+  ChronyTracking tracking = GoodTracking();
+  IntervalClock clock{{}, BaseClock::kRaw, {raw, realtime, {}}};
+};
+
+TEST(TtBound, HoldoverCoversTheFrequencyThatChronydReports) {
+  ScriptedHost host;
+  host.Poll();
+  host.tracking.frequency.value = -430;
+  host.Poll();
+  EXPECT_EQ(host.clock.state(), ClockState::kSynchronised);
+  host.tracking.stratum = 0;
+  host.Pass(100s);
+  EXPECT_TRUE(host.Poll().Contains(host.realtime + 10ms + 43ms));
+  EXPECT_EQ(host.clock.state(), ClockState::kHoldover);
+}
+
+TEST(TtBound, AnOverdueSampleWidensTheIntervalByTheDrift) {
+  ScriptedHost host;
+  EXPECT_GE(host.Poll({.overdue = 100s}).epsilon(), 3ms + 20ms);
+}
+
+// Polls each second from an hour before a leap second until a minute after it.
+void CrossLeapSecond(int leap, bool steps) {
+  constexpr Timestamp kMidnight{1'483'228'800'000'000'000};
+  ScriptedHost host{.realtime = kMidnight - 3600s};
+  host.tracking.correction.value = 0;
+  for (int second = -3600; second < 60; ++second, host.Pass(1s)) {
+    const int leaps_at = leap > 0 ? 0 : -1;
+    if (second == leaps_at && steps) host.realtime = host.realtime - leap * 1s;
+    if (second == leaps_at && !steps) host.tracking.correction.value = -leap;
+    host.tracking.leap_status = second >= leaps_at + 2 ? 0 : leap > 0 ? 1 : 2;
+    const Timestamp truth =
+        kMidnight + second * 1s - leap * std::clamp(second + 2010, 0, 2000) * 500us;
+    const Interval now = host.Poll();
+    const std::string broken = now.Contains(truth) ? "" : "TT-CONTAINS";
+    ASSERT_EQ(broken, "") << second;
+    ASSERT_LT(now.epsilon(), 10ms) << second;
+    ASSERT_TRUE(TimeSafe(host.clock.state())) << second << ": " << host.clock.history().back().why;
+  }
+}
+
+TEST(TtLeapWalk, AnInsertedSecondThatIsSlewed) { CrossLeapSecond(1, false); }
+TEST(TtLeapWalk, AnInsertedSecondThatStepsTheClock) { CrossLeapSecond(1, true); }
+TEST(TtLeapWalk, ADeletedSecondThatIsSlewed) { CrossLeapSecond(-1, false); }
+TEST(TtLeapWalk, ADeletedSecondThatStepsTheClock) { CrossLeapSecond(-1, true); }
+
+TEST(TtLeap, AnAnnouncementExcusesNoStepAtAnotherTime) {
+  ScriptedHost host;
+  host.tracking.leap_status = 1;
+  host.Poll();
+  host.realtime = host.realtime - 1s;
+  host.Poll();
+  EXPECT_EQ(host.clock.counters().realtime_steps, 1);
 }
 
 // chronyd's recorded answers, with the sequence number of the request.

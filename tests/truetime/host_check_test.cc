@@ -27,6 +27,7 @@ maxslewrate 1000
 leapsecmode slew
 makestep 1 3
 rtcsync
+combinelimit 0
 )";
 
 TEST(CheckChronyConf, TheRecommendedOneGivesNoWarning) {
@@ -61,6 +62,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Case{"leapsecmode ignore", "a second wrong after a leap second"},
                     Case{"makestep 0.1 -1", "makestep may step the clock at any time"},
                     Case{"makestep 1 1000", "in the first 1000 updates"},
+                    Case{"combinelimit 3", "set combinelimit 0"},
                     Case{"local stratum 10", "local makes chronyd serve its own clock"}));
 
 TEST(CheckChronyConf, CommentsAndUnknownDirectivesAreNothing) {
@@ -70,7 +72,8 @@ TEST(CheckChronyConf, CommentsAndUnknownDirectivesAreNothing) {
 }
 
 TEST(CheckChronyConf, OneSourceIsTooFewUnlessItIsAReferenceClock) {
-  const std::string rest = "maxclockerror 50\nmaxslewrate 100\nleapsecmode slew\nrtcsync\n";
+  const std::string rest =
+      "maxclockerror 50\nmaxslewrate 100\nleapsecmode slew\nrtcsync\ncombinelimit 0\n";
   EXPECT_THAT(CheckChronyConf(rest + "server a\n"), ElementsAre(HasSubstr("names 1 time source,")));
   EXPECT_THAT(CheckChronyConf(rest + "server a\nserver b\nserver c\n"), IsEmpty());
   EXPECT_THAT(CheckChronyConf(rest + "pool a maxsources 2\n"), ElementsAre(HasSubstr("names 2")));

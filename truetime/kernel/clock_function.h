@@ -27,7 +27,6 @@ class Drift {
     return Drift(static_cast<uint64_t>(ppm / (1 - ppm * 1e-6) * 4294.967296) + 1);
   }
   static constexpr Drift None() { return Drift(0); }
-  static constexpr Drift FromRaw(uint64_t units) { return Drift(units); }
 
   // How far two clocks can come apart over `length`, rounded up. One nanosecond more for the
   // clocks' resolution: a length between two readings, each of which drops what is beyond the

@@ -68,6 +68,8 @@ class ContradictionDetector {
   // How many nodes the cluster has, this one included. A majority is one of at least so many: of a
   // few that were heard from first, most may lie.
   void SetClusterNodes(size_t nodes) { cluster_nodes_ = nodes; }
+  // Replaces the drift by which claims are carried forward, for the claims already held too.
+  void SetDrift(Drift drift) { drift_ = drift; }
 
   // `peer` claims `claim` at the moment `now`, when this node's interval is `own`.
   Verdict Observe(runtime::NodeId peer, Interval claim, MonotonicTime now, Interval own);
@@ -92,7 +94,7 @@ class ContradictionDetector {
   Interval ClaimAt(const Peer& peer, BaseTime base) const;
 
   const ContradictionDetectorOptions options_;
-  const Drift drift_;
+  Drift drift_;
   size_t cluster_nodes_ = 1;
   std::map<runtime::NodeId, Peer> peers_;
   std::set<runtime::NodeId> liars_;

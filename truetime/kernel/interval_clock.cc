@@ -22,8 +22,10 @@ Duration Magnitude(Duration length) { return length < Duration(0) ? -length : le
 // TT-BOUND, anchored pessimistically: the reading was taken somewhere between `before` and `after`,
 // so the lower bound counts only from the end and the upper one from the beginning. That adds the
 // time the reading took to the width.
-Bounds BoundsOf(const Reading& reading) {
-  return {{reading.after, reading.interval.earliest}, {reading.before, reading.interval.latest}};
+Bounds BoundsOf(const Reading& reading, Drift drift) {
+  const Duration growth = reading.overdue > Duration(0) ? drift.Over(reading.overdue) : Duration(0);
+  return {{reading.after, reading.interval.earliest - growth},
+          {reading.before, reading.interval.latest + growth}};
 }
 
 // The gap between two disjoint intervals; positive if `b` is the later one.
@@ -69,6 +71,8 @@ void IntervalClock::Observe(ClockMoment now) {
       bounds_->upper.value = bounds_->upper.value + asleep;
     }
     Disrupt(absl::StrCat("the machine was suspended for ", runtime::FormatDuration(asleep)));
+  } else if (Magnitude(stepped) > slack && IsLeapSecond(stepped, slack)) {
+    leap_at_.reset();  // TT-LEAP: one step is expected, a second one is not.
   } else if (Magnitude(stepped) > slack) {
     ++counters_.realtime_steps;
     Disrupt(absl::StrCat("the realtime clock was stepped by ", runtime::FormatDuration(stepped)));
@@ -84,7 +88,9 @@ void IntervalClock::Accept(const Reading& reading) {
   epsilon_min_ = reading.epsilon_min;
   last_reading_ = now_.raw;
   miss_why_.clear();
-  const Bounds fresh = BoundsOf(reading);
+  leap_at_ = reading.leap_at;
+  if (!bounds_.has_value()) SetDrift(reading.drift_ppm);
+  const Bounds fresh = BoundsOf(reading, drift_);
   const BaseTime base = reading.after;
   if (!bounds_.has_value()) {
     bounds_ = fresh;
@@ -102,7 +108,27 @@ void IntervalClock::Accept(const Reading& reading) {
     Recover(reading, fresh);
   }
   updated_ = reading.updated;
+  SetDrift(reading.drift_ppm);
   Evaluate();
+}
+
+void IntervalClock::SetDrift(double ppm) {
+  if (drift_.units() == 0) return;
+  const Drift drift = Drift::FromPpm(std::max(ppm, options_.drift_ppm));
+  if (drift.units() == drift_.units()) return;
+  // The old drift holds up to now, so the bounds get a new anchor at their present values.
+  for (std::optional<Bounds>* bounds : {&bounds_, &candidate_}) {
+    if (!bounds->has_value()) continue;
+    const Interval now = (*bounds)->At(Base(), drift_);
+    const Duration rounding = drift.Over(Duration(0));
+    *bounds = Bounds{{Base(), now.earliest + rounding}, {Base(), now.latest - rounding}};
+  }
+  drift_ = drift;
+}
+
+bool IntervalClock::IsLeapSecond(Duration stepped, Duration slack) const {
+  return leap_at_.has_value() && Magnitude(now_.realtime - *leap_at_) <= std::chrono::seconds(10) &&
+         Magnitude(Magnitude(stepped) - std::chrono::seconds(1)) <= slack;
 }
 
 void IntervalClock::Miss(std::string why) {

@@ -117,6 +117,10 @@ class IntervalClock {
  private:
   // The base clock at the last observed moment.
   BaseTime Base() const;
+  // Sets the drift from the last observed moment on, but not below the configured one.
+  void SetDrift(double ppm);
+  // Whether this step of the realtime clock is the announced leap second.
+  bool IsLeapSecond(Duration stepped, Duration slack) const;
   void Disrupt(std::string why);
   // Takes a reading, with its bounds, as a witness for the time after the disruption.
   void Recover(const Reading& reading, const Bounds& bounds);
@@ -132,7 +136,9 @@ class IntervalClock {
 
   const IntervalClockOptions options_;
   const BaseClock base_;
-  const Drift drift_;
+  Drift drift_;
+  // An announced leap second whose step of the realtime clock has not been seen.
+  std::optional<Timestamp> leap_at_;
 
   // The last observed moment, with the suspensions as narrowly as all since the last one tell.
   ClockMoment now_;

@@ -1,0 +1,186 @@
+"""A node on a real chronyd whose NTP servers the test scripts: a leap second, a fast oscillator,
+several sources that err to one side, and sources that fall silent.
+
+Usage: chronyd_test.py ISOCHRON [TEST...]
+
+chronyd runs with -x, so it never touches the machine's clock.
+"""
+
+import getpass
+import glob
+import os
+import shutil
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+from node_process import Node, until
+
+ISOCHRON = sys.argv.pop(1)
+CHRONYD = shutil.which("chronyd", path=os.environ["PATH"] + ":/usr/sbin")
+FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")
+DAY = 86400
+LEAP_MIDNIGHT = 1483228800  # The end of 2016. chronyd takes leap seconds only on such days.
+NTP_EPOCH = 2208988800
+
+
+class NtpServer(threading.Thread):
+    """Serves `clock()`, a time and a leap indicator, and claims an error of at most `distance`."""
+
+    def __init__(self, number, clock, distance):
+        super().__init__(daemon=True)
+        self.clock, self.distance, self.silent = clock, distance, False
+        self.socket = socket.socket(type=socket.SOCK_DGRAM)
+        self.socket.bind((f"127.0.0.{number}", 0))
+        self.start()
+
+    def run(self):
+        while True:
+            request, client = self.socket.recvfrom(1024)
+            now, leap = self.clock()
+            stamp = int((now + NTP_EPOCH) * 2**32) % 2**64
+            reply = struct.pack("!BBbbII4sQ8sQQ", leap << 6 | 4 << 3 | 4, 1, 0, -20, 0,
+                                int(self.distance * 2**16), b"TEST", stamp, request[40:48],
+                                stamp, stamp)
+            if not self.silent:
+                self.socket.sendto(reply, client)
+
+
+class ShiftedChronyd(threading.Thread):
+    """Relays commands to chronyd and adds a constant to the correction in its tracking replies.
+
+    chronyd leaps at midnight of its system clock, which libfaketime moves. A node cannot run under
+    libfaketime (jemalloc), so the correction carries the difference between the two clocks.
+    """
+
+    def __init__(self, path, seconds):
+        super().__init__(daemon=True)
+        self.seconds = seconds
+        self.front = socket.socket(type=socket.SOCK_DGRAM)
+        self.front.bind(("127.0.0.1", 0))
+        self.back = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.back.bind(path + ".relay")
+        self.back.connect(path)
+        self.start()
+
+    def run(self):
+        while True:
+            request, client = self.front.recvfrom(1024)
+            self.back.send(request)
+            reply = bytearray(self.back.recv(1024))
+            if reply[5] == 33:  # Tracking. Its floats: 7 bits of exponent, 25 of coefficient.
+                bits, = struct.unpack_from("!i", reply, 68)
+                value = ((bits + 2**24) % 2**25 - 2**24) * 2.0**((bits >> 25) - 25) + self.seconds
+                struct.pack_into("!I", reply, 68, 17 << 25 | round(value * 2**8) % 2**25)
+            self.front.sendto(reply, client)
+
+
+@unittest.skipUnless(CHRONYD, "chronyd is not installed")
+class Chronyd(unittest.TestCase):
+    def start(self, servers, poll=-2, frequency=0, environment=None):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        with open(f"{folder}/drift", "w") as out:
+            print(frequency, 0.1, file=out)
+        self.socket = f"{folder}/chronyd.sock"
+        lines = ["server %s port %d" % server.socket.getsockname() +
+                 f" minpoll {poll} maxpoll {poll}" for server in servers]
+        lines += ["port 0", "cmdport 0", f"bindcmdaddress {self.socket}", f"pidfile {folder}/pid",
+                  f"driftfile {folder}/drift", "leapsecmode slew"]
+        chronyd = subprocess.Popen([CHRONYD, "-x", "-d", "-U", "-u", getpass.getuser(), *lines],
+                                   env=environment, stderr=subprocess.DEVNULL)
+        self.addCleanup(chronyd.wait)
+        self.addCleanup(chronyd.kill)
+        until("a selected source", lambda: "^*" in self.sources())
+        self.node = Node(ISOCHRON, folder, 1, clock=f"chrony:{self.socket}")
+        self.addCleanup(self.node.end)
+        return chronyd
+
+    def sources(self):
+        return subprocess.run(["chronyc", "-n", "-h", self.socket, "sources"],
+                              capture_output=True, text=True, check=False).stdout
+
+    def start_node(self):
+        self.node.start()
+        until("the node answers", self.node.answers)
+
+    def epsilon_around(self, truth):
+        """Checks that the node is time-safe and that its interval holds `truth()`."""
+        before = truth()
+        state, earliest, latest = self.node.sql(
+            "SELECT state, extract(epoch FROM earliest), extract(epoch FROM latest) "
+            "FROM isochron.truetime")[0].split("|")
+        self.assertIn(state, ("synchronised", "holdover"))
+        self.assertLessEqual(float(earliest), truth())
+        self.assertGreaterEqual(float(latest), before)
+        return (float(latest) - float(earliest)) / 2
+
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+    def test_writes_go_on_through_a_leap_second(self):
+        # For chronyd the leap is at the end of 2016, for the node at the nearest midnight.
+        leap_at = int(time.time()) + 20
+        midnight = round(leap_at / DAY) * DAY
+
+        def utc():
+            since = time.time() - leap_at
+            return (LEAP_MIDNIGHT + since, 1) if since < 0 else (LEAP_MIDNIGHT + since - 1, 0)
+
+        def smeared():
+            since = time.time() - leap_at
+            return midnight + since - min(1, (since + 2010) / 2000)
+
+        self.start([NtpServer(1, utc, 0.005)],
+                   environment={"LD_PRELOAD": FAKETIME[0], "DONT_FAKE_MONOTONIC": "1",
+                                "FAKETIME": f"{LEAP_MIDNIGHT - leap_at:+d}"})
+        relay = ShiftedChronyd(self.socket, midnight - leap_at)
+        self.node.clock = "chrony:%s:%d" % relay.front.getsockname()
+        self.start_node()
+        self.node.sql("CREATE TABLE t (n int)")
+        self.assertLess(time.time(), leap_at, "the node started too late to see the leap")
+        while time.time() < leap_at + 8:
+            self.node.sql("INSERT INTO t VALUES (1)")
+            self.epsilon_around(smeared)
+            time.sleep(0.3)
+        with open(self.node.log) as log:
+            self.assertNotIn("disrupted", log.read())
+
+    def test_holdover_grows_by_the_measured_frequency(self):
+        began = time.time()
+
+        def truth():
+            return time.time() + (time.time() - began) * 5000e-6
+
+        chronyd = self.start([NtpServer(1, lambda: (truth(), 0), 0.005)], frequency=-5000)
+        self.start_node()
+        chronyd.kill()
+        time.sleep(1)
+        first = self.epsilon_around(truth)
+        time.sleep(3)
+        self.assertGreater(self.epsilon_around(truth) - first, 3 * 4000e-6)
+
+    def test_the_bound_covers_sources_that_err_to_one_side(self):
+        self.start([NtpServer(number, lambda off=0.98 * distance: (time.time() + off, 0), distance)
+                    for number, distance in enumerate((0.015, 0.03, 0.03), 1)])
+        until("three combined sources", lambda: self.sources().count("^+") == 2)
+        self.start_node()
+        # The weighted average is 22 ms off, while chronyd reports a bound of 15 ms.
+        self.assertGreater(self.epsilon_around(time.time), 0.022)
+
+    def test_the_interval_grows_while_the_source_is_silent(self):
+        server = NtpServer(1, lambda: (time.time(), 0), 0.005)
+        self.start([server], poll=0)
+        self.start_node()
+        server.silent = True
+        time.sleep(3)
+        first = self.epsilon_around(time.time)
+        time.sleep(4)
+        self.assertGreater(self.epsilon_around(time.time) - first, 2 * 200e-6)
+        self.node.sql("CREATE TABLE t (n int)")
+
+
+if __name__ == "__main__":
+    unittest.main()
