@@ -22,6 +22,7 @@ add_floor(
     node_processes.cc
     parse.cc
     postgres_connection.cc
+    printable.cc
     result_table.cc
     run_shell.cc
     shard_chart.cc

@@ -111,20 +111,22 @@ class BankCommand final : public Command {
     CLI::App* bank =
         app->add_subcommand("bank", "Move money from many clients and prove that none was lost");
     bank->add_option("--at", flags_.at,
-                     "Where nodes are: host:port or postgresql://..., comma-separated")
+                     "Node addresses: host:port or postgresql://..., comma-separated")
         ->capture_default_str();
-    bank->add_option("--clients", flags_.clients, "That transfer")->capture_default_str();
-    bank->add_option("--auditors", flags_.auditors, "That count all money, now and in the past")
+    bank->add_option("--clients", flags_.clients, "Number of clients that make transfers")
         ->capture_default_str();
-    bank->add_option("--accounts", flags_.accounts, "How many there are")->capture_default_str();
-    bank->add_option("--shards", flags_.shards, "That the accounts are split into at first")
+    bank->add_option("--auditors", flags_.auditors,
+                     "Number of clients that check the total, now and in the past")
         ->capture_default_str();
-    bank->add_option("--duration", flags_.duration, "How long")->capture_default_str();
+    bank->add_option("--accounts", flags_.accounts, "Number of accounts")->capture_default_str();
+    bank->add_option("--shards", flags_.shards, "Initial number of shards of the accounts")
+        ->capture_default_str();
+    bank->add_option("--duration", flags_.duration, "Length of the run")->capture_default_str();
     bank->add_option("--history", flags_.history,
-                     "Write what happened to this file, for isochron check");
+                     "Write the history to this file, for isochron check");
     bank->add_option("--latencies", flags_.latencies,
                      "Write when each transfer ended and how long it took to this file, as CSV");
-    bank->add_flag("--json", flags_.json, "The result for programs");
+    bank->add_flag("--json", flags_.json, "Print the result as JSON");
     return bank;
   }
 

@@ -36,7 +36,7 @@ absl::Status Check(const PaxosBenchFlags& flags) {
 class BenchCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* bench = app->add_subcommand("bench", "Measure this machine and what runs on it");
+    CLI::App* bench = app->add_subcommand("bench", "Run benchmarks on this machine");
     bench->require_subcommand(0, 1);
     DescribePaxos(bench);
     DescribeCommitWait(bench);
@@ -67,20 +67,24 @@ class BenchCommand final : public Command {
     CLI::App* const paxos = paxos_app_ = bench->add_subcommand(
         "paxos", "Three nodes in one process, on real disks and real gRPC over loopback");
     paxos->add_option("--only", only_, "Figures, comma-separated (default: all)");
-    paxos->add_option("--seconds", paxos_.seconds, "For each sample of a throughput")
+    paxos->add_option("--seconds", paxos_.seconds, "Length of each throughput sample")
         ->capture_default_str();
     paxos
-        ->add_option("--outstanding", paxos_.outstanding, "Proposals at a time, and etcd's clients")
+        ->add_option("--outstanding", paxos_.outstanding,
+                     "Number of concurrent proposals, and of etcd's clients")
         ->capture_default_str();
-    paxos->add_option("--value-bytes", paxos_.value_bytes, "Of each value")->capture_default_str();
-    paxos->add_option("--groups", paxos_.groups, "Groups that are idle")->capture_default_str();
-    paxos->add_option("--megabytes", paxos_.megabytes, "What is restarted with, and sent over")
+    paxos->add_option("--value-bytes", paxos_.value_bytes, "Size of each value")
         ->capture_default_str();
-    paxos->add_option("--proposals", paxos_.proposals, "That an idle replica sits through")
+    paxos->add_option("--groups", paxos_.groups, "Number of groups in the idle test")
+        ->capture_default_str();
+    paxos
+        ->add_option("--megabytes", paxos_.megabytes, "Data size in the restart and snapshot tests")
+        ->capture_default_str();
+    paxos->add_option("--proposals", paxos_.proposals, "Number of proposals in the memory test")
         ->capture_default_str();
     paxos->add_option("--data", paxos_.data,
                       "A folder on the disk to measure (default: the system's temporary one)");
-    paxos->add_flag("--json", paxos_.json, "As JSON, at the end");
+    paxos->add_flag("--json", paxos_.json, "Print the result as JSON");
   }
 
   void DescribeCommitWait(CLI::App* bench) {
@@ -88,23 +92,24 @@ class BenchCommand final : public Command {
         "commit-wait", "What commits cost as the clocks' uncertainty grows, beside the model");
     app->add_option("--epsilon", epsilons_, "Half the width of the clocks' intervals")
         ->capture_default_str();
-    app->add_option("--commits", commit_wait_.commits, "For each median")->capture_default_str();
+    app->add_option("--commits", commit_wait_.commits, "Number of commits for each median")
+        ->capture_default_str();
     app->add_option("--data", commit_wait_.data,
                     "A folder on the disk to measure (default: the system's temporary one)");
-    app->add_flag("--json", commit_wait_.json, "As JSON, at the end");
+    app->add_flag("--json", commit_wait_.json, "Print the result as JSON");
   }
 
   void DescribeTransactions(CLI::App* bench) {
     CLI::App* const app = transactions_app_ = bench->add_subcommand(
-        "transactions", "What transactions cost beside what they are made of");
+        "transactions", "Compare the cost of transactions with the cost of their parts");
     app->add_option("--only", only_, "Figures, comma-separated (default: all)");
-    app->add_option("--seconds", transactions_.seconds, "For each sample of a throughput")
+    app->add_option("--seconds", transactions_.seconds, "Length of each throughput sample")
         ->capture_default_str();
-    app->add_option("--clients", transactions_.clients, "Transfers at a time")
+    app->add_option("--clients", transactions_.clients, "Number of concurrent transfers")
         ->capture_default_str();
     app->add_option("--data", transactions_.data,
                     "A folder on the disk to measure (default: the system's temporary one)");
-    app->add_flag("--json", transactions_.json, "As JSON, at the end");
+    app->add_flag("--json", transactions_.json, "Print the result as JSON");
   }
 
   int RunCommitWait() {

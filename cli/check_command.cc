@@ -125,17 +125,19 @@ class CheckCommand final : public Command {
         app->add_subcommand("check", "Check a history of transactions (docs/checker.md)");
     check->add_option("file", flags_.file,
                       "The history, in Jepsen's EDN or JSON (- is standard input)");
-    check->add_option("--model", flags_.model, absl::StrCat("What is promised: ", ModelNames()))
+    check
+        ->add_option("--model", flags_.model,
+                     absl::StrCat("Consistency model to check: ", ModelNames()))
         ->capture_default_str();
     check->add_flag("--timestamps", flags_.timestamps,
                     "Take commit and read timestamps as the order, and check them");
     check
         ->add_option("--registers", flags_.registers,
-                     "What each register promises by itself: unordered, sequential, linearizable, "
-                     "or model (what the model says)")
+                     "Ordering assumed for each register: unordered, sequential, linearizable, "
+                     "or model (as --model implies)")
         ->capture_default_str();
     check->add_option("--format", flags_.format, "auto, edn or json")->capture_default_str();
-    check->add_option("--examples", flags_.examples, "Anomalies of each name to show")
+    check->add_option("--examples", flags_.examples, "Number of examples to show for each anomaly")
         ->capture_default_str();
     check->add_flag("--json", flags_.json, "The verdict as a JSON object");
     return check;

@@ -3,10 +3,12 @@
 #include <cstdio>
 #include <string>
 
+#include "cli/printable.h"
+
 namespace cli {
 
 int Refuse(const absl::Status& status) {
-  std::fprintf(stderr, "isochron: %s\n", std::string(status.message()).c_str());
+  std::fprintf(stderr, "isochron: %s\n", Printable(status.message()).c_str());
   return kExitUsage;
 }
 

@@ -26,10 +26,12 @@ class CommitWaitCommand final : public Command {
         "that was started with --experiments)");
     wait->add_option("--at", address_, "A node: host:port or postgresql://...")
         ->capture_default_str();
-    wait->add_option("--epsilon", epsilons_, "Comma-separated")->capture_default_str();
-    wait->add_option("--commits", commits_, "For each")->capture_default_str();
+    wait->add_option("--epsilon", epsilons_, "Clock uncertainties to measure, comma-separated")
+        ->capture_default_str();
+    wait->add_option("--commits", commits_, "Number of commits for each epsilon")
+        ->capture_default_str();
     wait->add_option("--svg", svg_, "Draw the plot into this file");
-    wait->add_flag("--json", json_, "For programs");
+    wait->add_flag("--json", json_, "Print the result as JSON");
     return wait;
   }
 

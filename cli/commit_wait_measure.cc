@@ -40,6 +40,7 @@ class Measuring {
 
   absl::Status Prepare();
   absl::Status SetEpsilon(Duration epsilon);
+  absl::Status RestoreEpsilon();
   absl::StatusOr<CommitWaitLine> Measure(Duration epsilon, int commits);
   absl::Status CleanUp() { return Run("DROP TABLE IF EXISTS commit_wait_1, commit_wait_2"); }
 
@@ -50,7 +51,8 @@ class Measuring {
   absl::StatusOr<double> Time(const std::string& text);
 
   SqlClient& client_;
-  std::vector<std::string> nodes_;
+  // Each node, with the epsilon that it gets back at the end.
+  std::vector<std::pair<std::string, std::string>> nodes_;
 };
 
 absl::StatusOr<ResultTable> Measuring::Ask(const std::string& text) {
@@ -71,8 +73,11 @@ absl::StatusOr<double> Measuring::Time(const std::string& text) {
 
 absl::Status Measuring::Prepare() {
   ASSIGN_OR_RETURN(const ResultTable nodes,
-                   Ask("SELECT node FROM isochron.nodes WHERE live ORDER BY 1"));
-  for (const auto& row : nodes.rows) nodes_.push_back(row.at(0).value_or(""));
+                   Ask("SELECT node, CASE source WHEN 'fixed' THEN epsilon ELSE '0' END FROM "
+                       "isochron.truetime ORDER BY 1"));
+  for (const auto& row : nodes.rows) {
+    nodes_.emplace_back(row.at(0).value_or(""), row.at(1).value_or("0"));
+  }
   // New tables go to different shards.
   for (const char* const table : {"commit_wait_1", "commit_wait_2"}) {
     RETURN_IF_ERROR(Run(absl::StrCat("DROP TABLE IF EXISTS ", table, "; CREATE TABLE ", table,
@@ -83,11 +88,19 @@ absl::Status Measuring::Prepare() {
 }
 
 absl::Status Measuring::SetEpsilon(Duration epsilon) {
-  for (const std::string& node : nodes_) {
+  for (const auto& [node, before] : nodes_) {
     RETURN_IF_ERROR(Run(absl::StrCat("SELECT isochron.set_epsilon(", node, ", '",
                                      epsilon / std::chrono::microseconds(1), " us')")));
   }
   return absl::OkStatus();
+}
+
+absl::Status Measuring::RestoreEpsilon() {
+  absl::Status error;
+  for (const auto& [node, before] : nodes_) {
+    error.Update(Run(absl::StrCat("SELECT isochron.set_epsilon(", node, ", '", before, "')")));
+  }
+  return error;
 }
 
 absl::StatusOr<CommitWaitLine> Measuring::Measure(Duration epsilon, int commits) {
@@ -141,7 +154,7 @@ absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(
     heard(*line);
     lines.push_back(*line);
   }
-  error.Update(measuring.SetEpsilon(Duration(0)));
+  error.Update(measuring.RestoreEpsilon());
   error.Update(measuring.CleanUp());
   if (!error.ok()) return error;
   return lines;

@@ -62,17 +62,17 @@ class DemoCommand final : public Command {
 
 CLI::App* DemoCommand::Describe(CLI::App* app) {
   CLI::App* demo = app->add_subcommand("demo", "Run a whole cluster on this machine");
-  demo->add_option("--data", options_.data, "Where its data is kept")->capture_default_str();
+  demo->add_option("--data", options_.data, "Data directory")->capture_default_str();
   demo->add_option("--nodes", options_.nodes, "Nodes of a new cluster")->capture_default_str();
   demo->add_option("--shards", options_.shards, "Shards of a new cluster")->capture_default_str();
   demo->add_option("--zones", options_.zones, "Zones over which the nodes are spread")
       ->capture_default_str();
   demo->add_option("--epsilon", epsilon_, "How far the clock may be off")->capture_default_str();
-  demo->add_flag("--processes", processes_, "Each node as a process, which can be killed");
+  demo->add_flag("--processes", processes_, "Run each node as a process, which can be killed");
   demo->add_flag("--experiments", options_.experiments,
-                 "Let SQL make clocks worse, to see what that costs");
-  demo->add_flag("--shell", shell_, "Open the SQL shell on it; leaving that stops the cluster");
-  demo->add_option("--run", script_, "Run this SQL script on it, and stop");
+                 "Allow isochron.set_epsilon(), which changes clock uncertainty");
+  demo->add_flag("--shell", shell_, "Open the SQL shell; quitting it stops the cluster");
+  demo->add_option("--run", script_, "Run this SQL script, then stop the cluster");
   return demo;
 }
 

@@ -3,6 +3,7 @@
 #include <editline/readline.h>
 
 #include <algorithm>
+#include <clocale>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
@@ -36,6 +37,8 @@ char** Complete(const char* word, int, int) {
 LineEditor::LineEditor(std::string history_file, Completer with)
     : history_file_(std::move(history_file)) {
   completer = std::move(with);
+  // Nodes speak UTF-8. In the C locale libedit would drop every character beyond ASCII.
+  std::setlocale(LC_CTYPE, "C.UTF-8");
   rl_readline_name = "isochron";
   rl_initialize();
   rl_attempted_completion_function = Complete;

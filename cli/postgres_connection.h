@@ -23,7 +23,7 @@ namespace cli {
 
 class PostgresConnector final : public workload::SqlConnector {
  public:
-  // `addresses`: what libpq takes ("postgresql://ada@127.0.0.1:5433/db", "host=... port=..."), or
+  // `addresses`: what libpq takes ("postgresql://ada@127.0.0.1:5433/isochron", "host=... port=..."), or
   // "host:port"; at least one. Each connection goes to the next.
   PostgresConnector(runtime::World* world, std::vector<std::string> addresses);
 

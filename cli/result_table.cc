@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/printable.h"
 
 namespace cli {
 namespace {
@@ -146,16 +147,26 @@ int CellsOf(const std::string& text) {
   return cells;
 }
 
+ResultTable Escaped(ResultTable table) {
+  for (ResultTable::Column& column : table.columns) column.name = Printable(column.name);
+  for (auto& row : table.rows) {
+    for (std::optional<std::string>& value : row) {
+      if (value) value = Printable(*value);
+    }
+  }
+  return table;
+}
+
 std::string Draw(const ResultTable& table, const TableStyle& style) {
   switch (style.layout) {
     case TableStyle::Layout::kExpanded:
-      return DrawExpanded(table, style);
+      return DrawExpanded(Escaped(table), style);
     case TableStyle::Layout::kPlain:
       return DrawPlain(table, style);
     case TableStyle::Layout::kAligned:
       break;
   }
-  return DrawAligned(table, style);
+  return DrawAligned(Escaped(table), style);
 }
 
 }  // namespace cli

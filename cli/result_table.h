@@ -29,7 +29,10 @@ struct TableStyle {
   bool only_rows = false;  // Neither names nor the count.
 };
 
-// Ends with a newline.
+// The table with control characters escaped in its names and values (printable.h).
+ResultTable Escaped(ResultTable table);
+
+// The table as lines of text. All layouts but the plain one escape control characters.
 std::string Draw(const ResultTable& table, const TableStyle& style);
 
 // The cells that a text takes in a terminal: East Asian wide characters take two, accents none.

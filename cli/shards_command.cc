@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
+#include "cli/printable.h"
 #include "cli/shard_chart.h"
 #include "cli/sql_client.h"
 #include "cli/terminal.h"
@@ -21,7 +22,7 @@ absl::StatusOr<ResultTable> Ask(SqlClient* client, const std::string& query) {
   ResultTable table;
   RETURN_IF_ERROR(client->Run(query, {.answer =
                                           [&table](const SqlAnswer& answer) {
-                                            if (answer.table) table = *answer.table;
+                                            if (answer.table) table = Escaped(*answer.table);
                                           },
                                       .notice = [](const std::string&) {},
                                       .copy_in = nullptr,
@@ -48,7 +49,8 @@ absl::StatusOr<ShardTables> AskAll(SqlClient* client) {
 class ShardsCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* shards = app->add_subcommand("shards", "Show who has which shards");
+    CLI::App* shards =
+        app->add_subcommand("shards", "Show the shards, their replicas and their leaders");
     shards->add_option("address", address_, "Any node's SQL address")->capture_default_str();
     shards->add_flag("--watch", watch_, "A live view, until Ctrl-C or q");
     return shards;
@@ -83,7 +85,7 @@ class ShardsCommand final : public Command {
       if (tables.ok()) {
         screen.Show(DrawShards(*tables, screen.width()));
       } else {
-        screen.Show({std::string(tables.status().message())});
+        screen.Show({Printable(tables.status().message())});
       }
     } while (screen.Key() != 'q' && Pause(kRedraw));
     return absl::OkStatus();

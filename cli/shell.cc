@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <iostream>
 #include <istream>
 #include <sstream>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/line_editor.h"
+#include "cli/printable.h"
 #include "cli/shell_commands.h"
 #include "cli/stopwatch.h"
 #include "runtime/status_macros.h"
@@ -90,6 +92,15 @@ std::string ShowPlace(const std::string& text, int position) {
                       std::string(static_cast<size_t>(CellsOf(before)), ' '), "^\n");
 }
 
+// The data of COPY FROM STDIN is the rest of the script, or else standard input.
+std::istream* OpenCopyData(std::istream* script) {
+  if (script != nullptr && script->peek() != EOF) return script;
+  if (script == nullptr) std::printf("Enter the rows, and then \\. on a line of its own.\n");
+  std::cin.clear();
+  std::clearerr(stdin);
+  return &std::cin;
+}
+
 }  // namespace
 
 Shell::Shell(std::unique_ptr<SqlClient> client, ShellOptions options)
@@ -106,7 +117,8 @@ absl::Status Shell::RunText(const std::string& text) {
 absl::Status Shell::RunFile(const std::string& path) {
   std::ifstream file(path);
   if (!file) return absl::NotFoundError(absl::StrCat("cannot read ", path));
-  if (depth_ >= kDepthMax) return absl::FailedPreconditionError("files run each other without end");
+  if (depth_ >= kDepthMax)
+    return absl::FailedPreconditionError("script files include each other too deeply");
   ++depth_;
   const absl::Status done = RunScript(&file);
   --depth_;
@@ -131,12 +143,26 @@ absl::Status Shell::RunScript(std::istream* script) {
 
 bool Shell::TakeLine(const std::string& line, absl::Status* error) {
   const absl::string_view text = absl::StripAsciiWhitespace(line);
+  bool in_transaction = false;
   const auto goes_on = [&](const absl::Status& done) {
     error->Update(done);
+    // After a lost connection the rest of a transaction must not run without its beginning.
+    if (in_transaction && sql::HasState(done, "08006")) {
+      splitter_.Take();
+      leaving_ = !options_.interactive;
+      return false;
+    }
     return !leaving_ && (done.ok() || options_.keep_going || options_.interactive);
   };
-  if (splitter_.empty() && absl::StartsWith(text, "\\")) return goes_on(Command(text));
+  const bool quoted = !absl::StrContains("=-(", splitter_.waits_for());
+  if (!quoted && absl::StartsWith(text, "\\")) return goes_on(Command(text));
+  if (options_.interactive && !quoted && (text == "help" || text == "quit" || text == "exit")) {
+    if (splitter_.empty()) return goes_on(Command(text == "help" ? "\\?" : "\\q"));
+    // The word may be a column's name, so it stays in the statement.
+    std::printf("A statement is unfinished: end it with ; or drop it with Ctrl-C. \\q quits.\n");
+  }
   for (const std::string& statement : splitter_.Add(line)) {
+    in_transaction = client_->transaction_mark() != '=';
     if (!goes_on(Run(statement))) return false;
   }
   return true;
@@ -150,15 +176,19 @@ absl::Status Shell::Run(const std::string& statement) {
   const Stopwatch watch;
   const SqlHearer hearer{
       .answer = [this](const SqlAnswer& answer) { Print(answer); },
-      .notice = [](const std::string& text) { std::fputs(text.c_str(), stderr); },
-      .copy_in = [this]() -> std::optional<std::string> {
+      .notice = [](const std::string& text) { std::fputs(Printable(text).c_str(), stderr); },
+      .copy_in = [this, data = static_cast<std::istream*>(
+                            nullptr)]() mutable -> std::optional<std::string> {
         std::string line;
-        if (script_ == nullptr || !std::getline(*script_, line) || line == "\\.")
-          return std::nullopt;
-        return line + "\n";
+        if (data == nullptr) data = OpenCopyData(script_);
+        if (!std::getline(*data, line) || line == "\\." || line == "\\.\r") return std::nullopt;
+        return data->eof() ? line : line + "\n";
       },
       .copy_out =
-          [](const std::string& data) { std::fwrite(data.data(), 1, data.size(), stdout); }};
+          [](const std::string& data) {
+            const std::string bytes = ForStandardOutput(data);
+            std::fwrite(bytes.data(), 1, bytes.size(), stdout);
+          }};
   const absl::Status done = client_->Run(statement, hearer);
   if (!done.ok()) PrintError(done, statement);
   if (options_.timing) std::printf("Time: %.3f ms\n", watch.milliseconds());
@@ -175,7 +205,7 @@ void Shell::Print(const SqlAnswer& answer) {
     if (changes_names) names_known_ = false;
     return;
   }
-  std::fputs(Draw(*answer.table, options_.style).c_str(), stdout);
+  std::fputs(ForStandardOutput(Draw(*answer.table, options_.style)).c_str(), stdout);
   if (options_.interactive) std::fputs("\n", stdout);
 }
 
@@ -187,17 +217,19 @@ void Shell::PrintError(const absl::Status& error, const std::string& statement) 
   last_printed_ = error;
   const sql::ErrorReport report = sql::ReportOf(error);
   std::fflush(stdout);
-  std::fprintf(stderr, "ERROR:  %s\n", report.message.c_str());
-  if (report.position >= 0) std::fputs(ShowPlace(statement, report.position).c_str(), stderr);
-  if (!report.detail.empty()) std::fprintf(stderr, "DETAIL:  %s\n", report.detail.c_str());
-  if (!report.hint.empty()) std::fprintf(stderr, "HINT:  %s\n", report.hint.c_str());
+  std::fprintf(stderr, "ERROR:  %s\n", Printable(report.message).c_str());
+  if (report.position >= 0)
+    std::fputs(Printable(ShowPlace(statement, report.position)).c_str(), stderr);
+  if (!report.detail.empty())
+    std::fprintf(stderr, "DETAIL:  %s\n", Printable(report.detail).c_str());
+  if (!report.hint.empty()) std::fprintf(stderr, "HINT:  %s\n", Printable(report.hint).c_str());
 }
 
 absl::StatusOr<ResultTable> Shell::Ask(const std::string& query) {
   ResultTable table;
   SqlHearer hearer;
   hearer.answer = [&table](const SqlAnswer& answer) {
-    if (answer.table) table = *answer.table;
+    if (answer.table) table = Escaped(*answer.table);
   };
   RETURN_IF_ERROR(client_->Run(query, hearer));
   return table;
@@ -236,7 +268,7 @@ void Shell::Converse(const std::string& history_file) {
 
 std::string Shell::Prompt() const {
   const char mark = client_->transaction_mark();
-  return absl::StrCat(client_->database(), std::string(1, splitter_.waits_for()),
+  return absl::StrCat(Printable(client_->database()), std::string(1, splitter_.waits_for()),
                       mark == '=' ? "" : std::string(1, mark), "> ");
 }
 

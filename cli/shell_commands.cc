@@ -25,21 +25,21 @@ struct ShellCommands::Command {
 const std::vector<ShellCommands::Command>& ShellCommands::All() {
   static const std::vector<Command> commands = {
       {"\\?", "", "this help", &ShellCommands::Help},
-      {"\\q", "", "leave", &ShellCommands::Quit},
-      {"\\d", "[NAME]", "tables, or the columns and indexes of one", &ShellCommands::Describe},
-      {"\\dt", "", "tables", &ShellCommands::Tables},
-      {"\\du", "", "roles, and who of them can log in", &ShellCommands::Roles},
-      {"\\timeline", "", "where the time of the last transaction went", &ShellCommands::Timeline},
-      {"\\shards", "", "which nodes have what", &ShellCommands::Shards},
-      {"\\truetime", "", "what each node knows of the time", &ShellCommands::TrueTime},
-      {"\\timing", "[on|off]", "say how long each statement took", &ShellCommands::Timing},
-      {"\\x", "[on|off]", "a line for each value", &ShellCommands::Expanded},
+      {"\\q", "", "quit", &ShellCommands::Quit},
+      {"\\d", "[NAME]", "list tables, or the columns and indexes of one", &ShellCommands::Describe},
+      {"\\dt", "", "list tables", &ShellCommands::Tables},
+      {"\\du", "", "list roles", &ShellCommands::Roles},
+      {"\\timeline", "", "show where the last transaction spent its time",
+       &ShellCommands::Timeline},
+      {"\\shards", "", "list shards and their replicas", &ShellCommands::Shards},
+      {"\\truetime", "", "show each node's clock interval", &ShellCommands::TrueTime},
+      {"\\timing", "[on|off]", "show how long each statement took", &ShellCommands::Timing},
+      {"\\x", "[on|off]", "expanded display: one line per value", &ShellCommands::Expanded},
       {"\\t", "[on|off]", "rows only", &ShellCommands::OnlyRows},
-      {"\\watch", "[SECONDS]", "run the last statement again and again, until Ctrl-C",
-       &ShellCommands::Watch},
-      {"\\i", "FILE", "run what is in a file", &ShellCommands::Include},
-      {"\\c", "ADDRESS", "talk to another node", &ShellCommands::Connect},
-      {"\\echo", "TEXT", "say this", &ShellCommands::Echo},
+      {"\\watch", "[SECONDS]", "repeat the last statement until Ctrl-C", &ShellCommands::Watch},
+      {"\\i", "FILE", "run a script file", &ShellCommands::Include},
+      {"\\c", "ADDRESS", "connect to another node", &ShellCommands::Connect},
+      {"\\echo", "TEXT", "print the text", &ShellCommands::Echo},
   };
   return commands;
 }
@@ -66,12 +66,12 @@ absl::Status ShellCommands::Run(absl::string_view line) {
 }
 
 absl::Status ShellCommands::Help(const std::string&) {
-  std::printf("Statements end with a semicolon. Besides:\n\n");
+  std::printf("Statements end with a semicolon. Shell commands:\n\n");
   for (const Command& command : All()) {
     std::printf("  %-22s %s\n", absl::StrCat(command.name, " ", command.argument).c_str(),
                 command.help);
   }
-  std::printf("\nCtrl-C ends a statement that runs; Tab completes words.\n");
+  std::printf("\nCtrl-C cancels the running statement; Tab completes words.\n");
   return absl::OkStatus();
 }
 
@@ -86,7 +86,7 @@ absl::Status ShellCommands::Switch(const std::string& argument, const char* what
   } else if (argument == "on" || argument == "off") {
     *value = argument == "on";
   } else {
-    return absl::InvalidArgumentError(absl::StrCat("it is on or off, not ", argument));
+    return absl::InvalidArgumentError(absl::StrCat("expected on or off, not ", argument));
   }
   std::printf("%s is %s.\n", what, *value ? "on" : "off");
   return absl::OkStatus();
@@ -99,7 +99,7 @@ absl::Status ShellCommands::Timing(const std::string& argument) {
 absl::Status ShellCommands::Expanded(const std::string& argument) {
   TableStyle::Layout& layout = shell_.options_.style.layout;
   bool expanded = layout == TableStyle::Layout::kExpanded;
-  RETURN_IF_ERROR(Switch(argument, "A line for each value", &expanded));
+  RETURN_IF_ERROR(Switch(argument, "Expanded display", &expanded));
   layout = expanded ? TableStyle::Layout::kExpanded : TableStyle::Layout::kAligned;
   return absl::OkStatus();
 }
@@ -112,7 +112,8 @@ absl::Status ShellCommands::Watch(const std::string& argument) {
   double seconds = 2;
   if (!argument.empty() &&
       (!absl::SimpleAtod(argument, &seconds) || seconds <= 0 || seconds > 86400)) {
-    return absl::InvalidArgumentError(absl::StrCat("seconds are a number above 0, not ", argument));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the interval must be above 0 and at most 86400 seconds, not ", argument));
   }
   const std::string statement = shell_.last_statement_;
   if (statement.empty()) return absl::FailedPreconditionError("there is no statement to run again");
@@ -133,7 +134,7 @@ absl::Status ShellCommands::Connect(const std::string& argument) {
     return absl::InvalidArgumentError("\\c needs an address, such as 127.0.0.1:5433");
   ASSIGN_OR_RETURN(shell_.client_, SqlClient::Connect(argument));
   shell_.names_known_ = false;
-  std::printf("This is %s now.\n", shell_.client_->address().c_str());
+  std::printf("Connected to %s.\n", shell_.client_->address().c_str());
   return absl::OkStatus();
 }
 

@@ -51,12 +51,31 @@ class InterruptsCancel {
   void (*before_)(int) = SIG_DFL;
 };
 
+// Whether the options name a database. Frees them.
+bool NamesDatabase(PQconninfoOption* options) {
+  bool named = false;
+  for (const auto* option = options; option != nullptr && option->keyword != nullptr; ++option) {
+    if (absl::string_view(option->keyword) == "dbname") named = option->val != nullptr;
+  }
+  PQconninfoFree(options);
+  return named;
+}
+
+// "isochron", or null if the address or the environment names a database.
+const char* DefaultDatabase(const std::string& info) {
+  const bool named =
+      NamesDatabase(PQconninfoParse(info.c_str(), nullptr)) || NamesDatabase(PQconndefaults());
+  return named ? nullptr : "isochron";
+}
+
 // `password` null: that which the address or the environment has.
 PGconn* Open(const std::string& address, const char* password) {
   const std::string info = ConnectionInfo(address);
-  // An address that stands for a database is read as one.
-  const char* const names[] = {"dbname", "password", nullptr};
-  const char* const values[] = {info.c_str(), password, nullptr};
+  // libpq expands the first dbname as a connection string; a second one overrides its database.
+  const char* const names[] = {"dbname", "dbname", "password", "fallback_application_name",
+                               nullptr};
+  const char* const values[] = {info.c_str(), DefaultDatabase(info), password, "isochron sql",
+                                nullptr};
   return PQconnectdbParams(names, values, /*expand_dbname=*/1);
 }
 
@@ -84,6 +103,9 @@ struct SqlClient::Connection {
   Connection& operator=(const Connection&) = delete;
 
   absl::Status Broken() const { return ConnectionError(PQerrorMessage(pg)); }
+  absl::Status CannotConnect() const {
+    return sql::SqlError({.sqlstate = "08001", .message = std::string(Broken().message())});
+  }
 
   PGconn* const pg;
   const SqlHearer* hearer = nullptr;  // Of the statements that run.
@@ -99,7 +121,7 @@ absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string&
         AskSecretly(absl::StrCat("Password of ", PQuser(connection->pg), ": "));
     connection = std::make_unique<Connection>(Open(address, password.c_str()));
   }
-  if (PQstatus(connection->pg) != CONNECTION_OK) return connection->Broken();
+  if (PQstatus(connection->pg) != CONNECTION_OK) return connection->CannotConnect();
   PQsetNoticeProcessor(
       connection->pg,
       [](void* self, const char* text) {
@@ -114,7 +136,7 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
   PGconn* const pg = connection_->pg;
   if (PQstatus(pg) != CONNECTION_OK) {
     PQreset(pg);
-    if (PQstatus(pg) != CONNECTION_OK) return connection_->Broken();
+    if (PQstatus(pg) != CONNECTION_OK) return connection_->CannotConnect();
   }
   connection_->hearer = &hearer;
   const InterruptsCancel interrupts(pg);
@@ -125,7 +147,14 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
     PQclear(result);
   }
   connection_->hearer = nullptr;
-  return error;
+  if (error.ok() || PQstatus(pg) == CONNECTION_OK) return error;
+  return sql::SqlError(
+      {.sqlstate = "08006",
+       .message = absl::StrCat("the connection to ", address(),
+                               " was lost; it is not known whether the statement took effect"),
+       .detail = std::string(error.message()),
+       .hint = "Check before you repeat it. A transaction that had not reached COMMIT is rolled "
+               "back."});
 }
 
 absl::Status SqlClient::TakeAnswer(void* result, const SqlHearer& hearer) {
@@ -171,6 +200,7 @@ absl::Status SqlClient::CopyOut(const SqlHearer& hearer) {
 char SqlClient::transaction_mark() const {
   switch (PQtransactionStatus(connection_->pg)) {
     case PQTRANS_IDLE:
+    case PQTRANS_UNKNOWN:  // The connection is lost, and its transaction with it.
       return '=';
     case PQTRANS_INERROR:
       return '!';

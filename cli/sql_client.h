@@ -33,14 +33,14 @@ struct SqlHearer {
 
 class SqlClient {
  public:
-  // `address`: see ConnectionInfo(). UNAVAILABLE with libpq's sentence.
+  // `address`: see ConnectionInfo(). Fails with SQLSTATE 08001 and libpq's message.
   static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address);
   ~SqlClient();
   SqlClient(const SqlClient&) = delete;
   SqlClient& operator=(const SqlClient&) = delete;
 
-  // Runs all statements of `text`, up to the first that fails. UNAVAILABLE: the connection is gone; the
-  // next call connects anew.
+  // Runs all statements of `text`, up to the first that fails. SQLSTATE 08006: the connection was
+  // lost and the outcome is unknown. The next call connects again.
   absl::Status Run(const std::string& text, const SqlHearer& hearer);
 
   // '=' between transactions, '*' in one, '!' in one that has failed.

@@ -12,20 +12,20 @@ namespace {
 class SqlCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* sql = app->add_subcommand("sql", "Run SQL: a shell for people, and for scripts");
+    CLI::App* sql = app->add_subcommand("sql", "Open the SQL shell, or run SQL scripts");
     sql->add_option("address", options_.address, "A node: host:port, or postgresql://...")
         ->capture_default_str();
-    sql->add_option("-c,--command", options_.commands, "Run this and leave; may be repeated")
+    sql->add_option("-c,--command", options_.commands, "Run this SQL and exit; may be repeated")
         ->allow_extra_args(false);
-    sql->add_option("-f,--file", options_.files,
-                    "Run what is in this file and leave; may be repeated")
+    sql->add_option("-f,--file", options_.files, "Run this script file and exit; may be repeated")
         ->allow_extra_args(false);
-    sql->add_flag("-x,--expanded", expanded_, "A line for each value");
-    sql->add_flag("-A,--plain", plain_, "Values with | between them");
-    sql->add_flag("-t,--only-rows", options_.shell.style.only_rows, "Neither names nor counts");
-    sql->add_flag("--timing", options_.shell.timing, "Say how long each statement took");
+    sql->add_flag("-x,--expanded", expanded_, "Expanded display: one line per value");
+    sql->add_flag("-A,--plain", plain_, "Unaligned output, with | between values");
+    sql->add_flag("-t,--only-rows", options_.shell.style.only_rows,
+                  "Omit column names and row counts");
+    sql->add_flag("--timing", options_.shell.timing, "Show how long each statement took");
     sql->add_flag("--echo", options_.shell.echo, "Show each statement before it runs");
-    sql->add_flag("--keep-going", options_.shell.keep_going, "Go on after an error");
+    sql->add_flag("--keep-going", options_.shell.keep_going, "Continue after an error");
     return sql;
   }
 

@@ -23,8 +23,8 @@ class TrueTimeCommand final : public Command {
                          "chronyd's configuration, to be checked (default: the usual one)");
     truetime->add_option("--epsilon", view_.epsilon, "Half width for --source fixed")
         ->capture_default_str();
-    truetime->add_flag("--once", view_.once, "One picture instead of the live view");
-    truetime->add_flag("--json", view_.json, "One picture as JSON, times in integer nanoseconds");
+    truetime->add_flag("--once", view_.once, "Print once instead of the live view");
+    truetime->add_flag("--json", view_.json, "Print once as JSON, times in integer nanoseconds");
     wait_app_ =
         truetime->add_subcommand("wait", "Measure how long commits wait, against 2 x epsilon");
     wait_app_->add_option("--epsilon", wait_.epsilons, "Epsilons, comma-separated: 0,1ms,2ms")

@@ -5,3 +5,5 @@ add_isochron_test(cli_test SOURCES chart_test.cc parse_test.cc shard_chart_test.
 add_test(NAME command_line COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_line_test.py
                                    $<TARGET_FILE:isochron>)
 set_tests_properties(command_line PROPERTIES TIMEOUT 600 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
+
+add_node_test(cli.shell_session shell_session_test.py)

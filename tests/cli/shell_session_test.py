@@ -1,0 +1,113 @@
+"""The SQL shell on a real node, at a terminal and in pipes: it loses nothing and claims nothing false.
+
+Usage: shell_session_test.py ISOCHRON [TEST...]
+"""
+
+import os
+import pty
+import select
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from node_process import LIMIT, Node, until
+
+ISOCHRON = sys.argv.pop(1)
+
+
+class Shell(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = Node(ISOCHRON, self.folder, 1)
+        self.addCleanup(self.node.end)
+        self.node.start("--experiments")
+        until("the node answers", self.node.answers)
+        self.node.sql("CREATE TABLE t (v text)")
+        self.shell = [ISOCHRON, "sql", self.node.sql_address]
+
+    def run_command(self, *command, **options):
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              timeout=LIMIT, check=False, **options)
+        return done.stdout
+
+    def open_terminal(self, *flags):
+        self.terminal, side = pty.openpty()
+        process = subprocess.Popen([*self.shell, *flags], stdin=side, stdout=side, stderr=side,
+                                   env={"HOME": self.folder, "TERM": "dumb"})
+        for cleanup in (lambda: os.close(side), lambda: os.close(self.terminal), process.wait,
+                        process.kill):
+            self.addCleanup(cleanup)
+        self.read_until("=> ")
+        return process
+
+    def read_until(self, end):
+        shown = b""
+        while not shown.endswith(end.encode()):
+            self.assertTrue(select.select([self.terminal], [], [], LIMIT)[0], shown)
+            shown += os.read(self.terminal, 4096)
+        return shown.decode()
+
+    def type(self, line, prompt="=> "):
+        os.write(self.terminal, f"{line}\n".encode())
+        return self.read_until(prompt)
+
+    def test_typed_letters_are_kept(self):
+        self.open_terminal()
+        self.type("INSERT INTO t VALUES ('Müller 漢字');")
+        self.assertEqual(["Müller 漢字"], self.node.sql("SELECT v FROM t"))
+
+    def test_commands_work_inside_a_statement(self):
+        process = self.open_terminal()
+        self.type("SELECT 6 *", "-> ")
+        self.assertIn("\\timeline", self.type("\\?", "-> "))
+        self.assertIn("42", self.type("7;"))
+        os.write(self.terminal, b"quit\n")
+        self.assertEqual(0, process.wait(LIMIT))
+
+    def test_copy_reads_standard_input(self):
+        self.assertEqual("COPY 2\n",
+                         self.run_command(*self.shell, "-c", "COPY t FROM STDIN", input="a\nb\n"))
+
+    def test_control_characters_never_reach_a_terminal(self):
+        self.node.sql('CREATE TABLE "a\x1b[2J" (n int)')
+        shown = [self.run_command(*self.shell, "-c", "\\dt"),
+                 self.run_command(*self.shell, "-c", 'TABLE "b\x1b[2J"'),
+                 self.run_command(*self.shell, "-c", 'DROP TABLE IF EXISTS "b\x1b[2J"'),
+                 self.run_command(ISOCHRON, "shards", self.node.sql_address)]
+        self.open_terminal("-A")
+        shown.append(self.type("\\dt"))
+        for text in shown:
+            self.assertIn("\\x1B[2J", text)
+            self.assertNotIn("\x1b", text)
+        self.assertEqual("\x1b\n", self.run_command(*self.shell, "-At", "-c", "SELECT chr(27)"))
+
+    def test_a_lost_connection_leaves_the_outcome_unknown(self):
+        self.open_terminal()
+        self.type("BEGIN; INSERT INTO t VALUES ('a');", "*> ")
+        self.node.end()
+        shown = self.type("COMMIT;")
+        self.assertIn("it is not known whether the statement took effect", shown)
+        self.assertNotIn("Nothing was done", shown)
+
+    def test_the_rest_of_a_lost_transaction_does_not_run(self):
+        process = self.enterContext(subprocess.Popen(
+            [*self.shell, "--keep-going"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, text=True))
+        print("BEGIN;", file=process.stdin, flush=True)
+        self.assertEqual("BEGIN\n", process.stdout.readline())
+        self.node.stop()
+        self.node.start()
+        until("the node answers", self.node.answers)
+        process.communicate("INSERT INTO t VALUES ('a');\nINSERT INTO t VALUES ('b');\n", LIMIT)
+        self.assertEqual(1, process.returncode)
+        self.assertEqual([], self.node.sql("SELECT v FROM t"))
+
+    def test_commit_wait_restores_epsilon(self):
+        self.run_command(ISOCHRON, "commit-wait", "--at", self.node.sql_address, "--epsilon", "3ms",
+                         "--commits", "3")
+        self.assertEqual(["00:00:00.001"], self.node.sql("SELECT epsilon FROM isochron.truetime"))
+
+
+if __name__ == "__main__":
+    unittest.main()
