@@ -23,6 +23,12 @@ add_floor(
     sql_transaction.cc
     statement_cache.cc
     transaction_block.cc
-  FLOORS runtime truetime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec sql/schema sql/roles
+    copy_options.cc
+    portal.cc
+    search_path.cc
+    session_fetch.cc
+    session_tables.cc
+    table_lock.cc
+  FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec sql/schema sql/roles
          sql/views
   PACKAGES absl::span absl::status absl::statusor absl::strings)

@@ -24,16 +24,22 @@ struct CopyOptions {
   char quote = '"';
   char escape = '"';
   bool header = false;
+  bool match_header = false;  // HEADER MATCH
   // FREEZE: others may see the rows before the block ends.
   bool freeze = false;
 };
-// 22023, 0A000.
+// Checks the options as PostgreSQL does: 42601, 22023, 0A000.
 absl::StatusOr<CopyOptions> ReadCopyOptions(const syntax::Copy& copy);
 
 struct CopyColumn {
   std::string name;
   Type type;
+  bool force_quote = false;
+  bool force_not_null = false;
+  bool force_null = false;
 };
+// Applies FORCE_QUOTE, FORCE_NOT_NULL and FORCE_NULL. 42P10: one names a column that is not copied.
+absl::Status ApplyColumnOptions(const syntax::Copy& copy, std::vector<CopyColumn>* columns);
 
 // Rows from bytes that come in pieces of any length.
 class CopyReader {
@@ -57,8 +63,13 @@ class CopyReader {
   };
 
   absl::Status ReadRecords(bool last, std::vector<Row>* rows);
-  // Where the record that begins the buffer ends, behind its newline; npos: it is not complete.
-  size_t FindEnd();
+  // Moves `looked_` to the next line break that is not quoted or escaped, or to the buffer's end.
+  absl::Status FindLineBreak();
+  // The length of the line break at `looked_`; 0: that depends on the next piece.
+  absl::StatusOr<size_t> MeasureLineBreak(bool last);
+  absl::Status MatchHeader(const std::vector<Field>& fields) const;
+  // Fits a value to its column's length or precision. An error gets the line and the column.
+  absl::StatusOr<Datum> ToColumn(size_t column, absl::StatusOr<Datum> value) const;
   absl::Status ReadRecord(absl::string_view line, std::vector<Row>* rows);
   std::vector<Field> SplitText(absl::string_view line) const;
   std::vector<Field> SplitCsv(absl::string_view line) const;
@@ -79,10 +90,11 @@ class CopyReader {
   size_t looked_ = 0;  // Up to here there is no end of it.
   bool in_quotes_ = false;
   bool escaped_ = false;
-  uint64_t line_ = 0;
-  bool skip_ = false;     // The next record is the header.
-  bool started_ = false;  // The binary header has been read.
-  bool ended_ = false;    // What follows is not data.
+  uint64_t line_ = 1;
+  absl::string_view line_break_;  // As on the first line; all others have to match.
+  bool skip_ = false;             // The next record is the header.
+  bool started_ = false;          // The binary header has been read.
+  bool ended_ = false;            // What follows is not data.
 };
 
 class CopyWriter {
@@ -97,7 +109,7 @@ class CopyWriter {
 
  private:
   void AppendText(absl::string_view text, std::string* out) const;
-  void AppendCsv(absl::string_view text, std::string* out) const;
+  void AppendCsv(absl::string_view text, bool force_quote, std::string* out) const;
   std::string WriteBinary(const Row& row) const;
 
   const CopyOptions options_;

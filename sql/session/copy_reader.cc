@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/session/copy_format.h"
@@ -76,7 +77,7 @@ absl::Status CopyReader::Bad(absl::string_view message) const {
 }
 
 absl::Status CopyReader::Add(absl::string_view piece, std::vector<Row>* rows) {
-  if (ended_) return absl::OkStatus();
+  if (ended_ && options_.format != CopyOptions::Format::kBinary) return absl::OkStatus();
   buffer_.append(piece.data(), piece.size());
   RETURN_IF_ERROR(options_.format == CopyOptions::Format::kBinary ? ReadBinary(rows)
                                                                   : ReadRecords(false, rows));
@@ -96,11 +97,17 @@ absl::Status CopyReader::Finish(std::vector<Row>* rows) {
 
 // --- Text and csv ---
 
-size_t CopyReader::FindEnd() {
+absl::Status CopyReader::FindLineBreak() {
   for (looked_ = std::max(looked_, begin_); looked_ < buffer_.size(); ++looked_) {
     const char c = buffer_[looked_];
+    const bool is_break = c == '\n' || c == '\r';
     if (options_.format == CopyOptions::Format::kText) {
-      if (c == '\n' && !escaped_) return ++looked_;
+      if (is_break && !escaped_) break;
+      // The marker \. has to be alone on its line.
+      if ((c == '.' && escaped_ && looked_ != begin_ + 1) ||
+          (looked_ == begin_ + 2 && buffer_.compare(begin_, 2, "\\.") == 0)) {
+        return Bad("end-of-copy marker corrupt");
+      }
       escaped_ = c == '\\' && !escaped_;
     } else if (escaped_) {
       escaped_ = false;
@@ -108,43 +115,71 @@ size_t CopyReader::FindEnd() {
       escaped_ = true;
     } else if (c == options_.quote) {
       in_quotes_ = !in_quotes_;
-    } else if (c == '\n' && !in_quotes_) {
-      return ++looked_;
-    }
-  }
-  return std::string::npos;
-}
-
-absl::Status CopyReader::ReadRecords(bool last, std::vector<Row>* rows) {
-  while (!ended_ && begin_ < buffer_.size()) {
-    size_t end = FindEnd();
-    if (end == std::string::npos) {
-      if (!last) return absl::OkStatus();
-      if (in_quotes_) return Bad("unterminated CSV quoted field");
-      end = buffer_.size();
-    }
-    absl::string_view line = absl::string_view(buffer_).substr(begin_, end - begin_);
-    if (!line.empty() && line.back() == '\n') line.remove_suffix(1);
-    if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-    begin_ = end;
-    ++line_;
-    if (line == "\\.") {
-      ended_ = true;
-    } else if (skip_) {
-      skip_ = false;
-    } else {
-      RETURN_IF_ERROR(ReadRecord(line, rows));
+    } else if (is_break && !in_quotes_) {
+      break;
     }
   }
   return absl::OkStatus();
 }
 
+absl::StatusOr<size_t> CopyReader::MeasureLineBreak(bool last) {
+  absl::string_view found = buffer_[looked_] == '\n' ? "\n" : "\r";
+  if (found == "\r" && line_break_.size() != 1) {
+    if (looked_ + 1 == buffer_.size() && !last) return 0;
+    if (buffer_.compare(looked_, 2, "\r\n") == 0) found = "\r\n";
+  }
+  if (line_break_.empty()) line_break_ = found;
+  if (found == line_break_) return found.size();
+  return Bad(absl::StrCat(options_.format == CopyOptions::Format::kCsv ? "unquoted " : "literal ",
+                          found == "\n" ? "newline" : "carriage return", " found in data"));
+}
+
+absl::Status CopyReader::ReadRecords(bool last, std::vector<Row>* rows) {
+  for (; !ended_ && begin_ < buffer_.size(); ++line_) {
+    RETURN_IF_ERROR(FindLineBreak());
+    size_t break_length = 0;
+    if (looked_ < buffer_.size()) {
+      ASSIGN_OR_RETURN(break_length, MeasureLineBreak(last));
+    }
+    if (break_length == 0 && !last) break;
+    if (in_quotes_) return Bad("unterminated CSV quoted field");
+    const absl::string_view line = absl::string_view(buffer_).substr(begin_, looked_ - begin_);
+    begin_ = looked_ + break_length;
+    ended_ = line == "\\.";
+    if (!ended_) RETURN_IF_ERROR(ReadRecord(line, rows));
+  }
+  if (last && skip_) return ReadRecord("", rows);  // The header is missing.
+  return absl::OkStatus();
+}
+
 absl::Status CopyReader::ReadRecord(absl::string_view line, std::vector<Row>* rows) {
-  if (const absl::Status text = CheckText(line); !text.ok()) return text;
-  absl::StatusOr<Row> row =
-      ToRow(options_.format == CopyOptions::Format::kText ? SplitText(line) : SplitCsv(line));
-  RETURN_IF_ERROR(row.status());
-  rows->push_back(*std::move(row));
+  RETURN_IF_ERROR(CheckText(line));
+  std::vector<Field> fields =
+      options_.format == CopyOptions::Format::kText ? SplitText(line) : SplitCsv(line);
+  // Escapes can make any byte.
+  if (absl::StrContains(line, '\\')) {
+    for (const Field& field : fields) {
+      if (!field.null) RETURN_IF_ERROR(CheckText(field.text));
+    }
+  }
+  if (std::exchange(skip_, false)) {
+    return options_.match_header ? MatchHeader(fields) : absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(Row row, ToRow(std::move(fields)));
+  rows->push_back(std::move(row));
+  return absl::OkStatus();
+}
+
+absl::Status CopyReader::MatchHeader(const std::vector<Field>& fields) const {
+  if (fields.size() != columns_.size()) {
+    return Bad(absl::StrCat("wrong number of fields in header line: got ", fields.size(),
+                            ", expected ", columns_.size()));
+  }
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (!fields[i].null && fields[i].text == columns_[i].name) continue;
+    return Bad(absl::StrCat("column name mismatch in header line field ", i + 1, ": got \"",
+                            fields[i].text, "\", expected \"", columns_[i].name, "\""));
+  }
   return absl::OkStatus();
 }
 
@@ -201,16 +236,23 @@ absl::StatusOr<Row> CopyReader::ToRow(std::vector<Field> fields) const {
   }
   Row row(columns_.size());
   for (size_t i = 0; i < columns_.size(); ++i) {
-    if (fields[i].null) continue;
-    absl::StatusOr<Datum> value = FromText(columns_[i].type, fields[i].text, format_);
-    if (!value.ok()) {
-      ErrorReport report = ReportOf(value.status());
-      report.detail = absl::StrCat("COPY, line ", line_, ", column ", columns_[i].name);
-      return SqlError(std::move(report));
-    }
-    row[i] = *std::move(value);
+    const CopyColumn& column = columns_[i];
+    const bool is_null = fields[i].null ? !column.force_not_null
+                                        : column.force_null && fields[i].text == options_.null;
+    if (is_null) continue;
+    ASSIGN_OR_RETURN(row[i], ToColumn(i, FromText(column.type, fields[i].text, format_)));
   }
   return row;
+}
+
+absl::StatusOr<Datum> CopyReader::ToColumn(size_t column, absl::StatusOr<Datum> value) const {
+  const Type& type = columns_[column].type;
+  if (value.ok() && type.modifier >= 0)
+    value = ApplyModifier(type, *std::move(value), /*cut=*/false);
+  if (value.ok()) return value;
+  ErrorReport report = ReportOf(value.status());
+  report.detail = absl::StrCat("COPY, line ", line_, ", column ", columns_[column].name);
+  return SqlError(std::move(report));
 }
 
 // --- Binary ---
@@ -223,6 +265,7 @@ absl::Status CopyReader::ReadBinary(std::vector<Row>* rows) {
   for (bool more = true; more && !ended_;) {
     ASSIGN_OR_RETURN(more, ReadBinaryRow(rows));
   }
+  if (ended_ && begin_ < buffer_.size()) return Bad("received copy data after EOF marker");
   return absl::OkStatus();
 }
 
@@ -232,6 +275,9 @@ absl::StatusOr<bool> CopyReader::ReadBinaryHeader() {
   if (buffer_.size() < fixed) return false;
   if (absl::string_view(buffer_).substr(0, kSignature.size()) != kSignature) {
     return Bad("COPY file signature not recognized");
+  }
+  if (BigEndian<uint16_t>(buffer_, kSignature.size()) != 0) {
+    return Bad("unrecognized critical flags in COPY file header");
   }
   const uint32_t extension = BigEndian<uint32_t>(buffer_, fixed - 4);
   if (extension > kRecordMax) return Bad("invalid COPY file header (wrong length)");
@@ -247,9 +293,9 @@ absl::StatusOr<bool> CopyReader::ReadBinaryRow(std::vector<Row>* rows) {
   at += 2;
   if (count == -1) {
     ended_ = true;
+    begin_ = at;
     return false;
   }
-  ++line_;
   if (count < 0 || static_cast<size_t>(count) != columns_.size()) {
     return Bad(absl::StrCat("row field count is ", count, ", expected ", columns_.size()));
   }
@@ -261,11 +307,13 @@ absl::StatusOr<bool> CopyReader::ReadBinaryRow(std::vector<Row>* rows) {
     if (length == -1) continue;
     if (length < 0) return Bad("invalid field size");
     if (buffer_.size() - at < static_cast<size_t>(length)) return false;
-    ASSIGN_OR_RETURN(row[i],
-                     FromBinary(columns_[i].type, absl::string_view(buffer_).substr(at, length)));
+    ASSIGN_OR_RETURN(
+        row[i],
+        ToColumn(i, FromBinary(columns_[i].type, absl::string_view(buffer_).substr(at, length))));
     at += static_cast<size_t>(length);
   }
   begin_ = at;
+  ++line_;
   rows->push_back(std::move(row));
   return true;
 }

@@ -1,68 +1,7 @@
-#include <utility>
-
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
 #include "sql/session/copy_format.h"
-#include "sql/types/error.h"
 
 namespace sql {
 namespace {
-
-absl::StatusOr<bool> IsOn(absl::string_view name, std::string value) {
-  absl::AsciiStrToLower(&value);
-  if (value == "true" || value == "on" || value == "1") return true;
-  if (value == "false" || value == "off" || value == "0") return false;
-  return SqlError(sqlstate::kSyntaxError, absl::StrCat(name, " requires a Boolean value"));
-}
-
-absl::StatusOr<char> OneByte(absl::string_view name, const std::string& value) {
-  if (value.size() == 1) return value.front();
-  return SqlError(sqlstate::kInvalidParameter,
-                  absl::StrCat("COPY ", name, " must be a single one-byte character"));
-}
-
-absl::Status ReadFormat(std::string value, CopyOptions* options) {
-  absl::AsciiStrToLower(&value);
-  if (value == "text") {
-    options->format = CopyOptions::Format::kText;
-  } else if (value == "csv") {
-    options->format = CopyOptions::Format::kCsv;
-    options->delimiter = ',';
-    options->null = "";
-  } else if (value == "binary") {
-    options->format = CopyOptions::Format::kBinary;
-  } else {
-    return SqlError(sqlstate::kInvalidParameter,
-                    absl::StrCat("COPY format \"", value, "\" not recognized"));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ReadOption(const std::string& name, const std::string& value, CopyOptions* options) {
-  if (name == "format") return absl::OkStatus();  // Read before all others.
-  if (name == "null") {
-    options->null = value;
-  } else if (name == "delimiter") {
-    ASSIGN_OR_RETURN(options->delimiter, OneByte(name, value));
-  } else if (name == "quote") {
-    ASSIGN_OR_RETURN(options->quote, OneByte(name, value));
-  } else if (name == "escape") {
-    ASSIGN_OR_RETURN(options->escape, OneByte(name, value));
-  } else if (name == "header") {
-    ASSIGN_OR_RETURN(options->header, IsOn(name, value));
-  } else if (name == "freeze") {
-    ASSIGN_OR_RETURN(options->freeze, IsOn(name, value));
-  } else if (name == "encoding") {
-    if (!absl::EqualsIgnoreCase(value, "utf8") && !absl::EqualsIgnoreCase(value, "utf-8")) {
-      return NotSupported(absl::StrCat("COPY in the encoding ", value));
-    }
-  } else {
-    return NotSupported(absl::StrCat("the option ", name, " of COPY"));
-  }
-  return absl::OkStatus();
-}
 
 template <typename Integer>
 void AppendBigEndian(Integer value, std::string* out) {
@@ -73,27 +12,6 @@ void AppendBigEndian(Integer value, std::string* out) {
 
 }  // namespace
 
-absl::StatusOr<CopyOptions> ReadCopyOptions(const syntax::Copy& copy) {
-  CopyOptions options;
-  for (const auto& [name, value] : copy.options) {
-    if (name == "format") RETURN_IF_ERROR(ReadFormat(value, &options));
-  }
-  bool escapes = false;
-  for (const auto& [name, value] : copy.options) {
-    RETURN_IF_ERROR(ReadOption(name, value, &options));
-    escapes = escapes || name == "escape";
-  }
-  if (!escapes) options.escape = options.quote;
-  const bool csv = options.format == CopyOptions::Format::kCsv;
-  if (csv && options.delimiter == options.quote) {
-    return SqlError(sqlstate::kInvalidParameter, "COPY delimiter and quote must be different");
-  }
-  if (options.header && options.format == CopyOptions::Format::kBinary) {
-    return SqlError(sqlstate::kSyntaxError, "cannot specify HEADER in BINARY mode");
-  }
-  return options;
-}
-
 std::string CopyWriter::Header() const {
   if (options_.format == CopyOptions::Format::kBinary) {
     return std::string("PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0", 19);
@@ -102,8 +20,9 @@ std::string CopyWriter::Header() const {
   std::string line;
   for (const CopyColumn& column : columns_) {
     if (!line.empty()) line += options_.delimiter;
-    options_.format == CopyOptions::Format::kCsv ? AppendCsv(column.name, &line)
-                                                 : AppendText(column.name, &line);
+    options_.format == CopyOptions::Format::kCsv
+        ? AppendCsv(column.name, /*force_quote=*/false, &line)
+        : AppendText(column.name, &line);
   }
   return line + "\n";
 }
@@ -122,7 +41,8 @@ std::string CopyWriter::Write(const Row& row) const {
       continue;
     }
     const std::string text = ToText(columns_[i].type, row[i], format_);
-    options_.format == CopyOptions::Format::kCsv ? AppendCsv(text, &line) : AppendText(text, &line);
+    options_.format == CopyOptions::Format::kCsv ? AppendCsv(text, columns_[i].force_quote, &line)
+                                                 : AppendText(text, &line);
   }
   line += '\n';
   return line;
@@ -156,9 +76,10 @@ void CopyWriter::AppendText(absl::string_view text, std::string* out) const {
   }
 }
 
-void CopyWriter::AppendCsv(absl::string_view text, std::string* out) const {
+void CopyWriter::AppendCsv(absl::string_view text, bool force_quote, std::string* out) const {
   const char special[] = {options_.delimiter, options_.quote, '\n', '\r'};
-  const bool quoted = text == options_.null || text == "\\." ||
+  const bool quoted = force_quote || text == options_.null ||
+                      (text == "\\." && columns_.size() == 1) ||
                       text.find_first_of(absl::string_view(special, 4)) != absl::string_view::npos;
   if (quoted) *out += options_.quote;
   for (const char c : text) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "runtime/log.h"
 #include "runtime/status_macros.h"
 #include "sql/session/database_core.h"
 #include "sql/session/exact_time.h"
@@ -29,6 +30,12 @@ Task<absl::StatusOr<std::optional<Role>>> Database::FindRole(std::string name) {
       core_->gateway().BeginReadOnly(txn::ReadBound::Strong());
   SnapshotRows rows(reads.get());
   co_return co_await sql::FindRole(&rows, std::move(name), RowLock::kShared);
+}
+
+void Database::Core::RecordInternalError(const ErrorReport& report) {
+  internal_errors_.Add();
+  world_.log().Write(runtime::Severity::kError, "sql.internal_error",
+                     {{"message", report.message}, {"stack", report.detail}});
 }
 
 std::vector<Row> Database::ReadSessions() const { return core_->ReadSessions(); }

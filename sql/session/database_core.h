@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "runtime/experiments.h"
+#include "runtime/metrics.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
 #include "sql/catalog/versioned_catalog.h"
@@ -19,6 +20,7 @@
 #include "sql/session/counted_tables.h"
 #include "sql/session/database.h"
 #include "sql/session/statement_cache.h"
+#include "sql/types/error.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
@@ -49,7 +51,10 @@ class Database::Core {
         row_ids_(world->node()),
         catalogs_(gateway, truetime, CatalogLength(world)),
         schema_(gateway, truetime, &catalogs_, options.table_shards),
-        sizes_(options.row_counter, &catalogs_) {}
+        sizes_(options.row_counter, &catalogs_),
+        internal_errors_(world->metrics().GetCounter(
+            "isochron_sql_internal_errors_total",
+            "Statements that ended with an internal error (XX000)", {})) {}
 
   runtime::World& world() { return world_; }
   txn::Gateway& gateway() { return gateway_; }
@@ -64,6 +69,9 @@ class Database::Core {
 
   // The best guess. Nothing is proven by it.
   runtime::Timestamp Now() const { return truetime_.Now().middle(); }
+
+  // Counts and logs an XX000 error, whose detail holds the stack.
+  void RecordInternalError(const ErrorReport& report);
 
   // As of now.
   runtime::Task<absl::StatusOr<std::vector<Role>>> Roles();
@@ -94,6 +102,7 @@ class Database::Core {
   SchemaChanges schema_;
   StatementCache statements_;
   CountedTables sizes_;
+  runtime::Counter& internal_errors_;
   std::map<int32_t, const SessionRecord*> sessions_;
   int32_t last_process_id_ = 0;
 };

@@ -93,6 +93,9 @@ class Session {
   // `name` empty: the unnamed one, which the next replaces. `parameters`: kUnknown where left open.
   runtime::Task<absl::Status> Prepare(std::string name, std::string text,
                                       std::vector<Type> parameters);
+  // Checks a statement against the current schema, before it is described or bound. 0A000: its
+  // result would have other columns than when it was prepared. Execute() checks this again.
+  runtime::Task<absl::Status> Revalidate(std::string name);
   absl::StatusOr<StatementDescriptionPtr> DescribeStatement(const std::string& name) const;
   // `parameters` are of the types that DescribeStatement() gives.
   runtime::Task<absl::Status> Bind(std::string portal, std::string statement, Row parameters);
@@ -108,6 +111,8 @@ class Session {
   runtime::Task<absl::Status> Sync();
   // An error was told to the client: a block has failed, what was outside of one is rolled back.
   runtime::Task<void> Failed();
+  // Called with each error that is sent to the client. Internal errors are counted and logged.
+  void RecordError(const ErrorReport& report);
 
   // Ends the statement that is running with 57014. From the session's loop.
   void Cancel();

@@ -1,11 +1,9 @@
-// Session::Core: a session from the inside. Its parts, by idea: session_text.cc (what a client sends),
-// session_statement.cc (one statement), session_query.cc (in which transaction a query runs),
-// session_portal.cc (the extended protocol, cursors), session_copy.cc, session_explain.cc.
+// Session::Core: the implementation of a session. Its methods are grouped by the file that defines
+// them.
 #ifndef SQL_SESSION_SESSION_CORE_H_
 #define SQL_SESSION_SESSION_CORE_H_
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,49 +18,18 @@
 #include "sql/session/copy_format.h"
 #include "sql/session/database_core.h"
 #include "sql/session/held_results.h"
+#include "sql/session/portal.h"
 #include "sql/session/query_run.h"
 #include "sql/session/session.h"
 #include "sql/session/session_views.h"
 #include "sql/session/settings.h"
 #include "sql/session/statement_cache.h"
+#include "sql/session/table_lock.h"
 #include "sql/session/transaction_block.h"
 #include "sql/syntax/role_statement.h"
 #include "txn/gateway/timeline.h"
 
 namespace sql {
-
-// A statement that is to be run, with what its parameters are.
-struct BoundStatement {
-  ParsedStatementPtr parsed;  // Null: the text held none.
-  // That of `parsed`, or one within it: what EXPLAIN explains.
-  const syntax::Statement* statement = nullptr;
-  std::vector<Type> types = {};
-  Row parameters = {};
-
-  static BoundStatement Of(ParsedStatementPtr parsed);
-  BoundStatement Within(const syntax::Statement& inner) const;
-  // Whether it is SELECT, INSERT, UPDATE or DELETE.
-  bool IsQuery() const;
-  absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
-                                  TableSizes* sizes) const;
-};
-
-struct PreparedStatement {
-  BoundStatement bound;  // Without values.
-  std::string text;
-  StatementDescription description;
-};
-
-// A bound statement of the extended protocol, or a cursor of SQL.
-struct Portal {
-  std::shared_ptr<const PreparedStatement> statement;
-  BoundStatement bound = {};
-  bool hold = false;  // It outlives its transaction.
-  // Where further rows come from; null before the first one, and when all are in `read`.
-  std::unique_ptr<QueryRun> run = {};
-  std::vector<Row> read = {};  // And not yet given.
-  bool ended = false;
-};
 
 class Session::Core final : public SessionFacts {
  public:
@@ -74,18 +41,20 @@ class Session::Core final : public SessionFacts {
   // --- session_text.cc ---
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
   runtime::Task<absl::Status> Sync();
+  runtime::Task<absl::Status> EndBatch();
   void Failed();
+  void RecordError(const ErrorReport& report);
   void Cancel();
   TransactionState state() const;
   Timeout idle_limit() const;
   std::vector<std::pair<std::string, std::string>> TakeParameterStatus();
-  std::vector<ErrorReport> TakeNotices() { return std::exchange(notices_, {}); }
+  std::vector<ErrorReport> TakeNotices();
 
   // --- session_portal.cc ---
   runtime::Task<absl::Status> Prepare(std::string name, std::string text, std::vector<Type> types);
   // 26000: there is none.
-  absl::StatusOr<std::shared_ptr<const PreparedStatement>> FindStatement(
-      absl::string_view name) const;
+  absl::StatusOr<std::shared_ptr<PreparedStatement>> FindStatement(absl::string_view name) const;
+  runtime::Task<absl::Status> Revalidate(std::string name);
   absl::Status Bind(std::string portal, const std::string& statement, Row parameters);
   // 34000: there is none.
   absl::StatusOr<Portal*> FindPortal(absl::string_view name);
@@ -105,7 +74,8 @@ class Session::Core final : public SessionFacts {
   int32_t process_id() const override { return record_.process_id; }
   int64_t NewRowId() const override { return database_.row_ids().Next(clock()); }
   std::optional<std::string> Setting(absl::string_view name) const override;
-  const Catalog& catalog() const override { return *catalog_; }
+  const Catalog& catalog() const override { return *VisibleCatalog(); }
+  const SettingWriter* setting_writer() const override { return &setting_writer_; }
 
  private:
   // Something to be done in a transaction. It may be done more than once, each time in another one.
@@ -123,6 +93,8 @@ class Session::Core final : public SessionFacts {
   void SetState(absl::string_view state);
   // With names for the keys in it.
   absl::Status ForPeople(absl::Status error) const;
+  // Adds a hint that says what the failed request has left behind, as far as that is known.
+  absl::Status WithProgress(absl::Status error) const;
 
   // --- session_statement.cc ---
   // 25P02 in a failed block, unless it ends that.
@@ -133,7 +105,13 @@ class Session::Core final : public SessionFacts {
   absl::Status Begin(const syntax::TransactionControl& control);
   // COMMIT and ROLLBACK. What was done of it.
   runtime::Task<absl::StatusOr<std::string>> EndBlock(const syntax::TransactionControl* control);
+  // The block has ended after these, also after an error.
+  runtime::Task<absl::Status> CommitBlock();
+  void RollBackBlock();
+  absl::Status RollBackTo(const std::string& savepoint);
   absl::Status Set(const syntax::Set& set);
+  absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
+                         bool local);
   absl::Status SetTransaction(const syntax::Set& set);
   runtime::Task<absl::Status> Show(const syntax::Show* show, ResultSink* sink);
   absl::StatusOr<StatementDescription> DescribeShow(const std::string& name) const;
@@ -142,6 +120,15 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> DeleteRows(const ParsedText* deletions, SqlTransaction* transaction);
   void Warn(absl::string_view sqlstate, absl::string_view message);
   absl::Status RequireBlock(absl::string_view what) const;
+
+  // --- session_tables.cc ---
+  runtime::Task<absl::Status> LockTables(const syntax::LockTable* lock, ResultSink* sink);
+  runtime::Task<absl::Status> TakeLocks(const syntax::LockTable* lock, SqlTransaction* transaction);
+  runtime::Task<absl::Status> RetakeLocks(SqlTransaction* transaction);
+  // ChangeSchema() under the session's access mode, search path and table locks.
+  runtime::Task<absl::Status> RunDdl(const syntax::Statement* statement, std::string command,
+                                     ResultSink* sink);
+  void WarnOfKeptDdl();
 
   // --- session_schema.cc ---
   runtime::Task<absl::Status> ChangeSchema(const syntax::Statement* statement, ResultSink* sink);
@@ -176,17 +163,37 @@ class Session::Core final : public SessionFacts {
   void Committed(std::optional<runtime::Timestamp> timestamp);
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();
+  // One of the two, as default_transaction_read_only says.
+  SqlTransactionOptions DefaultOptions();
+  bool read_only() const;
+  absl::Status CheckWritable(absl::string_view command) const;
+  // `catalog_` with the session's search path.
+  const std::shared_ptr<const Catalog>& VisibleCatalog() const;
   QueryEnvironment Environment();
 
   // --- session_portal.cc ---
   runtime::Task<absl::StatusOr<StatementDescription>> Describe(const BoundStatement* bound);
   runtime::Task<absl::StatusOr<StatementDescription>> DescribeQuery(const BoundStatement* query);
+  // Sets `catalog_` to the catalog that `query` would run with now.
+  runtime::Task<absl::Status> LoadCatalog(const BoundStatement* query);
+  // Describes `bound` and makes it keep to that description.
+  runtime::Task<absl::StatusOr<std::shared_ptr<PreparedStatement>>> MakePrepared(
+      BoundStatement bound, std::string text);
+  Portal MakePortal(std::shared_ptr<const PreparedStatement> statement) const;
   absl::Status DuplicateCursor(absl::string_view name) const;
+  runtime::Task<absl::Status> ExecuteWhole(BoundStatement bound, ResultSink* sink);
   runtime::Task<absl::Status> ExecutePart(Portal* portal, uint64_t rows_max, bool* more,
                                           ResultSink* sink);
-  // In the block.
-  runtime::Task<absl::Status> OpenPortal(Portal* portal);
-  runtime::Task<absl::Status> ReadAll(Portal* portal);
+  static absl::Status CheckRunnable(const Portal& portal, absl::string_view name);
+
+  // --- session_fetch.cc ---
+  // Opens a portal in the block and reads its first rows.
+  runtime::Task<absl::Status> StartPortal(Portal* portal, SqlTransaction* transaction);
+  // Appends a batch to `read`. After the last one, `run` is null.
+  runtime::Task<absl::Status> ReadBatch(Portal* portal, SqlTransaction* transaction);
+  runtime::Task<absl::Status> ReadAll(Portal* portal, SqlTransaction* transaction);
+  // Called before a statement writes: a portal returns the rows as they were when it was made.
+  void HideWritesFromPortals(const SqlTransaction& transaction);
   // How many were given. `sink` null: they are passed by.
   runtime::Task<absl::StatusOr<uint64_t>> GiveRows(Portal* portal, uint64_t rows_max,
                                                    ResultSink* sink);
@@ -202,20 +209,21 @@ class Session::Core final : public SessionFacts {
                                                        const std::vector<Type>* types);
   absl::Status Deallocate(const std::string& name);
   runtime::Task<absl::Status> DeclareCursor(const BoundStatement* bound, ResultSink* sink);
-  runtime::Task<absl::Status> FillCursor(Portal* cursor, SqlTransaction* transaction);
+  runtime::Task<absl::Status> OpenCursor(Portal* cursor, SqlTransaction* transaction);
   runtime::Task<absl::Status> Fetch(const syntax::Fetch* fetch, ResultSink* sink);
   absl::Status CloseCursor(const std::string& name);
 
   // --- session_copy.cc ---
   struct Loading;
   runtime::Task<absl::Status> Copy(const BoundStatement* bound, ResultSink* sink);
-  runtime::Task<absl::Status> CopyTo(const BoundStatement* query, const CopyOptions* options,
-                                     SqlTransaction* transaction, ResultSink* sink);
+  runtime::Task<absl::Status> CopyTo(const syntax::Copy* copy, const BoundStatement* query,
+                                     const CopyOptions* options, SqlTransaction* transaction,
+                                     ResultSink* sink);
   runtime::Task<absl::Status> CopyFrom(const syntax::Copy* copy, ResultSink* sink);
   runtime::Task<absl::Status> Load(const syntax::Copy* copy, const CopyOptions* options,
                                    ResultSink* sink);
   runtime::Task<absl::Status> Write(Loading* loading, const std::vector<Row>* rows);
-  runtime::Task<absl::Status> InsertRows(const syntax::Copy* copy, const Row* rows, size_t count,
+  runtime::Task<absl::Status> InsertRows(const Loading* loading, const Row* rows, size_t count,
                                          SqlTransaction* transaction);
 
   // --- session_explain.cc ---
@@ -231,11 +239,20 @@ class Session::Core final : public SessionFacts {
   // Of the last transaction, if others made it fail. Who tries it again in this session wins in the end.
   std::optional<txn::Age> lost_age_;
   TransactionBlock block_{&database_, &settings_, &record_};
-  SessionViews views_;
   absl::Status opened_;
 
-  std::map<std::string, std::shared_ptr<const PreparedStatement>, std::less<>> statements_;
-  std::map<std::string, Portal, std::less<>> portals_;
+  PreparedStatements statements_;
+  Portals portals_;
+  const SettingWriter setting_writer_ = std::bind_front(&Core::SetConfig, this);
+
+  // What the current request, a text or a batch up to Sync, has done that an error cannot undo.
+  struct Progress {
+    bool lasting = false;         // It has committed something, or may have.
+    bool schema_changed = false;  // In an implicit block.
+    uint64_t rows_copied = 0;     // Committed by a COPY that has not finished.
+  };
+  Progress progress_;
+  SessionViews views_;
 
   // Of the statement that is running, or ran last.
   std::shared_ptr<const Catalog> catalog_;

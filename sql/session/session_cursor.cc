@@ -19,7 +19,9 @@ namespace {
 absl::StatusOr<Datum> ToParameter(const Type& from, Datum value, const Type& to,
                                   const SessionFacts& facts) {
   if (value.is_null() || SameKind(from, to)) return value;
-  if (from == kTextType && !IsText(to.id)) return FromText(to, value.text(), facts.format());
+  if (from == kTextType && (to.array || !IsText(to.id))) {
+    return FromText(to, value.text(), facts.format());
+  }
   ParameterTypes none;
   Resolver resolver(&none);
   ASSIGN_OR_RETURN(const ExpressionPtr cast, resolver.Cast(MakeConstant(from, std::move(value)), to,
@@ -35,26 +37,33 @@ Task<absl::Status> Session::Core::PrepareInSql(const BoundStatement* bound, Resu
     co_return SqlError(sqlstate::kDuplicatePreparedStatement,
                        absl::StrCat("prepared statement \"", prepare.name, "\" already exists"));
   }
-  auto statement = std::make_shared<PreparedStatement>();
-  statement->bound = bound->Within(*prepare.statement);
-  statement->text = prepare.statement->text;
+  BoundStatement inner{.parsed = bound->parsed, .statement = prepare.statement.get()};
   for (const syntax::TypeName& written : prepare.types) {
-    CO_ASSIGN_OR_RETURN(const Type type, BindType(written));
-    statement->bound.types.push_back(type);
+    CO_ASSIGN_OR_RETURN(Type type, BindType(written));
+    if (!IsVector(type)) type.modifier = -1;  // Parameters have no length or precision.
+    inner.types.push_back(type);
   }
-  CO_ASSIGN_OR_RETURN(statement->description, co_await Describe(&statement->bound));
+  CO_ASSIGN_OR_RETURN(auto statement,
+                      co_await MakePrepared(std::move(inner), prepare.statement->text));
+  statement->from_sql = true;
   statements_[prepare.name] = std::move(statement);
   co_return co_await sink->Complete("PREPARE");
 }
 
 Task<absl::Status> Session::Core::ExecuteInSql(const BoundStatement* bound, ResultSink* sink) {
   const auto& execute = std::get<syntax::Execute>(bound->statement->node);
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const PreparedStatement> statement,
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<PreparedStatement> statement,
                       FindStatement(execute.name));
   BoundStatement inner = statement->bound;
+  // The protocol can prepare an empty text, or an EXECUTE that names itself.
+  if (inner.parsed == nullptr) co_return co_await sink->Complete("EXECUTE");
+  if (std::holds_alternative<syntax::Execute>(inner.statement->node)) {
+    co_return NotSupported("EXECUTE of a prepared EXECUTE");
+  }
+  ++statement->uses;
   CO_ASSIGN_OR_RETURN(inner.parameters,
-                      co_await EvaluateArguments(bound, &statement->description.parameters));
-  co_return co_await RunStatement(&inner, sink);
+                      co_await EvaluateArguments(bound, &inner.described->parameters));
+  co_return co_await ExecuteWhole(std::move(inner), sink);
 }
 
 Task<absl::StatusOr<Row>> Session::Core::EvaluateArguments(const BoundStatement* bound,
@@ -76,7 +85,11 @@ Task<absl::StatusOr<Row>> Session::Core::EvaluateArguments(const BoundStatement*
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await OpenQuery(&arguments, &nowhere, /*measure=*/false));
   CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
-  Row row = std::move(batch.at(0));
+  if (batch.size() != 1) {
+    co_return SqlError(sqlstate::kFeatureNotSupported,
+                       "set-returning functions are not allowed in EXECUTE parameters");
+  }
+  Row row = std::move(batch.front());
   for (size_t i = 0; i < count; ++i) {
     CO_ASSIGN_OR_RETURN(row[i], ToParameter(run->plan().plan->output[i].type, std::move(row[i]),
                                             (*types)[i], *this));
@@ -98,43 +111,51 @@ Task<absl::Status> Session::Core::DeclareCursor(const BoundStatement* bound, Res
   const auto& declare = std::get<syntax::DeclareCursor>(bound->statement->node);
   if (!declare.hold) CO_RETURN_IF_ERROR(RequireBlock("DECLARE CURSOR"));
   if (portals_.contains(declare.name)) co_return DuplicateCursor(declare.name);
-  auto statement = std::make_shared<PreparedStatement>();
-  statement->bound = bound->Within(*declare.query);
-  statement->text = declare.query->text;
-  CO_ASSIGN_OR_RETURN(statement->description, co_await DescribeQuery(&statement->bound));
-  Portal cursor{.statement = statement, .bound = statement->bound, .hold = declare.hold};
-  if (block_.open()) {
-    CO_RETURN_IF_ERROR(co_await OpenPortal(&cursor));
-  } else {
-    const Work work = [this, &cursor](SqlTransaction* transaction, ResultSink*) {
-      return FillCursor(&cursor, transaction);
-    };
-    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/false, sink));
-  }
+  CO_ASSIGN_OR_RETURN(auto statement,
+                      co_await MakePrepared(bound->Within(*declare.query), declare.query->text));
+  Portal cursor = MakePortal(std::move(statement));
+  const Work work = [this, &cursor](SqlTransaction* transaction, ResultSink*) {
+    return OpenCursor(&cursor, transaction);
+  };
+  CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/false, sink));
+  cursor.hold = declare.hold;
+  cursor.committed = !block_.open();
+  cursor.state = Portal::State::kOpen;
   portals_[declare.name] = std::move(cursor);
   co_return co_await sink->Complete("DECLARE CURSOR");
 }
 
-Task<absl::Status> Session::Core::FillCursor(Portal* cursor, SqlTransaction* transaction) {
+Task<absl::Status> Session::Core::OpenCursor(Portal* cursor, SqlTransaction* transaction) {
   cursor->read.clear();
   CO_ASSIGN_OR_RETURN(cursor->run,
                       co_await OpenQuery(&cursor->bound, transaction, /*measure=*/false));
-  const absl::Status read = co_await ReadAll(cursor);
+  if (block_.open()) co_return co_await transaction->FixSnapshot();
+  const absl::Status read = co_await ReadAll(cursor, transaction);
   cursor->run.reset();
-  CO_RETURN_IF_ERROR(read);
-  co_return transaction->CheckSnapshot();
+  co_return read;
 }
 
 Task<absl::Status> Session::Core::Fetch(const syntax::Fetch* fetch, ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(Portal* const cursor, FindPortal(fetch->cursor));
+  CO_RETURN_IF_ERROR(CheckRunnable(*cursor, fetch->cursor));
+  const std::optional<std::vector<OutputColumn>>& columns = cursor->bound.described->columns;
+  if (!columns.has_value() || !cursor->bound.IsQuery()) {
+    co_return NotSupported("FETCH or MOVE on a portal that is not a query with rows");
+  }
   const bool all = fetch->count == std::numeric_limits<int64_t>::max();
   uint64_t given = 0;
   if (fetch->count > 0) {
     CO_ASSIGN_OR_RETURN(given,
                         co_await GiveRows(cursor, all ? 0 : static_cast<uint64_t>(fetch->count),
                                           fetch->move ? nullptr : sink));
-  } else if (!fetch->move) {
-    CO_RETURN_IF_ERROR(co_await sink->Columns(*cursor->statement->description.columns));
+  } else {
+    std::vector<Row> rows;
+    if (cursor->current.has_value()) rows.push_back(*cursor->current);
+    given = rows.size();
+    if (!fetch->move) {
+      CO_RETURN_IF_ERROR(co_await sink->Columns(*columns));
+      CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
+    }
   }
   co_return co_await sink->Complete(absl::StrCat(fetch->move ? "MOVE " : "FETCH ", given));
 }

@@ -1,6 +1,4 @@
 // The extended protocol: prepared statements and portals, which may be read bit by bit.
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,9 +12,10 @@ using runtime::Task;
 
 namespace {
 
-bool IsPlainRead(const syntax::Statement& statement) {
-  const auto* const select = std::get_if<syntax::Select>(&statement.node);
-  return select != nullptr && select->locking == syntax::Select::Locking::kNone;
+// EXECUTE and FETCH return the columns of another object, which may be replaced at any time.
+bool BorrowsColumns(const syntax::Statement& statement) {
+  return std::holds_alternative<syntax::Execute>(statement.node) ||
+         std::holds_alternative<syntax::Fetch>(statement.node);
 }
 
 }  // namespace
@@ -24,6 +23,7 @@ bool IsPlainRead(const syntax::Statement& statement) {
 Task<absl::Status> Session::Core::Prepare(std::string name, std::string text,
                                           std::vector<Type> types) {
   BeginStatement(text);
+  if (name.empty()) statements_.erase(name);
   if (!name.empty() && statements_.contains(name)) {
     co_return SqlError(sqlstate::kDuplicatePreparedStatement,
                        absl::StrCat("prepared statement \"", name, "\" already exists"));
@@ -33,19 +33,53 @@ Task<absl::Status> Session::Core::Prepare(std::string name, std::string text,
     co_return SqlError(sqlstate::kSyntaxError,
                        "cannot insert multiple commands into a prepared statement");
   }
-  auto statement = std::make_shared<PreparedStatement>();
+  BoundStatement bound;
   if (!parsed->empty()) {
-    statement->bound = BoundStatement::Of(parsed->front());
-    statement->bound.types = std::move(types);
-    CO_RETURN_IF_ERROR(CheckAccepted(*statement->bound.statement));
-    CO_ASSIGN_OR_RETURN(statement->description, co_await Describe(&statement->bound));
+    bound = BoundStatement::Of(parsed->front());
+    bound.types = std::move(types);
+    CO_RETURN_IF_ERROR(CheckAccepted(*bound.statement));
   }
-  statement->text = std::move(text);
+  CO_ASSIGN_OR_RETURN(auto statement, co_await MakePrepared(std::move(bound), std::move(text)));
   statements_[name] = std::move(statement);
   co_return absl::OkStatus();
 }
 
-absl::StatusOr<std::shared_ptr<const PreparedStatement>> Session::Core::FindStatement(
+Task<absl::StatusOr<std::shared_ptr<PreparedStatement>>> Session::Core::MakePrepared(
+    BoundStatement bound, std::string text) {
+  auto statement = std::make_shared<PreparedStatement>();
+  StatementDescription description;
+  if (bound.parsed != nullptr) {
+    CO_ASSIGN_OR_RETURN(description, co_await Describe(&bound));
+    if (bound.IsQuery()) statement->checked_with = VisibleCatalog();
+  }
+  bound.described = std::make_shared<const StatementDescription>(std::move(description));
+  bound.nested = false;
+  statement->bound = std::move(bound);
+  statement->text = std::move(text);
+  statement->prepared_at = statement_start_;
+  co_return statement;
+}
+
+Task<absl::Status> Session::Core::Revalidate(std::string name) {
+  CO_ASSIGN_OR_RETURN(const auto statement, FindStatement(name));
+  BoundStatement& bound = statement->bound;
+  if (bound.parsed == nullptr) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckAccepted(*bound.statement));
+  if (BorrowsColumns(*bound.statement)) {
+    CO_ASSIGN_OR_RETURN(StatementDescription description, co_await Describe(&bound));
+    bound.described = std::make_shared<const StatementDescription>(std::move(description));
+  }
+  // A past catalog costs a read, so reads of the past are only checked when they run.
+  if (!bound.IsQuery() || ReadOptions().at.has_value()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(co_await Bounded(LoadCatalog(&bound)));
+  const std::shared_ptr<const Catalog>& visible = VisibleCatalog();
+  if (statement->checked_with.lock() == visible) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(bound.Plan(visible, &database_.sizes()).status());
+  statement->checked_with = visible;
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<std::shared_ptr<PreparedStatement>> Session::Core::FindStatement(
     absl::string_view name) const {
   if (const auto found = statements_.find(name); found != statements_.end()) return found->second;
   if (name.empty()) {
@@ -67,13 +101,21 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::Describe(const BoundSt
     description.columns = {{{.name = "QUERY PLAN", .type = kTextType}}};
     co_return description;
   }
+  if (const auto* const declare = std::get_if<syntax::DeclareCursor>(&node)) {
+    const BoundStatement inner = bound->Within(*declare->query);
+    CO_ASSIGN_OR_RETURN(description, co_await DescribeQuery(&inner));
+    description.columns.reset();
+    co_return description;
+  }
+  // The parameters in PREPARE belong to the statement that it prepares.
+  if (std::holds_alternative<syntax::Prepare>(node)) co_return description;
   if (const auto* const show = std::get_if<syntax::Show>(&node)) co_return DescribeShow(show->name);
   if (const auto* const execute = std::get_if<syntax::Execute>(&node)) {
     CO_ASSIGN_OR_RETURN(const auto statement, FindStatement(execute->name));
-    description.columns = statement->description.columns;
+    description.columns = statement->bound.described->columns;
   } else if (const auto* const fetch = std::get_if<syntax::Fetch>(&node); fetch && !fetch->move) {
     CO_ASSIGN_OR_RETURN(const Portal* cursor, FindPortal(fetch->cursor));
-    description.columns = cursor->statement->description.columns;
+    description.columns = cursor->bound.described->columns;
   }
   if (bound->statement->parameters > 0) {
     co_return NotSupported("a parameter in a statement of this kind");
@@ -81,27 +123,48 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::Describe(const BoundSt
   co_return description;
 }
 
-Task<absl::StatusOr<StatementDescription>> Session::Core::DescribeQuery(
-    const BoundStatement* query) {
+Task<absl::Status> Session::Core::LoadCatalog(const BoundStatement* query) {
   if (block_.open()) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await block_.transaction()->Catalog());
+  } else if (const auto at = ReadOptions().at; at.has_value() && query->IsPlainRead()) {
+    CO_ASSIGN_OR_RETURN(catalog_, co_await database_.catalogs().At(*at));
   } else {
     CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await database_.catalogs().Newest());
     catalog_ = std::move(lease.catalog);
   }
-  CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(catalog_, &database_.sizes()));
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<StatementDescription>> Session::Core::DescribeQuery(
+    const BoundStatement* query) {
+  CO_RETURN_IF_ERROR(co_await LoadCatalog(query));
+  CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
   StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
   if (QueryRun::HasColumns(*plan)) description.columns = plan->plan->output;
   co_return description;
 }
 
+Portal Session::Core::MakePortal(std::shared_ptr<const PreparedStatement> statement) const {
+  Portal portal{.statement = std::move(statement),
+                .created_at = clock(),
+                .savepoint = block_.last_savepoint()};
+  portal.bound = portal.statement->bound;
+  return portal;
+}
+
 absl::Status Session::Core::Bind(std::string portal, const std::string& statement, Row parameters) {
-  ASSIGN_OR_RETURN(std::shared_ptr<const PreparedStatement> found, FindStatement(statement));
+  ASSIGN_OR_RETURN(std::shared_ptr<PreparedStatement> found, FindStatement(statement));
   if (!portal.empty() && portals_.contains(portal)) return DuplicateCursor(portal);
-  Portal& bound = portals_[std::move(portal)] = Portal{.statement = std::move(found)};
-  bound.bound = bound.statement->bound;
-  bound.bound.parameters = std::move(parameters);
+  ++found->uses;
+  Portal& made = portals_[std::move(portal)] = MakePortal(std::move(found));
+  made.bound.parameters = std::move(parameters);
   return absl::OkStatus();
+}
+
+absl::Status Session::Core::CheckRunnable(const Portal& portal, absl::string_view name) {
+  if (portal.state != Portal::State::kClosed) return absl::OkStatus();
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  absl::StrCat("portal \"", name, "\" cannot be run"));
 }
 
 absl::Status Session::Core::DuplicateCursor(absl::string_view name) const {
@@ -125,27 +188,28 @@ Task<absl::StatusOr<bool>> Session::Core::Execute(std::string name, uint64_t row
   }
   BeginStatement(prepared->text);
   const syntax::Statement& statement = *prepared->bound.statement;
-  // A result that is read bit by bit needs a transaction that lasts.
-  const bool in_parts =
-      prepared->bound.IsQuery() && (portal->run != nullptr || portal->hold ||
-                                    (rows_max > 0 && prepared->description.columns.has_value()));
-  if (portal->ended && !in_parts) {
-    co_return SqlError(sqlstate::kNotInPrerequisiteState,
-                       absl::StrCat("portal \"", name, "\" cannot be run"));
-  }
+  CO_RETURN_IF_ERROR(CheckAccepted(statement));
+  CO_RETURN_IF_ERROR(CheckRunnable(*portal, name));
+  const bool has_rows = portal->bound.IsQuery() && portal->bound.described->columns.has_value();
+  // A result that is read in parts needs a transaction that lasts.
+  const bool in_parts = has_rows && (rows_max > 0 || portal->state != Portal::State::kNew ||
+                                     portal->visible_writes != nullptr);
   if (!block_.open() && (!last || in_parts) &&
       !std::holds_alternative<syntax::TransactionControl>(statement.node)) {
     block_.Open(/*is_explicit=*/false,
-                last && IsPlainRead(statement) ? ReadOptions() : WriteOptions());
+                last && portal->bound.IsPlainRead() ? ReadOptions() : DefaultOptions());
   }
   bool more = false;
   absl::Status status;
   if (in_parts) {
     status = co_await Bounded(ExecutePart(portal, rows_max, &more, sink));
   } else {
-    portal->ended = true;
-    const BoundStatement bound = std::exchange(portal->bound, {});
-    status = co_await Bounded(RunStatement(&bound, sink));
+    const bool selects = std::holds_alternative<syntax::Select>(statement.node);
+    portal->state = selects ? Portal::State::kAtEnd : Portal::State::kClosed;
+    Row parameters = std::move(portal->bound.parameters);
+    BoundStatement bound = portal->bound;
+    bound.parameters = std::move(parameters);
+    status = co_await Bounded(ExecuteWhole(std::move(bound), sink));
   }
   if (!status.ok()) Failed();
   EndStatement();
@@ -153,84 +217,22 @@ Task<absl::StatusOr<bool>> Session::Core::Execute(std::string name, uint64_t row
   co_return more;
 }
 
+Task<absl::Status> Session::Core::ExecuteWhole(BoundStatement bound, ResultSink* sink) {
+  if (BorrowsColumns(*bound.statement)) {
+    CO_ASSIGN_OR_RETURN(const StatementDescription now, co_await Describe(&bound));
+    CO_RETURN_IF_ERROR(
+        CheckResultType(*bound.described, now.columns.value_or(std::vector<OutputColumn>())));
+  }
+  co_return co_await RunStatement(&bound, sink);
+}
+
 Task<absl::Status> Session::Core::ExecutePart(Portal* portal, uint64_t rows_max, bool* more,
                                               ResultSink* sink) {
-  CO_RETURN_IF_ERROR(CheckAccepted(*portal->bound.statement));
-  if (portal->run == nullptr && !portal->ended) CO_RETURN_IF_ERROR(co_await OpenPortal(portal));
   CO_ASSIGN_OR_RETURN(const uint64_t given, co_await GiveRows(portal, rows_max, sink));
-  *more = !portal->ended;
+  *more = portal->state == Portal::State::kOpen;
   if (*more) co_return absl::OkStatus();
-  co_return co_await sink->Complete(portal->run == nullptr ? absl::StrCat("SELECT ", given)
-                                                           : portal->run->Tag(given));
-}
-
-Task<absl::Status> Session::Core::OpenPortal(Portal* portal) {
-  CO_ASSIGN_OR_RETURN(portal->run, co_await OpenQuery(&portal->bound, block_.transaction(),
-                                                      /*measure=*/false));
-  // Changes are made to the end, whatever the client reads of them.
-  if (portal->run->plan().kind == PlannedStatement::Kind::kSelect) co_return absl::OkStatus();
-  co_return co_await ReadAll(portal);
-}
-
-Task<absl::Status> Session::Core::ReadAll(Portal* portal) {
-  MemoryBudget memory(database_.options().statement_memory_max);
-  while (true) {
-    CO_ASSIGN_OR_RETURN(Batch batch, co_await portal->run->Next());
-    if (batch.empty()) co_return absl::OkStatus();
-    for (const Row& row : batch) {
-      for (const Datum& value : row) CO_RETURN_IF_ERROR(memory.Take(value.bytes()));
-    }
-    std::move(batch.begin(), batch.end(), std::back_inserter(portal->read));
-  }
-}
-
-Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t rows_max,
-                                                       ResultSink* sink) {
-  const std::optional<std::vector<OutputColumn>>& columns = portal->statement->description.columns;
-  if (sink != nullptr && columns.has_value()) {
-    CO_RETURN_IF_ERROR(co_await sink->Columns(*columns));
-  }
-  uint64_t given = 0;
-  while (!portal->ended && (rows_max == 0 || given < rows_max)) {
-    if (portal->read.empty() && portal->run != nullptr) {
-      CO_ASSIGN_OR_RETURN(portal->read, co_await portal->run->Next());
-    }
-    if (portal->read.empty()) {
-      portal->ended = true;
-      break;
-    }
-    const uint64_t wanted = rows_max == 0 ? portal->read.size() : rows_max - given;
-    std::vector<Row> rows;
-    if (wanted >= portal->read.size()) {
-      rows = std::exchange(portal->read, {});
-    } else {
-      const auto end = portal->read.begin() + static_cast<int64_t>(wanted);
-      rows.assign(std::move_iterator(portal->read.begin()), std::move_iterator(end));
-      portal->read.erase(portal->read.begin(), end);
-    }
-    given += rows.size();
-    if (sink != nullptr) CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
-  }
-  co_return given;
-}
-
-void Session::Core::ClosePortals() {
-  std::erase_if(portals_, [](const auto& entry) {
-    const Portal& portal = entry.second;
-    return !portal.hold || portal.run != nullptr;
-  });
-}
-
-Task<absl::Status> Session::Core::KeepHeldCursors() {
-  for (auto& entry : portals_) {
-    Portal& portal = entry.second;
-    if (!portal.hold || portal.run == nullptr) continue;
-    // No other statement of this session runs, so the map stays as it is meanwhile.
-    CO_RETURN_IF_ERROR(co_await ReadAll(&portal));
-    portal.run.reset();
-  }
-  ClosePortals();
-  co_return absl::OkStatus();
+  std::string tag = portal->tag.empty() ? absl::StrCat("SELECT ", given) : portal->tag;
+  co_return co_await sink->Complete(std::move(tag));
 }
 
 }  // namespace sql

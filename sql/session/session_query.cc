@@ -2,10 +2,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 
@@ -55,29 +57,6 @@ absl::string_view NameOf(PlannedStatement::Kind kind) {
 
 }  // namespace
 
-BoundStatement BoundStatement::Of(ParsedStatementPtr parsed) {
-  const syntax::Statement* const statement = &parsed->statement();
-  return {.parsed = std::move(parsed), .statement = statement};
-}
-
-BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
-  return {.parsed = parsed, .statement = &inner, .types = types, .parameters = parameters};
-}
-
-bool BoundStatement::IsQuery() const {
-  return std::holds_alternative<syntax::Select>(statement->node) ||
-         std::holds_alternative<syntax::Insert>(statement->node) ||
-         std::holds_alternative<syntax::Update>(statement->node) ||
-         std::holds_alternative<syntax::Delete>(statement->node);
-}
-
-absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
-                                                TableSizes* sizes) const {
-  if (statement == &parsed->statement()) return parsed->Plan(catalog, types, sizes);
-  ASSIGN_OR_RETURN(PlannedStatement planned, PlanStatement(*statement, catalog, types, sizes));
-  return std::make_shared<const PlannedStatement>(std::move(planned));
-}
-
 SqlTransactionOptions Session::Core::ReadOptions() const {
   const SettingEffects& effects = settings_.effects();
   SqlTransactionOptions options{.read_only = true, .at = effects.read_timestamp};
@@ -90,28 +69,53 @@ SqlTransactionOptions Session::Core::WriteOptions() {
           .timeline = explaining_ || settings_.effects().keep_timeline ? &timeline_ : nullptr};
 }
 
+SqlTransactionOptions Session::Core::DefaultOptions() {
+  return settings_.effects().read_only ? ReadOptions() : WriteOptions();
+}
+
+bool Session::Core::read_only() const {
+  return block_.open() ? block_.read_only() : settings_.effects().read_only;
+}
+
+absl::Status Session::Core::CheckWritable(absl::string_view command) const {
+  return read_only() ? ReadOnlyViolation(command) : absl::OkStatus();
+}
+
+const std::shared_ptr<const Catalog>& Session::Core::VisibleCatalog() const {
+  return ApplySearchPath(catalog_, settings_.effects().search_path);
+}
+
 QueryEnvironment Session::Core::Environment() {
   return {.views = &views_, .facts = this, .memory_max = database_.options().statement_memory_max};
 }
 
 Task<absl::Status> Session::Core::Transact(Work work, bool writes, ResultSink* sink) {
   if (block_.open()) return InBlock(std::move(work), sink);
-  const bool read_only = !writes || settings_.effects().read_only;
-  return Alone(std::move(work), read_only ? ReadOptions() : WriteOptions(), sink);
+  return Alone(std::move(work), writes ? DefaultOptions() : ReadOptions(), sink);
 }
 
 Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options,
                                         ResultSink* sink) {
   Attempts attempts(&database_);
-  HeldResults held(sink, options.read_only ? 0 : kHeldBytesMax);
-  options.shown_id = &record_.transaction;
+  const Settings::Mark settings = settings_.Save();  // A query may call set_config().
   while (true) {
+    HeldResults held(sink, options.read_only ? 0 : kHeldBytesMax);
+    options.shown_id = &record_.transaction;
     SqlTransaction transaction(&database_.gateway(), &database_.catalogs(), options);
     absl::Status status = co_await work(&transaction, &held);
     if (status.ok()) status = co_await Commit(&transaction);
-    if (status.ok()) co_return co_await held.Release();
-    if (!absl::IsAborted(status) || held.seen()) co_return status;
-    held.Forget();
+    if (status.ok()) {
+      settings_.Commit();
+      co_return co_await held.Release();
+    }
+    settings_.RollBackTo(settings);
+    if (held.seen()) co_return status;
+    // The statement looked like a plain read, but a query nested in it locks rows.
+    if (options.read_only && !read_only() && HasState(status, sqlstate::kReadOnlyTransaction)) {
+      options = WriteOptions();
+      continue;
+    }
+    if (!absl::IsAborted(status)) co_return status;
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
   }
 }
@@ -141,19 +145,22 @@ Task<absl::Status> Session::Core::Commit(SqlTransaction* transaction) {
 }
 
 void Session::Core::Committed(std::optional<Timestamp> timestamp) {
-  if (timestamp.has_value()) last_commit_ = timestamp;
+  if (!timestamp.has_value()) return;
+  last_commit_ = timestamp;
+  progress_.lasting = true;
 }
 
 Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
     const BoundStatement* query, SqlTransaction* transaction, bool measure) {
+  if (std::cmp_greater(query->statement->parameters, query->parameters.size())) {
+    co_return SqlError(sqlstate::kUndefinedParameter,
+                       absl::StrCat("there is no parameter $", query->statement->parameters));
+  }
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
-  CO_ASSIGN_OR_RETURN(PlannedPtr plan, query->Plan(catalog_, &database_.sizes()));
-  if (plan->writes && transaction->read_only()) {
-    co_return SqlError(
-        sqlstate::kReadOnlyTransaction,
-        absl::StrCat("cannot execute ", NameOf(plan->kind), " in a read-only transaction"));
-  }
+  CO_ASSIGN_OR_RETURN(PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
+  if (plan->writes && transaction->read_only()) co_return ReadOnlyViolation(NameOf(plan->kind));
+  if (plan->kind != PlannedStatement::Kind::kSelect) HideWritesFromPortals(*transaction);
   if (plan->single_read && !block_.open()) transaction->ExpectOneRead();
   auto run =
       std::make_unique<QueryRun>(std::move(plan), transaction, Environment(), query->parameters);

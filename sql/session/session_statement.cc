@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/identifier.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/session/setting_table.h"
@@ -35,6 +36,22 @@ Task<absl::Status> Answer(absl::Status status, std::string tag, ResultSink* sink
   co_return co_await sink->Complete(std::move(tag));
 }
 
+const char* DropCommand(syntax::Drop::Kind kind) {
+  switch (kind) {
+    case syntax::Drop::Kind::kIndex:
+      return "DROP INDEX";
+    case syntax::Drop::Kind::kView:
+      return "DROP VIEW";
+    case syntax::Drop::Kind::kSchema:
+      return "DROP SCHEMA";
+    case syntax::Drop::Kind::kSequence:
+      return "DROP SEQUENCE";
+    case syntax::Drop::Kind::kTable:
+      break;
+  }
+  return "DROP TABLE";
+}
+
 absl::StatusOr<bool> IsOn(const SettingDefinition& setting,
                           const std::vector<std::string>& values) {
   ASSIGN_OR_RETURN(const std::string value, setting.check(setting, values));
@@ -58,7 +75,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
     };
     return Transact(work, writes, sink);
   };
-  const auto change = [&](const auto&) { return ChangeSchema(bound->statement, sink); };
+  const auto change = [&](const char* command) { return RunDdl(bound->statement, command, sink); };
   co_return co_await std::visit(
       Overloaded{
           [&](const syntax::Select& select) {
@@ -68,10 +85,10 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Update&) { return query(true); },
           [&](const syntax::Delete&) { return query(true); },
           [&](const syntax::Copy&) { return Copy(bound, sink); },
-          [&](const syntax::CreateTable& node) { return change(node); },
-          [&](const syntax::AlterTable& node) { return change(node); },
-          [&](const syntax::CreateIndex& node) { return change(node); },
-          [&](const syntax::Drop& node) { return change(node); },
+          [&](const syntax::CreateTable&) { return change("CREATE TABLE"); },
+          [&](const syntax::AlterTable&) { return change("ALTER TABLE"); },
+          [&](const syntax::CreateIndex&) { return change("CREATE INDEX"); },
+          [&](const syntax::Drop& node) { return change(DropCommand(node.kind)); },
           [&](const syntax::Truncate&) { return Truncate(bound, sink); },
           [&](const Control& control) { return ControlTransaction(&control, sink); },
           [&](const syntax::Set& set) {
@@ -96,7 +113,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
             return Answer(all ? DiscardAll() : absl::OkStatus(), discard.tag, sink);
           },
           [&](const syntax::Unlisten&) { return sink->Complete("UNLISTEN"); },
-          [&](const syntax::LockTable&) { return sink->Complete("LOCK TABLE"); },
+          [&](const syntax::LockTable& lock) { return LockTables(&lock, sink); },
           [&](const syntax::SetConstraints& set) { return SetConstraints(&set, sink); },
           [&](const syntax::Comment&) { return Comment(bound, sink); },
           [&](const syntax::Maintenance& command) { return Maintain(&command, sink); },
@@ -143,7 +160,7 @@ Task<absl::Status> Session::Core::ControlTransaction(const Control* control, Res
       break;
     case Control::Kind::kRollbackTo:
       status = RequireBlock("ROLLBACK TO SAVEPOINT");
-      if (status.ok()) status = block_.RollBackTo(control->savepoint);
+      if (status.ok()) status = RollBackTo(control->savepoint);
       tag = "ROLLBACK";
       break;
   }
@@ -153,13 +170,12 @@ Task<absl::Status> Session::Core::ControlTransaction(const Control* control, Res
 absl::Status Session::Core::Begin(const Control& control) {
   if (block_.open() && block_.is_explicit()) {
     Warn(sqlstate::kActiveTransaction, "there is already a transaction in progress");
-    return absl::OkStatus();
   }
   const bool read_only = control.read_only.value_or(settings_.effects().read_only);
   if (block_.open()) {
     block_.MakeExplicit();
     if (!control.read_only.has_value()) return absl::OkStatus();
-    return block_.SetReadOnly(read_only, read_only ? ReadOptions().at : std::nullopt);
+    return block_.SetMode(read_only ? ReadOptions() : WriteOptions());
   }
   block_.Open(/*is_explicit=*/true, read_only ? ReadOptions() : WriteOptions());
   return absl::OkStatus();
@@ -167,25 +183,59 @@ absl::Status Session::Core::Begin(const Control& control) {
 
 Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control) {
   const bool commits = control->kind == Control::Kind::kCommit && !block_.failed();
+  if (control->chain && !block_.is_explicit()) {
+    co_return SqlError(sqlstate::kNoActiveTransaction,
+                       absl::StrCat(commits ? "COMMIT" : "ROLLBACK",
+                                    " AND CHAIN can only be used in transaction blocks"));
+  }
   if (!block_.open()) {
     Warn(sqlstate::kNoActiveTransaction, "there is no transaction in progress");
     co_return commits ? "COMMIT" : "ROLLBACK";
   }
   const bool read_only = block_.read_only();
   if (commits) {
-    CO_RETURN_IF_ERROR(co_await KeepHeldCursors());
-    if (block_.transaction()->id().has_value()) last_transaction_ = block_.transaction()->id();
-    CO_ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> timestamp,
-                        co_await block_.Commit());
-    Committed(timestamp);
+    CO_RETURN_IF_ERROR(co_await CommitBlock());
+    progress_.schema_changed = false;
   } else {
-    ClosePortals();
-    block_.RollBack();
+    RollBackBlock();
   }
   if (control->chain) {
     block_.Open(/*is_explicit=*/true, read_only ? ReadOptions() : WriteOptions());
   }
   co_return commits ? "COMMIT" : "ROLLBACK";
+}
+
+Task<absl::Status> Session::Core::CommitBlock() {
+  if (const absl::Status kept = co_await KeepHeldCursors(); !kept.ok()) {
+    RollBackBlock();
+    co_return kept;
+  }
+  if (block_.transaction()->id().has_value()) last_transaction_ = block_.transaction()->id();
+  const bool schema_changed = block_.SchemaChangedSince(0);
+  const absl::StatusOr<std::optional<runtime::Timestamp>> timestamp = co_await block_.Commit();
+  if (!timestamp.ok()) {
+    if (schema_changed) WarnOfKeptDdl();
+    ClosePortals();
+    co_return timestamp.status();
+  }
+  for (auto& [name, portal] : portals_) portal.committed = true;
+  Committed(*timestamp);
+  co_return absl::OkStatus();
+}
+
+void Session::Core::RollBackBlock() {
+  if (std::exchange(progress_.schema_changed, false) || block_.SchemaChangedSince(0)) {
+    WarnOfKeptDdl();
+  }
+  ClosePortals();
+  block_.RollBack();
+}
+
+absl::Status Session::Core::RollBackTo(const std::string& savepoint) {
+  ASSIGN_OR_RETURN(const uint64_t number, block_.RollBackTo(savepoint));
+  std::erase_if(portals_, [number](const auto& entry) { return entry.second.savepoint >= number; });
+  if (block_.SchemaChangedSince(number)) WarnOfKeptDdl();
+  return absl::OkStatus();
 }
 
 // --- Settings ---
@@ -207,13 +257,30 @@ absl::Status Session::Core::Set(const syntax::Set& set) {
     Warn(sqlstate::kNoActiveTransaction, "SET LOCAL can only be used in transaction blocks");
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(settings_.Set(set.name, set.values, set.local));
+  std::optional<std::vector<std::string>> values = set.values;
+  if (set.name == "search_path" && values.has_value()) {
+    for (std::string& schema : *values) schema = QuoteIdentifier(schema);
+  }
+  RETURN_IF_ERROR(settings_.Set(set.name, values, set.local));
   UpdateFormat();  // What follows in the same text is written that way.
-  record_.application_name = *settings_.Get("application_name");
   // A block that reads only, and has not begun to, takes the new time.
   if (absl::StartsWith(set.name, "isochron.read_") && block_.open() && block_.read_only()) {
-    return block_.SetReadOnly(true, ReadOptions().at);
+    return block_.SetMode(ReadOptions());
   }
+  return absl::OkStatus();
+}
+
+absl::Status Session::Core::SetConfig(const std::string& name,
+                                      const std::optional<std::string>& value, bool local) {
+  // These would replace the transaction in which the calling query runs.
+  if (name == "transaction_read_only" ||
+      (absl::StartsWith(name, "isochron.read_") && block_.is_explicit() && block_.read_only())) {
+    return NotSupported(absl::StrCat("set_config() of ", name, " for the current transaction"));
+  }
+  std::optional<std::vector<std::string>> values;
+  if (value.has_value()) values.emplace(1, *value);
+  RETURN_IF_ERROR(settings_.Set(name, values, local));
+  UpdateFormat();
   return absl::OkStatus();
 }
 
@@ -227,12 +294,12 @@ absl::Status Session::Core::SetTransaction(const syntax::Set& set) {
     return absl::OkStatus();
   }
   if (!set.read_only.has_value()) return absl::OkStatus();
-  return block_.SetReadOnly(*set.read_only, *set.read_only ? ReadOptions().at : std::nullopt);
+  return block_.SetMode(*set.read_only ? ReadOptions() : WriteOptions());
 }
 
 std::optional<std::string> Session::Core::Setting(absl::string_view name) const {
-  if (absl::EqualsIgnoreCase(name, "transaction_read_only") && block_.open()) {
-    return block_.read_only() ? "on" : "off";
+  if (absl::EqualsIgnoreCase(name, "transaction_read_only")) {
+    return read_only() ? "on" : "off";
   }
   if (absl::EqualsIgnoreCase(name, "isochron.commit_timestamp")) {
     return last_commit_.has_value() ? ExactText(*last_commit_) : "";
@@ -287,7 +354,6 @@ absl::Status Session::Core::DiscardAll() {
     return SqlError(sqlstate::kActiveTransaction,
                     "DISCARD ALL cannot run inside a transaction block");
   }
-  ClosePortals();
   portals_.clear();
   statements_.clear();
   settings_.ResetAll();
@@ -298,7 +364,8 @@ absl::Status Session::Core::DiscardAll() {
 
 // Outside of a block the table gets new, empty indexes; within one its rows are deleted, like by DELETE.
 Task<absl::Status> Session::Core::Truncate(const BoundStatement* bound, ResultSink* sink) {
-  if (!block_.open()) co_return co_await ChangeSchema(bound->statement, sink);
+  if (!block_.open()) co_return co_await RunDdl(bound->statement, "TRUNCATE TABLE", sink);
+  CO_RETURN_IF_ERROR(CheckWritable("TRUNCATE TABLE"));
   std::vector<syntax::Statement> deletions;
   const auto& truncate = std::get<syntax::Truncate>(bound->statement->node);
   for (const syntax::Name& name : truncate.tables) {

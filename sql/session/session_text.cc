@@ -25,11 +25,6 @@ constexpr size_t kLongText = 64 << 10;
 // Of the last statement, that others are shown.
 constexpr size_t kShownBytes = 1000;
 
-bool MayWrite(const syntax::Statement& statement) {
-  const auto* const select = std::get_if<syntax::Select>(&statement.node);
-  return select == nullptr || select->locking != syntax::Select::Locking::kNone;
-}
-
 }  // namespace
 
 Session::Core::Core(Database::Core* database, SessionOptions options)
@@ -39,7 +34,7 @@ Session::Core::Core(Database::Core* database, SessionOptions options)
               .application_name = std::move(options.application_name),
               .client_address = std::move(options.client_address),
               .connected = database->Now()},
-      views_(database, &settings_, &timeline_) {
+      views_(database, &settings_, &timeline_, &statements_, &portals_, &progress_.lasting) {
   record_.process_id = database_.Register(&record_);
   SetState("idle");
   settings_.Fix("session_authorization", record_.user);
@@ -68,6 +63,7 @@ int64_t Session::Core::clock() const { return ToTimestamptz(database_.Now()); }
 void Session::Core::UpdateFormat() {
   const SettingEffects& effects = settings_.effects();
   time_zone_ = effects.time_zone;
+  record_.application_name = effects.application_name;
   format_.time_zone = &time_zone_;
   format_.names = &names_;
   format_.bytea_escape = effects.bytea_escape;
@@ -108,6 +104,8 @@ Task<absl::Status> Session::Core::Run(std::string text, ResultSink* sink) {
     status = co_await RunAll(*std::move(statements), sink);
   }
   if (!status.ok()) Failed();
+  if (!block_.open()) ClosePortals();
+  progress_ = {};
   EndStatement();
   co_return status;
 }
@@ -119,9 +117,9 @@ Task<absl::Status> Session::Core::RunAll(std::shared_ptr<const ParsedText> state
     return BoundStatement::Of(parsed).IsQuery();
   };
   if (!alone && !block_.open() && std::all_of(statements->begin(), statements->end(), is_query)) {
-    const bool writes =
-        std::any_of(statements->begin(), statements->end(),
-                    [](const ParsedStatementPtr& parsed) { return MayWrite(parsed->statement()); });
+    const bool writes = std::any_of(
+        statements->begin(), statements->end(),
+        [](const ParsedStatementPtr& parsed) { return !BoundStatement::Of(parsed).IsPlainRead(); });
     const Work work = [this, queries = statements.get()](SqlTransaction* transaction,
                                                          ResultSink* results) {
       return RunQueries(queries, transaction, results);
@@ -132,8 +130,7 @@ Task<absl::Status> Session::Core::RunAll(std::shared_ptr<const ParsedText> state
     // Several statements belong together, unless BEGIN and COMMIT say where one ends.
     if (!alone && !block_.open() &&
         !std::holds_alternative<syntax::TransactionControl>(parsed->statement().node)) {
-      block_.Open(/*is_explicit=*/false,
-                  {.read_only = settings_.effects().read_only, .lost_age = &lost_age_});
+      block_.Open(/*is_explicit=*/false, DefaultOptions());
     }
     const BoundStatement bound = BoundStatement::Of(parsed);
     CO_RETURN_IF_ERROR(co_await Bounded(RunStatement(&bound, sink)));
@@ -152,8 +149,8 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
   running_ = nullptr;
   // What the waits made of the reason on its way up is less clear. A commit whose end is not known stays
   // that.
-  if (!status.ok() && scope.cancelled() && !absl::IsUnknown(status)) co_return scope.reason();
-  co_return ForPeople(std::move(status));
+  if (!status.ok() && scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
+  co_return WithProgress(ForPeople(std::move(status)));
 }
 
 // What comes from below with a reason (TX-WHY) names keys by their bytes; SQL's own errors name none.
@@ -162,6 +159,28 @@ absl::Status Session::Core::ForPeople(absl::Status error) const {
   error.ForEachPayload([&is_own](absl::string_view, const absl::Cord&) { is_own = true; });
   if (error.ok() || is_own || catalog_ == nullptr) return error;
   return absl::Status(error.code(), NameKeysIn(*catalog_, error.message()));
+}
+
+absl::Status Session::Core::WithProgress(absl::Status error) const {
+  if (error.ok()) return error;
+  ErrorReport report = ReportOf(error);
+  if (progress_.rows_copied > 0) {
+    report.hint =
+        absl::StrCat(absl::IsUnknown(error) ? "At least the" : "The", " first ",
+                     progress_.rows_copied, " rows were committed and remain in the table.");
+  } else if (report.sqlstate == sqlstate::kCannotConnectNow && report.hint.empty()) {
+    report.hint =
+        progress_.lasting
+            ? "The request may have taken effect in part or in full. Check before you repeat it."
+            : "Nothing was done. Try again later.";
+  } else {
+    return error;
+  }
+  return SqlError(std::move(report));
+}
+
+void Session::Core::RecordError(const ErrorReport& report) {
+  if (report.sqlstate == sqlstate::kInternalError) database_.RecordInternalError(report);
 }
 
 void Session::Core::Cancel() {
@@ -174,30 +193,37 @@ Task<absl::Status> Session::Core::Sync() {
     if (!block_.open()) ClosePortals();
     co_return absl::OkStatus();
   }
-  if (block_.failed()) {
-    ClosePortals();
-    block_.RollBack();
-    co_return absl::OkStatus();
-  }
-  CO_RETURN_IF_ERROR(co_await KeepHeldCursors());
-  absl::StatusOr<std::optional<runtime::Timestamp>> committed = co_await block_.Commit();
+  const absl::Status committed = co_await CommitBlock();
   EndStatement();
-  CO_RETURN_IF_ERROR(ForPeople(committed.status()));
-  Committed(*committed);
-  co_return absl::OkStatus();
+  co_return WithProgress(ForPeople(committed));
+}
+
+Task<absl::Status> Session::Core::EndBatch() {
+  const absl::Status status = co_await Sync();
+  if (!status.ok()) Failed();
+  progress_ = {};
+  if (record_.state == "active") EndStatement();  // The batch only prepared statements.
+  co_return status;
 }
 
 void Session::Core::Failed() {
-  if (!block_.open()) return;
   if (block_.failed()) return;
   if (block_.is_explicit()) {
-    ClosePortals();
-    block_.Fail(/*lost=*/false);
+    // Cursors from before a savepoint work again after ROLLBACK TO.
+    if (!block_.has_savepoints()) ClosePortals();
+    block_.Fail();
   } else {
-    ClosePortals();
-    block_.RollBack();
+    RollBackBlock();
   }
   EndStatement();
+}
+
+std::vector<ErrorReport> Session::Core::TakeNotices() {
+  const SettingEffects& effects = settings_.effects();
+  std::erase_if(notices_, [&](const ErrorReport& notice) {
+    return !(IsWarning(notice.sqlstate) ? effects.send_warnings : effects.send_notices);
+  });
+  return std::exchange(notices_, {});
 }
 
 TransactionState Session::Core::state() const {
@@ -239,9 +265,13 @@ Task<absl::Status> Session::Prepare(std::string name, std::string text,
   return core_->Prepare(std::move(name), std::move(text), std::move(parameters));
 }
 
+Task<absl::Status> Session::Revalidate(std::string name) {
+  return core_->Revalidate(std::move(name));
+}
+
 absl::StatusOr<StatementDescriptionPtr> Session::DescribeStatement(const std::string& name) const {
   ASSIGN_OR_RETURN(const auto statement, core_->FindStatement(name));
-  return StatementDescriptionPtr(statement, &statement->description);
+  return statement->bound.described;
 }
 
 Task<absl::Status> Session::Bind(std::string portal, std::string statement, Row parameters) {
@@ -250,7 +280,7 @@ Task<absl::Status> Session::Bind(std::string portal, std::string statement, Row 
 
 absl::StatusOr<StatementDescriptionPtr> Session::DescribePortal(const std::string& portal) const {
   ASSIGN_OR_RETURN(const Portal* found, core_->FindPortal(portal));
-  return StatementDescriptionPtr(found->statement, &found->statement->description);
+  return found->bound.described;
 }
 
 Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_max, ResultSink* sink,
@@ -260,13 +290,14 @@ Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_ma
 
 void Session::CloseStatement(const std::string& name) { core_->CloseStatement(name); }
 void Session::ClosePortal(const std::string& name) { core_->ClosePortal(name); }
-Task<absl::Status> Session::Sync() { return core_->Sync(); }
+Task<absl::Status> Session::Sync() { return core_->EndBatch(); }
 
 Task<void> Session::Failed() {
   core_->Failed();
   co_return;
 }
 
+void Session::RecordError(const ErrorReport& report) { core_->RecordError(report); }
 void Session::Cancel() { core_->Cancel(); }
 TransactionState Session::state() const { return core_->state(); }
 Timeout Session::idle_limit() const { return core_->idle_limit(); }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
@@ -23,20 +24,55 @@ namespace {
 
 constexpr double kSleepMax = 1e9;  // Seconds.
 
-std::vector<Row> ReadPgSettings(const Table& view, const SessionFacts& session) {
+std::vector<Row> ReadPgSettings(const Table& view, const Settings& settings,
+                                const SessionFacts& session) {
   ViewRows rows(view);
-  for (const SettingDefinition& setting : SettingDefinitions()) {
-    const std::optional<std::string> value = session.Setting(setting.name);
-    const bool is_default = !value || *value == setting.initial;
+  for (const Settings::Line& line : settings.All()) {
+    const SettingDefinition& setting = SettingDefinitions()[*FindSetting(line.name)];
+    const SettingDisplay shown = DisplayOf(setting, session.Setting(line.name).value_or(""));
+    const char* const reset_source = line.reset_value == setting.initial ? "default" : "client";
+    Array choices;
+    for (const absl::string_view choice : absl::StrSplit(setting.choices, ", ")) {
+      choices.elements.push_back(Text(choice));
+    }
     rows.Add({{"name", Text(setting.name)},
-              {"setting", Text(value.value_or(""))},
+              {"setting", Text(shown.value)},
+              {"unit", shown.unit.empty() ? Datum() : Text(shown.unit)},
               {"category", Datum("Client Connection Defaults")},
               {"short_desc", Text(setting.description)},
               {"context", Datum(setting.check == nullptr ? "internal" : "user")},
-              {"vartype", Datum("string")},
-              {"source", Datum(is_default ? "default" : "session")},
-              {"boot_val", Text(setting.initial)},
-              {"reset_val", Text(setting.initial)}});
+              {"vartype", Text(shown.type)},
+              {"source", Datum(line.value == line.reset_value ? reset_source : "session")},
+              {"enumvals", setting.choices.empty() ? Datum() : Datum(std::move(choices))},
+              {"boot_val", Text(DisplayOf(setting, setting.initial).value)},
+              {"reset_val", Text(DisplayOf(setting, line.reset_value).value)}});
+  }
+  return rows.Take();
+}
+
+std::vector<Row> ReadPgPreparedStatements(const Table& view, const PreparedStatements& statements) {
+  ViewRows rows(view);
+  for (const auto& [name, statement] : statements) {
+    if (name.empty()) continue;
+    std::vector<int64_t> types;
+    for (const Type& type : statement->bound.described->parameters) types.push_back(OidOf(type));
+    rows.Add({{"name", Text(name)},
+              {"statement", Text(statement->text)},
+              {"prepare_time", Datum(statement->prepared_at)},
+              {"parameter_types", Numbers(types)},
+              {"from_sql", Datum(statement->from_sql)},
+              {"generic_plans", Number(statement->uses)}});
+  }
+  return rows.Take();
+}
+
+std::vector<Row> ReadPgCursors(const Table& view, const Portals& portals) {
+  ViewRows rows(view);
+  for (const auto& [name, portal] : portals) {
+    rows.Add({{"name", Text(name)},
+              {"statement", Text(portal.statement->text)},
+              {"is_holdable", Datum(portal.hold)},
+              {"creation_time", Datum(portal.created_at)}});
   }
   return rows.Take();
 }
@@ -92,7 +128,10 @@ std::vector<Row> SessionViews::Timeline() const {
 Task<absl::StatusOr<std::vector<Row>>> SessionViews::Read(const Table* view,
                                                           const SessionFacts* session) {
   if (view->name == "pg_stat_activity") co_return Activity(*view, *session);
-  if (view->name == "pg_settings") co_return ReadPgSettings(*view, *session);
+  if (view->name == "pg_settings") co_return ReadPgSettings(*view, settings_, *session);
+  if (view->name == "pg_prepared_statements")
+    co_return ReadPgPreparedStatements(*view, statements_);
+  if (view->name == "pg_cursors") co_return ReadPgCursors(*view, portals_);
   if (IsRoleView(*view)) {
     CO_ASSIGN_OR_RETURN(std::vector<Role> roles, co_await database_.Roles());
     co_return ReadRoleView(*view, std::move(roles), session->user());
@@ -117,6 +156,7 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Call(std::string function, 
     co_return std::vector<Row>{{Datum("")}};
   }
   if (database_.cluster_views() != nullptr) {
+    cluster_called_ = true;
     co_return co_await database_.cluster_views()->Call(std::move(function), std::move(arguments),
                                                        session);
   }

@@ -9,6 +9,7 @@
 
 #include "sql/exec/execute.h"
 #include "sql/session/database_core.h"
+#include "sql/session/portal.h"
 #include "sql/session/settings.h"
 #include "txn/gateway/timeline.h"
 
@@ -16,10 +17,17 @@ namespace sql {
 
 class SessionViews final : public SystemViews {
  public:
-  // They outlive it.
+  // The arguments outlive it. `cluster_called` is set when a function of the cluster is called,
+  // because no rollback undoes its effects.
   SessionViews(Database::Core* database, const Settings* settings,
-               const std::vector<txn::TimelineStep>* timeline)
-      : database_(*database), settings_(*settings), timeline_(*timeline) {}
+               const std::vector<txn::TimelineStep>* timeline, const PreparedStatements* statements,
+               const Portals* portals, bool* cluster_called)
+      : database_(*database),
+        settings_(*settings),
+        timeline_(*timeline),
+        statements_(*statements),
+        portals_(*portals),
+        cluster_called_(*cluster_called) {}
 
   runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
                                                        const SessionFacts* session) override;
@@ -34,6 +42,9 @@ class SessionViews final : public SystemViews {
   Database::Core& database_;
   const class Settings& settings_;
   const std::vector<txn::TimelineStep>& timeline_;
+  const PreparedStatements& statements_;
+  const Portals& portals_;
+  bool& cluster_called_;
 };
 
 }  // namespace sql

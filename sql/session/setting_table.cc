@@ -10,9 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/session/exact_time.h"
+#include "sql/session/search_path.h"
 #include "sql/types/error.h"
+#include "sql/types/format.h"
 #include "sql/types/time_zone.h"
 
 namespace sql {
@@ -40,7 +43,11 @@ Checked Text(const SettingDefinition& setting, const Values& values) {
   return One(setting, values);
 }
 
-Checked List(const SettingDefinition&, const Values& values) { return absl::StrJoin(values, ", "); }
+Checked SchemaList(const SettingDefinition& setting, const Values& values) {
+  std::string value = absl::StrJoin(values, ", ");
+  if (ParseSearchPath(value).has_value()) return value;
+  return Invalid(setting, value, "List syntax is invalid.");
+}
 
 Checked Boolean(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(std::string value, One(setting, values));
@@ -79,17 +86,70 @@ Checked Integer(const SettingDefinition& setting, const Values& values) {
                                "\" (", low, " .. ", high, ")"));
 }
 
-Checked Time(const SettingDefinition& setting, const Values& values) {
-  ASSIGN_OR_RETURN(std::string value, One(setting, values));
-  const std::optional<runtime::Duration> duration = ParseDuration(value);
-  if (duration.has_value() && *duration >= runtime::Duration::zero()) return value;
+// A setting that is a whole number of a base unit, and is shown in the largest unit that fits.
+struct Scale {
+  absl::string_view name;
+  double size;  // In base units.
+};
+constexpr Scale kTimeScales[] = {{"d", 864e5}, {"h", 36e5}, {"min", 6e4},
+                                 {"s", 1e3},   {"ms", 1},   {"us", 1e-3}};
+constexpr Scale kMemoryScales[] = {
+    {"TB", 1 << 30}, {"GB", 1 << 20}, {"MB", 1 << 10}, {"kB", 1}, {"B", 1.0 / 1024}};
+
+std::optional<double> ParseQuantity(absl::string_view text, absl::Span<const Scale> scales) {
+  text = absl::StripAsciiWhitespace(text);
+  const size_t digits = std::min(text.size(), text.find_first_not_of("+-0123456789.e"));
+  double number = 0;
+  if (!absl::SimpleAtod(text.substr(0, digits), &number)) return std::nullopt;
+  const absl::string_view unit = absl::StripLeadingAsciiWhitespace(text.substr(digits));
+  if (unit.empty()) return number;
+  for (const Scale& scale : scales) {
+    if (unit == scale.name) return number * scale.size;
+  }
+  return std::nullopt;
+}
+
+Checked Quantity(const SettingDefinition& setting, const Values& values,
+                 absl::Span<const Scale> scales) {
+  constexpr double kQuantityMax = 3e12;  // As milliseconds, about a hundred years.
+  ASSIGN_OR_RETURN(const std::string value, One(setting, values));
+  const std::optional<double> number = ParseQuantity(value, scales);
+  if (number.has_value() && *number >= 0 && *number <= kQuantityMax) {
+    if (*number == 0) return "0";
+    // A short timeout must not be rounded to 0, which turns it off.
+    const double whole = std::max(1.0, std::rint(*number));
+    for (const Scale& scale : scales) {
+      if (std::fmod(whole, scale.size) != 0) continue;
+      return absl::StrCat(static_cast<int64_t>(whole / scale.size), scale.name);
+    }
+  }
+  std::vector<absl::string_view> units;
+  for (const Scale& scale : scales) units.push_back(scale.name);
   return Invalid(
       setting, value,
-      "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\" and \"d\".");
+      absl::StrCat("Valid units for this parameter are ", absl::StrJoin(units, ", "), "."));
+}
+
+Checked Time(const SettingDefinition& setting, const Values& values) {
+  return Quantity(setting, values, kTimeScales);
+}
+
+Checked Memory(const SettingDefinition& setting, const Values& values) {
+  return Quantity(setting, values, kMemoryScales);
 }
 
 Checked Zone(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(const std::string value, One(setting, values));
+  absl::string_view offset = value;
+  if (absl::ConsumePrefix(&offset, "INTERVAL '") && absl::ConsumeSuffix(&offset, "'")) {
+    ASSIGN_OR_RETURN(const Datum read, FromText({TypeId::kInterval}, offset, {}));
+    const Interval& interval = read.interval();
+    const int64_t seconds = interval.microseconds / 1'000'000;
+    if (interval.months != 0 || interval.days != 0 || std::abs(seconds) / 3600 >= 24) {
+      return Invalid(setting, value, "The offset has to be less than a day.");
+    }
+    return TimeZone::OfOffset(static_cast<int>(seconds)).name();
+  }
   const absl::StatusOr<TimeZone> zone = TimeZone::FromSetting(value);
   if (!zone.ok()) return Invalid(setting, value);
   return zone->name();
@@ -128,16 +188,35 @@ Checked Isolation(const SettingDefinition& setting, const Values& values) {
   return Invalid(setting, value);
 }
 
-Checked ByteaOutput(const SettingDefinition& setting, const Values& values) {
+Checked Choice(const SettingDefinition& setting, const Values& values) {
+  ASSIGN_OR_RETURN(const std::string value, One(setting, values));
+  const std::string word = Boolean(setting, values).value_or(absl::AsciiStrToLower(value));
+  for (const absl::string_view choice : absl::StrSplit(setting.choices, ", ")) {
+    if (word == choice) return word;
+  }
+  return Invalid(setting, value, absl::StrCat("Available values: ", setting.choices, "."));
+}
+
+// PostgreSQL takes some levels that it does not list.
+Checked MessageLevel(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(std::string value, One(setting, values));
   absl::AsciiStrToLower(&value);
-  if (value == "hex" || value == "escape") return value;
-  return Invalid(setting, value, "Available values: escape, hex.");
+  if (value == "fatal" || value == "panic") return "error";
+  if (value == "debug") return "debug2";
+  if (value == "info") return value;
+  return Choice(setting, values);
+}
+
+Checked Tablespace(const SettingDefinition& setting, const Values& values) {
+  ASSIGN_OR_RETURN(std::string value, One(setting, values));
+  if (value.empty() || value == "pg_default") return value;
+  return Invalid(setting, value, "The only tablespace is pg_default.");
 }
 
 Checked Staleness(const SettingDefinition& setting, const Values& values) {
   if (values.size() == 1 && values.front().empty()) return "";
-  return Time(setting, values);
+  RETURN_IF_ERROR(Time(setting, values).status());
+  return values.front();
 }
 
 Checked PastTimestamp(const SettingDefinition& setting, const Values& values) {
@@ -149,73 +228,64 @@ Checked PastTimestamp(const SettingDefinition& setting, const Values& values) {
 
 // By name, in any case.
 constexpr SettingDefinition kSettings[] = {
-    {"application_name", "", "What the client calls itself", Text, true},
-    {"bytea_output", "hex", "How bytea is written: hex or escape", ByteaOutput},
-    {"check_function_bodies", "on", "Nothing here; pg_dump sets it", Boolean},
+    {"application_name", "", "The name of the client application", Text, true},
+    {"bytea_output", "hex", "How bytea is written: hex or escape", Choice, false, "escape, hex"},
+    {"check_function_bodies", "on", "No effect; accepted for pg_dump", Boolean},
     {"client_encoding", "UTF8", "Always UTF8", Encoding, true},
-    {"client_min_messages", "notice", "Nothing here; clients set it", Text},
+    {"client_min_messages", "notice", "The lowest severity of notices sent to the client",
+     MessageLevel, false, "debug5, debug4, debug3, debug2, debug1, log, notice, warning, error"},
     {"DateStyle", "ISO, MDY", "Dates are written by ISO 8601", DateStyle, true},
-    {"default_tablespace", "", "Nothing here; pg_dump sets it", Text},
-    {"default_table_access_method", "heap", "Nothing here; pg_dump sets it", Text},
+    {"default_tablespace", "", "The only tablespace is pg_default", Tablespace},
+    {"default_table_access_method", "heap", "The only access method is heap", Fixed},
     {"default_transaction_deferrable", "off", "Snapshots never wait", Boolean},
     {"default_transaction_isolation", "serializable", "All levels are served as serializable",
      Isolation},
-    {"default_transaction_read_only", "off", "Whether transactions read only unless they say more",
-     Boolean, true},
+    {"default_transaction_read_only", "off", "Whether new transactions are read-only", Boolean,
+     true},
     {"extra_float_digits", "1", "Above 0: floating-point numbers are written exactly",
      Integer<-15, 3>},
     {"idle_in_transaction_session_timeout", "0",
-     "How long a client may say nothing within a transaction; 0: as long as it likes", Time},
+     "How long a client may be idle within a transaction; 0 turns the limit off", Time},
     {"idle_session_timeout", "0",
-     "How long a client may say nothing outside of transactions; 0: as long as it likes", Time},
+     "How long a client may be idle outside of transactions; 0 turns the limit off", Time},
     {"in_hot_standby", "off", "Every node takes writes", nullptr, true},
     {"integer_datetimes", "on", "Times are integers in the binary format", nullptr, true},
     {"IntervalStyle", "postgres", "How intervals are written", Fixed, true},
-    {"is_superuser", "on", "Users have no different rights yet", nullptr, true},
-    {"isochron.commit_timestamp", "", "Of the session's last commit", nullptr},
+    {"is_superuser", "on", "All roles have the same privileges", nullptr, true},
+    {"isochron.commit_timestamp", "", "The timestamp of the session's last commit", nullptr},
     {"isochron.keep_timeline", "off",
      "Whether isochron.timeline says where the time of the last commit went", Boolean},
     {"isochron.read_staleness", "",
      "How long ago reads outside of read-write transactions see the data", Staleness},
     {"isochron.read_timestamp", "",
      "At which time reads outside of read-write transactions see the data", PastTimestamp},
-    {"isochron.transaction_id", "", "Of the present transaction, or the last one", nullptr},
+    {"isochron.transaction_id", "", "The ID of the current or last transaction", nullptr},
     {"lc_collate", "C", "Texts are compared by their bytes", nullptr},
-    {"lc_ctype", "C.UTF-8", "What a letter is", nullptr},
-    {"lock_timeout", "0", "How long a statement may wait for rows; 0: as long as it likes", Time},
-    {"max_identifier_length", "63", "Bytes of a name", nullptr},
-    {"max_index_keys", "32", "Columns of an index", nullptr},
+    {"lc_ctype", "C.UTF-8", "The locale for character classes", nullptr},
+    {"lock_timeout", "0", "How long a statement may wait for a lock; 0 turns the limit off", Time},
+    {"max_identifier_length", "63", "The maximum length of a name in bytes", nullptr},
+    {"max_index_keys", "32", "The maximum number of columns in an index", nullptr},
     {"password_encryption", "scram-sha-256", "How passwords are kept", Fixed},
-    {"role", "none", "Users have no different rights yet", Fixed},
-    {"row_security", "off", "There is none", FixedBoolean},
-    {"search_path", "\"$user\", public", "Names without a schema are of pg_catalog or public",
-     List},
+    {"role", "none", "All roles have the same privileges", Fixed},
+    {"row_security", "off", "Row-level security is not supported", FixedBoolean},
+    {"search_path", "\"$user\", public", "The schemas searched for unqualified table names",
+     SchemaList},
     {"server_encoding", "UTF8", "Always UTF8", nullptr, true},
     {"server_version", "15.8", "The PostgreSQL whose dialect and protocol this is", nullptr, true},
-    {"server_version_num", "150008", "The same as a number", nullptr},
-    {"session_authorization", "", "Who has logged in", nullptr, true},
-    {"standard_conforming_strings", "on", "Backslashes in '...' are themselves", FixedBoolean,
-     true},
-    {"statement_timeout", "0", "How long a statement may take; 0: as long as it likes", Time},
-    {"synchronous_commit", "on", "Commits are always durable", Text},
-    {"synchronize_seqscans", "off", "Nothing here; pg_dump sets it", Boolean},
-    {"TimeZone", "UTC", "In which timestamptz is read and written", Zone, true},
+    {"server_version_num", "150008", "server_version as a number", nullptr},
+    {"session_authorization", "", "The role that logged in", nullptr, true},
+    {"standard_conforming_strings", "on", "Backslashes in '...' are ordinary characters",
+     FixedBoolean, true},
+    {"statement_timeout", "0", "How long a statement may take; 0 turns the limit off", Time},
+    {"synchronous_commit", "on", "Commits are always durable", Choice, false,
+     "local, remote_write, remote_apply, on, off"},
+    {"synchronize_seqscans", "off", "No effect; accepted for pg_dump", Boolean},
+    {"TimeZone", "UTC", "The zone in which timestamptz is read and written", Zone, true},
     {"transaction_deferrable", "off", "Snapshots never wait", Boolean},
     {"transaction_isolation", "serializable", "All levels are served as serializable", Isolation},
-    {"transaction_read_only", "off", "Of the present transaction", Boolean},
-    {"work_mem", "4MB", "Nothing here; clients set it", Text},
-    {"xmloption", "content", "Nothing here; pg_dump sets it", Text},
-};
-
-struct Unit {
-  absl::string_view name;
-  runtime::Duration length;
-};
-constexpr Unit kUnits[] = {
-    {"us", std::chrono::microseconds(1)}, {"ms", std::chrono::milliseconds(1)},
-    {"min", std::chrono::minutes(1)},     {"s", std::chrono::seconds(1)},
-    {"h", std::chrono::hours(1)},         {"d", std::chrono::hours(24)},
-    {"", std::chrono::milliseconds(1)},
+    {"transaction_read_only", "off", "Whether the current transaction is read-only", Boolean},
+    {"work_mem", "4MB", "No effect: statements have a fixed memory limit", Memory},
+    {"xmloption", "content", "No effect: there is no XML type", Choice, false, "content, document"},
 };
 
 }  // namespace
@@ -229,20 +299,23 @@ std::optional<size_t> FindSetting(absl::string_view name) {
   return std::nullopt;
 }
 
+SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view value) {
+  const auto count = [value](absl::Span<const Scale> scales) {
+    return absl::StrCat(static_cast<int64_t>(ParseQuantity(value, scales).value_or(0)));
+  };
+  if (setting.check == Time) return {count(kTimeScales), "integer", "ms"};
+  if (setting.check == Memory) return {count(kMemoryScales), "integer", "kB"};
+  if (!setting.choices.empty()) return {std::string(value), "enum"};
+  if (setting.initial == "on" || setting.initial == "off") return {std::string(value), "bool"};
+  int number = 0;
+  return {std::string(value), absl::SimpleAtoi(setting.initial, &number) ? "integer" : "string"};
+}
+
 std::optional<runtime::Duration> ParseDuration(absl::string_view text) {
-  text = absl::StripAsciiWhitespace(text);
-  const size_t digits = std::min(text.size(), text.find_first_not_of("-0123456789."));
-  double number = 0;
-  if (!absl::SimpleAtod(text.substr(0, digits), &number)) return std::nullopt;
-  const absl::string_view name = absl::StripLeadingAsciiWhitespace(text.substr(digits));
-  for (const Unit& unit : kUnits) {
-    if (name != unit.name) continue;
-    const double nanoseconds = number * static_cast<double>(unit.length.count());
-    // A hundred years are enough.
-    if (!(std::abs(nanoseconds) < 3.2e18)) return std::nullopt;
-    return runtime::Duration(static_cast<int64_t>(nanoseconds));
-  }
-  return std::nullopt;
+  const std::optional<double> milliseconds = ParseQuantity(text, kTimeScales);
+  // A hundred years are enough.
+  if (!milliseconds.has_value() || !(std::abs(*milliseconds) < 3.2e12)) return std::nullopt;
+  return runtime::Duration(std::llround(*milliseconds * 1e6));
 }
 
 }  // namespace sql

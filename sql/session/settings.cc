@@ -8,6 +8,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/session/exact_time.h"
+#include "sql/session/search_path.h"
 #include "sql/session/setting_table.h"
 #include "sql/types/error.h"
 
@@ -35,6 +36,12 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   if (absl::StatusOr<TimeZone> zone = TimeZone::FromSetting(Known(values, "TimeZone")); zone.ok()) {
     effects.time_zone = *std::move(zone);
   }
+  effects.application_name = Known(values, "application_name");
+  effects.search_path =
+      ParseSearchPath(Known(values, "search_path")).value_or(std::vector<std::string>());
+  const std::string& level = Known(values, "client_min_messages");
+  effects.send_warnings = level != "error";
+  effects.send_notices = effects.send_warnings && level != "warning";
   effects.bytea_escape = Known(values, "bytea_output") == "escape";
   CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
   effects.read_only = Known(values, "default_transaction_read_only") == "on";
@@ -87,7 +94,10 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
   }
   if (!absl::StrContains(name, '.') || absl::StartsWith(name, "isochron.")) return Unknown(name);
   if (!to.has_value()) {
-    values->made_up.erase(std::string(name));
+    const auto initial = reset.made_up.find(name);
+    if (const auto set = values->made_up.find(name); set != values->made_up.end()) {
+      set->second = initial == reset.made_up.end() ? "" : initial->second;
+    }
     return absl::OkStatus();
   }
   if (values->made_up.size() >= kMadeUpMax && !values->made_up.contains(name)) {
@@ -136,7 +146,7 @@ std::vector<Settings::Line> Settings::All() const {
   std::vector<Line> lines;
   for (size_t i = 0; i < current_->known.size(); ++i) {
     const SettingDefinition& setting = SettingDefinitions()[i];
-    lines.push_back({setting.name, current_->known[i], setting.description});
+    lines.push_back({setting.name, current_->known[i], setting.description, founding_->known[i]});
   }
   return lines;
 }

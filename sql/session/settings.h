@@ -24,6 +24,10 @@ namespace sql {
 // What the session itself has to do with them.
 struct SettingEffects {
   TimeZone time_zone = {};
+  std::string application_name = {};
+  std::vector<std::string> search_path = {};
+  bool send_notices = true;  // client_min_messages
+  bool send_warnings = true;
   bool bytea_escape = false;
   int extra_float_digits = 1;
   bool read_only = false;  // default_transaction_read_only
@@ -65,6 +69,7 @@ class Settings {
     absl::string_view name;
     std::string value;
     absl::string_view description;
+    std::string reset_value;
   };
   std::vector<Line> All() const;
 

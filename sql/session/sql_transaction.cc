@@ -1,17 +1,42 @@
 #include "sql/session/sql_transaction.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
 #include "sql/rows/key_names.h"
 #include "sql/session/timeout_scope.h"
 #include "sql/types/error.h"
 #include "txn/calls/shard_map.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
 using runtime::Task;
 using runtime::Timestamp;
+
+namespace {
+
+bool KeepsDataOf(const Catalog& catalog, const Table& old) {
+  const Table* const table = catalog.FindTable(old.id);
+  const auto keeps_index = [&](const Index& index) {
+    return table->FindIndex(index.id) != nullptr;
+  };
+  const auto keeps_column = [&](const Column& column) {
+    return std::ranges::binary_search(table->columns, column.id, {}, &Column::id);
+  };
+  return table != nullptr && std::ranges::all_of(old.indexes, keeps_index) &&
+         std::ranges::all_of(old.columns, keeps_column);
+}
+
+}  // namespace
+
+absl::Status ReadOnlyViolation(absl::string_view command) {
+  return SqlError(sqlstate::kReadOnlyTransaction,
+                  absl::StrCat("cannot execute ", command, " in a read-only transaction"));
+}
 
 SqlTransaction::SqlTransaction(txn::Gateway* gateway, VersionedCatalog* catalogs,
                                SqlTransactionOptions options)
@@ -57,6 +82,7 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
 }
 
 RowAccess& SqlTransaction::Rows() {
+  used_ = true;
   if (rows_ != nullptr) return *rows_;
   if (options_.read_only) {
     txn::ReadBound bound =
@@ -79,6 +105,50 @@ absl::Status SqlTransaction::CheckSnapshot() const {
   const std::optional<Timestamp> timestamp = snapshot_->timestamp();
   if (!timestamp.has_value() || *timestamp <= through_) return absl::OkStatus();
   return absl::AbortedError("the snapshot is newer than what is known of the schema");
+}
+
+Task<absl::Status> SqlTransaction::FixSnapshot() {
+  if (!is_snapshot() || begun()) co_return absl::OkStatus();
+  std::vector<txn::Key> any_key = {SystemPrefix(SystemRows::kCatalogVersion)};
+  CO_RETURN_IF_ERROR((co_await Get(std::move(any_key), RowLock::kShared)).status());
+  co_return CheckSnapshot();
+}
+
+Task<absl::Status> SqlTransaction::CheckReadsOf(const sql::Catalog* planned) {
+  if (!begun()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckSnapshot());
+  std::shared_ptr<const sql::Catalog> current = catalog_;
+  if (!is_snapshot()) {
+    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await catalogs_.Newest());
+    current = std::move(lease.catalog);
+  }
+  if (current->version() == planned->version()) co_return absl::OkStatus();
+  for (const std::shared_ptr<const Table>& table : planned->tables()) {
+    if (KeepsDataOf(*current, *table)) continue;
+    co_return Lose(
+        absl::StrCat("table ", table->name, " was altered or dropped while a cursor was open"));
+  }
+  co_return absl::OkStatus();
+}
+
+std::shared_ptr<const txn::WriteBuffer> SqlTransaction::CopyWrites() const {
+  if (transaction_ == nullptr) return std::make_shared<const txn::WriteBuffer>(0);
+  return std::make_shared<const txn::WriteBuffer>(transaction_->writes());
+}
+
+void SqlTransaction::ReadWith(const txn::WriteBuffer* writes) {
+  if (transaction_ != nullptr) transaction_->ReadWith(writes);
+}
+
+Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
+  const bool was_used = used_;
+  for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
+    txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
+    rest = std::move(page.rest);
+  }
+  used_ = was_used;
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit() {

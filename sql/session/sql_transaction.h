@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/versioned_catalog.h"
@@ -39,13 +40,21 @@ struct SqlTransactionOptions {
   std::optional<txn::TransactionId>* shown_id = nullptr;
 };
 
+// 25006, for a command such as "INSERT".
+absl::Status ReadOnlyViolation(absl::string_view command);
+
 class SqlTransaction final : public RowAccess {
  public:
   // What is pointed to outlives it.
   SqlTransaction(txn::Gateway* gateway, VersionedCatalog* catalogs, SqlTransactionOptions options);
   ~SqlTransaction() override;
 
-  bool read_only() const { return options_.read_only; }
+  bool read_only() const { return options_.read_only || writes_refused_; }
+  bool is_snapshot() const { return options_.read_only; }
+  // Makes a transaction that takes locks read-only, or read-write again.
+  void RefuseWrites(bool refuse) { writes_refused_ = refuse; }
+  // Whether rows were read or written. Lock() alone does not count.
+  bool used() const { return used_; }
   bool begun() const { return transaction_ != nullptr || snapshot_ != nullptr; }
   // None: a snapshot has none, and what has not begun neither.
   std::optional<txn::TransactionId> id() const;
@@ -60,6 +69,17 @@ class SqlTransaction final : public RowAccess {
   // ABORTED if the snapshot is later than what the catalog was known to be in force for. To be asked
   // after the first read.
   absl::Status CheckSnapshot() const;
+  // Chooses the timestamp of a snapshot now instead of at its first read.
+  runtime::Task<absl::Status> FixSnapshot();
+  // For a plan that outlives its statement, after each read: ABORTED if a table, index or column
+  // of the catalog `planned` has been dropped, because its data may be gone.
+  runtime::Task<absl::Status> CheckReadsOf(const sql::Catalog* planned);
+
+  // While a copy of the writes is set, reads do not see later ones. Null ends that.
+  std::shared_ptr<const txn::WriteBuffer> CopyWrites() const;
+  void ReadWith(const txn::WriteBuffer* writes);
+  // Locks a range of keys, with its gaps, until the transaction ends.
+  runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
   // None: there was nothing to commit. 40003 only if it cannot be found out how it ended.
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit();
@@ -96,6 +116,8 @@ class SqlTransaction final : public RowAccess {
   bool one_read_ = false;
   bool several_ = false;
   bool lost_ = false;
+  bool used_ = false;
+  bool writes_refused_ = false;
   std::optional<runtime::Duration> lock_timeout_;
 
   std::shared_ptr<const sql::Catalog> catalog_;

@@ -20,7 +20,10 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
   sizes_version_ = sizes->version();
   for (const Made& made : plans_) {
     if (made.plan->catalog->version() != catalog->version()) break;
-    if (made.parameters == parameters) return made.plan;
+    if (made.parameters == parameters &&
+        made.plan->catalog->search_path() == catalog->search_path()) {
+      return made.plan;
+    }
   }
   ASSIGN_OR_RETURN(PlannedStatement planned, PlanStatement(statement_, catalog, parameters, sizes));
   auto plan = std::make_shared<const PlannedStatement>(std::move(planned));

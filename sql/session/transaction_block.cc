@@ -14,8 +14,10 @@ using runtime::Task;
 using runtime::Timestamp;
 
 void TransactionBlock::MakeTransaction() {
-  transaction_ =
-      std::make_unique<SqlTransaction>(&database_.gateway(), &database_.catalogs(), options_);
+  options_.shown_id = &record_.transaction;
+  transaction_.emplace(&database_.gateway(), &database_.catalogs(), options_);
+  transaction_->RefuseWrites(writes_refused_);
+  for (Savepoint& savepoint : savepoints_) savepoint.writes.reset();
 }
 
 void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
@@ -23,20 +25,32 @@ void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
   open_ = true;
   explicit_ = is_explicit;
   options_ = std::move(options);
-  options_.shown_id = &record_.transaction;
   settings_before_ = settings_.Save();
   MakeTransaction();
 }
 
-absl::Status TransactionBlock::SetReadOnly(bool read_only, std::optional<Timestamp> at) {
+absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   CHECK(open_);
-  if (options_.read_only == read_only && options_.at == at) return absl::OkStatus();
-  if (transaction_->begun()) {
+  if (read_only() == options.read_only && options_.at == options.at) return absl::OkStatus();
+  // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay.
+  if (!transaction_->begun() &&
+      (savepoints_.empty() || (options_.read_only && options.read_only))) {
+    options_ = options;
+    writes_refused_ = false;
+    MakeTransaction();
+    return absl::OkStatus();
+  }
+  if (!options.read_only) {
+    return SqlError(sqlstate::kActiveTransaction,
+                    savepoints_.empty()
+                        ? "transaction read-write mode must be set before any query"
+                        : "cannot set transaction read-write mode inside a read-only transaction");
+  }
+  if (options_.at != options.at) {
     return SqlError(sqlstate::kActiveTransaction, "transaction mode must be set before any query");
   }
-  options_.read_only = read_only;
-  options_.at = at;
-  MakeTransaction();
+  writes_refused_ = true;
+  transaction_->RefuseWrites(true);
   return absl::OkStatus();
 }
 
@@ -44,7 +58,9 @@ void TransactionBlock::End() {
   transaction_.reset();
   savepoints_.clear();
   settings_before_.reset();
-  open_ = explicit_ = failed_ = false;
+  locks_.clear();
+  schema_changed_.reset();
+  open_ = explicit_ = failed_ = writes_refused_ = false;
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit() {
@@ -67,25 +83,23 @@ void TransactionBlock::RollBack() {
   End();
 }
 
-void TransactionBlock::Fail(bool lost) {
+void TransactionBlock::Fail() {
   CHECK(open_);
   failed_ = true;
   // Others need not wait for locks that nobody can use any more.
-  if (lost || savepoints_.empty()) {
-    savepoints_.clear();
-    transaction_.reset();
-  }
+  if (savepoints_.empty()) transaction_.reset();
 }
 
 void TransactionBlock::Save(std::string name) {
-  savepoints_.push_back({std::move(name), transaction_->Save(), settings_.Save()});
+  savepoints_.push_back({std::move(name), transaction_->Save(), settings_.Save(), writes_refused_,
+                         ++last_savepoint_});
 }
 
 absl::StatusOr<size_t> TransactionBlock::Find(absl::string_view name) const {
   for (size_t i = savepoints_.size(); i > 0; --i) {
     if (savepoints_[i - 1].name == name) return i - 1;
   }
-  if (failed_ && transaction_ == nullptr) {
+  if (failed_ && !transaction_.has_value()) {
     return SqlError({.sqlstate = sqlstate::kFailedTransaction,
                      .message = "the transaction was rolled back, with its savepoints",
                      .hint = "End it with ROLLBACK, and try it again from its beginning."});
@@ -96,17 +110,21 @@ absl::StatusOr<size_t> TransactionBlock::Find(absl::string_view name) const {
 
 absl::Status TransactionBlock::Release(absl::string_view name) {
   ASSIGN_OR_RETURN(const size_t index, Find(name));
+  writes_refused_ = savepoints_[index].writes_refused;
+  transaction_->RefuseWrites(writes_refused_);
   savepoints_.erase(savepoints_.begin() + static_cast<int64_t>(index), savepoints_.end());
   return absl::OkStatus();
 }
 
-absl::Status TransactionBlock::RollBackTo(absl::string_view name) {
+absl::StatusOr<uint64_t> TransactionBlock::RollBackTo(absl::string_view name) {
   ASSIGN_OR_RETURN(const size_t index, Find(name));
   savepoints_.erase(savepoints_.begin() + static_cast<int64_t>(index) + 1, savepoints_.end());
   transaction_->RollBackTo(savepoints_.back().writes);
   settings_.RollBackTo(savepoints_.back().settings);
+  writes_refused_ = savepoints_.back().writes_refused;
+  transaction_->RefuseWrites(writes_refused_);
   failed_ = false;
-  return absl::OkStatus();
+  return savepoints_.back().number;
 }
 
 }  // namespace sql

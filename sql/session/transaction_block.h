@@ -6,8 +6,9 @@
 #ifndef SQL_SESSION_TRANSACTION_BLOCK_H_
 #define SQL_SESSION_TRANSACTION_BLOCK_H_
 
-#include <memory>
+#include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "sql/session/database_core.h"
 #include "sql/session/settings.h"
 #include "sql/session/sql_transaction.h"
+#include "sql/session/table_lock.h"
 
 namespace sql {
 
@@ -30,36 +32,49 @@ class TransactionBlock {
   bool open() const { return open_; }
   bool is_explicit() const { return explicit_; }
   bool failed() const { return failed_; }
-  bool read_only() const { return options_.read_only; }
+  bool read_only() const { return options_.read_only || writes_refused_; }
   // Null: there is no block.
-  SqlTransaction* transaction() { return transaction_.get(); }
-  const SqlTransaction* transaction() const { return transaction_.get(); }
+  SqlTransaction* transaction() { return transaction_ ? &*transaction_ : nullptr; }
+  const SqlTransaction* transaction() const { return transaction_ ? &*transaction_ : nullptr; }
 
   // CHECKs that there is none. `options` may change until it has begun.
   void Open(bool is_explicit, SqlTransactionOptions options);
   // BEGIN after statements that belong together without one.
   void MakeExplicit() { explicit_ = true; }
-  // SET TRANSACTION. 25001: a row was read or written already.
-  absl::Status SetReadOnly(bool read_only, std::optional<runtime::Timestamp> at);
+  // SET TRANSACTION. `options` are those of a new transaction in the wanted mode. 25001: it is too
+  // late for READ WRITE, or for another read timestamp.
+  absl::Status SetMode(SqlTransactionOptions options);
 
   // The block has ended in any case. The commit timestamp, if there was something to commit.
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit();
   void RollBack();
-  // Nothing but its end is accepted from now on. `lost`: the transaction is gone, with all savepoints.
-  void Fail(bool lost);
+  // Only its end or ROLLBACK TO is accepted from now on. Without savepoints the transaction ends.
+  void Fail();
   // A new attempt. Nobody has seen anything of this one.
   void Restart() { MakeTransaction(); }
 
   void Save(std::string name);
   // 3B001: there is no such savepoint.
   absl::Status Release(absl::string_view name);
-  absl::Status RollBackTo(absl::string_view name);
+  // Returns the number of the savepoint.
+  absl::StatusOr<uint64_t> RollBackTo(absl::string_view name);
+  bool has_savepoints() const { return !savepoints_.empty(); }
+  // Savepoints are numbered from 1 over the whole session.
+  uint64_t last_savepoint() const { return last_savepoint_; }
+
+  void NoteSchemaChange() { schema_changed_ = last_savepoint_; }
+  // `savepoint` 0 stands for the beginning of the block.
+  bool SchemaChangedSince(uint64_t savepoint) const { return schema_changed_ >= savepoint; }
+  // The locks that LOCK TABLE has taken.
+  std::set<TableLock>& locks() { return locks_; }
 
  private:
   struct Savepoint {
     std::string name;
     SqlTransaction::Savepoint writes;
     Settings::Mark settings;
+    bool writes_refused;
+    uint64_t number;
   };
   absl::StatusOr<size_t> Find(absl::string_view name) const;
   void MakeTransaction();
@@ -73,7 +88,12 @@ class TransactionBlock {
   bool explicit_ = false;
   bool failed_ = false;
   SqlTransactionOptions options_;
-  std::unique_ptr<SqlTransaction> transaction_;
+  bool writes_refused_ = false;  // It became read-only too late to be a snapshot.
+  // A new attempt takes the same address, because open cursors point to it.
+  std::optional<SqlTransaction> transaction_;
+  std::set<TableLock> locks_;
+  uint64_t last_savepoint_ = 0;
+  std::optional<uint64_t> schema_changed_;  // last_savepoint_ at the latest schema change.
   std::optional<Settings::Mark> settings_before_;
   std::vector<Savepoint> savepoints_;  // The latest is the last.
 };

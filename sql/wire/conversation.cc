@@ -53,6 +53,8 @@ Task<absl::Status> Conversation::Run() {
     if (!in_batch_) asked_ = runtime::Executor::Current().Now();
     CO_RETURN_IF_ERROR(co_await Handle(*message));
     CO_RETURN_IF_ERROR(channel_.status());
+    // A client that sends without reading is made to wait here, so its answers do not pile up.
+    if (channel_.HasMuchToSay()) CO_RETURN_IF_ERROR(co_await channel_.Flush());
     if (!in_batch_) request_times_.Record(runtime::Executor::Current().Now() - asked_);
     // A client that asks without a pause must not keep the loop from others.
     if (++handled_ % kMessagesPerTurn == 0) (void)co_await runtime::Yield();
@@ -159,7 +161,9 @@ Task<absl::Status> Conversation::Ready() {
 
 Task<void> Conversation::Refuse(absl::Status error, std::string text) {
   results_.TellNotices();
-  channel_.out().Report(Severity::kError, ReportOf(error), text);
+  const ErrorReport report = ReportOf(error);
+  session_.RecordError(report);
+  channel_.out().Report(Severity::kError, report, text);
   co_await session_.Failed();
 }
 
@@ -173,7 +177,7 @@ Task<absl::Status> Conversation::HandleInBatch(ClientMessage message) {
     case ClientMessageType::kExecute:
       co_return co_await Execute(message);
     case ClientMessageType::kDescribe:
-      co_return Describe(message);
+      co_return co_await Describe(message);
     default:
       co_return Close(message);
   }
@@ -201,11 +205,13 @@ Task<absl::Status> Conversation::Parse(ClientMessage message) {
 Task<absl::Status> Conversation::Bind(ClientMessage message) {
   absl::StatusOr<BindMessage> bind = ReadBind(message.body);
   if (!bind.ok()) co_return channel_.End(bind.status());
+  CO_RETURN_IF_ERROR(co_await session_.Revalidate(std::string(bind->statement)));
   CO_ASSIGN_OR_RETURN(Row parameters, ReadParameters(*bind));
   const std::string portal(bind->portal);
   CO_RETURN_IF_ERROR(
       co_await session_.Bind(portal, std::string(bind->statement), std::move(parameters)));
-  portals_[portal] = RowFormat{.formats = std::move(bind->result_formats)};
+  CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr description, session_.DescribePortal(portal));
+  RowFormatOf(portal, description).formats = std::move(bind->result_formats);
   channel_.out().Notify(Notification::kBindComplete);
   co_return absl::OkStatus();
 }
@@ -242,12 +248,21 @@ absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind) const 
   return row;
 }
 
+RowFormat& Conversation::RowFormatOf(const std::string& portal,
+                                     const StatementDescriptionPtr& description) {
+  RowFormat& format = portals_[portal];
+  // SQL may have closed the portal and declared a cursor of the same name with other columns.
+  if (format.description != description) format = RowFormat{.description = description};
+  return format;
+}
+
 Task<absl::Status> Conversation::Execute(ClientMessage message) {
   const absl::StatusOr<ExecuteMessage> execute = ReadExecute(message.body);
   if (!execute.ok()) co_return channel_.End(execute.status());
   const std::string portal(execute->portal);
   // Its place stays while others come and go. One that SQL declared, and no Bind, gives text.
-  results_.ForPortal(&portals_[portal]);
+  CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr description, session_.DescribePortal(portal));
+  results_.ForPortal(&RowFormatOf(portal, description));
   CO_ASSIGN_OR_RETURN(const bool more,
                       co_await session_.Execute(portal, execute->rows_max, &results_,
                                                 /*last=*/channel_.SyncIsNext()));
@@ -255,25 +270,26 @@ Task<absl::Status> Conversation::Execute(ClientMessage message) {
   co_return absl::OkStatus();
 }
 
-absl::Status Conversation::Describe(const ClientMessage& message) {
+Task<absl::Status> Conversation::Describe(ClientMessage message) {
   const absl::StatusOr<TargetMessage> target = ReadTarget(message.body);
-  if (!target.ok()) return channel_.End(target.status());
+  if (!target.ok()) co_return channel_.End(target.status());
   const std::string name(target->name);
-  ASSIGN_OR_RETURN(const StatementDescriptionPtr statement, target->portal
-                                                                ? session_.DescribePortal(name)
-                                                                : session_.DescribeStatement(name));
+  if (!target->portal) CO_RETURN_IF_ERROR(co_await session_.Revalidate(name));
+  CO_ASSIGN_OR_RETURN(
+      const StatementDescriptionPtr statement,
+      target->portal ? session_.DescribePortal(name) : session_.DescribeStatement(name));
   Formats formats;
   if (!target->portal) {
     channel_.out().ParameterDescription(statement->parameters);
-  } else if (const auto portal = portals_.find(name); portal != portals_.end()) {
-    formats = portal->second.formats;
+  } else {
+    formats = RowFormatOf(name, statement).formats;
   }
   if (statement->columns.has_value()) {
     channel_.out().RowDescription(*statement->columns, formats);
   } else {
     channel_.out().Notify(Notification::kNoData);
   }
-  return absl::OkStatus();
+  co_return absl::OkStatus();
 }
 
 absl::Status Conversation::Close(const ClientMessage& message) {

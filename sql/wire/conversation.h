@@ -64,7 +64,8 @@ class Conversation {
   runtime::Task<absl::Status> Parse(ClientMessage message);
   runtime::Task<absl::Status> Bind(ClientMessage message);
   runtime::Task<absl::Status> Execute(ClientMessage message);
-  absl::Status Describe(const ClientMessage& message);
+  runtime::Task<absl::Status> Describe(ClientMessage message);
+  RowFormat& RowFormatOf(const std::string& portal, const StatementDescriptionPtr& description);
   absl::Status Close(const ClientMessage& message);
   absl::StatusOr<Row> ReadParameters(const BindMessage& bind) const;
 

@@ -16,6 +16,7 @@ namespace sql::wire {
 
 // How a portal's rows are written. Kept with the portal, since its rows may be asked for in several parts.
 struct RowFormat {
+  StatementDescriptionPtr description = {};  // The result that `formats` was checked against.
   Formats formats = {};
   std::vector<Type> types = {};  // Known when the first rows come.
 };
@@ -43,9 +44,6 @@ class ResultMessages final : public ResultSink {
   runtime::Task<absl::Status> EndCopyOut() override;
 
  private:
-  // Keeps what is not told yet small.
-  runtime::Task<absl::Status> FlushMuch();
-
   Session& session_;
   ClientChannel& channel_;
   RowFormat query_format_;

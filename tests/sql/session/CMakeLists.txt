@@ -16,6 +16,9 @@ add_isochron_test(
     settings_test.cc
     sql_cluster.cc
     system_catalog_test.cc
+    failure_hint_test.cc
+    schema_race_test.cc
+    table_lock_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test PRIVATE "ISOCHRON_LOGIC=\"${logic}\";ISOCHRON_LOGIC_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../logic\"")

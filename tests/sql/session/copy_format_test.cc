@@ -71,6 +71,30 @@ TEST(CopyText, IsRefusedWithItsLine) {
   EXPECT_EQ(ReportOf(status).detail, "COPY, line 2, column a");
 }
 
+TEST(CopyText, TakesOneKindOfLineBreak) {
+  EXPECT_THAT(MustRead({}, "1\tx\r2\ty\r"), ElementsAre("1|x", "2|y"));
+  EXPECT_THAT(MustRead({}, "1\tx\r\n2\ty\r\n\\.\r\n"), ElementsAre("1|x", "2|y"));
+  EXPECT_THAT(MustRead({}, "1\tx\\\r\n"), ElementsAre("1|x\r"));
+  EXPECT_THAT(MustRead(Csv(), "1,\"x\r\n\"\r2,y"), ElementsAre("1|x\r\n", "2|y"));
+  EXPECT_EQ(Refusal({}, "1\tx\n2\ty\r\n"), "literal carriage return found in data");
+  EXPECT_EQ(Refusal({}, "1\tx\r\n2\ty\n"), "literal newline found in data");
+  EXPECT_EQ(Refusal(Csv(), "1,x\r\n2,y\rz\r\n"), "unquoted carriage return found in data");
+  EXPECT_EQ(Refusal({}, "1\tx\\.y\n"), "end-of-copy marker corrupt");
+  EXPECT_THAT(Refusal({}, "1\t\\xff\n"), testing::HasSubstr("invalid byte sequence"));
+}
+
+TEST(CopyBinary, AppliesModifiersAndEndsAtItsTrailer) {
+  const CopyOptions options{.format = CopyOptions::Format::kBinary};
+  const CopyWriter writer(options, kColumns, &kFormat);
+  const std::string data =
+      writer.Header() + writer.Write({Datum(), Datum("abcd")}) + writer.Trailer();
+  const Type varchar3{.id = TypeId::kVarchar, .modifier = 3 + 4};
+  CopyReader reader(options, {{"a", kIntegerType}, {"b", varchar3}}, &kFormat);
+  std::vector<Row> rows;
+  EXPECT_TRUE(HasState(reader.Add(data, &rows), sqlstate::kStringTooLong));
+  EXPECT_EQ(Refusal(options, data + "x"), "received copy data after EOF marker");
+}
+
 TEST(CopyCsv, HasQuotes) {
   EXPECT_THAT(MustRead(Csv(), "1,one\n2,\"a,\"\"b\"\"\nc\"\n,\n4,\"\"\n"),
               ElementsAre("1|one", "2|a,\"b\"\nc", "null|null", "4|"));

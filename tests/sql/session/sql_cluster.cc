@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
 #include "sql/exec/scan_program.h"
 #include "sql/types/format.h"
 
@@ -66,6 +68,8 @@ Task<absl::Status> Client::BeginCopyIn(CopyFormat) { co_return absl::OkStatus();
 // In small pieces, as a network may bring them.
 Task<absl::StatusOr<std::optional<std::string>>> Client::CopyData() {
   constexpr size_t kPiece = 7;
+  while (copy_paused_)
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(50)));
   if (copy_data_.empty()) co_return std::nullopt;
   std::string piece = copy_data_.substr(0, kPiece);
   copy_data_.erase(0, kPiece);
@@ -154,9 +158,10 @@ Client& SqlCluster::Run(const std::string& name, const std::string& text,
   return *found;
 }
 
-void SqlCluster::Begin(const std::string& name, const std::string& text) {
+void SqlCluster::Begin(const std::string& name, const std::string& text,
+                       const std::string& copy_data) {
   Client* const found = client(name);
-  cluster_.Begin(connections_[name].node, Detached(found->Run(text)));
+  cluster_.Begin(connections_[name].node, Detached(found->Run(text, copy_data)));
   // Long enough to have begun, and to wait if it has to.
   cluster_.RunFor(std::chrono::milliseconds(50));
 }

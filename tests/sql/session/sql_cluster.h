@@ -36,6 +36,8 @@ class Client final : public ResultSink {
   std::vector<std::string> TakeRows();
   const absl::Status& status() const { return status_; }
   bool running() const { return running_; }
+  // While paused, the client sends no data to COPY FROM.
+  void PauseCopy(bool paused) { copy_paused_ = paused; }
 
   runtime::Task<bool> Run(std::string text, std::string copy_data = {});
 
@@ -55,6 +57,7 @@ class Client final : public ResultSink {
   Result result_;
   absl::Status status_;
   bool running_ = false;
+  bool copy_paused_ = false;
 };
 
 class SqlCluster {
@@ -70,7 +73,7 @@ class SqlCluster {
   // Runs a text to its end.
   Client& Run(const std::string& name, const std::string& text, const std::string& copy_data = {});
   // Does not wait for it.
-  void Begin(const std::string& name, const std::string& text);
+  void Begin(const std::string& name, const std::string& text, const std::string& copy_data = {});
   // Whether what was begun has ended.
   bool Await(const std::string& name);
 

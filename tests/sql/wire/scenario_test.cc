@@ -23,6 +23,15 @@ TEST_P(WireScenario, IsToldAsItWas) {
   });
 }
 
+// Answers that are written make the server wait for a client that does not read them.
+TEST(WirePipeline, WritesItsAnswersBeforeTheyPileUp) {
+  WireStory story;
+  story.Do("ada: is here");
+  std::string line = "ada: Parse s \"select * from pg_class\"";
+  for (int i = 0; i < 200; ++i) line += " | Describe statement s";
+  EXPECT_NE(story.Do(line).find("RowDescription"), std::string::npos);
+}
+
 std::vector<std::string> Files() { return absl::StrSplit(ISOCHRON_SCENARIOS, ' '); }
 
 INSTANTIATE_TEST_SUITE_P(Files, WireScenario, testing::ValuesIn(Files()),

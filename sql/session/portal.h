@@ -1,0 +1,90 @@
+// Prepared statements and portals: the named objects of a session, whether the extended protocol or
+// SQL (PREPARE, DECLARE) made them. The session owns them and uses them on its loop.
+#ifndef SQL_SESSION_PORTAL_H_
+#define SQL_SESSION_PORTAL_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/session/query_run.h"
+#include "sql/session/session.h"
+#include "sql/session/statement_cache.h"
+#include "txn/gateway/write_buffer.h"
+
+namespace sql {
+
+// A statement with the types and values of its parameters.
+struct BoundStatement {
+  ParsedStatementPtr parsed;  // Null: the text held no statement.
+  // The statement of `parsed`, or one nested in it, such as the query of EXPLAIN.
+  const syntax::Statement* statement = nullptr;
+  std::vector<Type> types = {};  // As the client declared them.
+  Row parameters = {};
+  // What the client was told when it prepared the statement; null if it was not prepared.
+  StatementDescriptionPtr described = {};
+  bool nested = false;  // `described` has the columns of an enclosing statement.
+
+  static BoundStatement Of(ParsedStatementPtr parsed);
+  BoundStatement Within(const syntax::Statement& inner) const;
+  // Whether it is SELECT, INSERT, UPDATE or DELETE.
+  bool IsQuery() const;
+  // Whether it is a SELECT without a locking clause.
+  bool IsPlainRead() const;
+  // The plan takes the parameter types and returns the columns of `described`, whatever has
+  // happened to the schema since. Where no such plan exists, this fails.
+  absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
+                                  TableSizes* sizes) const;
+};
+
+// 0A000 unless `columns` have the names and types in `described`.
+absl::Status CheckResultType(const StatementDescription& described,
+                             const std::vector<OutputColumn>& columns);
+
+struct PreparedStatement {
+  BoundStatement bound;  // Described, but without values.
+  std::string text;
+  int64_t prepared_at = 0;  // A timestamptz.
+  bool from_sql = false;
+  int64_t uses = 0;
+  // The last catalog for which the description was found valid.
+  std::weak_ptr<const Catalog> checked_with = {};
+};
+using PreparedStatements = std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>>;
+
+// A bound statement of the extended protocol, or a cursor.
+struct Portal {
+  enum class State : uint8_t {
+    kNew,
+    kOpen,    // Its rows are in `read`, followed by those of `run`.
+    kAtEnd,   // All rows were fetched.
+    kClosed,  // It cannot run again: it has failed, or it was a command without rows.
+  };
+
+  std::shared_ptr<const PreparedStatement> statement;
+  BoundStatement bound = {};
+  int64_t created_at = 0;  // A timestamptz.
+  uint64_t savepoint = 0;  // TransactionBlock::last_savepoint() at that time.
+  bool hold = false;       // WITH HOLD
+  bool committed = false;  // It has outlived its transaction.
+
+  State state = State::kNew;
+  std::unique_ptr<QueryRun> run = {};
+  std::deque<Row> read = {};
+  std::optional<Row> current = {};  // The row that FETCH 0 returns.
+  std::string tag = {};             // The command tag of INSERT, UPDATE and DELETE.
+  // The transaction's writes when the portal was made. Null until the transaction writes again.
+  std::shared_ptr<const txn::WriteBuffer> visible_writes = {};
+};
+using Portals = std::map<std::string, Portal, std::less<>>;
+
+}  // namespace sql
+
+#endif  // SQL_SESSION_PORTAL_H_

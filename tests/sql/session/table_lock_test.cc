@@ -1,0 +1,75 @@
+// LOCK TABLE: which modes and statements exclude each other.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "sql/types/error.h"
+#include "tests/sql/session/sql_cluster.h"
+
+namespace sql {
+namespace {
+
+class TableLockTest : public testing::Test {
+ protected:
+  TableLockTest() {
+    cluster_.client("ben", 2);
+    Ada("CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)");
+    cluster_.Run("ben", "SET lock_timeout = '100ms'");
+  }
+
+  void Ada(const std::string& text) {
+    EXPECT_EQ(cluster_.Run("ada", text).status(), absl::OkStatus()) << text;
+  }
+  // 'X' if another transaction has to wait with this statement, otherwise '.'.
+  char Conflict(const std::string& text) {
+    // It has to be the younger one on any clock. An older one would abort the holder.
+    cluster_.cluster().RunFor(std::chrono::milliseconds(5));
+    const absl::Status status = cluster_.Run("ben", "BEGIN; " + text).status();
+    cluster_.Run("ben", "ROLLBACK");
+    EXPECT_TRUE(status.ok() || HasState(status, sqlstate::kLockNotAvailable)) << status;
+    return status.ok() ? '.' : 'X';
+  }
+
+  SqlCluster cluster_;
+};
+
+TEST_F(TableLockTest, ModesConflictAsInPostgreSQL) {
+  const struct {
+    std::string name;
+    std::string conflicts;  // With each mode, then with INSERT, UPDATE and DELETE.
+  } modes[] = {
+      {"ACCESS SHARE", ".......X ..."},  {"ROW SHARE", "......XX ..."},
+      {"ROW EXCLUSIVE", "....XXXX ..."}, {"SHARE UPDATE EXCLUSIVE", "...XXXXX ..."},
+      {"SHARE", "..XX.XXX XXX"},         {"SHARE ROW EXCLUSIVE", "..XXXXXX XXX"},
+      {"EXCLUSIVE", ".XXXXXXX XXX"},     {"ACCESS EXCLUSIVE", "XXXXXXXX XXX"},
+  };
+  for (const auto& held : modes) {
+    Ada("BEGIN; LOCK t IN " + held.name + " MODE");
+    std::string seen;
+    for (const auto& wanted : modes) seen += Conflict("LOCK t IN " + wanted.name + " MODE");
+    seen += ' ';
+    for (const char* write :
+         {"INSERT INTO t VALUES (2, 2)", "UPDATE t SET v = 2", "DELETE FROM t"}) {
+      seen += Conflict(write);
+    }
+    EXPECT_EQ(seen, held.conflicts) << held.name;
+    Ada("COMMIT");
+  }
+}
+
+TEST_F(TableLockTest, IsHeldAgainAfterASchemaChangeOfItsBlock) {
+  Ada("BEGIN; LOCK t; SAVEPOINT s; CREATE INDEX ON t (v); ROLLBACK TO s");
+  EXPECT_EQ(Conflict("LOCK t NOWAIT"), 'X');
+  EXPECT_EQ(Conflict("SELECT v FROM t WHERE v = 1"), 'X');
+  Ada("INSERT INTO t VALUES (2, 2); COMMIT");
+  EXPECT_EQ(Conflict("LOCK t NOWAIT"), '.');
+}
+
+TEST_F(TableLockTest, NeedsABlockAndATable) {
+  EXPECT_TRUE(HasState(cluster_.Run("ada", "LOCK t").status(), sqlstate::kNoActiveTransaction));
+  Ada("BEGIN READ ONLY; LOCK t IN ACCESS SHARE MODE");
+  EXPECT_TRUE(HasState(cluster_.Run("ada", "LOCK u").status(), sqlstate::kUndefinedTable));
+}
+
+}  // namespace
+}  // namespace sql
