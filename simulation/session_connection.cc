@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -13,6 +14,7 @@
 #include "sql/session/session.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/internal_error.h"
 
 namespace simulation {
 
@@ -109,6 +111,7 @@ Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> li
     line->question = {};
     ResultKeeper results(&session);
     const absl::Status done = co_await session.Run(std::move(text), &results);
+    CHECK_EQ(sql::InternalErrorCount(), 0u) << "a statement broke an invariant: " << done;
     if (done.ok()) {
       line->answer.Set(results.Take());
     } else {

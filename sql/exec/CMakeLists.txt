@@ -33,5 +33,6 @@ add_floor(
     subquery.cc
     table_writer.cc
     window.cc
+    deferred_writes.cc
   FLOORS runtime storage txn sql/types sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map absl::flat_hash_set)

@@ -7,6 +7,7 @@
 #include "sql/exec/groups.h"
 #include "sql/exec/shard_sums.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -25,7 +26,7 @@ class AggregateCursor final : public Cursor {
     Batch finished;
     while (!ended_) {
       CO_ASSIGN_OR_RETURN(const Batch batch, co_await input_->Next());
-      for (const Row& row : batch) CO_RETURN_IF_ERROR(groups_.Add(row));
+      for (const Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return groups_.Add(row); }));
       ended_ = batch.empty();
       if (ended_) CO_RETURN_IF_ERROR(groups_.AddNoRows());
       if (!ended_ && plan_.sorted && groups_.size() > 1) {
@@ -55,7 +56,8 @@ class ShardAggregateCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     while (!ended_) {
       CO_ASSIGN_OR_RETURN(std::vector<Row> saved, co_await sums_->Next());
-      for (Row& row : saved) CO_RETURN_IF_ERROR(groups_.Merge(std::move(row)));
+      for (Row& row : saved)
+        CO_RETURN_IF_ERROR(Guarded([&] { return groups_.Merge(std::move(row)); }));
       ended_ = sums_->ended();
       if (ended_) CO_RETURN_IF_ERROR(groups_.AddNoRows());
     }

@@ -6,6 +6,7 @@
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -26,6 +27,8 @@ RowConstraints::RowConstraints(const Table* table, const std::vector<ExpressionP
 }
 
 absl::Status RowConstraints::Check(const Row& row) const {
+  if (row.size() < table_.columns.size())
+    return InternalError("a row has fewer values than its table has columns");
   for (const size_t i : not_null_) {
     if (!row[i].is_null()) continue;
     const std::string& column = table_.columns[i].name;

@@ -4,6 +4,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -31,7 +32,7 @@ class DistinctCursor final : public Cursor {
         } else {
           CO_RETURN_IF_ERROR(EvaluateAll(plan_.keys, &context_, &row, &key));
         }
-        CO_ASSIGN_OR_RETURN(const KeyTable::Added added, seen_.Add(&key));
+        CO_ASSIGN_OR_RETURN(const KeyTable::Added added, Guarded([&] { return seen_.Add(&key); }));
         if (added.is_new) kept.push_back(std::move(row));
       }
       if (!kept.empty()) co_return kept;
@@ -64,7 +65,7 @@ class SetOperationCursor final : public Cursor {
       if (batch.empty()) co_return batch;
       Batch kept;
       for (Row& row : batch) {
-        CO_ASSIGN_OR_RETURN(const bool wanted, IsWanted(row));
+        CO_ASSIGN_OR_RETURN(const bool wanted, Guarded([&] { return IsWanted(row); }));
         if (wanted) kept.push_back(std::move(row));
       }
       if (!kept.empty()) co_return kept;
@@ -77,7 +78,7 @@ class SetOperationCursor final : public Cursor {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
       if (batch.empty()) co_return absl::OkStatus();
       for (Row& row : batch) {
-        CO_ASSIGN_OR_RETURN(const KeyTable::Added added, keys_.Add(&row));
+        CO_ASSIGN_OR_RETURN(const KeyTable::Added added, Guarded([&] { return keys_.Add(&row); }));
         if (added.is_new) counts_.push_back(0);
         ++counts_[added.number];
       }

@@ -1,13 +1,17 @@
 #include "sql/exec/execute.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
 #include "runtime/executor.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/deferred_writes.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -36,7 +40,58 @@ class MeasuredCursor final : public Cursor {
   StepFigures& figures_;
 };
 
+// Whether steps run above the one that writes: the subqueries of RETURNING.
+bool ReadsAfterWriting(const PlannedStatement& statement) {
+  const Plan::Node& top = statement.plan->node;
+  return statement.kind != PlannedStatement::Kind::kSelect &&
+         !std::holds_alternative<InsertPlan>(top) && !std::holds_alternative<UpdatePlan>(top) &&
+         !std::holds_alternative<DeletePlan>(top);
+}
+
+// The top of a statement that returns rows. It lets only rows out that match the described columns.
+class ResultCursor final : public Cursor {
+ public:
+  ResultCursor(const PlannedStatement& statement, ExecutionContext* context)
+      : columns_(statement.plan->output) {
+    if (ReadsAfterWriting(statement)) context->writes = &deferred_.emplace(context);
+    input_ = OpenPlan(*statement.plan, context);
+  }
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
+    for (const Row& row : batch) {
+      if (!Matches(row)) co_return InternalError("a result row does not match its columns");
+    }
+    if (batch.empty() && deferred_) CO_RETURN_IF_ERROR(deferred_->Flush());
+    co_return batch;
+  }
+  void Expect(size_t rows) override { input_->Expect(rows); }
+
+ private:
+  bool Matches(const Row& row) const {
+    return std::equal(columns_.begin(), columns_.end(), row.begin(), row.end(),
+                      [](const OutputColumn& column, const Datum& value) {
+                        return IsHeldAs(column.type, value);
+                      });
+  }
+
+  const std::vector<OutputColumn>& columns_;
+  std::optional<DeferredWrites> deferred_;
+  CursorPtr input_;
+};
+
+// Stands for a step that could not be opened.
+class FailedCursor final : public Cursor {
+ public:
+  explicit FailedCursor(absl::Status error) : error_(std::move(error)) {}
+  Task<absl::StatusOr<Batch>> Next() override { co_return error_; }
+
+ private:
+  const absl::Status error_;
+};
+
 void Prepare(const PlannedStatement& statement, ExecutionContext* context) {
+  context->writes = context->rows;
   context->catalog = statement.catalog.get();
   context->variables.assign(statement.variables, Datum());
   context->working_tables.assign(statement.working_tables, nullptr);
@@ -62,24 +117,29 @@ absl::Status MemoryBudget::Take(size_t bytes) {
                      .message = "out of memory",
                      .detail = absl::StrCat("The statement has to keep more than ", bytes_max_,
                                             " bytes at once, for sorts, joins, groups or changes."),
-                     .hint = "Let it read less, or raise statement_memory_max."});
+                     .hint = "Sort, group, join or change fewer rows in one statement."});
   }
   taken_ += bytes;
   return absl::OkStatus();
 }
 
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
-  CursorPtr step = std::visit([&](const auto& node) { return OpenStep(node, context); }, plan.node);
+  CursorPtr step;
+  absl::Status opened = Guarded([&] {
+    step = std::visit([&](const auto& node) { return OpenStep(node, context); }, plan.node);
+    if (context->figures != nullptr && plan.step >= context->figures->size())
+      BrokenInvariant("a plan has more steps than it says");
+  });
+  if (!opened.ok()) return std::make_unique<FailedCursor>(std::move(opened));
   if (context->figures == nullptr) return step;
-  CHECK(plan.step < context->figures->size())
-      << "step " << plan.step << " of a plan is not counted";
   return std::make_unique<MeasuredCursor>(std::move(step), &(*context->figures)[plan.step]);
 }
 
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,
                                              ExecutionContext* context) {
   Prepare(statement, context);
-  return OpenPlan(*statement.plan, context);
+  if (statement.plan->output.empty()) return OpenPlan(*statement.plan, context);
+  return std::make_unique<ResultCursor>(statement, context);
 }
 
 absl::StatusOr<std::unique_ptr<Cursor>> OpenCopyFrom(const PlannedStatement& statement,
@@ -87,7 +147,7 @@ absl::StatusOr<std::unique_ptr<Cursor>> OpenCopyFrom(const PlannedStatement& sta
                                                      ExecutionContext* context) {
   Prepare(statement, context);
   const auto* const insert = std::get_if<InsertPlan>(&statement.plan->node);
-  CHECK(insert != nullptr) << "COPY FROM is an INSERT";
+  if (insert == nullptr) return InternalError("the plan of COPY FROM is not an INSERT");
   return OpenInsert(*insert, OpenOn(*insert->input, std::move(source), context), context);
 }
 

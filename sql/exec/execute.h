@@ -27,9 +27,10 @@
 
 namespace sql {
 
-// At most kBatchRows; an empty one is the end.
+// At most kBatchRows and about kBatchBytes (batch_meter.h); only an empty one is the end.
 using Batch = std::vector<Row>;
 inline constexpr size_t kBatchRows = 1024;
+inline constexpr size_t kBatchBytes = 2 << 20;
 
 class Cursor {
  public:
@@ -88,6 +89,8 @@ struct ExecutionContext {
   uint64_t rows_changed = 0;
   // By Plan::step, for which Open() makes room; null unless somebody wants to know.
   std::vector<StepFigures>* figures = nullptr;
+  // Where changes go. Open() sets it to `rows`, or to DeferredWrites above them.
+  RowAccess* writes = nullptr;
 };
 
 // `statement` and `context` outlive the cursor.

@@ -8,8 +8,10 @@
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
+#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -30,6 +32,7 @@ class Series {
       ASSIGN_OR_RETURN(Datum one, FromText(type, "1", {}));
       arguments.push_back(std::move(one));
     }
+    if (type.id == TypeId::kNumeric) RETURN_IF_ERROR(CheckFinite(arguments));
     ASSIGN_OR_RETURN(const Datum zero, FromText(step_type, "0", {}));
     const int direction = Compare(step_type, arguments[2], zero);
     if (direction == 0) {
@@ -60,10 +63,26 @@ class Series {
     }
     const Datum* const operands[] = {&next_, &step_};
     RETURN_IF_ERROR(add_->evaluate(*add_, Arguments(operands), On(context, nullptr), &next_));
+    // An infinite timestamp or a step such as '1 month -29 days' may never reach the end.
+    const int moved = Compare(type_, next_, *value);
+    if (ascending_ ? moved <= 0 : moved >= 0)
+      return SqlError(sqlstate::kInvalidParameter, "the series does not advance by its step size");
     return true;
   }
 
  private:
+  static absl::Status CheckFinite(const Row& arguments) {
+    constexpr const char* kNames[] = {"start value", "stop value", "step size"};
+    for (size_t i = 0; i < std::size(kNames); ++i) {
+      const Decimal& number = arguments[i].decimal();
+      if (number.is_number()) continue;
+      return SqlError(sqlstate::kInvalidParameter,
+                      absl::StrCat(kNames[i], " cannot be ",
+                                   number.kind() == Decimal::Kind::kNaN ? "NaN" : "infinity"));
+    }
+    return absl::OkStatus();
+  }
+
   static absl::StatusOr<const Function*> FindAddition(const Type& type, const Type& step) {
     for (const Function& function : AllFunctions()) {
       if (function.is_operator && function.name == "+" && function.arguments.size() == 2 &&
@@ -91,13 +110,15 @@ class SeriesCursor final : public Cursor {
     if (!begun_) {
       Row arguments;
       CO_RETURN_IF_ERROR(EvaluateAll(plan_.arguments, &context_, nullptr, &arguments));
-      CO_ASSIGN_OR_RETURN(series_, Series::Make(plan_, std::move(arguments)));
+      CO_ASSIGN_OR_RETURN(series_,
+                          Guarded([&] { return Series::Make(plan_, std::move(arguments)); }));
       begun_ = true;
     }
     Batch batch;
     Datum value;
     while (batch.size() < rows_max_) {
-      CO_ASSIGN_OR_RETURN(const bool there_is, series_.Next(&context_, &value));
+      CO_ASSIGN_OR_RETURN(const bool there_is,
+                          Guarded([&] { return series_.Next(&context_, &value); }));
       if (!there_is) break;
       Row& row = batch.emplace_back();
       row.reserve(2);
@@ -164,7 +185,7 @@ class FunctionCursor final : public MadeRowsCursor {
     CO_RETURN_IF_ERROR(EvaluateAll(plan_.arguments, &context_, nullptr, &arguments));
     std::vector<Row> rows;
     if (plan_.function == "unnest") {
-      rows = Unnest(arguments);
+      CO_RETURN_IF_ERROR(Guarded([&] { rows = Unnest(arguments); }));
     } else if (absl::StrContains(plan_.function, ".")) {
       // It may wait.
       CO_ASSIGN_OR_RETURN(rows, co_await context_.views->Call(plan_.function, std::move(arguments),

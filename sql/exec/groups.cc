@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -50,7 +51,7 @@ absl::Status Groups::Finish(size_t count, Batch* rows) {
   for (const size_t end = finished_ + count; finished_ < end; ++finished_) {
     Row row;
     if (!by_.empty()) row = keys_.TakeKey(finished_);
-    RETURN_IF_ERROR(calls_.Finish(&groups_[finished_], &row));
+    RETURN_IF_ERROR(Guarded([&] { return calls_.Finish(&groups_[finished_], &row); }));
     rows->push_back(std::move(row));
   }
   return absl::OkStatus();

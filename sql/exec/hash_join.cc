@@ -2,10 +2,12 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -95,14 +97,15 @@ class HashJoinCursor final : public Cursor {
     if (!begun_) CO_RETURN_IF_ERROR(co_await Build());
     begun_ = true;
     Batch batch;
-    while (batch.size() < kBatchRows && !left_ended_) {
+    while (!meter_.IsFull(batch) && !left_ended_) {
       if (!in_row_ && next_left_ == left_rows_.size()) {
         CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
         next_left_ = 0;
         left_ended_ = left_rows_.empty();
         continue;
       }
-      CO_RETURN_IF_ERROR(plan_.kind == JoinKind::kNullAnti ? JoinNullAnti(&batch) : Join(&batch));
+      CO_RETURN_IF_ERROR(Guarded(
+          [&] { return plan_.kind == JoinKind::kNullAnti ? JoinNullAnti(&batch) : Join(&batch); }));
     }
     if (left_ended_ && joined_.keeps_unmatched_right()) AddUnmatched(&batch);
     co_return batch;
@@ -113,7 +116,8 @@ class HashJoinCursor final : public Cursor {
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
       if (batch.empty()) break;
-      for (Row& row : batch) CO_RETURN_IF_ERROR(built_.Add(std::move(row)));
+      for (Row& row : batch)
+        CO_RETURN_IF_ERROR(Guarded([&] { return built_.Add(std::move(row)); }));
     }
     if (joined_.keeps_unmatched_right()) matched_.resize(built_.size());
     const bool needs_right = plan_.kind == JoinKind::kInner || plan_.kind == JoinKind::kSemi;
@@ -132,7 +136,7 @@ class HashJoinCursor final : public Cursor {
     }
     for (; candidate_ != BuiltRows::kNone && !joined_.decided();
          candidate_ = built_.next(candidate_)) {
-      if (batch->size() == kBatchRows) return absl::OkStatus();
+      if (meter_.IsFull(*batch)) return absl::OkStatus();
       ASSIGN_OR_RETURN(const bool matches, joined_.Show(built_.row(candidate_), batch));
       if (matches && !matched_.empty()) matched_[candidate_] = true;
     }
@@ -174,7 +178,7 @@ class HashJoinCursor final : public Cursor {
   }
 
   void AddUnmatched(Batch* batch) {
-    for (; next_unmatched_ < matched_.size() && batch->size() < kBatchRows; ++next_unmatched_) {
+    for (; next_unmatched_ < matched_.size() && !meter_.IsFull(*batch); ++next_unmatched_) {
       if (matched_[next_unmatched_]) continue;
       batch->push_back(joined_.WithoutLeft(built_.row(next_unmatched_)));
     }
@@ -188,6 +192,7 @@ class HashJoinCursor final : public Cursor {
   BuiltRows built_;
   std::vector<bool> matched_;  // By right row; of RIGHT and FULL only.
   JoinedRows joined_;
+  BatchMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;

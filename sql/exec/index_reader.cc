@@ -88,6 +88,12 @@ Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRa
   co_return page;
 }
 
+Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {
+  Found found{.keys = std::exchange(unfollowed_entries_, {}), .rows = {}};
+  CO_RETURN_IF_ERROR(co_await Follow(std::exchange(unfollowed_rows_, {}), &found));
+  co_return found;
+}
+
 absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
                               std::vector<txn::Key>* row_keys) const {
   if (covers_ || filters_entries_) {
@@ -109,7 +115,8 @@ absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
 
 Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* found) {
   size_t kept = 0;
-  for (size_t begin = 0; begin < row_keys.size();) {
+  size_t begin = 0;
+  for (size_t fetched = 0; begin < row_keys.size() && fetched < kBatchBytes;) {
     const size_t end = std::min(row_keys.size(), begin + fetch_rows_);
     std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
                                row_keys.begin() + static_cast<ptrdiff_t>(end));
@@ -139,7 +146,11 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
     const size_t mean = std::max<size_t>(1, bytes / (end - begin));
     fetch_rows_ = std::clamp<size_t>(kFetchBytes / mean, 1, kBatchRows);
     begin = end;
+    fetched += bytes;
   }
+  const auto followed = static_cast<ptrdiff_t>(begin);
+  unfollowed_entries_.assign(found->keys.begin() + followed, found->keys.end());
+  unfollowed_rows_.assign(row_keys.begin() + followed, row_keys.end());
   found->keys.resize(kept);
   co_return absl::OkStatus();
 }

@@ -44,6 +44,11 @@ class IndexReader {
   runtime::Task<absl::StatusOr<Page>> Scan(std::vector<txn::KeyRange> ranges, bool backward,
                                            size_t rows_max);
 
+  // Small entries can lead to large rows, so Get() and Scan() stop following them at about
+  // kBatchBytes. More() gives the next part. All parts must be taken before another read begins.
+  bool has_more() const { return !unfollowed_rows_.empty(); }
+  runtime::Task<absl::StatusOr<Found>> More();
+
  private:
   // Adds the entry's row, if the entry has all of it, or else the key to look for.
   absl::Status Add(txn::Key key, std::string value, Found* found,
@@ -59,6 +64,9 @@ class IndexReader {
   std::optional<IndexCodec> rows_codec_;  // Unless it covers.
   bool filters_entries_ = false;          // The filter needs no more than the entries have.
   size_t fetch_rows_;
+  // Keys of the entries that More() has yet to follow, and of their rows.
+  std::vector<txn::Key> unfollowed_entries_;
+  std::vector<txn::Key> unfollowed_rows_;
   txn::RowProgramPtr filter_at_shards_;  // Null: there is none, or it has to be applied here.
 };
 

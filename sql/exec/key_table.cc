@@ -2,9 +2,10 @@
 
 #include <algorithm>
 
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
+#include "sql/expression/value_budget.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -22,10 +23,12 @@ std::vector<Type> TypesOf(const std::vector<OutputColumn>& columns) {
 
 absl::Status EvaluateAll(const std::vector<ExpressionPtr>& expressions,
                          const ExecutionContext* context, const Row* row, Row* values) {
+  ValueBudget budget;
   values->clear();
   values->reserve(expressions.size());
   for (const ExpressionPtr& expression : expressions) {
     ASSIGN_OR_RETURN(Datum value, Evaluate(*expression, On(context, row)));
+    if (!budget.Add(value)) return ValueBudget::Exceeded();
     values->push_back(std::move(value));
   }
   return absl::OkStatus();
@@ -41,7 +44,7 @@ absl::StatusOr<KeyTable::Added> KeyTable::Add(Row* key) {
   // With its places in the table and in the list.
   constexpr size_t kOverhead = 2 * (sizeof(size_t) + sizeof(uint32_t));
   RETURN_IF_ERROR(memory_.Take(BytesOf(*key) + kOverhead));
-  CHECK(keys_.size() < kNone) << "more keys than a table numbers";
+  if (keys_.size() >= kNone) return InternalError("a hash table has too many keys");
   const auto number = static_cast<uint32_t>(keys_.size());
   const auto [first, is_new] = first_.try_emplace(hash, number);
   next_.push_back(is_new ? kNone : std::exchange(first->second, number));

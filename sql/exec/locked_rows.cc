@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -21,8 +21,10 @@ Task<absl::Status> LockedRows::Read(std::vector<txn::Key> keys) {
 
 const std::optional<std::string>& LockedRows::At(const txn::Key& key) const {
   const auto found = known_.find(key);
-  CHECK(found != known_.end()) << "a key was not read before it is written";
-  return found->second;
+  if (found != known_.end()) return found->second;
+  BrokenInvariant("a key was not read before it is written");
+  static const std::optional<std::string> kNoRow;
+  return kNoRow;
 }
 
 void LockedRows::NoteWrite(const txn::Key& key, bool exists) {

@@ -22,7 +22,7 @@ class LockedRows {
 
   // Reads those that it does not know yet.
   runtime::Task<absl::Status> Read(std::vector<txn::Key> keys);
-  // None: there is no such row. CHECKs that the key was read.
+  // None: there is no such row. The key must have been read.
   const std::optional<std::string>& At(const txn::Key& key) const;
   // Notes what the caller writes: whether there is a row from now on.
   void NoteWrite(const txn::Key& key, bool exists);

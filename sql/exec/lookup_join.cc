@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/index_reader.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -79,7 +81,7 @@ class LookupJoinCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    while (batch.size() < kBatchRows) {
+    while (!meter_.IsFull(batch)) {
       if (!in_row_ && next_left_ == group_end_) {
         // What there is goes up before more is read.
         if (!batch.empty()) break;
@@ -104,6 +106,7 @@ class LookupJoinCursor final : public Cursor {
   Task<absl::Status> NextGroup();
   Task<absl::Status> LookUpPoints();
   Task<absl::Status> LookUpRanges();
+  Task<absl::Status> AddRemaining();
   absl::Status Join(Batch* batch);
 
   const CursorPtr left_;
@@ -111,6 +114,7 @@ class LookupJoinCursor final : public Cursor {
   IndexReader reader_;
   FoundRows found_;
   JoinedRows joined_;
+  BatchMeter meter_;
 
   Batch left_rows_;
   size_t next_left_ = 0;
@@ -147,7 +151,8 @@ Task<absl::Status> LookupJoinCursor::LookUpPoints() {
   std::vector<txn::Key> keys;
   for (size_t left = next_left_; left < group_end_; ++left) {
     const size_t before = keys.size();
-    CO_RETURN_IF_ERROR(reader_.spans().AddPoints(On(&context_, &left_rows_[left]), &keys));
+    CO_RETURN_IF_ERROR(Guarded(
+        [&] { return reader_.spans().AddPoints(On(&context_, &left_rows_[left]), &keys); }));
     std::sort(keys.begin() + static_cast<ptrdiff_t>(before), keys.end());
     keys.erase(std::unique(keys.begin() + static_cast<ptrdiff_t>(before), keys.end()), keys.end());
     for (size_t i = before; i < keys.size(); ++i) {
@@ -158,14 +163,17 @@ Task<absl::Status> LookupJoinCursor::LookUpPoints() {
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   if (keys.empty()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(std::move(keys)));
-  co_return found_.Add(std::move(found));
+  CO_RETURN_IF_ERROR(found_.Add(std::move(found)));
+  if (reader_.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining());
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> LookupJoinCursor::LookUpRanges() {
   std::vector<txn::KeyRange> all;
   for (size_t left = next_left_; left < group_end_; ++left) {
     std::vector<txn::KeyRange> ranges;
-    CO_RETURN_IF_ERROR(reader_.spans().AddRanges(On(&context_, &left_rows_[left]), &ranges));
+    CO_RETURN_IF_ERROR(Guarded(
+        [&] { return reader_.spans().AddRanges(On(&context_, &left_rows_[left]), &ranges); }));
     Unite(&ranges);
     for (txn::KeyRange& range : ranges) {
       all.push_back(range);
@@ -184,8 +192,17 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges() {
                         co_await reader_.Scan(std::move(some), false, kBatchRows));
     std::move(page.rest.begin(), page.rest.end(), std::back_inserter(all));
     CO_RETURN_IF_ERROR(found_.Add(std::move(page.found)));
+    if (reader_.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining());
   }
   found_.Sort();
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> LookupJoinCursor::AddRemaining() {
+  while (reader_.has_more()) {
+    CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
+    CO_RETURN_IF_ERROR(found_.Add(std::move(found)));
+  }
   co_return absl::OkStatus();
 }
 
@@ -202,7 +219,7 @@ absl::Status LookupJoinCursor::Join(Batch* batch) {
       lookup.end = lookup.range.end.empty() ? found_.size() : found_.LowerBound(lookup.range.end);
     }
     for (; lookup.begin < lookup.end && !joined_.decided(); ++lookup.begin) {
-      if (batch->size() == kBatchRows) return absl::OkStatus();
+      if (meter_.IsFull(*batch)) return absl::OkStatus();
       RETURN_IF_ERROR(joined_.Show(found_.row(lookup.begin), batch).status());
     }
   }

@@ -2,10 +2,12 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -16,8 +18,12 @@ namespace {
 // One side, row by row, with its keys.
 class SortedInput {
  public:
-  SortedInput(const Plan& plan, const std::vector<ExpressionPtr>* keys, ExecutionContext* context)
-      : input_(OpenPlan(plan, context)), keys_(*keys), context_(*context) {}
+  SortedInput(const Plan& plan, const std::vector<ExpressionPtr>* keys, std::vector<Type> types,
+              ExecutionContext* context)
+      : input_(OpenPlan(plan, context)),
+        keys_(*keys),
+        types_(std::move(types)),
+        context_(*context) {}
 
   // Whether Fetch() has to be awaited before there is a row, or the end.
   bool needs_rows() const { return next_ == rows_.size() && !ended_; }
@@ -39,11 +45,17 @@ class SortedInput {
  private:
   absl::Status EvaluateKey() {
     if (next_ == rows_.size()) return absl::OkStatus();
-    return EvaluateAll(keys_, &context_, &rows_[next_], &key_);
+    RETURN_IF_ERROR(EvaluateAll(keys_, &context_, &rows_[next_], &key_));
+    // The join compares keys between waits, where no guard can stand.
+    for (size_t i = 0; i < key_.size(); ++i) {
+      if (!IsHeldAs(types_[i], key_[i])) return InternalError("a join key has an unexpected type");
+    }
+    return absl::OkStatus();
   }
 
   const CursorPtr input_;
   const std::vector<ExpressionPtr>& keys_;
+  const std::vector<Type> types_;  // By which the keys are compared.
   const ExecutionContext& context_;
   Batch rows_;
   size_t next_ = 0;
@@ -55,15 +67,15 @@ class MergeJoinCursor final : public Cursor {
  public:
   MergeJoinCursor(const MergeJoinPlan* plan, ExecutionContext* context)
       : plan_(*plan),
-        left_(*plan->left, &plan->left_keys, context),
-        right_(*plan->right, &plan->right_keys, context),
+        left_(*plan->left, &plan->left_keys, TypesOf(plan->left_keys), context),
+        right_(*plan->right, &plan->right_keys, TypesOf(plan->left_keys), context),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
         memory_(context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    while (batch.size() < kBatchRows) {
+    while (!meter_.IsFull(batch)) {
       if (!in_row_) {
         if (left_.needs_rows()) CO_RETURN_IF_ERROR(co_await left_.Fetch());
         if (left_.ended()) break;
@@ -110,7 +122,7 @@ class MergeJoinCursor final : public Cursor {
   // One left row, or as much of it as the batch has room for.
   absl::Status Join(Batch* batch) {
     for (; matches_ && candidate_ < group_.size(); ++candidate_) {
-      if (batch->size() == kBatchRows) return absl::OkStatus();
+      if (meter_.IsFull(*batch)) return absl::OkStatus();
       RETURN_IF_ERROR(joined_.Show(group_[candidate_], batch).status());
     }
     in_row_ = false;
@@ -122,6 +134,7 @@ class MergeJoinCursor final : public Cursor {
   SortedInput left_;
   SortedInput right_;
   JoinedRows joined_;
+  BatchMeter meter_;
   // The right rows of `key_`, the last that a left row had.
   std::vector<Row> group_;
   Row key_;

@@ -6,9 +6,9 @@
 #include "sql/exec/constraints.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/on_conflict.h"
-#include "sql/exec/projection.h"
 #include "sql/exec/step.h"
 #include "sql/exec/table_writer.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -35,7 +35,6 @@ class InsertCursor final : public Cursor {
         input_(std::move(input)),
         context_(*context),
         constraints_(plan->table, &plan->checks, context),
-        returning_(&plan->returning, context),
         memory_(context) {
     if (plan->conflict) {
       on_conflict_.emplace(plan, &constraints_, context);
@@ -50,11 +49,11 @@ class InsertCursor final : public Cursor {
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await NextProposed());
       if (batch.empty()) co_return batch;
-      for (const Row& row : batch) CO_RETURN_IF_ERROR(constraints_.Check(row));
+      for (const Row& row : batch)
+        CO_RETURN_IF_ERROR(Guarded([&] { return constraints_.Check(row); }));
       CO_RETURN_IF_ERROR(co_await Write(&batch));
       context_.rows_changed += batch.size();
       if (batch.empty() || plan_.returning.empty()) continue;
-      CO_RETURN_IF_ERROR(returning_.Apply(&batch));
       co_return batch;
     }
   }
@@ -89,7 +88,6 @@ class InsertCursor final : public Cursor {
   const CursorPtr input_;
   ExecutionContext& context_;
   const RowConstraints constraints_;
-  const Projection returning_;
   std::optional<OnConflict> on_conflict_;  // Or the other.
   std::optional<TableWriter> writer_;
   bool begun_ = false;
@@ -101,7 +99,8 @@ class InsertCursor final : public Cursor {
 }  // namespace
 
 CursorPtr OpenInsert(const InsertPlan& node, CursorPtr input, ExecutionContext* context) {
-  return std::make_unique<InsertCursor>(&node, std::move(input), context);
+  return OpenReturning(&node.returning,
+                       std::make_unique<InsertCursor>(&node, std::move(input), context), context);
 }
 CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context) {
   return OpenInsert(node, OpenPlan(*node.input, context), context);

@@ -9,9 +9,9 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/constraints.h"
 #include "sql/exec/memory_hold.h"
-#include "sql/exec/projection.h"
 #include "sql/exec/step.h"
 #include "sql/exec/table_writer.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -37,6 +37,7 @@ class ChangedRows {
     }
   }
 
+  absl::Status Take(const Datum& value) { return memory_.Take(value.bytes()); }
   absl::Status Take(const Row& row) { return memory_.Take(BytesOf(row)); }
 
  private:
@@ -51,7 +52,6 @@ class UpdateCursor final : public Cursor {
         context_(*context),
         changed_(plan->input.get(), context),
         constraints_(plan->table, &plan->checks, context),
-        returning_(&plan->returning, context),
         writer_(plan->table, &plan->columns, context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -61,9 +61,7 @@ class UpdateCursor final : public Cursor {
       done_ = true;
     }
     if (plan_.returning.empty()) co_return Batch();
-    Batch batch = TakeBatch(&rows_, &next_);
-    CO_RETURN_IF_ERROR(returning_.Apply(&batch));
-    co_return batch;
+    co_return TakeBatch(&rows_, &next_);
   }
 
  private:
@@ -75,13 +73,14 @@ class UpdateCursor final : public Cursor {
     for (Row& row : rows_) {
       for (size_t i = 0; i < values.size(); ++i) {
         CO_ASSIGN_OR_RETURN(values[i], Evaluate(*plan_.values[i], On(&context_, &row)));
+        CO_RETURN_IF_ERROR(changed_.Take(values[i]));
       }
       if (writer_.needs_old_rows()) {
         old_rows.emplace_back(row.begin(), row.begin() + width);
         CO_RETURN_IF_ERROR(changed_.Take(old_rows.back()));
       }
       for (size_t i = 0; i < values.size(); ++i) row[plan_.columns[i]] = std::move(values[i]);
-      CO_RETURN_IF_ERROR(constraints_.Check(row));
+      CO_RETURN_IF_ERROR(Guarded([&] { return constraints_.Check(row); }));
     }
     std::vector<TableWriter::Change> changes;
     changes.reserve(rows_.size());
@@ -97,7 +96,6 @@ class UpdateCursor final : public Cursor {
   ExecutionContext& context_;
   ChangedRows changed_;
   const RowConstraints constraints_;
-  const Projection returning_;
   TableWriter writer_;
   bool done_ = false;
   std::vector<Row> rows_;
@@ -110,7 +108,6 @@ class DeleteCursor final : public Cursor {
       : plan_(*plan),
         context_(*context),
         changed_(plan->input.get(), context),
-        returning_(&plan->returning, context),
         writer_(plan->table, nullptr, context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -124,16 +121,13 @@ class DeleteCursor final : public Cursor {
       done_ = true;
     }
     if (plan_.returning.empty()) co_return Batch();
-    Batch batch = TakeBatch(&rows_, &next_);
-    CO_RETURN_IF_ERROR(returning_.Apply(&batch));
-    co_return batch;
+    co_return TakeBatch(&rows_, &next_);
   }
 
  private:
   const DeletePlan& plan_;
   ExecutionContext& context_;
   ChangedRows changed_;
-  const Projection returning_;
   TableWriter writer_;
   bool done_ = false;
   std::vector<Row> rows_;
@@ -143,10 +137,10 @@ class DeleteCursor final : public Cursor {
 }  // namespace
 
 CursorPtr OpenStep(const UpdatePlan& node, ExecutionContext* context) {
-  return std::make_unique<UpdateCursor>(&node, context);
+  return OpenReturning(&node.returning, std::make_unique<UpdateCursor>(&node, context), context);
 }
 CursorPtr OpenStep(const DeletePlan& node, ExecutionContext* context) {
-  return std::make_unique<DeleteCursor>(&node, context);
+  return OpenReturning(&node.returning, std::make_unique<DeleteCursor>(&node, context), context);
 }
 
 }  // namespace sql

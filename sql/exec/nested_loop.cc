@@ -2,9 +2,11 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -25,14 +27,14 @@ class NestedLoopCursor final : public Cursor {
     if (!begun_) CO_RETURN_IF_ERROR(co_await ReadRight());
     begun_ = true;
     Batch batch;
-    while (batch.size() < kBatchRows && !left_ended_) {
+    while (!meter_.IsFull(batch) && !left_ended_) {
       if (!in_row_ && next_left_ == left_rows_.size()) {
         CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
         next_left_ = 0;
         left_ended_ = left_rows_.empty();
         continue;
       }
-      CO_RETURN_IF_ERROR(Join(&batch));
+      CO_RETURN_IF_ERROR(Guarded([&] { return Join(&batch); }));
     }
     if (left_ended_ && joined_.keeps_unmatched_right()) AddUnmatched(&batch);
     co_return batch;
@@ -58,7 +60,7 @@ class NestedLoopCursor final : public Cursor {
     if (!in_row_) candidate_ = 0;
     in_row_ = true;
     for (; candidate_ < rows_.size() && !joined_.decided(); ++candidate_) {
-      if (batch->size() == kBatchRows) return absl::OkStatus();
+      if (meter_.IsFull(*batch)) return absl::OkStatus();
       ASSIGN_OR_RETURN(const bool matches, joined_.Show(rows_[candidate_], batch));
       if (matches) matched_[candidate_] = true;
     }
@@ -68,7 +70,7 @@ class NestedLoopCursor final : public Cursor {
   }
 
   void AddUnmatched(Batch* batch) {
-    for (; next_unmatched_ < rows_.size() && batch->size() < kBatchRows; ++next_unmatched_) {
+    for (; next_unmatched_ < rows_.size() && !meter_.IsFull(*batch); ++next_unmatched_) {
       if (!matched_[next_unmatched_]) batch->push_back(joined_.WithoutLeft(rows_[next_unmatched_]));
     }
   }
@@ -79,6 +81,7 @@ class NestedLoopCursor final : public Cursor {
   std::vector<Row> rows_;
   std::vector<bool> matched_;
   JoinedRows joined_;
+  BatchMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -73,7 +74,7 @@ Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
 
 Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
   CO_RETURN_IF_ERROR(co_await writer_.ReadConflicts(rows));
-  CO_ASSIGN_OR_RETURN(Decision decision, Decide(std::move(*rows)));
+  CO_ASSIGN_OR_RETURN(Decision decision, Guarded([&] { return Decide(std::move(*rows)); }));
   rows->clear();
   std::vector<Row> existing;
   if (!decision.refused.empty()) {
@@ -89,8 +90,9 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
       continue;
     }
     const size_t i = updates++;
-    CO_ASSIGN_OR_RETURN(std::optional<Row> updated,
-                        Updated(existing[i], std::move(decision.refused[i])));
+    CO_ASSIGN_OR_RETURN(std::optional<Row> updated, Guarded([&] {
+                          return Updated(existing[i], std::move(decision.refused[i]));
+                        }));
     if (!updated) continue;
     CO_RETURN_IF_ERROR(NoteWritten(decision.refused_by[i]));
     rows->push_back(*std::move(updated));

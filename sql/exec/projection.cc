@@ -3,7 +3,10 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/step.h"
+#include "sql/expression/value_budget.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -29,15 +32,19 @@ Projection::Projection(const std::vector<ExpressionPtr>* expressions,
 
 absl::Status Projection::Apply(Row* row) const {
   if (keeps_all_ && row->size() == expressions_.size()) return absl::OkStatus();
+  ValueBudget budget;
   Row made(expressions_.size());
   for (const size_t i : computed_) {
     ASSIGN_OR_RETURN(made[i], Evaluate(*expressions_[i], On(&context_, row)));
+    if (!budget.Add(made[i])) return ValueBudget::Exceeded();
   }
   for (const Column& column : columns_) {
+    if (column.from >= row->size()) return InternalError("a projected column is missing");
     Datum& value = (*row)[column.from];
     if (column.last) {
       made[column.to] = std::move(value);
     } else {
+      if (!budget.Add(value)) return ValueBudget::Exceeded();
       made[column.to] = value;
     }
   }
@@ -45,21 +52,23 @@ absl::Status Projection::Apply(Row* row) const {
   return absl::OkStatus();
 }
 
-absl::Status Projection::Apply(Batch* rows) const {
-  for (Row& row : *rows) RETURN_IF_ERROR(Apply(&row));
-  return absl::OkStatus();
-}
-
 namespace {
 
 class ProjectCursor final : public Cursor {
  public:
-  ProjectCursor(const ProjectPlan* plan, CursorPtr input, const ExecutionContext* context)
-      : projection_(&plan->expressions, context), input_(std::move(input)) {}
+  ProjectCursor(const std::vector<ExpressionPtr>* expressions, CursorPtr input,
+                const ExecutionContext* context)
+      : projection_(expressions, context), input_(std::move(input)) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-    CO_RETURN_IF_ERROR(projection_.Apply(&batch));
+    Batch batch = std::exchange(rest_, {});
+    if (batch.empty()) {
+      CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
+    }
+    size_t done = 0;
+    for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done)
+      CO_RETURN_IF_ERROR(projection_.Apply(&batch[done]));
+    rest_ = SplitBatch(&batch, done);
     co_return batch;
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
@@ -67,12 +76,18 @@ class ProjectCursor final : public Cursor {
  private:
   const Projection projection_;
   const CursorPtr input_;
+  Batch rest_;  // Input rows for which the last batch had no room.
 };
 
 }  // namespace
 
 CursorPtr OpenProject(const ProjectPlan& node, CursorPtr input, ExecutionContext* context) {
-  return std::make_unique<ProjectCursor>(&node, std::move(input), context);
+  return std::make_unique<ProjectCursor>(&node.expressions, std::move(input), context);
+}
+CursorPtr OpenReturning(const std::vector<ExpressionPtr>* returning, CursorPtr change,
+                        ExecutionContext* context) {
+  if (returning->empty()) return change;
+  return std::make_unique<ProjectCursor>(returning, std::move(change), context);
 }
 CursorPtr OpenStep(const ProjectPlan& node, ExecutionContext* context) {
   return OpenProject(node, OpenPlan(*node.input, context), context);

@@ -21,7 +21,6 @@ class Projection {
 
   // Replaces `*row` by the new one.
   absl::Status Apply(Row* row) const;
-  absl::Status Apply(Batch* rows) const;
 
  private:
   // An expression that is a column.

@@ -4,9 +4,11 @@
 
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -32,7 +34,7 @@ class RecursionCursor final : public Cursor {
         CO_RETURN_IF_ERROR(co_await BeginRound());
         continue;
       }
-      CO_RETURN_IF_ERROR(Keep(&batch));
+      CO_RETURN_IF_ERROR(Guarded([&] { return Keep(&batch); }));
       if (!batch.empty()) co_return batch;
     }
   }
@@ -88,10 +90,9 @@ class WorkingTableCursor final : public Cursor {
       : rows_(*context->working_tables[plan->table]) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    const size_t end = std::min(rows_.size(), next_ + kBatchRows);
-    Batch batch(rows_.begin() + static_cast<ptrdiff_t>(next_),
-                rows_.begin() + static_cast<ptrdiff_t>(end));
-    next_ = end;
+    Batch batch;
+    BatchMeter meter;
+    while (next_ < rows_.size() && !meter.IsFull(batch)) batch.push_back(rows_[next_++]);
     co_return batch;
   }
 

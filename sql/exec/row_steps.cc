@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/step.h"
+#include "sql/expression/value_budget.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -23,12 +26,20 @@ absl::Status KeepWhere(const Expression& condition, const ExecutionContext* cont
   return absl::OkStatus();
 }
 
+Batch SplitBatch(Batch* rows, size_t first) {
+  Batch rest(std::make_move_iterator(rows->begin() + static_cast<ptrdiff_t>(first)),
+             std::make_move_iterator(rows->end()));
+  rows->resize(first);
+  return rest;
+}
+
 Batch TakeBatch(std::vector<Row>* rows, size_t* next) {
-  const auto first = rows->begin() + static_cast<ptrdiff_t>(*next);
-  const size_t count = std::min(kBatchRows, rows->size() - *next);
-  *next += count;
-  return Batch(std::make_move_iterator(first),
-               std::make_move_iterator(first + static_cast<ptrdiff_t>(count)));
+  Batch batch;
+  batch.reserve(std::min(kBatchRows, rows->size() - *next));
+  BatchMeter meter;
+  while (*next < rows->size() && !meter.IsFull(batch))
+    batch.push_back(std::move((*rows)[(*next)++]));
+  return batch;
 }
 
 namespace {
@@ -40,6 +51,7 @@ absl::StatusOr<std::optional<uint64_t>> CountOf(const ExpressionPtr& count,
   if (count == nullptr) return std::nullopt;
   ASSIGN_OR_RETURN(const Datum value, Evaluate(*count, On(context, nullptr)));
   if (value.is_null()) return std::nullopt;
+  if (!IsHeldAs(kBigintType, value)) return InternalError("a row count is not an integer");
   if (value.integer() < 0) {
     return SqlError(sqlstate, absl::StrCat(name, " must not be negative"), count->position);
   }
@@ -53,11 +65,13 @@ class ValuesCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    for (; next_ < plan_.rows.size() && batch.size() < kBatchRows; ++next_) {
+    for (BatchMeter meter; next_ < plan_.rows.size() && !meter.IsFull(batch); ++next_) {
       Row& row = batch.emplace_back();
+      ValueBudget budget;
       row.reserve(plan_.rows[next_].size());
       for (const ExpressionPtr& expression : plan_.rows[next_]) {
         CO_ASSIGN_OR_RETURN(Datum value, Evaluate(*expression, On(&context_, nullptr)));
+        if (!budget.Add(value)) co_return ValueBudget::Exceeded();
         row.push_back(std::move(value));
       }
     }

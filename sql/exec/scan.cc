@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/index_reader.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -21,9 +22,9 @@ class ScanCursor final : public Cursor {
       : plan_(*plan), context_(*context), reader_(plan, context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!begun_) CO_RETURN_IF_ERROR(Begin());
-    while (left_ > 0 && next_ < points_.size() + ranges_.size()) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await (points_.empty() ? NextPage() : NextPoints()));
+    if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    while (left_ > 0 && (reader_.has_more() || next_ < points_.size() + ranges_.size())) {
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await Read());
       if (batch.size() > left_) batch.resize(left_);
       left_ -= batch.size();
       if (!batch.empty()) co_return batch;
@@ -34,6 +35,14 @@ class ScanCursor final : public Cursor {
 
  private:
   absl::Status Begin();
+  Task<absl::StatusOr<Batch>> Read() {
+    if (reader_.has_more()) return RestOfRead();
+    return points_.empty() ? NextPage() : NextPoints();
+  }
+  Task<absl::StatusOr<Batch>> RestOfRead() {
+    CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
+    co_return std::move(found.rows);
+  }
   Task<absl::StatusOr<Batch>> NextPoints();
   Task<absl::StatusOr<Batch>> NextPage();
 

@@ -5,13 +5,13 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/exec/program_coding.h"
 #include "sql/exec/step.h"
 #include "sql/plan/attribute.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -27,7 +27,10 @@ std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* ta
   while (table != nullptr) {
     const auto found = std::lower_bound(catalog.tables().begin(), catalog.tables().end(), table->id,
                                         [](const auto& one, TableId id) { return one->id < id; });
-    CHECK(found != catalog.tables().end()) << "a plan reads a table of another catalog";
+    if (found == catalog.tables().end()) {
+      BrokenInvariant("a plan reads a table of another catalog");
+      break;
+    }
     tables.push_back(*found);
     table = table->interleave_in ? catalog.FindTable(*table->interleave_in) : nullptr;
   }
@@ -181,13 +184,18 @@ std::vector<txn::ScannedRow> ScanProgram::Run(std::vector<txn::ScannedRow> rows)
   MemoryBudget memory(kMemoryMax);
   const ExecutionContext context{.memory = &memory};
   Groups groups(&parts_.by, &parts_.calls, &context);
-  const absl::Status added = AddAll(rows, &groups);
+  std::vector<Row> sums;
+  const absl::Status added = Guarded([&]() -> absl::Status {
+    RETURN_IF_ERROR(AddAll(rows, &groups));
+    sums = groups.Save();
+    return absl::OkStatus();
+  });
   rows.clear();
   if (!added.ok()) {
     rows.push_back({.key = {}, .value = WriteError(added)});
     return rows;
   }
-  for (const Row& row : groups.Save()) rows.push_back({.key = {}, .value = WriteSums(row)});
+  for (const Row& row : sums) rows.push_back({.key = {}, .value = WriteSums(row)});
   return rows;
 }
 
@@ -287,7 +295,7 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
 }
 
 absl::StatusOr<txn::RowProgramPtr> ScanProgram::Read(absl::string_view bytes) {
-  ASSIGN_OR_RETURN(Parts parts, ReadParts(bytes));
+  ASSIGN_OR_RETURN(Parts parts, Guarded([&] { return ReadParts(bytes); }));
   if (!parts.sums && parts.filter == nullptr) return Garbage();
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
 }

@@ -7,6 +7,7 @@
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/row_order.h"
 #include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -35,6 +36,7 @@ class SortCursor final : public Cursor {
 
  private:
   Task<absl::Status> ReadAll();
+  absl::Status Add(Batch batch);
   void KeepFirst();
 
   const SortPlan& plan_;
@@ -56,16 +58,20 @@ Task<absl::Status> SortCursor::ReadAll() {
   while (wanted_ > 0) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
     if (batch.empty()) break;
-    for (Row& row : batch) {
-      CO_RETURN_IF_ERROR(order_.AddKeys(&row));
-      if (kept_ == wanted_ && order_.Compare(row, rows_[kept_ - 1]) >= 0) continue;
-      CO_RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
-      rows_.push_back(std::move(row));
-    }
-    if (rows_.size() / 2 > wanted_ && rows_.size() > kBatchRows) KeepFirst();
+    CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::move(batch)); }));
   }
-  KeepFirst();
-  co_return absl::OkStatus();
+  co_return Guarded([&] { KeepFirst(); });
+}
+
+absl::Status SortCursor::Add(Batch batch) {
+  for (Row& row : batch) {
+    RETURN_IF_ERROR(order_.AddKeys(&row));
+    if (kept_ == wanted_ && order_.Compare(row, rows_[kept_ - 1]) >= 0) continue;
+    RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
+    rows_.push_back(std::move(row));
+  }
+  if (rows_.size() / 2 > wanted_ && rows_.size() > kBatchRows) KeepFirst();
+  return absl::OkStatus();
 }
 
 void SortCursor::KeepFirst() {

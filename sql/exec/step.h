@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "sql/exec/execute.h"
@@ -51,6 +52,10 @@ CursorPtr OpenFilter(const FilterPlan& node, CursorPtr input, ExecutionContext* 
 CursorPtr OpenProject(const ProjectPlan& node, CursorPtr input, ExecutionContext* context);
 CursorPtr OpenInsert(const InsertPlan& node, CursorPtr input, ExecutionContext* context);
 
+// A RETURNING list on the rows that `change` gives; `change` itself if the list is empty.
+CursorPtr OpenReturning(const std::vector<ExpressionPtr>* returning, CursorPtr change,
+                        ExecutionContext* context);
+
 // Where expressions of the statement find their values; `row` may be null.
 inline Evaluation On(const ExecutionContext* context, const Row* row) {
   return {.row = row,
@@ -65,6 +70,9 @@ absl::StatusOr<std::optional<uint64_t>> LimitOf(const ExpressionPtr& limit,
 
 // Drops the rows for which `condition` does not hold.
 absl::Status KeepWhere(const Expression& condition, const ExecutionContext* context, Batch* rows);
+
+// Removes the rows from `first` on and returns them.
+Batch SplitBatch(Batch* rows, size_t first);
 
 // The rows from `*next` on as a batch, moved out of `rows`; `*next` goes on.
 Batch TakeBatch(std::vector<Row>* rows, size_t* next);

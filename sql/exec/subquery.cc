@@ -1,8 +1,10 @@
 // Subqueries: plans that are run for each row of an input, with variables that are set from it.
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
@@ -29,8 +31,13 @@ class SubqueryCursor final : public Cursor {
       : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-    for (Row& row : batch) {
+    Batch batch = std::exchange(rest_, {});
+    if (batch.empty()) {
+      CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
+    }
+    size_t done = 0;
+    for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done) {
+      Row& row = batch[done];
       // What depends on nothing is the same for all rows.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
@@ -38,6 +45,7 @@ class SubqueryCursor final : public Cursor {
       }
       row.push_back(*value_);
     }
+    rest_ = SplitBatch(&batch, done);
     co_return batch;
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
@@ -88,6 +96,7 @@ class SubqueryCursor final : public Cursor {
   const CursorPtr input_;
   ExecutionContext& context_;
   std::optional<Datum> value_;  // Of the last run.
+  Batch rest_;                  // Input rows for which the last batch had no room.
 };
 
 class LateralJoinCursor final : public Cursor {
@@ -101,7 +110,8 @@ class LateralJoinCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    while (batch.size() < kBatchRows) {
+    const size_t rows_max = std::exchange(expected_, kBatchRows);
+    while (!meter_.IsFull(batch) && batch.size() < rows_max) {
       if (subquery_ == nullptr) {
         if (next_left_ == left_rows_.size()) {
           // What there is goes up before more is read.
@@ -127,18 +137,23 @@ class LateralJoinCursor final : public Cursor {
     }
     co_return batch;
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
+  void Expect(size_t rows) override {
+    expected_ = std::max<size_t>(rows, 1);
+    input_->Expect(rows);
+  }
 
  private:
   const LateralJoinPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
   JoinedRows joined_;
+  BatchMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   CursorPtr subquery_;  // Of the left row that is not done yet.
   Batch right_rows_;
   size_t next_right_ = 0;
+  size_t expected_ = kBatchRows;  // In the next batch.
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/constraints.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -14,7 +15,7 @@ using runtime::Task;
 
 TableWriter::TableWriter(const Table* table, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
-    : table_(*table), context_(*context), locked_(context->rows) {
+    : table_(*table), context_(*context), locked_(context->writes) {
   parts_.reserve(table_.indexes.size());
   for (const Index& index : table_.indexes) {
     Part& part = parts_.emplace_back(Part{.index = &index,
@@ -73,25 +74,27 @@ void TableWriter::AddEntry(const Part& part, const Change& change,
 Task<absl::Status> TableWriter::Write(std::vector<Change> changes) {
   std::vector<Entry> entries;
   entries.reserve(changes.size() * parts_.size());
-  for (const Change& change : changes) {
-    for (const Part& part : parts_) AddEntry(part, change, &entries);
-  }
+  CO_RETURN_IF_ERROR(Guarded([&] {
+    for (const Change& change : changes) {
+      for (const Part& part : parts_) AddEntry(part, change, &entries);
+    }
+  }));
   std::vector<txn::Key> keys;
   for (const Entry& entry : entries) {
     if (entry.is_checked) keys.push_back(entry.added->key);
     if (entry.removed && entry.part->doubtful) keys.push_back(*entry.removed);
   }
   if (!keys.empty()) CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
-  CO_RETURN_IF_ERROR(Check(&entries));
+  CO_RETURN_IF_ERROR(Guarded([&] { return Check(&entries); }));
   // What was read is old from now on.
   locked_.Forget();
   for (Entry& entry : entries) {
-    if (entry.removed) CO_RETURN_IF_ERROR(context_.rows->Delete(*std::move(entry.removed)));
+    if (entry.removed) CO_RETURN_IF_ERROR(context_.writes->Delete(*std::move(entry.removed)));
   }
   for (Entry& entry : entries) {
     if (!entry.added) continue;
     CO_RETURN_IF_ERROR(
-        context_.rows->Put(std::move(entry.added->key), std::move(entry.added->value)));
+        context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
   co_return absl::OkStatus();
 }
@@ -130,9 +133,11 @@ absl::Status TableWriter::Check(std::vector<Entry>* entries) {
 
 Task<absl::Status> TableWriter::ReadConflicts(const std::vector<Row>* rows) {
   std::vector<txn::Key> keys;
-  for (const Row& row : *rows) {
-    for (txn::Key& key : UniqueKeys(row, nullptr)) keys.push_back(std::move(key));
-  }
+  CO_RETURN_IF_ERROR(Guarded([&] {
+    for (const Row& row : *rows) {
+      for (txn::Key& key : UniqueKeys(row, nullptr)) keys.push_back(std::move(key));
+    }
+  }));
   co_return co_await locked_.Read(std::move(keys));
 }
 

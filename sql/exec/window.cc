@@ -14,6 +14,7 @@
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -121,7 +122,8 @@ class WindowCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     if (!done_) {
       CO_RETURN_IF_ERROR(co_await ReadAll());
-      for (const WindowCallPlan& call : plan_.calls) CO_RETURN_IF_ERROR(Add(call));
+      for (const WindowCallPlan& call : plan_.calls)
+        CO_RETURN_IF_ERROR(Guarded([&] { return Add(call); }));
       done_ = true;
     }
     co_return TakeBatch(&rows_, &next_);
@@ -133,7 +135,7 @@ class WindowCursor final : public Cursor {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
       if (batch.empty()) co_return absl::OkStatus();
       for (Row& row : batch) {
-        CO_RETURN_IF_ERROR(memory_.Take(BytesOf(row) + plan_.calls.size() * sizeof(Datum)));
+        CO_RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
         rows_.push_back(std::move(row));
       }
     }
@@ -171,7 +173,7 @@ class WindowCursor final : public Cursor {
   }
 
   absl::Status AddPartition(const WindowCallPlan& call, const RowOrder& order, size_t begin,
-                            size_t end, std::vector<Datum>* values) const {
+                            size_t end, std::vector<Datum>* values) {
     const auto* const named = std::find_if(
         std::begin(kWindowFunctions), std::end(kWindowFunctions),
         [&](const NamedWindowFunction& function) { return function.name == call.function; });
@@ -193,12 +195,16 @@ class WindowCursor final : public Cursor {
       if (accumulator != nullptr) {
         RETURN_IF_ERROR(Accumulate(at, accumulator.get()));
         ASSIGN_OR_RETURN(const Datum value, accumulator->Finish());
+        // Copies of a text take memory each; those of an array or a numeric share it.
+        const size_t copy = value.kind() == Datum::Kind::kText ? value.bytes() : sizeof(Datum);
+        RETURN_IF_ERROR(memory_.Take(value.bytes() + (at.peers_end - at.peers_begin - 1) * copy));
         values->insert(values->end(), at.peers_end - at.peers_begin, value);
         at.row = at.peers_end;
         continue;
       }
       for (; at.row < at.peers_end; ++at.row) {
         ASSIGN_OR_RETURN(Datum value, named->function(at));
+        RETURN_IF_ERROR(memory_.Take(value.bytes()));
         values->push_back(std::move(value));
       }
     }

@@ -5,9 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/check.h"
 #include "sql/expression/function.h"
+#include "sql/expression/value_budget.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -16,6 +17,16 @@ namespace {
 enum class Truth : uint8_t { kFalse, kTrue, kNull, kError };
 
 Truth TruthOf(bool value) { return value ? Truth::kTrue : Truth::kFalse; }
+
+[[gnu::cold]] const Datum* MissingValue() {
+  BrokenInvariant("an expression refers to a column or parameter that is missing");
+  static const Datum kNull;
+  return &kNull;
+}
+
+const Datum* ValueAt(const Row* values, size_t index) {
+  return values != nullptr && index < values->size() ? &(*values)[index] : MissingValue();
+}
 
 // Walks a tree. Values are not copied: what stands in the row or the plan is pointed to, and what is
 // computed is put into a place that whoever asks for it lends. Of conditions no value is made at all.
@@ -26,6 +37,30 @@ class Evaluator {
   // Null: error() says why. Valid as long as `place` and the row.
   const Datum* Run(const Expression& expression, Datum* place) {
     if (const Datum* const standing = Standing(expression)) return standing;
+    const ValueBudget before = held_;
+    const Datum* const result = Compute(expression, place);
+    held_ = before;
+    return result != place || Hold(*place) ? result : nullptr;
+  }
+
+  // Of a boolean expression.
+  Truth Decide(const Expression& expression) {
+    const ValueBudget before = held_;
+    const Truth truth = ComputeTruth(expression);
+    held_ = before;
+    return truth;
+  }
+
+  absl::Status& error() { return error_; }
+
+ private:
+  bool Hold(const Datum& value) {
+    if (held_.Add(value)) return true;
+    error_ = ValueBudget::Exceeded();
+    return false;
+  }
+
+  const Datum* Compute(const Expression& expression, Datum* place) {
     if (const auto* call = std::get_if<Call>(&expression.node)) {
       const Datum* const result = RunCall(*call, place);
       if (result == nullptr) error_ = At(expression.position, std::move(error_));
@@ -34,8 +69,7 @@ class Evaluator {
     return std::visit([&](const auto& node) { return RunNode(node, place); }, expression.node);
   }
 
-  // Of a boolean expression.
-  Truth Decide(const Expression& expression) {
+  Truth ComputeTruth(const Expression& expression) {
     if (const auto* call = std::get_if<Call>(&expression.node)) {
       if (call->function->comparison != Comparison::kNone) return DecideNode(*call);
     } else if (const auto* node = std::get_if<AndExpression>(&expression.node)) {
@@ -47,17 +81,14 @@ class Evaluator {
     return value->is_null() ? Truth::kNull : TruthOf(value->boolean());
   }
 
-  absl::Status& error() { return error_; }
-
- private:
   // A value that need not be computed; null: it has to be.
   const Datum* Standing(const Expression& expression) const {
     if (const auto* column = std::get_if<ColumnRef>(&expression.node)) {
-      return &(*in_.row)[column->slot];
+      return ValueAt(in_.row, column->slot);
     }
     if (const auto* constant = std::get_if<Constant>(&expression.node)) return &constant->value;
     if (const auto* parameter = std::get_if<ParameterRef>(&expression.node)) {
-      return &(*in_.parameters)[parameter->index];
+      return ValueAt(in_.parameters, parameter->index);
     }
     return nullptr;
   }
@@ -219,9 +250,13 @@ class Evaluator {
   // --- The other kinds of nodes ---
 
   const Datum* RunNode(const Constant& node, Datum*) { return &node.value; }
-  const Datum* RunNode(const ColumnRef& node, Datum*) { return &(*in_.row)[node.slot]; }
-  const Datum* RunNode(const ParameterRef& node, Datum*) { return &(*in_.parameters)[node.index]; }
-  const Datum* RunNode(const VariableRef& node, Datum*) { return &(*in_.variables)[node.index]; }
+  const Datum* RunNode(const ColumnRef& node, Datum*) { return ValueAt(in_.row, node.slot); }
+  const Datum* RunNode(const ParameterRef& node, Datum*) {
+    return ValueAt(in_.parameters, node.index);
+  }
+  const Datum* RunNode(const VariableRef& node, Datum*) {
+    return ValueAt(in_.variables, node.index);
+  }
   const Datum* RunNode(const Call& node, Datum* place) { return RunCall(node, place); }
   template <typename Condition>
   const Datum* RunNode(const Condition& node, Datum* place) {
@@ -251,40 +286,47 @@ class Evaluator {
     for (const ExpressionPtr& expression : node.elements) {
       Datum element_place;
       const Datum* const element = Run(*expression, &element_place);
-      if (element == nullptr) return nullptr;
+      if (element == nullptr || (element != &element_place && !Hold(*element))) return nullptr;
       array.elements.push_back(element == &element_place ? std::move(element_place) : *element);
     }
     return Put(place, Datum(std::move(array)));
   }
 
   const Evaluation& in_;
+  ValueBudget held_;  // Results that wait for the rest of their expression.
   absl::Status error_;
 };
 
 }  // namespace
 
 absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& in) {
-  Evaluator evaluator(in);
-  Datum place;
-  const Datum* const value = evaluator.Run(expression, &place);
-  if (value == nullptr) return std::move(evaluator.error());
-  if (value == &place) return place;
-  return *value;
+  return Guarded([&]() -> absl::StatusOr<Datum> {
+    Evaluator evaluator(in);
+    Datum place;
+    const Datum* const value = evaluator.Run(expression, &place);
+    if (value == nullptr) return std::move(evaluator.error());
+    if (value == &place) return place;
+    return *value;
+  });
 }
 
 absl::StatusOr<const Datum*> Peek(const Expression& expression, const Evaluation& in,
                                   Datum* place) {
-  Evaluator evaluator(in);
-  const Datum* const value = evaluator.Run(expression, place);
-  if (value == nullptr) return std::move(evaluator.error());
-  return value;
+  return Guarded([&]() -> absl::StatusOr<const Datum*> {
+    Evaluator evaluator(in);
+    const Datum* const value = evaluator.Run(expression, place);
+    if (value == nullptr) return std::move(evaluator.error());
+    return value;
+  });
 }
 
 absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in) {
-  Evaluator evaluator(in);
-  const Truth truth = evaluator.Decide(condition);
-  if (truth == Truth::kError) return std::move(evaluator.error());
-  return truth == Truth::kTrue;
+  return Guarded([&]() -> absl::StatusOr<bool> {
+    Evaluator evaluator(in);
+    const Truth truth = evaluator.Decide(condition);
+    if (truth == Truth::kError) return std::move(evaluator.error());
+    return truth == Truth::kTrue;
+  });
 }
 
 }  // namespace sql

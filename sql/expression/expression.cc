@@ -3,7 +3,7 @@
 #include <iterator>
 #include <utility>
 
-#include "runtime/check.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -98,6 +98,11 @@ ExpressionPtr MakeColumnRef(Type type, size_t slot, std::string name) {
   return MakeExpression(type, ColumnRef{slot, std::move(name)});
 }
 
+ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type) {
+  if (operand->type == type) return operand;
+  return MakeExpression(type, operand->node, operand->position);
+}
+
 ExpressionPtr MakeAnd(std::vector<ExpressionPtr> terms) {
   std::vector<ExpressionPtr> flat;
   for (ExpressionPtr& term : terms) {
@@ -122,7 +127,7 @@ ExpressionPtr WithParts(const Expression& expression, std::vector<ExpressionPtr>
   Expression::Node node = expression.node;
   PartSetter setter{&parts};
   std::visit(setter, node);
-  CHECK_EQ(setter.next, parts.size());
+  if (setter.next != parts.size()) BrokenInvariant("an expression got too many parts");
   return MakeExpression(expression.type, std::move(node), expression.position);
 }
 

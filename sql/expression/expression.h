@@ -99,6 +99,10 @@ ExpressionPtr MakeConstant(Type type, Datum value);
 ExpressionPtr MakeColumnRef(Type type, size_t slot, std::string name);
 ExpressionPtr MakeAnd(std::vector<ExpressionPtr> terms);  // Of none: true. Flattens.
 
+// The same value with a type that is held and ordered in the same way: integer as bigint. Such a
+// cast has no node of its own, so code that replaces an expression has to keep its type.
+ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type);
+
 // Null if it is another kind.
 template <typename T>
 const T* As(const ExpressionPtr& expression) {

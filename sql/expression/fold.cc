@@ -62,6 +62,15 @@ ExpressionPtr SortValues(const ExpressionPtr& expression, InExpression node) {
   return MakeExpression(expression->type, std::move(node), expression->position);
 }
 
+// Plans are cached and sent to shards, so a short statement must not fold into a huge constant.
+bool IsTooLargeToKeep(const Expression& expression, const Datum& value) {
+  if (!std::holds_alternative<Call>(expression.node)) return false;
+  size_t bytes_max = 1 << 20;
+  for (const ExpressionPtr& part : PartsOf(expression))
+    bytes_max += As<Constant>(part)->value.bytes();
+  return value.bytes() > bytes_max;
+}
+
 // `run`: what a statement that runs knows; null: only what is the same for ever is evaluated.
 class Folder {
  public:
@@ -131,7 +140,7 @@ class Folder {
         break;
       }
     }
-    if (left.whens.empty()) return left.otherwise;
+    if (left.whens.empty()) return Relabelled(left.otherwise, expression->type);
     if (left.whens.size() == node.whens.size()) return expression;
     return MakeExpression(expression->type, std::move(left), expression->position);
   }
@@ -145,7 +154,7 @@ class Folder {
       if (IsConstant(term)) break;
     }
     if (left.terms.empty()) return MakeConstant(expression->type, Datum());
-    if (left.terms.size() == 1) return left.terms.front();
+    if (left.terms.size() == 1) return Relabelled(left.terms.front(), expression->type);
     if (left.terms.size() == node.terms.size()) return expression;
     return MakeExpression(expression->type, std::move(left), expression->position);
   }
@@ -153,7 +162,7 @@ class Folder {
   // Its value; or itself, if that is an error, which then comes when it is run.
   ExpressionPtr Evaluated(const ExpressionPtr& expression) const {
     absl::StatusOr<Datum> value = Evaluate(*expression, run_ != nullptr ? *run_ : Evaluation());
-    if (!value.ok()) return expression;
+    if (!value.ok() || IsTooLargeToKeep(*expression, *value)) return expression;
     return MakeExpression(expression->type, Constant{*std::move(value)}, expression->position);
   }
 

@@ -5,7 +5,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/choose.h"
@@ -15,14 +14,10 @@
 #include "sql/expression/type_category.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
-
-ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type) {
-  if (operand->type == type) return operand;
-  return MakeExpression(type, operand->node, operand->position);
-}
 
 std::vector<Type> TypesOf(const std::vector<ExpressionPtr>& expressions) {
   std::vector<Type> types;
@@ -102,12 +97,20 @@ absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Da
   }
   if (!IsFixedText(to, value.text())) {
     const CastPath& path = FindCast(kTextType, to);
-    CHECK(path.kind == CastPath::Kind::kFunction) << "a cast of text to " << to;
+    if (path.kind != CastPath::Kind::kFunction)
+      return NotSupported(absl::StrCat("a literal of type ", KindName(to)), position);
     return MakeExpression(to, Call{path.function, {MakeConstant(kTextType, value)}}, position);
   }
   absl::StatusOr<Datum> read = FromText(written, value.text(), FormatOptions());
   if (!read.ok()) return At(position, read.status());
   return MakeExpression(to, Constant{*std::move(read)}, position);
+}
+
+ExpressionPtr ModifierCall(ExpressionPtr operand, const Type& to, bool cut) {
+  std::vector<ExpressionPtr> arguments = {std::move(operand),
+                                          MakeConstant(kIntegerType, Datum(int64_t{to.modifier})),
+                                          MakeConstant(kBooleanType, Datum(cut))};
+  return MakeExpression(to, Call{ModifierFunction(to), std::move(arguments)});
 }
 
 // Makes the value fit the modifier of `to`, if that has one and the value is not known to fit.
@@ -116,10 +119,7 @@ ExpressionPtr WithModifier(ExpressionPtr operand, const Type& to, bool cut) {
   if (const auto* constant = As<Constant>(operand); constant && constant->value.is_null()) {
     return Relabelled(std::move(operand), to);
   }
-  std::vector<ExpressionPtr> arguments = {std::move(operand),
-                                          MakeConstant(kIntegerType, Datum(int64_t{to.modifier})),
-                                          MakeConstant(kBooleanType, Datum(cut))};
-  return MakeExpression(to, Call{ModifierFunction(to), std::move(arguments)});
+  return ModifierCall(std::move(operand), to, cut);
 }
 
 // The text of a value, for functions that take anything.
@@ -193,6 +193,10 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
           absl::StrCat("cannot cast type ", KindName(operand->type), " to ", KindName(to)),
           position);
     }
+    // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using
+    // the operand's index or order for it.
+    if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !As<Constant>(operand))
+      return ModifierCall(std::move(operand), to, cut);
     const Type kind{to.id, to.array};
     operand = path.kind == CastPath::Kind::kRelabel
                   ? Relabelled(std::move(operand), kind)
@@ -244,7 +248,8 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
 absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
                                                      std::vector<ExpressionPtr> arguments,
                                                      int position) {
-  CHECK(arguments.size() == 1 || arguments.size() == 2);
+  if (arguments.empty() || arguments.size() > 2)
+    return InternalError("an operator has neither one nor two operands");
   if (name == "!=") name = "<>";
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);

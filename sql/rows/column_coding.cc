@@ -11,6 +11,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/decimal.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/modifier.h"
 #include "sql/types/utf8.h"
 
@@ -273,7 +274,7 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     default:
       break;
   }
-  CHECK(false) << "no row has values of type " << type;
+  BrokenInvariant("a value has a type that rows cannot store");
 }
 
 // --- Reading ---

@@ -10,6 +10,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/decimal.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/modifier.h"
 #include "sql/types/utf8.h"
 
@@ -216,7 +217,7 @@ void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuild
     case KeyForm::kNone:
       break;
   }
-  CHECK(false) << "no key has values of type " << type;
+  BrokenInvariant("a value has a type that keys cannot store");
 }
 
 absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, KeyReader* key) {

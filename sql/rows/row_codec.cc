@@ -12,6 +12,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/rows/column_coding.h"
 #include "sql/rows/key_datum.h"
+#include "sql/types/internal_error.h"
 #include "storage/key_encoding.h"
 
 namespace sql {
@@ -114,7 +115,10 @@ KeyRange IndexCodec::WithPrefix(const Row& prefix) const {
 
 KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
                              const std::optional<Bound>& high) const {
-  CHECK(prefix.size() < key_.size()) << "the key has no column behind " << prefix.size();
+  if (prefix.size() >= key_.size()) {
+    BrokenInvariant("a key range has more columns than its index");
+    return All();
+  }
   const KeyColumn& next = key_[prefix.size()];
   KeyRange range = storage::NotNullRange(
       MakeKey(prefix.size(), [&prefix](size_t i) -> const Datum& { return prefix[i]; }));
@@ -134,7 +138,10 @@ KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
 // --- Rows ---
 
 StoredRow IndexCodec::Encode(const Row& row) const {
-  CHECK(row.size() >= table_.columns.size()) << row.size() << " values";
+  if (row.size() < table_.columns.size()) {
+    BrokenInvariant("a row has fewer values than its table has columns");
+    return {};
+  }
   const auto value = [this, &row](size_t i) -> const Datum& { return row[key_[i].column]; };
   const size_t columns_in_key = ColumnsInKey(key_.size(), value);
   ColumnWriter writer;

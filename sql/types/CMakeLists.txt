@@ -22,5 +22,7 @@ add_floor(
     time_zone.cc
     type.cc
     utf8.cc
+    internal_error.cc
   FLOORS runtime
-  PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord Boost::headers)
+  PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord Boost::headers
+           absl::stacktrace absl::symbolize)

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "absl/strings/string_view.h"
-#include "runtime/check.h"
 #include "sql/types/decimal.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -63,13 +63,79 @@ size_t HashOfReal(double value) {
   return Mix(bits);
 }
 
+Datum::Kind HeldKindOf(TypeId id) {
+  switch (id) {
+    case TypeId::kBoolean:
+      return Datum::Kind::kBoolean;
+    case TypeId::kReal:
+    case TypeId::kDouble:
+      return Datum::Kind::kReal;
+    case TypeId::kNumeric:
+      return Datum::Kind::kDecimal;
+    case TypeId::kUnknown:
+    case TypeId::kText:
+    case TypeId::kVarchar:
+    case TypeId::kBpchar:
+    case TypeId::kName:
+    case TypeId::kChar:
+    case TypeId::kBytea:
+    case TypeId::kJsonb:
+    case TypeId::kRecord:
+    case TypeId::kVoid:
+      return Datum::Kind::kText;
+    case TypeId::kInterval:
+      return Datum::Kind::kInterval;
+    case TypeId::kUuid:
+      return Datum::Kind::kUuid;
+    case TypeId::kSmallint:
+    case TypeId::kInteger:
+    case TypeId::kBigint:
+    case TypeId::kDate:
+    case TypeId::kTime:
+    case TypeId::kTimestamp:
+    case TypeId::kTimestamptz:
+    case TypeId::kOid:
+    case TypeId::kRegclass:
+    case TypeId::kRegtype:
+    case TypeId::kRegproc:
+    case TypeId::kRegnamespace:
+      return Datum::Kind::kInteger;
+  }
+  return Datum::Kind::kNull;
+}
+
 }  // namespace
 
 Datum::Datum(Decimal value) : value_(std::make_shared<const Decimal>(std::move(value))) {}
 
-void Datum::WrongKind() const {
-  CHECK(false) << "a value of another type is held, at " << value_.index();
-  __builtin_unreachable();
+template <typename T>
+const T& Datum::WrongKind() const {
+  BrokenInvariant(is_null() ? "a value is unexpectedly null" : "a value has an unexpected type");
+  static const T kEmpty = [] {
+    if constexpr (requires { typename T::element_type; }) {
+      return std::make_shared<typename T::element_type>();
+    } else {
+      return T();
+    }
+  }();
+  return kEmpty;
+}
+template const bool& Datum::WrongKind() const;
+template const int64_t& Datum::WrongKind() const;
+template const double& Datum::WrongKind() const;
+template const std::string& Datum::WrongKind() const;
+template const Uuid& Datum::WrongKind() const;
+template const Interval& Datum::WrongKind() const;
+template const std::shared_ptr<const Decimal>& Datum::WrongKind() const;
+template const std::shared_ptr<const Array>& Datum::WrongKind() const;
+
+bool IsHeldAs(const Type& type, const Datum& value) {
+  if (value.is_null() || type.id == TypeId::kVoid) return true;
+  if (!type.array) return value.kind() == HeldKindOf(type.id);
+  if (value.kind() != Datum::Kind::kArray) return false;
+  const std::vector<Datum>& elements = value.array().elements;
+  return std::all_of(elements.begin(), elements.end(),
+                     [&](const Datum& element) { return IsHeldAs({type.id}, element); });
 }
 
 size_t Datum::bytes() const {

@@ -74,7 +74,7 @@ class Datum {
   };
   Kind kind() const { return static_cast<Kind>(value_.index()); }
 
-  // Each CHECKs that it is that.
+  // Asking for another kind is a broken invariant (internal_error.h) and gives an empty value.
   bool boolean() const { return As<bool>(); }
   int64_t integer() const { return As<int64_t>(); }
   double real() const { return As<double>(); }
@@ -92,10 +92,11 @@ class Datum {
   const T& As() const {
     const T* const value = std::get_if<T>(&value_);
     if (value == nullptr) [[unlikely]]
-      WrongKind();
+      return WrongKind<T>();
     return *value;
   }
-  [[noreturn]] void WrongKind() const;
+  template <typename T>
+  [[gnu::cold]] const T& WrongKind() const;
 
   std::variant<std::monostate, bool, int64_t, double, std::string, Uuid, Interval,
                std::shared_ptr<const Decimal>, std::shared_ptr<const Array>>
@@ -103,6 +104,9 @@ class Datum {
 };
 
 using Row = std::vector<Datum>;
+
+// Whether `value` is null or is held the way that values of `type` are.
+bool IsHeldAs(const Type& type, const Datum& value);
 
 // SQL's order of two values of one type, neither null: below, equal to or above 0. NaN is above all
 // numbers and equals itself, -0 equals 0, texts compare by bytes (collation "C"), char(n) without its

@@ -9,4 +9,6 @@ add_isochron_test(
     row_access_test.cc
     scan_test.cc
     statement_runner.cc
+    internal_error_test.cc
+    wide_rows_test.cc
   LINK sql_exec sql_plan sql_syntax runtime_simulated)

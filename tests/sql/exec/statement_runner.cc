@@ -25,6 +25,12 @@ Task<absl::StatusOr<std::vector<Row>>> ReadAll(Cursor* cursor) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await cursor->Next());
     if (batch.empty()) co_return rows;
     CHECK(batch.size() <= kBatchRows) << "a batch of " << batch.size();
+    size_t text_bytes = 0;
+    for (size_t i = 1; i + 1 < batch.size(); ++i) {
+      for (const Datum& value : batch[i])
+        text_bytes += value.kind() == Datum::Kind::kText ? value.text().size() : 0;
+    }
+    CHECK(text_bytes <= 2 * kBatchBytes) << "a batch of " << text_bytes << " bytes";
     std::move(batch.begin(), batch.end(), std::back_inserter(rows));
   }
 }

@@ -7,10 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/internal_error.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {
@@ -66,6 +68,7 @@ int main() {
   sql::StatementRunner runner(sql::Tables());
   for (std::string line; std::getline(std::cin, line);) {
     const absl::StatusOr<std::string> answer = sql::Answer(line, &runner);
+    CHECK_EQ(sql::InternalErrorCount(), 0u) << line << ": " << answer.status();
     if (answer.ok()) {
       std::cout << *answer;
     } else {

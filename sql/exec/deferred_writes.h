@@ -1,0 +1,48 @@
+// DeferredWrites: holds a statement's writes back until it ends.
+//
+// Subqueries in RETURNING run after rows have changed, but must see the tables as they were when the
+// statement began. They read the transaction directly. TableWriter goes through this class, so its
+// uniqueness checks do see the statement's earlier writes.
+//
+// Owner:  the statement's top cursor.
+// Bounds: the writes count against the statement's memory.
+#ifndef SQL_EXEC_DEFERRED_WRITES_H_
+#define SQL_EXEC_DEFERRED_WRITES_H_
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/exec/memory_hold.h"
+#include "sql/exec/row_access.h"
+
+namespace sql {
+
+class DeferredWrites final : public RowAccess {
+ public:
+  explicit DeferredWrites(const ExecutionContext* context)
+      : rows_(*context->rows), memory_(context) {}
+
+  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
+  // XX000: writers read single keys only.
+  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
+  absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status Delete(txn::Key key) override;
+
+  // Passes all writes on to the transaction.
+  absl::Status Flush();
+
+ private:
+  absl::Status Hold(txn::Key key, std::optional<std::string> value);
+
+  RowAccess& rows_;
+  std::map<txn::Key, std::optional<std::string>> writes_;  // No value: deleted.
+  MemoryHold memory_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_DEFERRED_WRITES_H_

@@ -1,0 +1,41 @@
+// ValueBudget: bounds the values that one expression or one computed row holds at the same time.
+//
+// Functions limit each single result. Without this bound, many such results side by side could still
+// take all memory. A copy of a budget remembers its state; assigning it back releases later values.
+#ifndef SQL_EXPRESSION_VALUE_BUDGET_H_
+#define SQL_EXPRESSION_VALUE_BUDGET_H_
+
+#include <cstddef>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "sql/types/datum.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+class ValueBudget {
+ public:
+  static constexpr size_t kBytesMax = size_t{256} << 20;
+
+  // False: the values are too large, which Exceeded() reports.
+  [[nodiscard]] bool Add(const Datum& value) {
+    if (value.kind() == Datum::Kind::kText) bytes_ += value.text().size();
+    if (value.kind() == Datum::Kind::kArray) bytes_ += value.bytes();
+    return bytes_ <= kBytesMax;
+  }
+
+  [[gnu::cold]] static absl::Status Exceeded() {
+    return SqlError({.sqlstate = sqlstate::kOutOfMemory,
+                     .message = "out of memory",
+                     .detail = absl::StrCat("The values computed for one row need more than ",
+                                            kBytesMax, " bytes.")});
+  }
+
+ private:
+  size_t bytes_ = 0;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_VALUE_BUDGET_H_

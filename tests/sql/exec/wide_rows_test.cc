@@ -1,0 +1,71 @@
+// Wide rows. StatementRunner checks the size in bytes of every batch that it reads.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/sql/exec/statement_runner.h"
+
+namespace sql {
+namespace {
+
+class WideRows : public testing::Test {
+ protected:
+  WideRows() : runner_({MakeBlobs()}) {
+    runner_.Run("insert into blobs select n, 1, $1 from generate_series(1, 1000) n", {wide_});
+  }
+
+  static Table MakeBlobs() {
+    Table table = MakeTable(
+        1, "blobs",
+        {MakeColumn("id", kIntegerType), MakeColumn("k", kIntegerType), MakeColumn("t", kTextType)},
+        {0});
+    table.indexes.push_back(MakeIndex(2, "blobs_k", false, {1}));
+    return table;
+  }
+
+  const Datum wide_{std::string(10'000, 'x')};
+  StatementRunner runner_;
+};
+
+TEST_F(WideRows, AllArriveInBoundedBatches) {
+  for (const char* const statement : {
+           "select $1::text from generate_series(1, 1000)",
+           "select n, (select $1::text) from generate_series(1, 1000) n",
+           "select * from (select $1::text) a left join generate_series(1, 1000) n on true",
+           "select * from (select $1::text, 0 z) a left join generate_series(1, 1000) n on z = n * "
+           "0",
+           "select * from (select $1::text, 1 z) a, generate_series(z, 1000)",
+           "select * from (values (1)) a(z) left join blobs on k = z",
+           "select * from blobs a join blobs b on a.id = b.id",
+           "select * from blobs where k = 1",
+           "select * from blobs order by -id",
+           "update blobs set k = 2 returning t",
+       }) {
+    const auto rows = runner_.Rows(runner_.PlanOf(statement), {wide_});
+    ASSERT_TRUE(rows.ok()) << statement << ": " << rows.status();
+    EXPECT_EQ(rows->size(), 1000u) << statement;
+  }
+}
+
+TEST_F(WideRows, CountAgainstTheStatementWhereTheyAreKept) {
+  runner_.set_memory_max(1 << 20);
+  for (const char* const statement : {
+           "select max($1::text) over () from generate_series(1, 1000)",
+           "select lag($1::text) over () from generate_series(1, 1000)",
+           "update blobs set t = repeat($1, 20) where id < 10",
+       }) {
+    EXPECT_EQ(runner_.Run(statement, {wide_}).substr(0, 5), "53200") << statement;
+  }
+}
+
+TEST_F(WideRows, AreRefusedWhenOneRowOrExpressionHoldsTooMuch) {
+  const Datum large(std::string(8 << 20, 'x'));
+  std::string list = "$1::text";
+  for (int i = 0; i < 40; ++i) list += ", $1 || 'y'";
+  for (const std::string& statement : {"select " + list, "select array[" + list + "] is null"})
+    EXPECT_EQ(runner_.Run(statement, {large}).substr(0, 5), "53200");
+}
+
+}  // namespace
+}  // namespace sql
