@@ -28,5 +28,7 @@ add_floor(
     subquery_binder.cc
     table_expression.cc
     type_name.cc
+    placement.cc
+    same_subquery.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
   PACKAGES absl::status absl::statusor absl::strings absl::inlined_vector)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/types/format.h"
+
 namespace sql {
 namespace {
 
@@ -11,10 +13,14 @@ struct SameNode {
   const Expression& b;
 
   bool operator()(const Constant& node) const {
+    if (a.type != b.type) return false;
     const Datum& other = std::get<Constant>(b.node).value;
     if (node.value.is_null() || other.is_null()) return node.value.is_null() == other.is_null();
-    if (a.type.id == TypeId::kUnknown) return node.value.text() == other.text();
-    return Compare(a.type, node.value, other) == 0;
+    if (other.kind() == Datum::Kind::kText) return node.value.text() == other.text();
+    if (Compare(a.type, node.value, other) != 0) return false;
+    // Equal values can still differ: 1.0 and 1.00, one day and 24 hours.
+    return other.kind() == Datum::Kind::kInteger ||
+           ToText(a.type, node.value, {}) == ToText(a.type, other, {});
   }
   bool operator()(const ColumnRef& node) const {
     return node.slot == std::get<ColumnRef>(b.node).slot;
@@ -96,8 +102,12 @@ AttributeSet AttributesOf(const std::vector<ExpressionPtr>& expressions) {
 }
 
 bool Alike(const Expression& a, const Expression& b) {
+  return a.type == b.type && AlikeButForType(a, b);
+}
+
+bool AlikeButForType(const Expression& a, const Expression& b) {
   if (&a == &b) return true;
-  if (a.type != b.type || a.node.index() != b.node.index()) return false;
+  if (a.node.index() != b.node.index()) return false;
   if (!std::visit(SameNode{a, b}, a.node)) return false;
   const std::vector<ExpressionPtr> parts = PartsOf(a);
   const std::vector<ExpressionPtr> others = PartsOf(b);

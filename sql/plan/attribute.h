@@ -61,6 +61,9 @@ AttributeSet AttributesOf(const std::vector<ExpressionPtr>& expressions);
 // Whether both are written alike, so that they give the same value on the same row, unless volatile.
 bool Alike(const Expression& a, const Expression& b);
 
+// The same, except that one may be the other Relabelled().
+bool AlikeButForType(const Expression& a, const Expression& b);
+
 // The most volatile of its calls.
 Volatility VolatilityOf(const Expression& expression);
 // No row, parameter or function decides it that can change between two runs.

@@ -21,6 +21,8 @@
 
 namespace sql {
 
+class ExpressionBinder;
+
 // Names are in the syntax tree or in the catalog, which outlive the binding.
 struct AttributeInfo {
   std::string_view name;
@@ -84,6 +86,9 @@ class Binding {
   size_t AddWorkingTable() { return working_tables_++; }
   size_t working_tables() const { return working_tables_; }
 
+  // The binders of the clauses around the subquery that is being bound, outermost first.
+  std::vector<ExpressionBinder*>& enclosing() { return enclosing_; }
+
   // FOR UPDATE and FOR SHARE.
   void LocksRows() { locks_rows_ = true; }
   bool locks_rows() const { return locks_rows_; }
@@ -101,6 +106,7 @@ class Binding {
   bool locks_rows_ = false;
   std::map<Attribute, Fields> rows_;
   size_t working_tables_ = 0;
+  std::vector<ExpressionBinder*> enclosing_;
 };
 
 }  // namespace sql

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/expression_binder.h"
+#include "sql/plan/placement.h"
 #include "sql/plan/row_function.h"
 #include "sql/types/error.h"
 
@@ -57,6 +58,42 @@ bool SameCall(const AggregateCallPlan& a, const AggregateCallPlan& b) {
                     });
 }
 
+// Refuses what only the call of an aggregate may have.
+absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position) {
+  if (!node.star && !node.distinct && node.order_by.empty() && node.filter == nullptr)
+    return absl::OkStatus();
+  const char* const what = node.star       ? "(*)"
+                           : node.distinct ? "DISTINCT"
+                           : node.filter   ? "FILTER"
+                                           : "ORDER BY";
+  return SqlError(
+      sqlstate::kWrongObjectType,
+      absl::StrCat(what, " specified, but ", node.name.back(), " is not an aggregate function"),
+      position);
+}
+
+absl::Status NestedAggregate(int position) {
+  return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
+}
+
+// `written`: the arguments before they were cast to what the aggregate takes.
+absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const AggregateCallPlan& plan,
+                                const std::vector<ExpressionPtr>& written) {
+  for (size_t i = 0; i < plan.order.size(); ++i) {
+    const auto is_key = [&](const ExpressionPtr& argument) {
+      return Alike(*argument, *plan.order[i].expression);
+    };
+    if (std::any_of(written.begin(), written.end(), is_key) ||
+        std::any_of(plan.arguments.begin(), plan.arguments.end(), is_key))
+      continue;
+    return SqlError(
+        sqlstate::kInvalidColumnReference,
+        "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
+        node.order_by[i].expression->position);
+  }
+  return absl::OkStatus();
+}
+
 template <typename T>
 void MoveBehind(std::vector<T>* target, std::vector<T> source) {
   std::move(source.begin(), source.end(), std::back_inserter(*target));
@@ -74,15 +111,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("window function ", name, " requires an OVER clause"), position);
   }
-  if (node.star || node.distinct || !node.order_by.empty() || node.filter != nullptr) {
-    const char* const what = node.star       ? "(*)"
-                             : node.distinct ? "DISTINCT"
-                             : node.filter   ? "FILTER"
-                                             : "ORDER BY";
-    return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat(what, " specified, but ", name, " is not an aggregate function"),
-                    position);
-  }
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   ASSIGN_OR_RETURN(ExpressionPtr bound,
                    binding_.resolver().MakeCall(name, std::move(arguments), position));
@@ -113,15 +142,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentVa
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::FunctionCall& node,
                                                               int position) {
-  if (!clause_.aggregates) {
-    if (std::string_view(clause_.name) == "an aggregate") {
-      return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested",
-                      position);
-    }
-    return NotAllowed("aggregate functions", clause_.name, position);
-  }
   const std::string& name = node.name.back();
-  Found inside;
+  Found inside{.share_subqueries = node.distinct};
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
   if (!node.star && arguments.empty()) {
@@ -131,7 +153,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
         position);
   }
   ASSIGN_OR_RETURN(Resolver::AggregateCall call,
-                   binding_.resolver().MakeAggregate(name, std::move(arguments), position));
+                   binding_.resolver().MakeAggregate(name, arguments, position));
   AggregateCallPlan plan{.aggregate = call.aggregate,
                          .arguments = std::move(call.arguments),
                          .distinct = node.distinct};
@@ -140,11 +162,48 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
     ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &inside);
     ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
   }
-  MoveBehind(&found_.below_aggregates, std::move(inside.subqueries));
+  if (node.distinct) RETURN_IF_ERROR(CheckDistinctOrder(node, plan, arguments));
+  AttributeSet used = AttributesOf(plan.arguments);
+  for (const SortKey& key : plan.order) AddAttributes(*key.expression, &used);
+  if (plan.filter != nullptr) AddAttributes(*plan.filter, &used);
+  ASSIGN_OR_RETURN(ExpressionBinder* const owner,
+                   OwnerOfAggregate(DependenciesOf(inside, std::move(used)), position));
+  return owner->AddAggregate(std::move(plan), std::move(inside.subqueries), position);
+}
+
+// An aggregate belongs to the innermost query whose columns it uses (PostgreSQL's manual, 4.2.7).
+absl::StatusOr<ExpressionBinder*> ExpressionBinder::OwnerOfAggregate(const AttributeSet& used,
+                                                                     int position) {
+  if (scope_.HasAnyOf(used)) return this;
+  for (const Scope* scope = scope_.outer(); scope != nullptr; scope = scope->outer()) {
+    ExpressionBinder* owner = nullptr;
+    for (ExpressionBinder* const binder : binding_.enclosing()) {
+      if (&binder->scope_ == scope) owner = binder;
+    }
+    if (owner != nullptr && owner->HasAggregateAmong(used)) return NestedAggregate(position);
+    if (!scope->HasAnyOf(used)) continue;
+    if (owner != nullptr) return owner;
+    return NotAllowed("aggregate functions", "FROM clause of their own query level", position);
+  }
+  return this;
+}
+
+bool ExpressionBinder::HasAggregateAmong(const AttributeSet& attributes) const {
+  return std::any_of(found_.aggregates.begin(), found_.aggregates.end(),
+                     [&](const auto& call) { return attributes.Has(call.result); });
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::AddAggregate(
+    AggregateCallPlan plan, std::vector<logical::Subquery> subqueries, int position) {
+  if (!clause_.aggregates) {
+    if (std::string_view(clause_.name) == "an aggregate") return NestedAggregate(position);
+    return NotAllowed("aggregate functions", clause_.name, position);
+  }
+  MoveBehind(&found_.below_aggregates, std::move(subqueries));
   for (const logical::Aggregation::Call& other : found_.aggregates) {
     if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
   }
-  const Attribute result = binding_.Add(name, call.aggregate->result);
+  const Attribute result = binding_.Add(plan.aggregate->name, plan.aggregate->result);
   found_.aggregates.push_back({.result = result, .plan = std::move(plan)});
   return binding_.Ref(result);
 }
@@ -164,6 +223,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
   }
   if (node.distinct) return NotSupported("DISTINCT for window functions", position);
   if (node.filter != nullptr) return NotSupported("FILTER for window functions", position);
+  if (!node.order_by.empty())
+    return NotSupported("aggregate ORDER BY for window functions", position);
   WindowCallPlan plan;
   Type type;
   ExpressionBinder binder(&binding_, &scope_,
@@ -204,15 +265,18 @@ absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& no
   }
   *type = function->type;
   if (function->type == kUnknownType) {
-    // What these give is of the type of what they are given.
-    if (arguments[0]->type.id == TypeId::kUnknown) {
-      ASSIGN_OR_RETURN(arguments[0], binding_.resolver().Cast(arguments[0], kTextType,
-                                                              CastContext::kImplicit, position));
-    }
-    *type = arguments[0]->type;
+    // The result has the common type of the value and of the default of lag() and lead().
+    std::vector<ExpressionPtr> values = {arguments[0]};
+    if (arguments.size() == 3) values.push_back(arguments[2]);
+    *type = binding_.resolver()
+                .CommonType(values, plan->function, position)
+                .value_or(arguments[0]->type);
   }
   for (size_t i = 0; i < arguments.size(); ++i) {
     const bool value = i == 2 || (i == 0 && function->type == kUnknownType);
+    if (!Resolver::CanCast(arguments[i]->type, value ? *type : kIntegerType,
+                           CastContext::kImplicit))
+      return NoSuchFunction(plan->function, arguments, position);
     ASSIGN_OR_RETURN(arguments[i],
                      binding_.resolver().Cast(arguments[i], value ? *type : kIntegerType,
                                               CastContext::kImplicit, position));
@@ -228,17 +292,15 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::Fu
                     absl::StrCat("set-returning functions are not allowed in ", clause_.name),
                     position);
   }
-  Found inside;
-  ExpressionBinder binder(&binding_, &scope_, {.name = "a set-returning function"}, &inside);
-  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
-  MoveBehind(&found_.subqueries, std::move(inside.subqueries));
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   ASSIGN_OR_RETURN(RowFunction function,
                    ResolveRowFunction(&binding_, node.name, std::move(arguments), position));
   logical::FunctionScan scan{.function = std::move(function.function),
                              .arguments = std::move(function.arguments),
                              .with_ordinality = function.with_ordinality,
                              .columns = {}};
-  // Several run side by side, not in all combinations: the same one twice is one...
+  // Functions advance together, so equal calls can share their columns.
   const auto same = [&](const logical::FunctionScan& other) {
     return other.function == scan.function && other.with_ordinality == scan.with_ordinality &&
            std::equal(other.arguments.begin(), other.arguments.end(), scan.arguments.begin(),
@@ -247,26 +309,36 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::Fu
                       });
   };
   for (const logical::FunctionScan& other : found_.row_functions) {
-    if (scan.function == "unnest" && same(other)) {
+    if (!MayWait(scan.function) && same(other)) {
       return RowValue(other.columns, node.name.back());
     }
   }
   for (const RowFunction::Column& column : function.columns) {
     scan.columns.push_back(binding_.Add(column.name, column.type));
   }
-  std::vector<Attribute> columns = scan.columns;
-  if (!found_.row_functions.empty()) {
-    // ...and unnest() takes several arrays.
-    logical::FunctionScan& first = found_.row_functions.front();
-    if (first.function != "unnest" || scan.function != "unnest" || first.with_ordinality ||
-        scan.with_ordinality)
-      return NotSupported("more than one set-returning function in a select list", position);
-    MoveBehind(&first.arguments, std::move(scan.arguments));
-    MoveBehind(&first.columns, std::move(scan.columns));
-    return RowValue(columns, node.name.back());
-  }
   found_.row_functions.push_back(std::move(scan));
-  return RowValue(columns, node.name.back());
+  return RowValue(found_.row_functions.back().columns, node.name.back());
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound conditional,
+                                                                    const char* name,
+                                                                    int position) const {
+  if (!conditional.ok() || found_.row_functions.empty()) return conditional;
+  const AttributeSet used = DependenciesOf(found_, AttributesOf(**conditional));
+  const AttributeSet always = DependenciesOf(found_, AttributesOf(*PartsOf(**conditional).front()));
+  for (const logical::FunctionScan& function : found_.row_functions) {
+    for (const Attribute column : function.columns) {
+      if (!used.Has(column)) continue;
+      if (!MayWait(function.function)) {
+        return SqlError(sqlstate::kFeatureNotSupported,
+                        absl::StrCat("set-returning functions are not allowed in ", name),
+                        position);
+      }
+      if (!always.Has(column))
+        return NotSupported(absl::StrCat(function.function, "() in a branch of ", name), position);
+    }
+  }
+  return conditional;
 }
 
 // One column is its value. Several are a row, which is a text if anybody looks at it as a whole.

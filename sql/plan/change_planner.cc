@@ -52,18 +52,6 @@ absl::StatusOr<ChangePlanner::Returning> ChangePlanner::BindReturning(
   return returning;
 }
 
-void ChangePlanner::ReadBefore(const AttributeSet& assigned, Returning* returning,
-                               logical::RelationPtr* relation) {
-  std::vector<logical::Subquery> before;
-  std::vector<logical::Subquery> after;
-  for (logical::Subquery& subquery : returning->found.subqueries) {
-    const bool of_new = OuterAttributesOf(subquery).HasAnyOf(assigned);
-    (of_new ? after : before).push_back(std::move(subquery));
-  }
-  *relation = ApplySubqueries(std::move(*relation), std::move(before));
-  returning->found.subqueries = std::move(after);
-}
-
 void ChangePlanner::AddWanted(const Returning& returning, AttributeSet* wanted) {
   for (const Query::Column& column : returning.columns) AddAttributes(*column.value, wanted);
   for (const logical::Subquery& subquery : returning.found.subqueries)
@@ -78,6 +66,8 @@ Step ChangePlanner::Finish(Change change, double rows, const Layout& layout, Ret
     AddWanted(returning, &wanted);
     std::copy_if(layout.begin(), layout.end(), std::back_inserter(given),
                  [&](Attribute attribute) { return wanted.Has(attribute); });
+    // A change without columns to return gives no rows.
+    if (given.empty()) given.push_back(layout.front());
   }
   const std::vector<Query::Column> columns =
       returning.found.subqueries.empty() ? returning.columns : ColumnsOf(binding_, given);
@@ -157,9 +147,6 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
   ASSIGN_OR_RETURN(Returning returning, BindReturning(update.returning, target.scope));
 
   target.relation = ApplySubqueries(std::move(target.relation), std::move(found.subqueries));
-  AttributeSet assigned;
-  for (const size_t column : plan.columns) assigned.Add(target.first + column);
-  ReadBefore(assigned, &returning, &target.relation);
   AttributeSet wanted = AttributesOf(plan.values);
   AddWanted(returning, &wanted);
   Step input = ReadTarget(std::move(target), !update.from.empty(), wanted);
@@ -174,7 +161,6 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Delete& deletion) {
   ASSIGN_OR_RETURN(Target target, BindTarget(deletion.table, deletion.using_tables, deletion.where,
                                              &with, deletion.position));
   ASSIGN_OR_RETURN(Returning returning, BindReturning(deletion.returning, target.scope));
-  ReadBefore({}, &returning, &target.relation);
   AttributeSet wanted;
   AddWanted(returning, &wanted);
   DeletePlan plan{.table = target.table, .input = nullptr};
@@ -231,6 +217,8 @@ absl::StatusOr<Step> ChangePlanner::PlanRows(const std::vector<syntax::Expressio
     if (written.size() < targets.size() && named) {
       return SqlError(sqlstate::kSyntaxError, "INSERT has more target columns than expressions");
     }
+    if (written.size() != rows.front().size())
+      return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length");
     std::vector<ExpressionPtr> one(table.columns.size());
     for (size_t i = 0; i < written.size(); ++i) {
       ASSIGN_OR_RETURN(one[targets[i]], BindValue(*written[i], table, targets[i], &binder));

@@ -68,10 +68,6 @@ class ChangePlanner {
 
   absl::StatusOr<Returning> BindReturning(const std::vector<syntax::SelectItem>& items,
                                           const Scope& scope);
-  // Subqueries of RETURNING see the tables as they were before the change. Those that ask for new values of
-  // `assigned` columns cannot run until there are some, and stay in `returning`.
-  static void ReadBefore(const AttributeSet& assigned, Returning* returning,
-                         logical::RelationPtr* relation);
   static void AddWanted(const Returning& returning, AttributeSet* wanted);
   // The step of a change, whose plan is made with what it returns; above it, subqueries of RETURNING.
   template <typename Change>

@@ -13,15 +13,15 @@ namespace sql {
 using Conditions = std::vector<ExpressionPtr>;
 
 // Takes out those for which `fits` says so; all keep their order.
-template <typename Fits>
-Conditions TakeIf(Conditions* conditions, const Fits& fits) {
-  Conditions taken;
-  Conditions stay;
-  for (ExpressionPtr& condition : *conditions) {
-    Conditions& target = fits(condition) ? taken : stay;
-    target.push_back(std::move(condition));
+template <typename Item, typename Fits>
+std::vector<Item> TakeIf(std::vector<Item>* items, const Fits& fits) {
+  std::vector<Item> taken;
+  std::vector<Item> stay;
+  for (Item& item : *items) {
+    std::vector<Item>& target = fits(item) ? taken : stay;
+    target.push_back(std::move(item));
   }
-  *conditions = std::move(stay);
+  *items = std::move(stay);
   return taken;
 }
 

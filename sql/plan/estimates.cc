@@ -23,7 +23,10 @@ struct RowEstimate {
     for (const ExpressionPtr& condition : node.conditions) rows *= SelectivityOf(condition);
     return std::max(1.0, rows);
   }
-  double operator()(const logical::PairJoin& node) const { return RowsOf(*node.left); }
+  double operator()(const logical::PairJoin& node) const {
+    return node.kind == JoinKind::kInner ? std::max(RowsOf(*node.left), RowsOf(*node.right))
+                                         : RowsOf(*node.left);
+  }
   double operator()(const logical::Aggregation& node) const {
     return node.groups.empty() ? 1 : std::max(1.0, RowsOf(*node.input) / 10);
   }

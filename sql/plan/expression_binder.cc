@@ -304,7 +304,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
   if (node.otherwise != nullptr) {
     ASSIGN_OR_RETURN(otherwise, Bind(*node.otherwise));
   }
-  return binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position);
+  return WithoutRowFunctions(
+      binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position), "CASE",
+      position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& node,
@@ -312,7 +314,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   switch (node.kind) {
     case syntax::Special::Kind::kCoalesce:
-      return binding_.resolver().MakeCoalesce(std::move(arguments), position);
+      return WithoutRowFunctions(binding_.resolver().MakeCoalesce(std::move(arguments), position),
+                                 "COALESCE", position);
     case syntax::Special::Kind::kGreatest:
       return binding_.resolver().MakeCall("greatest", std::move(arguments), position);
     case syntax::Special::Kind::kLeast:
@@ -322,7 +325,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
   }
   ASSIGN_OR_RETURN(ExpressionPtr equal, binding_.resolver().MakeOperator("=", arguments, position));
   // What comes out is the value that was compared: nullif(1, 2.5) is a numeric.
-  ExpressionPtr value = As<Call>(equal)->arguments[0];
+  // PostgreSQL compares these types with their wider kin directly, so they stay as they are.
+  const TypeId id = arguments[0]->type.id;
+  const bool stays =
+      id == TypeId::kDate || id == TypeId::kTimestamp || id == TypeId::kReal || id == TypeId::kName;
+  ExpressionPtr value = stays ? arguments[0] : As<Call>(equal)->arguments[0];
   const Type type = value->type;
   return MakeExpression(
       type, CaseExpression{{{std::move(equal), MakeConstant(type, Datum())}}, std::move(value)});
@@ -347,6 +354,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
     return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
                     position);
   }
+  if (left.empty())
+    return SqlError(sqlstate::kFeatureNotSupported, "cannot compare rows of zero length", position);
   if (left.size() == 1) return resolver.MakeOperator(name, {left[0], right[0]}, position);
   if (name == "=" || name == "<>") {
     std::vector<ExpressionPtr> terms;

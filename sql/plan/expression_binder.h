@@ -43,6 +43,9 @@ struct Found {
   std::vector<logical::FunctionScan> row_functions = {};
   // Rows of several columns as one value, made of what these give.
   std::vector<logical::Computed> rows = {};
+  // Expressions will be compared with each other, so a subquery that is written twice gets one
+  // attribute.
+  bool share_subqueries = false;
 };
 
 class ExpressionBinder {
@@ -60,6 +63,8 @@ class ExpressionBinder {
   absl::StatusOr<ExpressionPtr> Compare(const std::string& name,
                                         const std::vector<ExpressionPtr>& left,
                                         const std::vector<ExpressionPtr>& right, int position);
+  // The query of a subquery that stands in this clause.
+  absl::StatusOr<Query> BindInnerQuery(const syntax::Select& select);
   // A subquery whose query is bound already.
   absl::StatusOr<ExpressionPtr> BindSubquery(const syntax::Subquery& node, Query query,
                                              int position);
@@ -103,6 +108,13 @@ class ExpressionBinder {
                                                             const char* of_what);
 
   Bound BindAggregate(const syntax::FunctionCall& node, int position);
+  // The binder of the query level that an aggregate over `used` belongs to. 42803
+  absl::StatusOr<ExpressionBinder*> OwnerOfAggregate(const AttributeSet& used, int position);
+  bool HasAggregateAmong(const AttributeSet& attributes) const;
+  Bound AddAggregate(AggregateCallPlan plan, std::vector<logical::Subquery> subqueries,
+                     int position);
+  // CASE and COALESCE cannot skip a set-returning function. 0A000
+  Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
   Bound BindWindow(const syntax::FunctionCall& node, int position);
   absl::Status BindWindowFunction(const syntax::FunctionCall& node, int position,
                                   WindowCallPlan* plan, Type* type);

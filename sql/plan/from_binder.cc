@@ -21,6 +21,32 @@ absl::Status TooManyAliases(std::string_view table, size_t columns, size_t alias
                   position);
 }
 
+absl::Status MisplacedRecursion(const std::string& name, const char* within, int position) {
+  return SqlError(
+      "42P19",
+      absl::StrCat("recursive reference to query \"", name, "\" must not appear within ", within),
+      position);
+}
+
+// Within a query of WITH RECURSIVE, its own name and those of later queries hide any table.
+absl::Status CheckNotBeingDefined(const CommonTables& with, const std::string& name, int position) {
+  if (with.defining == nullptr) return absl::OkStatus();
+  if (with.defining->name == name) {
+    if (with.defining->select->operation == syntax::Select::SetOperation::kUnion)
+      return MisplacedRecursion(name, "its non-recursive term", position);
+    return SqlError(
+        "42P19",
+        absl::StrCat("recursive query \"", name,
+                     "\" does not have the form non-recursive-term UNION [ALL] recursive-term"),
+        with.defining->position);
+  }
+  for (size_t i = with.visible; i < with.tables->size(); ++i) {
+    if ((*with.tables)[i].name == name)
+      return NotSupported("a reference to a later query of WITH RECURSIVE", position);
+  }
+  return absl::OkStatus();
+}
+
 class FromBinder {
  public:
   FromBinder(Binding* binding, const CommonTables* with) : binding_(*binding), with_(with) {}
@@ -66,9 +92,14 @@ class FromBinder {
 absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int position, const Scope*,
                                           const Scope*) {
   if (node.name.size() == 1) {
+    const char* within = nullptr;
     for (const CommonTables* with = with_; with != nullptr; with = with->outer) {
-      if (with->working != nullptr && with->working->name == node.name[0])
+      if (within == nullptr) within = with->no_recursion_within;
+      if (with->working != nullptr && with->working->name == node.name[0]) {
+        if (within != nullptr) return MisplacedRecursion(node.name[0], within, position);
         return BindWorkingTable(with->working, node, position);
+      }
+      RETURN_IF_ERROR(CheckNotBeingDefined(*with, node.name[0], position));
       for (size_t i = with->visible; i-- > 0;) {
         if ((*with->tables)[i].name == node.name[0])
           return BindCommonTable(*with, i, node, position);
@@ -91,7 +122,8 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
                           position);
   }
   From from;
-  from.scope.AddTable({.name = node.alias.empty() ? working->name : node.alias});
+  from.scope.AddTable(
+      {.name = node.alias.empty() ? working->name : node.alias, .working_table = true});
   logical::WorkingTable rows{.table = working->number, .columns = {}};
   for (size_t i = 0; i < working->columns.size(); ++i) {
     const std::string_view name = i < node.column_aliases.size()
@@ -108,8 +140,11 @@ absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_
                                                  const syntax::TableName& node, int position) {
   // Bound anew for each use, so that each is planned for what is done with it.
   const syntax::CommonTable& table = (*with.tables)[index];
-  const CommonTables before{
-      .tables = with.tables, .visible = index, .scope = with.scope, .outer = with.outer};
+  const CommonTables before{.tables = with.tables,
+                            .visible = index,
+                            .scope = with.scope,
+                            .outer = with.outer,
+                            .defining = table.recursive ? &table : nullptr};
   const size_t volatile_calls = binding_.volatile_calls();
   ASSIGN_OR_RETURN(std::optional<Query> recursion,
                    BindRecursion(&binding_, table, with.scope, before));
@@ -153,7 +188,8 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, std::string_view name,
                                              : column.name;
     const ColumnRef* const ref = As<ColumnRef>(column.value);
     // A column that the query passes on stays what it is; but not one of a row around it.
-    if (ref != nullptr && query.relation->attributes.Has(ref->slot)) {
+    if (ref != nullptr && query.relation->attributes.Has(ref->slot) &&
+        binding_.Info(ref->slot).type == column.value->type) {
       from.scope.AddColumn(column_name, ref->slot);
       continue;
     }
@@ -232,6 +268,22 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::FunctionTable& node, int
 
 // --- Joins ---
 
+// The right side of a RIGHT or FULL JOIN has rows without a left row, so it cannot refer to one.
+absl::Status CheckNotLateral(const From& left, const From& right, int position) {
+  const AttributeSet wanted = OuterAttributesOf(*right.relation);
+  if (!wanted.HasAnyOf(left.relation->attributes)) return absl::OkStatus();
+  std::string table = "unnamed_join";
+  for (const Scope::Column& column : left.scope.columns()) {
+    if (column.table != Scope::kNoTable && wanted.Has(column.attribute))
+      table = left.scope.tables()[column.table].name;
+  }
+  return SqlError(
+      {.sqlstate = sqlstate::kInvalidColumnReference,
+       .message = absl::StrCat("invalid reference to FROM-clause entry for table \"", table, "\""),
+       .detail = "The combining JOIN type must be INNER or LEFT for a LATERAL reference.",
+       .position = position});
+}
+
 JoinKind KindOf(syntax::Join::Kind kind) {
   switch (kind) {
     case syntax::Join::Kind::kLeft:
@@ -249,12 +301,19 @@ JoinKind KindOf(syntax::Join::Kind kind) {
 
 absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position,
                                           const Scope* outer, const Scope* beside) {
-  ASSIGN_OR_RETURN(From left, Bind(*node.left, outer, beside));
+  const JoinKind kind = KindOf(node.kind);
+  const bool left_nullable = kind == JoinKind::kRight || kind == JoinKind::kFull;
+  const bool right_nullable = kind == JoinKind::kLeft || kind == JoinKind::kFull;
+  const CommonTables nullable{.outer = with_, .no_recursion_within = "an outer join"};
+  FromBinder of_nullable(&binding_, &nullable);
+  ASSIGN_OR_RETURN(From left,
+                   (left_nullable ? of_nullable : *this).Bind(*node.left, outer, beside));
   Scope beside_right(beside, with_);
   RETURN_IF_ERROR(beside_right.Append(left.scope, position));
-  ASSIGN_OR_RETURN(From right, Bind(*node.right, outer, &beside_right));
+  ASSIGN_OR_RETURN(From right,
+                   (right_nullable ? of_nullable : *this).Bind(*node.right, outer, &beside_right));
+  if (left_nullable) RETURN_IF_ERROR(CheckNotLateral(left, right, node.right->position));
 
-  const JoinKind kind = KindOf(node.kind);
   Scope both(outer, with_);
   RETURN_IF_ERROR(both.Append(left.scope, position));
   RETURN_IF_ERROR(both.Append(right.scope, position));
@@ -342,19 +401,30 @@ absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, Joi
                        a.has_value() ? "right" : "left", " table"),
           position);
     }
+    if (std::count(names.begin(), names.end(), name) > 1) {
+      return SqlError(
+          sqlstate::kDuplicateColumn,
+          absl::StrCat("column name \"", name, "\" appears more than once in USING clause"));
+    }
     const ExpressionPtr in_left = binding_.Ref(*a);
     const ExpressionPtr in_right = binding_.Ref(*b);
     ASSIGN_OR_RETURN(ExpressionPtr equal,
                      binding_.resolver().MakeOperator("=", {in_left, in_right}, position));
     conditions->push_back(std::move(equal));
-    Attribute one = kind == JoinKind::kRight ? *b : *a;
-    if (kind == JoinKind::kFull) {
-      ASSIGN_OR_RETURN(ExpressionPtr either,
-                       binding_.resolver().MakeCoalesce({in_left, in_right}, position));
-      one = binding_.Add(binding_.Info(*a).name, either->type);
-      merged->push_back({.attribute = one, .value = std::move(either)});
+    // The merged column has the common type of both.
+    ASSIGN_OR_RETURN(const ExpressionPtr either,
+                     binding_.resolver().MakeCoalesce({in_left, in_right}, position));
+    const bool of_right = kind == JoinKind::kRight ||
+                          (kind == JoinKind::kInner && !SameKind(in_left->type, either->type));
+    const std::string_view kept = binding_.Keep(name);
+    Attribute one = of_right ? *b : *a;
+    if (kind == JoinKind::kFull || !SameKind(binding_.Info(one).type, either->type)) {
+      one = binding_.Add(kept, either->type);
+      merged->push_back(
+          {.attribute = one,
+           .value = kind == JoinKind::kFull ? either : PartsOf(*either)[of_right ? 1 : 0]});
     }
-    both->Merge(binding_.Info(*a).name, one, *a, *b, place++);
+    both->Merge(kept, one, *a, *b, place++);
   }
   return absl::OkStatus();
 }

@@ -31,18 +31,27 @@ std::string NameOf(const AttributeInfo& info) {
 
 void Grouping::AddGroup(const ExpressionPtr& expression) {
   const bool known = std::any_of(groups_.begin(), groups_.end(), [&](const auto& group) {
-    return Alike(*group.value, *expression);
+    return AlikeButForType(*group.value, *expression);
   });
   if (known) return;
   const ColumnRef* const column = As<ColumnRef>(expression);
-  if (column != nullptr) columns_.Add(column->slot);
-  groups_.push_back(
-      {.attribute = column != nullptr ? column->slot : binding_.Add("group", expression->type),
-       .value = expression});
+  // A column of an outer query is a value like any other here.
+  const bool own = column != nullptr && input_.attributes.Has(column->slot);
+  if (own) columns_.Add(column->slot);
+  groups_.push_back({.attribute = own ? column->slot : binding_.Add("group", expression->type),
+                     .value = expression});
 }
 
 bool Grouping::IsGrouped(Attribute attribute) {
   if (columns_.Has(attribute)) return true;
+  if (const auto derived = derived_.find(attribute); derived != derived_.end()) {
+    bool determined = true;
+    derived->second.ForEach([&](Attribute source) {
+      determined &= !input_.attributes.Has(source) || IsGrouped(source);
+    });
+    if (determined) AddGroup(binding_.Ref(attribute));
+    return determined;
+  }
   const AttributeInfo& info = binding_.Info(attribute);
   if (info.table == nullptr || info.table->indexes.empty()) return false;
   const Attribute first = attribute - info.column;
@@ -59,8 +68,8 @@ absl::Status Grouping::Regroup(ExpressionPtr* expression) {
   if (*expression == nullptr) return absl::OkStatus();
   *expression = Rewrite(*expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
     for (const logical::Computed& group : groups_) {
-      if (As<ColumnRef>(group.value) == nullptr && Alike(*group.value, *part))
-        return binding_.Ref(group.attribute);
+      if (As<ColumnRef>(group.value) == nullptr && AlikeButForType(*group.value, *part))
+        return Relabelled(binding_.Ref(group.attribute), part->type);
     }
     return nullptr;
   });

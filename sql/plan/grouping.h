@@ -2,6 +2,8 @@
 #ifndef SQL_PLAN_GROUPING_H_
 #define SQL_PLAN_GROUPING_H_
 
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -12,8 +14,12 @@ namespace sql {
 
 class Grouping {
  public:
-  // `input`: the rows that are grouped. Both outlive it.
-  Grouping(Binding* binding, const logical::Relation* input) : binding_(*binding), input_(*input) {}
+  // For the result of each subquery that runs below the grouping, the attributes that it refers to.
+  using Derived = std::map<Attribute, AttributeSet>;
+
+  // `input`: the rows that are grouped. It and `binding` outlive the grouping.
+  Grouping(Binding* binding, const logical::Relation* input, Derived derived)
+      : binding_(*binding), input_(*input), derived_(std::move(derived)) {}
 
   void AddGroup(const ExpressionPtr& expression);
 
@@ -33,6 +39,7 @@ class Grouping {
 
   Binding& binding_;
   const logical::Relation& input_;
+  const Derived derived_;
   std::vector<logical::Computed> groups_;
   AttributeSet columns_;  // Groups that are columns.
 };

@@ -249,7 +249,8 @@ Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
              .scan = AsStoredTable(*filter->inputs[0]),
              .conditions = filter->conditions};
   }
-  const bool lateral = OuterAttributesOf(inner).HasAnyOf(outer.attributes);
+  const bool lateral =
+      kind == JoinKind::kInner || OuterAttributesOf(inner).HasAnyOf(outer.attributes);
   if (kind != JoinKind::kFull && kind != JoinKind::kNullAnti && !lateral)
     MoveBehind(&right.conditions, TakeWithin(&conditions, inner.attributes, outer.attributes));
 

@@ -28,8 +28,8 @@ struct Given {
   }
   AttributeSet operator()(const PairJoin& node) const {
     AttributeSet given = node.left->attributes;
-    if (node.kind == JoinKind::kLeft || node.kind == JoinKind::kRight ||
-        node.kind == JoinKind::kFull)
+    if (node.kind == JoinKind::kInner || node.kind == JoinKind::kLeft ||
+        node.kind == JoinKind::kRight || node.kind == JoinKind::kFull)
       given.AddAll(node.right->attributes);
     return given;
   }

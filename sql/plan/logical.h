@@ -60,8 +60,9 @@ struct Join {
   std::vector<RelationPtr> inputs;
   std::vector<ExpressionPtr> conditions;
 };
-// Any kind but kInner. Semi and anti joins give the left attributes only. The right side of kLeft may refer to
-// the left one (LATERAL).
+// A join whose sides cannot be exchanged. Semi and anti joins give the left attributes only. The
+// right side of kLeft may refer to the left one (LATERAL). kInner runs its right side for each left
+// row, in their order: set-returning functions in a select list.
 struct PairJoin {
   JoinKind kind = JoinKind::kLeft;
   RelationPtr left;

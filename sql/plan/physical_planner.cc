@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/plan/estimates.h"
-#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -61,6 +61,14 @@ bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
          std::all_of(plan.aggregates.begin(), plan.aggregates.end(), can_be_saved);
 }
 
+// NULL, perhaps within casts.
+bool IsWrittenNull(const ExpressionPtr& expression) {
+  if (const auto* constant = As<Constant>(expression)) return constant->value.is_null();
+  const Call* const call = As<Call>(expression);
+  return call != nullptr && call->function->is_cast && call->function->strict &&
+         IsWrittenNull(call->arguments[0]);
+}
+
 void AddKeys(const std::vector<SortKey>& keys, AttributeSet* attributes) {
   for (const SortKey& key : keys) AddAttributes(*key.expression, attributes);
 }
@@ -72,9 +80,8 @@ void AddKeys(const std::vector<SortKey>& keys, AttributeSet* attributes) {
 ExpressionPtr PhysicalPlanner::VariableFor(Attribute attribute, const Type& type) {
   if (frame_ == nullptr) {
     if (mistake_.ok()) {
-      mistake_ = SqlError(sqlstate::kInternalError,
-                          absl::StrCat("the planner has lost column \"",
-                                       std::string(binding_.Info(attribute).name), "\""));
+      mistake_ = InternalError(absl::StrCat("the planner has lost column \"",
+                                            std::string(binding_.Info(attribute).name), "\""));
     }
     return MakeConstant(type, Datum());
   }
@@ -88,6 +95,11 @@ ExpressionPtr PhysicalPlanner::VariableFor(Attribute attribute, const Type& type
 ExpressionPtr PhysicalPlanner::Lower(const ExpressionPtr& expression, const Layout& layout) {
   if (expression == nullptr) return nullptr;
   return Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    // As in PostgreSQL, x * NULL does not evaluate x, which might fail.
+    if (const Call* const call = As<Call>(part);
+        call != nullptr && call->function->strict &&
+        std::any_of(call->arguments.begin(), call->arguments.end(), IsWrittenNull))
+      return MakeConstant(part->type, Datum());
     const ColumnRef* const column = As<ColumnRef>(part);
     if (column == nullptr) return nullptr;
     const auto place = std::find(layout.begin(), layout.end(), column->slot);
@@ -174,8 +186,7 @@ Step PhysicalPlanner::Project(Step input, const std::vector<Query::Column>& colu
                    return ref != nullptr && ref->slot == attribute;
                  });
   if (as_it_is) {
-    for (size_t i = 0; i < columns.size(); ++i)
-      input.plan->output[i].name = std::string(columns[i].name);
+    input.plan->output = OutputOf(columns);
     return input;
   }
   ProjectPlan project;
@@ -195,8 +206,10 @@ std::vector<OutputColumn> PhysicalPlanner::OutputOf(
   output.reserve(columns.size());
   for (const Query::Column& column : columns) {
     const ColumnRef* const ref = As<ColumnRef>(column.value);
-    output.push_back(ref != nullptr ? OutputOf(ref->slot)
-                                    : OutputColumn{.name = {}, .type = column.value->type});
+    // A column that is cast to another type is no longer a column of its table.
+    const bool plain = ref != nullptr && binding_.Info(ref->slot).type == column.value->type;
+    output.push_back(plain ? OutputOf(ref->slot)
+                           : OutputColumn{.name = {}, .type = column.value->type});
     output.back().name = std::string(column.name);
   }
   return output;

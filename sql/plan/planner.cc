@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/binding.h"
 #include "sql/plan/change_planner.h"
@@ -12,6 +11,7 @@
 #include "sql/plan/query_binder.h"
 #include "sql/plan/rewrite.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -84,7 +84,7 @@ absl::StatusOr<PlannedStatement> PlanNode(const syntax::Statement& statement, Bi
   if (const auto* update = std::get_if<syntax::Update>(&statement.node))
     return PlanChange(Kind::kUpdate, *update, binding, std::move(catalog));
   const auto* const deletion = std::get_if<syntax::Delete>(&statement.node);
-  CHECK(deletion != nullptr) << "no statement that has a plan: " << statement.text;
+  if (deletion == nullptr) return InternalError("this kind of statement has no plan");
   return PlanChange(Kind::kDelete, *deletion, binding, std::move(catalog));
 }
 
@@ -95,7 +95,8 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                std::vector<Type> parameters, TableSizes* sizes) {
   const Catalog& tables = *catalog;
   Binding binding(tables, std::move(parameters), sizes);
-  ASSIGN_OR_RETURN(PlannedStatement planned, PlanNode(statement, &binding, std::move(catalog)));
+  ASSIGN_OR_RETURN(PlannedStatement planned,
+                   Guarded([&] { return PlanNode(statement, &binding, std::move(catalog)); }));
   RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));
   return planned;
 }
@@ -104,7 +105,9 @@ absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,
                                               std::shared_ptr<const Catalog> catalog) {
   const Catalog& tables = *catalog;
   Binding binding(tables, {});
-  return PlanChange(PlannedStatement::Kind::kInsert, copy, &binding, std::move(catalog));
+  return Guarded([&] {
+    return PlanChange(PlannedStatement::Kind::kInsert, copy, &binding, std::move(catalog));
+  });
 }
 
 }  // namespace sql

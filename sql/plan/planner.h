@@ -32,7 +32,7 @@ struct PlannedStatement {
   bool stable = true;  // False: it is to be planned anew each time.
 };
 
-// Of SELECT, INSERT, UPDATE and DELETE; CHECKs that it is one. `parameters`: what the client said of
+// Of SELECT, INSERT, UPDATE and DELETE; XX000 for any other. `parameters`: what the client said of
 // their types, kUnknown where it left them open. `sizes`: of the tables; null: nobody counts them. Errors have
 // SQLSTATE and position.
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,

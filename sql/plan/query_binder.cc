@@ -1,6 +1,7 @@
 #include "sql/plan/query_binder.h"
 
 #include <iterator>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -66,7 +67,11 @@ absl::StatusOr<Query> BindSetOperation(Binding* binding, const syntax::Select& s
   CollectInputs(select, select, &written);
   std::vector<Query> inputs;
   for (const syntax::Select* input : written) {
-    ASSIGN_OR_RETURN(Query query, BindQuery(binding, *input, outer, with));
+    const bool may_recurse =
+        select.operation == SetOperation::kUnion ||
+        (!select.all && (select.operation == SetOperation::kIntersect || inputs.empty()));
+    const CommonTables within{.outer = with, .no_recursion_within = name};
+    ASSIGN_OR_RETURN(Query query, BindQuery(binding, *input, outer, may_recurse ? with : &within));
     if (!inputs.empty() && query.columns.size() != inputs.front().columns.size()) {
       return SqlError(sqlstate::kSyntaxError,
                       absl::StrCat("each ", name, " query must have the same number of columns"),
@@ -170,6 +175,13 @@ absl::Status SortByColumns(const syntax::Select& select, Query* query) {
 absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
                                 const CommonTables* with) {
   RETURN_IF_ERROR(binding->CountQuery());
+  std::set<std::string_view> names;
+  for (const syntax::CommonTable& table : select.with) {
+    if (names.insert(table.name).second) continue;
+    return SqlError(sqlstate::kDuplicateAlias,
+                    absl::StrCat("WITH query name \"", table.name, "\" specified more than once"),
+                    table.position);
+  }
   const CommonTables own{
       .tables = &select.with, .visible = select.with.size(), .scope = outer, .outer = with};
   const CommonTables* const in_force = select.with.empty() ? with : &own;

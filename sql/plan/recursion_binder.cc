@@ -38,7 +38,7 @@ absl::Status Unify(Binding* binding, const syntax::CommonTable& table, const Que
     ExpressionPtr& value = next->columns[i].value;
     ASSIGN_OR_RETURN(const Type both,
                      resolver.CommonType({first.columns[i].value, value}, "UNION", position));
-    if (!SameKind(type, both)) {
+    if (type != both) {
       return SqlError(
           {.sqlstate = sqlstate::kDatatypeMismatch,
            .message = absl::StrCat("recursive query \"", table.name, "\" column ", i + 1,

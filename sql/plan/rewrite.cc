@@ -72,7 +72,7 @@ ExpressionPtr Substitute(const ExpressionPtr& condition,
     for (const logical::Computed& computed : columns) {
       if (computed.attribute != column->slot) continue;
       possible &= VolatilityOf(*computed.value) != Volatility::kVolatile;
-      return computed.value;
+      return Relabelled(computed.value, part->type);
     }
     return nullptr;
   });

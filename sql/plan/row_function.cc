@@ -22,19 +22,6 @@ constexpr std::string_view kRowFunctions[] = {
 
 using Arguments = std::vector<ExpressionPtr>;
 
-absl::Status NoSuchFunction(std::string_view name, const Arguments& arguments, int position) {
-  const std::string types =
-      absl::StrJoin(arguments, ", ", [](std::string* out, const ExpressionPtr& argument) {
-        absl::StrAppend(out, TypeName(argument->type));
-      });
-  return SqlError(
-      {.sqlstate = sqlstate::kUndefinedFunction,
-       .message = absl::StrCat("function ", std::string(name), "(", types, ") does not exist"),
-       .hint = "No function matches the given name and argument types. You might need to "
-               "add explicit type casts.",
-       .position = position});
-}
-
 // What generate_series() counts in, by the types of its bounds.
 Type SeriesType(const Arguments& arguments) {
   Type widest = kIntegerType;
@@ -123,6 +110,20 @@ absl::StatusOr<RowFunction> Sleep(Binding* binding, Arguments arguments, int pos
 }
 
 }  // namespace
+
+absl::Status NoSuchFunction(std::string_view name, const std::vector<ExpressionPtr>& arguments,
+                            int position) {
+  const std::string types =
+      absl::StrJoin(arguments, ", ", [](std::string* out, const ExpressionPtr& argument) {
+        absl::StrAppend(out, TypeName(argument->type));
+      });
+  return SqlError(
+      {.sqlstate = sqlstate::kUndefinedFunction,
+       .message = absl::StrCat("function ", std::string(name), "(", types, ") does not exist"),
+       .hint = "No function matches the given name and argument types. You might need to "
+               "add explicit type casts.",
+       .position = position});
+}
 
 bool IsRowFunction(const syntax::Name& name) {
   if (name.size() > 1 && name[name.size() - 2] == "isochron") return true;

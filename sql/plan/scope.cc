@@ -26,6 +26,12 @@ size_t EditDistance(std::string_view a, std::string_view b, size_t most) {
   return std::min(row.back(), most + 1);
 }
 
+absl::Status AmbiguousColumn(std::string_view column, int position) {
+  return SqlError(sqlstate::kAmbiguousColumn,
+                  absl::StrCat("column reference \"", std::string(column), "\" is ambiguous"),
+                  position);
+}
+
 }  // namespace
 
 void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star) {
@@ -71,7 +77,7 @@ void Scope::AppendQualified(const Scope& other) {
 void Scope::Merge(std::string_view name, Attribute attribute, Attribute left, Attribute right,
                   size_t place) {
   for (Column& column : columns_) {
-    if (column.attribute == left || column.attribute == right) {
+    if (column.name == name && (column.attribute == left || column.attribute == right)) {
       column.alone = false;
       column.in_star = false;
     }
@@ -85,14 +91,15 @@ absl::StatusOr<std::optional<Attribute>> Scope::FindHere(std::string_view column
   std::optional<Attribute> found;
   for (const Column& candidate : columns_) {
     if (!candidate.alone || candidate.name != column) continue;
-    if (found.has_value()) {
-      return SqlError(sqlstate::kAmbiguousColumn,
-                      absl::StrCat("column reference \"", std::string(column), "\" is ambiguous"),
-                      position);
-    }
+    if (found.has_value()) return AmbiguousColumn(column, position);
     found = candidate.attribute;
   }
   return found;
+}
+
+bool Scope::HasAnyOf(const AttributeSet& attributes) const {
+  return std::any_of(columns_.begin(), columns_.end(),
+                     [&](const Column& column) { return attributes.Has(column.attribute); });
 }
 
 absl::StatusOr<Attribute> Scope::Find(const syntax::Name& name, int position) const {
@@ -100,6 +107,9 @@ absl::StatusOr<Attribute> Scope::Find(const syntax::Name& name, int position) co
   for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
     ASSIGN_OR_RETURN(const std::optional<Attribute> found, scope->FindHere(name[0], position));
     if (found.has_value()) return *found;
+  }
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    if (scope->FindTable({}, name[0])) return NotSupported("a whole row as a value", position);
   }
   return NoSuchColumn(name[0], position);
 }
@@ -111,9 +121,13 @@ absl::StatusOr<Attribute> Scope::FindQualified(const syntax::Name& name, int pos
   for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
     const std::optional<uint32_t> place = scope->FindTable(schema, table);
     if (!place.has_value()) continue;
+    std::optional<Attribute> found;
     for (const Column& candidate : scope->columns_) {
-      if (candidate.table == *place && candidate.name == column) return candidate.attribute;
+      if (candidate.table != *place || candidate.name != column) continue;
+      if (found.has_value()) return AmbiguousColumn(column, position);
+      found = candidate.attribute;
     }
+    if (found.has_value()) return *found;
     return SqlError(sqlstate::kUndefinedColumn,
                     absl::StrCat("column ", table, ".", column, " does not exist"), position);
   }

@@ -37,6 +37,11 @@ struct CommonTables {
   const Scope* scope = nullptr;  // Around the WITH.
   const CommonTables* outer = nullptr;
   WorkingTable* working = nullptr;  // Null: no recursive query is being bound here.
+  // The query of WITH RECURSIVE that is being defined here; null: none.
+  const syntax::CommonTable* defining = nullptr;
+  // Not null: this is "a subquery" or another place where no recursive query around it may refer
+  // to itself.
+  const char* no_recursion_within = nullptr;
 };
 
 class Scope {
@@ -54,6 +59,7 @@ class Scope {
     std::string_view name;
     std::string_view schema = {};  // Of a table without alias.
     std::string_view hidden = {};  // Its own name, where an alias hides it.
+    bool working_table = false;
   };
   static constexpr uint32_t kNoTable = UINT32_MAX;
 
@@ -76,6 +82,8 @@ class Scope {
   const std::vector<TableEntry>& tables() const { return tables_; }
   const Scope* outer() const { return outer_; }
   const CommonTables* with() const { return with_; }
+
+  bool HasAnyOf(const AttributeSet& attributes) const;
 
   // What a name means. 42703, 42702, 42P01 with PostgreSQL's hints.
   absl::StatusOr<Attribute> Find(const syntax::Name& name, int position) const;

@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/placement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -38,6 +39,8 @@ void LockScans(RelationPtr* relation, RowLock lock) {
 
 absl::StatusOr<Query> SelectBinder::Bind() {
   ASSIGN_OR_RETURN(From from, BindFrom(&binding_, select_.from, outer_, with_));
+  found_.share_subqueries =
+      select_.distinct || !select_.distinct_on.empty() || !select_.group_by.empty();
   scope_ = std::move(from.scope);
   relation_ = std::move(from.relation);
   ASSIGN_OR_RETURN(
@@ -56,13 +59,15 @@ absl::StatusOr<Query> SelectBinder::Bind() {
   }
   RETURN_IF_ERROR(BindKeys());
   RETURN_IF_ERROR(Group());
-  AddWindowsAndFunctions();
   RETURN_IF_ERROR(CheckDistinct());
+  AddWindows();
+  if (!SortsBeforeRowFunctions()) RETURN_IF_ERROR(AddRowFunctions());
   if (OnlyDistinctRows()) {
     RETURN_IF_ERROR(ResolveUnknown(&binding_, &columns_));
     Deduplicate();
   }
   if (!order_.empty() || !distinct_on_.empty()) Sort();
+  RETURN_IF_ERROR(AddRowFunctions());
   ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, std::move(relation_)));
   // Those of the columns run for the rows that are left.
   relation_ = ApplySubqueries(std::move(relation_), std::move(found_.subqueries));
@@ -72,11 +77,9 @@ absl::StatusOr<Query> SelectBinder::Bind() {
 // --- Keys: output columns by position, name or expression ---
 
 absl::Status SelectBinder::BindKeys() {
-  std::vector<logical::Subquery> of_columns = std::exchange(found_.subqueries, {});
   if (select_.having != nullptr) {
     ExpressionBinder binder(&binding_, &scope_, {.name = "HAVING", .aggregates = true}, &found_);
     ASSIGN_OR_RETURN(having_, binder.BindCondition(*select_.having));
-    having_subqueries_ = std::exchange(found_.subqueries, {});
   }
   for (const syntax::OrderBy& order : select_.order_by) {
     ASSIGN_OR_RETURN(Key key, BindKey(*order.expression, "ORDER BY"));
@@ -88,7 +91,6 @@ absl::Status SelectBinder::BindKeys() {
     ASSIGN_OR_RETURN(Key key, BindKey(*expression, "DISTINCT ON"));
     distinct_on_.push_back(std::move(key));
   }
-  order_subqueries_ = std::exchange(found_.subqueries, std::move(of_columns));
   return absl::OkStatus();
 }
 
@@ -97,8 +99,9 @@ absl::StatusOr<SelectBinder::Key> SelectBinder::BindKey(const syntax::Expression
   ASSIGN_OR_RETURN(const std::optional<size_t> column,
                    FindOutputColumn(columns_, expression, clause));
   if (column.has_value()) return Key{.expression = nullptr, .column = *column};
-  ExpressionBinder binder(&binding_, &scope_, {.name = clause, .aggregates = true, .windows = true},
-                          &found_);
+  ExpressionBinder binder(
+      &binding_, &scope_,
+      {.name = clause, .aggregates = true, .windows = true, .row_functions = true}, &found_);
   ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(expression));
   for (size_t i = 0; i < columns_.size(); ++i) {
     if (Alike(*columns_[i].value, *bound)) return Key{.expression = nullptr, .column = i};
@@ -108,7 +111,7 @@ absl::StatusOr<SelectBinder::Key> SelectBinder::BindKey(const syntax::Expression
 
 // --- Groups ---
 
-absl::Status SelectBinder::BindGroup(const syntax::Expression& expression, Grouping* grouping) {
+absl::StatusOr<ExpressionPtr> SelectBinder::BindGroup(const syntax::Expression& expression) {
   // A column of FROM goes before one of the select list, other than in ORDER BY.
   const auto* const name = std::get_if<syntax::ColumnName>(&expression.node);
   bool of_from = false;
@@ -120,40 +123,54 @@ absl::Status SelectBinder::BindGroup(const syntax::Expression& expression, Group
   if (!of_from) {
     ASSIGN_OR_RETURN(const std::optional<size_t> column,
                      FindOutputColumn(columns_, expression, "GROUP BY"));
-    if (column.has_value()) {
-      const ExpressionPtr& value = columns_[*column].value;
-      const AttributeSet wanted = AttributesOf(*value);
-      for (const logical::Aggregation::Call& call : found_.aggregates) {
-        if (!wanted.Has(call.result)) continue;
-        return SqlError(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
-                        expression.position);
-      }
-      grouping->AddGroup(value);
-      return absl::OkStatus();
-    }
+    if (column.has_value()) return columns_[*column].value;
   }
-  Found inside;
-  ExpressionBinder binder(&binding_, &scope_, {.name = "GROUP BY"}, &inside);
-  ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(expression));
-  std::move(inside.subqueries.begin(), inside.subqueries.end(),
-            std::back_inserter(found_.below_aggregates));
-  grouping->AddGroup(bound);
+  ExpressionBinder binder(&binding_, &scope_, {.name = "GROUP BY", .row_functions = true}, &found_);
+  return binder.Bind(expression);
+}
+
+absl::Status SelectBinder::CheckGroup(const Expression& group, int position) const {
+  const AttributeSet used = DependenciesOf(found_, AttributesOf(group));
+  const auto is_used = [&](const auto& call) { return used.Has(call.result); };
+  if (std::any_of(found_.aggregates.begin(), found_.aggregates.end(), is_used))
+    return SqlError(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
+                    position);
+  if (std::any_of(found_.windows.begin(), found_.windows.end(), is_used))
+    return SqlError("42P20", "window functions are not allowed in GROUP BY", position);
   return absl::OkStatus();
 }
 
 absl::Status SelectBinder::Group() {
   if (select_.group_by.empty() && having_ == nullptr && found_.aggregates.empty())
     return absl::OkStatus();
-  Grouping grouping(&binding_, relation_.get());
-  for (const syntax::ExpressionPtr& expression : select_.group_by)
-    RETURN_IF_ERROR(BindGroup(*expression, &grouping));
+  for (const Scope::TableEntry& table : scope_.tables()) {
+    if (!table.working_table || found_.aggregates.empty()) continue;
+    return SqlError("42P19",
+                    "aggregate functions are not allowed in a recursive query's recursive term",
+                    select_.position);
+  }
+  std::vector<ExpressionPtr> groups;
+  for (const syntax::ExpressionPtr& expression : select_.group_by) {
+    ASSIGN_OR_RETURN(ExpressionPtr group, BindGroup(*expression));
+    RETURN_IF_ERROR(CheckGroup(*group, expression->position));
+    groups.push_back(std::move(group));
+  }
+  const AttributeSet below = DependenciesOf(found_, AttributesOf(groups));
+  Grouping::Derived derived;
+  for (const logical::Subquery& subquery : found_.subqueries) {
+    if (below.Has(subquery.result)) derived.emplace(subquery.result, OuterAttributesOf(subquery));
+  }
+  ASSIGN_OR_RETURN(relation_, PlaceRowFunctions(&binding_, std::move(relation_), below, &found_));
+  relation_ = PlaceSubqueries(std::move(relation_), below, &found_);
+  Grouping grouping(&binding_, relation_.get(), std::move(derived));
+  for (const ExpressionPtr& group : groups) grouping.AddGroup(group);
   RETURN_IF_ERROR(RegroupAll(&grouping));
   relation_ = JoinSubqueries(std::move(relation_), std::move(found_.below_aggregates));
   relation_ = logical::Make(logical::Aggregation{.input = std::move(relation_),
                                                  .groups = grouping.TakeGroups(),
                                                  .calls = std::move(found_.aggregates)});
   if (having_ != nullptr) {
-    relation_ = ApplySubqueries(std::move(relation_), std::move(having_subqueries_));
+    relation_ = PlaceSubqueries(std::move(relation_), AttributesOf(*having_), &found_);
     relation_ = Filter(std::move(relation_), {std::move(having_)});
   }
   return absl::OkStatus();
@@ -172,29 +189,45 @@ absl::Status SelectBinder::RegroupAll(Grouping* grouping) {
   }
   for (logical::FunctionScan& function : found_.row_functions)
     RETURN_IF_ERROR(grouping->Regroup(&function.arguments));
-  for (const auto* subqueries : {&found_.subqueries, &having_subqueries_, &order_subqueries_}) {
-    for (const logical::Subquery& subquery : *subqueries)
-      RETURN_IF_ERROR(grouping->Check(subquery));
-  }
+  for (const logical::Subquery& subquery : found_.subqueries)
+    RETURN_IF_ERROR(grouping->Check(subquery));
   return absl::OkStatus();
 }
 
-void SelectBinder::AddWindowsAndFunctions() {
-  if (!found_.windows.empty()) {
-    // Their arguments may hold subqueries.
-    relation_ = ApplySubqueries(std::move(relation_), std::exchange(found_.subqueries, {}));
-    relation_ = logical::Make(
-        logical::Window{.input = std::move(relation_), .calls = std::move(found_.windows)});
+// --- Windows and set-returning functions ---
+
+void SelectBinder::AddWindows() {
+  if (found_.windows.empty()) return;
+  AttributeSet used;
+  for (const logical::Window::Call& call : found_.windows) {
+    used.AddAll(AttributesOf(call.plan.arguments));
+    used.AddAll(AttributesOf(call.plan.partition_by));
+    for (const SortKey& key : call.plan.order_by) AddAttributes(*key.expression, &used);
   }
-  if (!found_.row_functions.empty()) {
-    relation_ = ApplySubqueries(std::move(relation_), std::exchange(found_.subqueries, {}));
-    for (logical::FunctionScan& function : found_.row_functions)
-      relation_ = Combine(std::move(relation_), logical::Make(std::move(function)));
-    if (!found_.rows.empty()) {
-      relation_ = logical::Make(
-          logical::Extend{.input = std::move(relation_), .columns = std::move(found_.rows)});
-    }
+  relation_ = PlaceSubqueries(std::move(relation_), used, &found_);
+  relation_ = logical::Make(
+      logical::Window{.input = std::move(relation_), .calls = std::move(found_.windows)});
+}
+
+absl::Status SelectBinder::AddRowFunctions() {
+  if (found_.row_functions.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(relation_, PlaceRowFunctions(&binding_, std::move(relation_),
+                                                RowFunctionColumns(found_), &found_));
+  return absl::OkStatus();
+}
+
+// As in PostgreSQL, ORDER BY and its DISTINCT ON come first unless a key needs one of the functions.
+bool SelectBinder::SortsBeforeRowFunctions() const {
+  return !order_.empty() && !OnlyDistinctRows() &&
+         !DependenciesOf(found_, KeyAttributes()).HasAnyOf(RowFunctionColumns(found_));
+}
+
+AttributeSet SelectBinder::KeyAttributes() const {
+  AttributeSet used;
+  for (const std::vector<Key>* keys : {&order_, &distinct_on_}) {
+    for (const Key& key : *keys) AddAttributes(*ValueOf(key), &used);
   }
+  return used;
 }
 
 // --- DISTINCT and ORDER BY ---
@@ -236,20 +269,17 @@ absl::Status SelectBinder::CheckLocking() const {
 }
 
 void SelectBinder::Compute(const std::vector<size_t>& columns) {
-  AttributeSet later;
-  for (const logical::Subquery& subquery : found_.subqueries) later.Add(subquery.result);
+  AttributeSet used;
   std::vector<logical::Computed> computed;
-  bool wants_subqueries = false;
   for (const size_t i : columns) {
     ExpressionPtr& value = columns_[i].value;
-    wants_subqueries |= AttributesOf(*value).HasAnyOf(later);
+    AddAttributes(*value, &used);
     if (As<ColumnRef>(value) != nullptr || IsConstant(value)) continue;
     const Attribute attribute = binding_.Add(columns_[i].name, value->type);
     computed.push_back({.attribute = attribute, .value = std::move(value)});
     value = binding_.Ref(attribute);
   }
-  if (wants_subqueries)
-    relation_ = ApplySubqueries(std::move(relation_), std::exchange(found_.subqueries, {}));
+  relation_ = PlaceSubqueries(std::move(relation_), used, &found_);
   if (computed.empty()) return;
   relation_ =
       logical::Make(logical::Extend{.input = std::move(relation_), .columns = std::move(computed)});
@@ -269,7 +299,7 @@ void SelectBinder::Deduplicate() {
 }
 
 void SelectBinder::Sort() {
-  relation_ = ApplySubqueries(std::move(relation_), std::move(order_subqueries_));
+  relation_ = PlaceSubqueries(std::move(relation_), KeyAttributes(), &found_);
   std::vector<size_t> named;
   for (const std::vector<Key>* keys : {&order_, &distinct_on_}) {
     for (const Key& key : *keys) {

@@ -32,11 +32,15 @@ class SelectBinder {
 
   absl::Status BindKeys();
   absl::StatusOr<Key> BindKey(const syntax::Expression& expression, const char* clause);
-  absl::Status BindGroup(const syntax::Expression& expression, Grouping* grouping);
+  absl::StatusOr<ExpressionPtr> BindGroup(const syntax::Expression& expression);
+  absl::Status CheckGroup(const Expression& group, int position) const;
 
   absl::Status Group();
   absl::Status RegroupAll(Grouping* grouping);
-  void AddWindowsAndFunctions();
+  void AddWindows();
+  absl::Status AddRowFunctions();
+  bool SortsBeforeRowFunctions() const;
+  AttributeSet KeyAttributes() const;
 
   absl::Status CheckLocking() const;
   absl::Status CheckDistinct() const;
@@ -61,9 +65,7 @@ class SelectBinder {
   ExpressionPtr having_;
   std::vector<Key> order_;
   std::vector<Key> distinct_on_;
-  // Those of HAVING, of ORDER BY, and (in `found_`) of the columns.
-  std::vector<logical::Subquery> having_subqueries_;
-  std::vector<logical::Subquery> order_subqueries_;
+  // Of all clauses but FROM and WHERE; placement.h takes them out.
   Found found_;
 };
 

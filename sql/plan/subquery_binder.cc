@@ -6,15 +6,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/expression_binder.h"
 #include "sql/plan/query_binder.h"
+#include "sql/plan/same_subquery.h"
 #include "sql/types/error.h"
 
 namespace sql {
 namespace {
 
 using logical::RelationPtr;
-using Conditions = std::vector<ExpressionPtr>;
 
 absl::Status OneColumn(size_t columns, size_t wanted, int position) {
   if (columns == wanted) return absl::OkStatus();
@@ -22,6 +23,14 @@ absl::Status OneColumn(size_t columns, size_t wanted, int position) {
                   wanted == 1        ? "subquery must return only one column"
                   : columns > wanted ? "subquery has too many columns"
                                      : "subquery has too few columns",
+                  position);
+}
+
+absl::Status CheckComparison(const Expression& comparison, int position) {
+  if (SameKind(comparison.type, kBooleanType)) return absl::OkStatus();
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("row comparison operator must yield type boolean, not type ",
+                               TypeName(comparison.type)),
                   position);
 }
 
@@ -103,9 +112,7 @@ Membership AsMembership(const syntax::Expression& term) {
 class WhereBinder {
  public:
   WhereBinder(Binding* binding, const Scope* scope, Clause clause, RelationPtr relation)
-      : binding_(*binding),
-        scope_(*scope),
-        relation_(std::move(relation)),
+      : relation_(std::move(relation)),
         given_(relation_->attributes),
         binder_(binding, scope, clause, &found_) {}
 
@@ -135,7 +142,7 @@ class WhereBinder {
   absl::Status AddMembership(const Membership& membership, int position) {
     const syntax::Subquery& node = *membership.subquery;
     const bool exists = node.kind == syntax::Subquery::Kind::kExists;
-    ASSIGN_OR_RETURN(Query query, BindQuery(&binding_, *node.select, &scope_, scope_.with()));
+    ASSIGN_OR_RETURN(Query query, binder_.BindInnerQuery(*node.select));
     if (exists) query.relation = WithoutLimit(std::move(query.relation));
     query.relation = WithoutOrder(std::move(query.relation),
                                   exists ? std::vector<ExpressionPtr>() : ValuesOf(query));
@@ -158,6 +165,7 @@ class WhereBinder {
       if (joins) {
         ASSIGN_OR_RETURN(ExpressionPtr equal,
                          binder_.Compare(node.operator_name, left, right, position));
+        RETURN_IF_ERROR(CheckComparison(*equal, position));
         join.conditions.push_back(std::move(equal));
       }
     }
@@ -186,8 +194,6 @@ class WhereBinder {
     return true;
   }
 
-  Binding& binding_;
-  const Scope& scope_;
   RelationPtr relation_;
   const AttributeSet given_;
   Found found_;
@@ -224,9 +230,23 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
                                                             RelationPtr query, ExpressionPtr value,
                                                             const Type& type, const char* name) {
   const Attribute result = binding_.Add(name, type);
-  found_.subqueries.push_back(
-      {.kind = kind, .query = std::move(query), .value = std::move(value), .result = result});
+  logical::Subquery subquery{
+      .kind = kind, .query = std::move(query), .value = std::move(value), .result = result};
+  if (found_.share_subqueries) {
+    for (const logical::Subquery& other : found_.subqueries) {
+      if (SameSubquery(other, subquery)) return binding_.Ref(other.result);
+    }
+  }
+  found_.subqueries.push_back(std::move(subquery));
   return binding_.Ref(result);
+}
+
+absl::StatusOr<Query> ExpressionBinder::BindInnerQuery(const syntax::Select& select) {
+  const CommonTables with{.outer = scope_.with(), .no_recursion_within = "a subquery"};
+  binding_.enclosing().push_back(this);
+  absl::StatusOr<Query> query = BindQuery(&binding_, select, &scope_, &with);
+  binding_.enclosing().pop_back();
+  return query;
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subquery& node,
@@ -235,7 +255,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subquery&
     return SqlError(sqlstate::kFeatureNotSupported,
                     absl::StrCat("cannot use subquery in ", clause_.name), position);
   }
-  ASSIGN_OR_RETURN(Query query, BindQuery(&binding_, *node.select, &scope_, scope_.with()));
+  ASSIGN_OR_RETURN(Query query, BindInnerQuery(*node.select));
   return BindSubquery(node, std::move(query), position);
 }
 
@@ -255,6 +275,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subqu
     return AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), std::move(value),
                        type, "subquery");
   }
+  if (type.array) return NotSupported("an array of more than one dimension", position);
   type.array = true;
   return AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation), std::move(value), type,
                      "array");
@@ -262,7 +283,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subqu
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Subquery& node,
                                                                Query query, int position) {
-  if (std::holds_alternative<syntax::RowOf>(node.left->node))
+  // Rows and arrays cannot be collected in an array.
+  if (std::holds_alternative<syntax::RowOf>(node.left->node) ||
+      (query.columns.size() == 1 && query.columns[0].value->type.array))
     return CompareRowWithAny(node, std::move(query), position);
   ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
   RETURN_IF_ERROR(OneColumn(query.columns.size(), 1, position));
@@ -282,12 +305,14 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Sub
 // The comparison of each row is true, false or null; ANY is true if one is, else null if one is.
 absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::Subquery& node,
                                                                   Query query, int position) {
-  if (node.kind == syntax::Subquery::Kind::kAll)
-    return NotSupported("ALL with a row of several columns", position);
+  const bool all = node.kind == syntax::Subquery::Kind::kAll;
   ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, BindRow(*node.left));
   const std::vector<ExpressionPtr> right = ValuesOf(query);
   RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
   ASSIGN_OR_RETURN(ExpressionPtr equal, Compare(node.operator_name, left, right, position));
+  RETURN_IF_ERROR(CheckComparison(*equal, position));
+  // ALL is false if any comparison is false.
+  if (all) equal = MakeExpression(kBooleanType, NotExpression{std::move(equal)});
   logical::Aggregation any{
       .input = WithoutOrder(std::move(query.relation), right), .groups = {}, .calls = {}};
   std::vector<ExpressionPtr> results;
@@ -302,9 +327,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
     results.push_back(binding_.Ref(result));
   }
   ExpressionPtr value = MakeExpression(
-      kBooleanType, CaseExpression{{{results[0], MakeConstant(kBooleanType, Datum(true))},
+      kBooleanType, CaseExpression{{{results[0], MakeConstant(kBooleanType, Datum(!all))},
                                     {results[1], MakeConstant(kBooleanType, Datum())}},
-                                   MakeConstant(kBooleanType, Datum(false))});
+                                   MakeConstant(kBooleanType, Datum(all))});
   return AddSubquery(SubqueryPlan::Kind::kScalar, logical::Make(std::move(any)), std::move(value),
                      kBooleanType, "any");
 }

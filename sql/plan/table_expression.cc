@@ -12,6 +12,7 @@
 #include "sql/plan/query_binder.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -29,7 +30,7 @@ absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const
   }
   Found found;
   ExpressionBinder binder(&binding, &scope, clause, &found);
-  absl::StatusOr<ExpressionPtr> bound = binder.Bind(*written);
+  absl::StatusOr<ExpressionPtr> bound = Guarded([&] { return binder.Bind(*written); });
   if (table == nullptr && HasState(bound.status(), sqlstate::kUndefinedColumn)) {
     return SqlError(sqlstate::kFeatureNotSupported,
                     "cannot use column reference in DEFAULT expression", written->position);
