@@ -8,6 +8,7 @@
 #include "cluster/calls.h"
 #include "cluster/enrolment.h"
 #include "cluster/founding.h"
+#include "runtime/addressee.h"
 #include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/network.h"
@@ -29,7 +30,7 @@ constexpr runtime::Duration kJoinPause = std::chrono::milliseconds(500);
 
 // Nobody knows yet which nodes these are, so they are called by their place in the list.
 NodeId Introduce(runtime::World* world, size_t place, const std::string& address) {
-  const NodeId node(static_cast<uint32_t>(place) + 1);
+  const NodeId node = runtime::PlaceholderNode(place);
   world->network().SetPeer(node, address);
   return node;
 }
