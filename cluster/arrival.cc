@@ -57,11 +57,12 @@ Task<absl::Status> CheckReturn(runtime::World* world, Identity identity, Arrival
         absl::StrCat(options.data, " belongs to another cluster than the node at ", options.join[i],
                      ": join with a new data directory, or leave --join out"));
   }
-  CO_ASSIGN_OR_RETURN(const Directory known,
-                      co_await runtime::RunBlocking(&world->blocking(),
-                                                    [files = &world->files(), path = options.data] {
-                                                      return DataDirectory::ReadKnown(files, path);
-                                                    }));
+  const absl::StatusOr<Directory> cached = co_await runtime::RunBlocking(
+      &world->blocking(), [files = &world->files(), path = options.data] {
+        return DataDirectory::ReadKnown(files, path);
+      });
+  // The node logs a damaged cache when it opens.
+  const Directory known = cached.value_or(Directory());
   const auto last = known.nodes().find(identity.node);
   if (last == known.nodes().end() || last->second.address.empty() ||
       last->second.address == options.address) {

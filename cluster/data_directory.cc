@@ -1,12 +1,16 @@
 #include "cluster/data_directory.h"
 
+#include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/text_format.h>
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cluster/records.h"
 #include "runtime/status_macros.h"
+#include "storage/coding.h"
+#include "storage/crc32c.h"
 
 namespace cluster {
 namespace {
@@ -18,6 +22,54 @@ constexpr char kDirectory[] = "directory";
 
 using FoundedGroups = DataDirectory::FoundedGroups;
 
+// The binary files begin with the CRC-32C of the rest, as protobuf field 15 of type fixed32. Older
+// releases skip that field. Their own files begin with field 1, 2 or 3, or are empty.
+constexpr char kChecksumTag = 0x7d;
+constexpr absl::string_view kUncheckedTags = "\x0a\x12\x1a";
+constexpr size_t kChecksumBytes = 5;
+
+std::string WithChecksum(absl::string_view message) {
+  std::string file(1, kChecksumTag);
+  storage::AppendFixed32(storage::Crc32c(message), &file);
+  return absl::StrCat(file, message);
+}
+
+absl::Status VerifyChecksum(absl::string_view file) {
+  if (file.empty() || absl::StrContains(kUncheckedTags, file.front())) return absl::OkStatus();
+  if (file.size() >= kChecksumBytes && file == WithChecksum(file.substr(kChecksumBytes))) {
+    return absl::OkStatus();
+  }
+  return absl::DataLossError("its checksum does not match");
+}
+
+uint32_t ChecksumOf(const wire::Identity& identity) {
+  return storage::Crc32c(
+      absl::StrCat(identity.format(), " ", identity.cluster(), " ", identity.node()));
+}
+
+std::string IdentityText(const Identity& identity) {
+  wire::Identity out;
+  out.set_format(kFormat);
+  out.set_cluster(identity.cluster);
+  out.set_node(identity.node.value());
+  out.set_checksum(ChecksumOf(out));
+  std::string text;
+  google::protobuf::TextFormat::PrintToString(out, &text);
+  return text;
+}
+
+// Keeps the parser from writing to standard error.
+class QuietErrors final : public google::protobuf::io::ErrorCollector {
+ public:
+  void AddError(int /*line*/, int /*column*/, const std::string& /*message*/) override {}
+};
+
+absl::Status Damaged(const std::string& path, const char* name, absl::string_view why) {
+  return absl::DataLossError(absl::StrCat(
+      "the file ", path, "/", name, " is damaged (", why,
+      "): restore it, or replace the node by starting it with an empty directory and --join"));
+}
+
 std::string ToBytes(const FoundedGroups& groups) {
   wire::Founded out;
   for (const auto& [group, founded] : groups) {
@@ -25,12 +77,13 @@ std::string ToBytes(const FoundedGroups& groups) {
     Encode(founded.shard, one->mutable_shard());
     one->set_made(founded.made);
   }
-  return out.SerializeAsString();
+  return WithChecksum(out.SerializeAsString());
 }
 
 absl::StatusOr<FoundedGroups> FoundedFromBytes(const std::string& bytes) {
+  RETURN_IF_ERROR(VerifyChecksum(bytes));
   wire::Founded in;
-  if (!in.ParseFromString(bytes)) return absl::DataLossError("it is not what a node writes");
+  if (!in.ParseFromString(bytes)) return absl::DataLossError("it cannot be parsed");
   FoundedGroups groups;
   for (const wire::Founded::Group& one : in.groups()) {
     ASSIGN_OR_RETURN(ShardRecord shard, Decode(one.shard()));
@@ -38,11 +91,6 @@ absl::StatusOr<FoundedGroups> FoundedFromBytes(const std::string& bytes) {
     groups[group] = {std::move(shard), one.made()};
   }
   return groups;
-}
-
-absl::Status About(const std::string& path, const char* name, const absl::Status& error) {
-  return absl::Status(error.code(), absl::StrCat("the file ", path, "/", name, " cannot be read: ",
-                                                 std::string(error.message())));
 }
 
 }  // namespace
@@ -54,19 +102,23 @@ absl::StatusOr<std::optional<Identity>> DataDirectory::Read(leveldb::Env* files,
   if (!text) {
     if (!storage::FileExists(files, path + "/log")) return std::nullopt;
     return absl::FailedPreconditionError(
-        absl::StrCat(path, " has a log but does not say whose: it is no data directory of a node"));
+        absl::StrCat(path, " has a log but no identity file: it is not a complete data directory"));
   }
   wire::Identity in;
+  QuietErrors errors;
   google::protobuf::TextFormat::Parser parser;
+  parser.RecordErrorsTo(&errors);
   parser.AllowUnknownField(true);
   if (!parser.ParseFromString(*text, &in) || in.format() == 0 || in.node() == 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the file ", path, "/", kIdentity, " does not say which node this is"));
+    return Damaged(path, kIdentity, "it cannot be parsed");
   }
   if (in.format() > kFormat) {
     return absl::FailedPreconditionError(
         absl::StrCat(path, " was written by a later version of isochron (format ", in.format(),
                      "; this one knows ", kFormat, ")"));
+  }
+  if (in.has_checksum() && in.checksum() != ChecksumOf(in)) {
+    return Damaged(path, kIdentity, "its checksum does not match");
   }
   return Identity{.cluster = in.cluster(), .node = runtime::NodeId(in.node())};
 }
@@ -74,9 +126,9 @@ absl::StatusOr<std::optional<Identity>> DataDirectory::Read(leveldb::Env* files,
 absl::StatusOr<Directory> DataDirectory::ReadKnown(leveldb::Env* files, const std::string& path) {
   ASSIGN_OR_RETURN(const std::optional<std::string> known,
                    storage::ReadWholeFile(files, absl::StrCat(path, "/", kDirectory)));
-  absl::StatusOr<Directory> directory = DirectoryFromBytes(known.value_or(""));
-  if (!directory.ok()) return About(path, kDirectory, directory.status());
-  return directory;
+  if (!known) return Directory();
+  RETURN_IF_ERROR(VerifyChecksum(*known));
+  return DirectoryFromBytes(*known);
 }
 
 absl::Status DataDirectory::Make(leveldb::Env* files, const std::string& path,
@@ -86,14 +138,9 @@ absl::Status DataDirectory::Make(leveldb::Env* files, const std::string& path,
   FoundedGroups groups;
   for (const ShardRecord& shard : founding) groups[shard.group] = {.shard = shard};
   RETURN_IF_ERROR(storage::WriteWholeFile(files, path, kFounded, ToBytes(groups)));
-  RETURN_IF_ERROR(storage::WriteWholeFile(files, path, kDirectory, cluster::ToBytes(known)));
-  wire::Identity out;
-  out.set_format(kFormat);
-  out.set_cluster(identity.cluster);
-  out.set_node(identity.node.value());
-  std::string text;
-  google::protobuf::TextFormat::PrintToString(out, &text);
-  return storage::WriteWholeFile(files, path, kIdentity, text);
+  RETURN_IF_ERROR(
+      storage::WriteWholeFile(files, path, kDirectory, WithChecksum(cluster::ToBytes(known))));
+  return storage::WriteWholeFile(files, path, kIdentity, IdentityText(identity));
 }
 
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(leveldb::Env* files,
@@ -106,15 +153,25 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(leveldb::Env*
 
 absl::Status DataDirectory::ReadAll() {
   ASSIGN_OR_RETURN(const std::optional<Identity> identity, Read(&files_, path_));
-  if (!identity) return absl::NotFoundError(absl::StrCat("no node lives in ", path_));
+  if (!identity) return absl::NotFoundError(absl::StrCat(path_, " has no identity file"));
   identity_ = *identity;
   ASSIGN_OR_RETURN(const std::optional<std::string> founded,
                    storage::ReadWholeFile(&files_, absl::StrCat(path_, "/", kFounded)));
-  if (!founded) return About(path_, kFounded, absl::DataLossError("it is not there"));
+  ASSIGN_OR_RETURN(const std::optional<std::string> text,
+                   storage::ReadWholeFile(&files_, absl::StrCat(path_, "/", kIdentity)));
+  const bool has_checksums = text == IdentityText(identity_);
+  if (!founded) return Damaged(path_, kFounded, "it is missing");
+  if (founded->empty() && has_checksums) return Damaged(path_, kFounded, "it is empty");
   absl::StatusOr<FoundedGroups> groups = FoundedFromBytes(*founded);
-  if (!groups.ok()) return About(path_, kFounded, groups.status());
+  if (!groups.ok()) return Damaged(path_, kFounded, groups.status().message());
   founded_ = *std::move(groups);
-  ASSIGN_OR_RETURN(known_, ReadKnown(&files_, path_));
+  absl::StatusOr<Directory> known = ReadKnown(&files_, path_);
+  known_error_ = known.status();
+  if (known.ok()) known_ = *std::move(known);
+  // Adds checksums to the files of an older release. After a failure the next start tries again.
+  if (!has_checksums && SaveFounded(founded_).ok()) {
+    storage::WriteWholeFile(&files_, path_, kIdentity, IdentityText(identity_)).IgnoreError();
+  }
   return absl::OkStatus();
 }
 
@@ -123,7 +180,7 @@ absl::Status DataDirectory::SaveFounded(const FoundedGroups& groups) {
 }
 
 absl::Status DataDirectory::SaveDirectory(const std::string& bytes) {
-  return storage::WriteWholeFile(&files_, path_, kDirectory, bytes);
+  return storage::WriteWholeFile(&files_, path_, kDirectory, WithChecksum(bytes));
 }
 
 }  // namespace cluster

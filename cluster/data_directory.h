@@ -8,7 +8,7 @@
 //   log/, store/
 //
 // Place:       one opener for each directory of the machine. All calls block on the disk.
-// Crash:       each file is replaced whole, durably.
+// Crash:       each file is replaced whole, durably, and has a checksum.
 #ifndef CLUSTER_DATA_DIRECTORY_H_
 #define CLUSTER_DATA_DIRECTORY_H_
 
@@ -51,6 +51,8 @@ class DataDirectory {
   const Identity& identity() const { return identity_; }
   // As it was when it was opened.
   const Directory& known() const { return known_; }
+  // Why the file `directory` was ignored. It is only a cache, so known() is then empty.
+  const absl::Status& known_error() const { return known_error_; }
 
   struct Founded {
     ShardRecord shard;
@@ -72,6 +74,7 @@ class DataDirectory {
   std::unique_ptr<storage::DirectoryLock> lock_;
   Identity identity_;
   Directory known_;
+  absl::Status known_error_;
   FoundedGroups founded_;
 };
 

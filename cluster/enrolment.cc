@@ -93,7 +93,7 @@ Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, NodeId node,
   Joined joined{.identity = {.cluster = reply.cluster(), .node = NodeId(reply.node())},
                 .known = {}};
   if (reply.node() == 0 || reply.cluster().empty()) {
-    co_return absl::DataLossError("what answered gave no number");
+    co_return absl::DataLossError("the reply to the join request has no node number");
   }
   CO_ASSIGN_OR_RETURN(joined.known, Decode(reply.directory()));
   co_return joined;

@@ -70,7 +70,7 @@ absl::StatusOr<Directory> DirectoryFromBytes(absl::string_view bytes) {
   wire::Directory in;
   if (bytes.size() > (size_t{1} << 30) ||
       !in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return absl::DataLossError("what is there is no directory of a cluster");
+    return absl::DataLossError("the list of nodes and shards cannot be parsed");
   }
   return Decode(in);
 }

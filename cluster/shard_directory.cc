@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cluster/calls.h"
 #include "cluster/records.h"
+#include "runtime/addressee.h"
 #include "runtime/executor.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -54,11 +56,14 @@ ShardDirectory::ShardDirectory(runtime::World* world, std::string cluster, NodeR
 }
 
 void ShardDirectory::Start() {
-  for (const NodeId node : Others()) scope_.Spawn(AskAlone(node));
+  for (const NodeId node : Others()) {
+    unreachable_.insert(node);
+    scope_.Spawn(AskAlone(node));
+  }
   scope_.Spawn(AskInTurn());
   for (size_t i = 0; i < options_.seeds.size(); ++i) {
     if (options_.seeds[i] == self_.address) continue;
-    const NodeId called(kFirstSeed + static_cast<uint32_t>(i));
+    const NodeId called = runtime::PlaceholderNode(i);
     world_.network().SetPeer(called, options_.seeds[i]);
     scope_.Spawn(AskSeed(called));
   }
@@ -96,6 +101,29 @@ void ShardDirectory::Changed() {
     if (!record.address.empty()) world_.network().SetPeer(node, record.address);
   }
   changed_.Set();
+}
+
+absl::Status ShardDirectory::CheckMajorities() const {
+  if (!by_start().contains(storage::Key())) {
+    return absl::UnavailableError("the node does not know yet where the system shard is");
+  }
+  std::vector<GroupId> stuck;
+  std::set<uint32_t> needed;
+  for (const auto& [start, group] : by_start()) {
+    const paxos::Configuration& members = known_.shards().at(group).configuration;
+    std::vector<uint32_t> silent;
+    for (const paxos::Member& member : members.members()) {
+      const bool down = unreachable_.contains(member.node) || !known_.nodes().contains(member.node);
+      if (member.voter && down) silent.push_back(member.node.value());
+    }
+    if (members.voters() - silent.size() >= members.majority()) continue;
+    stuck.push_back(group);
+    needed.insert(silent.begin(), silent.end());
+  }
+  if (stuck.empty()) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      "no majority for ", stuck.size(), " of ", by_start().size(), " shards (first: shard ",
+      stuck.front().value(), "); nodes that do not answer: ", absl::StrJoin(needed, ", ")));
 }
 
 // --- The map ---
@@ -189,7 +217,13 @@ Task<void> ShardDirectory::AskSeed(NodeId called) {
   }
 }
 
-Task<void> ShardDirectory::AskAlone(NodeId node) { (co_await Ask(node)).IgnoreError(); }
+Task<void> ShardDirectory::AskAlone(NodeId node) {
+  if ((co_await Ask(node)).ok()) {
+    unreachable_.erase(node);
+  } else {
+    unreachable_.insert(node);
+  }
+}
 
 Task<absl::Status> ShardDirectory::Ask(NodeId node) {
   wire::CompareRequest request;
@@ -212,6 +246,7 @@ Task<absl::StatusOr<wire::CompareReply>> ShardDirectory::Answer(wire::CompareReq
     co_return absl::FailedPreconditionError(
         absl::StrCat("node ", self_.node.value(), " at ", self_.address, " is of another cluster"));
   }
+  unreachable_.erase(NodeId(request.self().node()));
   wire::CompareReply reply;
   reply.set_node(self_.node.value());
   reply.set_started(self_.started.nanoseconds());

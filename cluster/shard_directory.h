@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -67,6 +68,8 @@ class ShardDirectory final : public txn::ShardMap {
   void Remove(runtime::NodeId node);
   // Whether others have removed this node.
   bool removed() const { return known_.removed().contains(self_.node); }
+  // UNAVAILABLE if most voters of some shard did not answer when this node last asked them.
+  absl::Status CheckMajorities() const;
 
   // txn::ShardMap.
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const override;
@@ -98,9 +101,6 @@ class ShardDirectory final : public txn::ShardMap {
   runtime::Task<absl::StatusOr<isochron::server::CompareReply>> Answer(
       isochron::server::CompareRequest request);
 
-  // Of no node: by these the seeds are called.
-  static constexpr uint32_t kFirstSeed = 0xffff'0000;
-
   runtime::World& world_;
   const std::string cluster_;
   const NodeRecord self_;
@@ -110,6 +110,7 @@ class ShardDirectory final : public txn::ShardMap {
   mutable std::optional<ByStart>
       by_start_;                          // Made when it is needed: thousands may change at once.
   std::map<runtime::NodeId, Seen> seen_;  // What was taken from each.
+  std::set<runtime::NodeId> unreachable_;
   runtime::Event changed_;
   runtime::Network::Registration answering_;
   runtime::TaskScope scope_;

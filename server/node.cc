@@ -35,6 +35,8 @@ namespace {
 constexpr Duration kTellEvery = 500ms;
 // What changes by and by is written once.
 constexpr Duration kSavePause = 200ms;
+// Between two attempts to open a full or failing disk.
+constexpr Duration kDiskPause = 1s;
 constexpr Duration kHandOverMax = 2s;
 constexpr Duration kLastWords = 500ms;
 constexpr Duration kServingPause = 20ms;
@@ -101,9 +103,10 @@ FrontBase Node::Base() {
           .shards = &shards_,
           .gateway = &gateway_,
           .ready = [this]() -> absl::Status {
-            if (host_ == nullptr) return absl::UnavailableError("the node is starting");
+            if (host_ == nullptr) return starting_;
             RETURN_IF_ERROR(truetime_.CheckSafe());
-            return host_->status();
+            RETURN_IF_ERROR(host_->status());
+            return directory_.CheckMajorities();
           }};
 }
 
@@ -112,6 +115,11 @@ Node::~Node() { world_.network().SetClockStamper(nullptr); }
 // --- Beginning ---
 
 Task<absl::Status> Node::Open() {
+  if (!data_->known_error().ok()) {
+    world_.log().Write(
+        runtime::Severity::kWarning, "server.directory_ignored",
+        {{"file", data_->path() + "/directory"}, {"why", data_->known_error().message()}});
+  }
   world_.network().SetClockStamper(&truetime_);
   truetime_.Start();
   clock_exchange_.Start();
@@ -144,8 +152,20 @@ paxos::StateMachineFactory Node::Factory() {
 }
 
 Task<absl::Status> Node::OpenHost() {
-  CO_ASSIGN_OR_RETURN(host_,
-                      co_await paxos::Host::Open(&world_, &truetime_, Factory(), HostOptions()));
+  for (bool logged = false; host_ == nullptr; logged = true) {
+    absl::StatusOr<std::unique_ptr<paxos::Host>> host =
+        co_await paxos::Host::Open(&world_, &truetime_, Factory(), HostOptions());
+    if (!absl::IsResourceExhausted(host.status()) && !absl::IsUnavailable(host.status())) {
+      CO_ASSIGN_OR_RETURN(host_, std::move(host));
+      break;
+    }
+    starting_ = host.status();
+    if (!logged) {
+      world_.log().Write(runtime::Severity::kWarning, "server.waiting_for_disk",
+                         {{"why", starting_.message()}});
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kDiskPause));
+  }
   shards_.SetHost(host_.get());
   front_.SetHost(host_.get());
   co_return co_await founder_.Make(host_.get(), {});

@@ -66,7 +66,8 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  // Errors of paxos::Host::Open(), after which it is closed again. Cancelling it ends the wait for the clock.
+  // Waits for the clock, and for a disk that is full or fails, until it is cancelled. After any
+  // other error of paxos::Host::Open() the node is closed again.
   runtime::Task<absl::Status> Open();
   // Until the shards answer that are known here.
   runtime::Task<absl::Status> WaitUntilServing();
@@ -115,6 +116,8 @@ class Node {
   Front front_;
   cluster::Enrolment enrolment_;
   std::unique_ptr<paxos::Host> host_;
+  // What /readyz says until the host is open.
+  absl::Status starting_ = absl::UnavailableError("the node is starting");
   runtime::TaskScope scope_;
 };
 

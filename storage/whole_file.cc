@@ -2,6 +2,7 @@
 
 #include <leveldb/env.h>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "storage/database.h"
@@ -64,8 +65,13 @@ absl::StatusOr<std::unique_ptr<DirectoryLock>> DirectoryLock::Take(leveldb::Env*
                                                                    const std::string& directory) {
   leveldb::FileLock* lock = nullptr;
   if (const leveldb::Status locked = files->LockFile(directory + "/lock", &lock); !locked.ok()) {
+    // LevelDB reports the cause only as text.
+    const std::string why = locked.ToString();
+    const bool held =
+        absl::StrContains(why, "temporarily unavailable") || absl::StrContains(why, "already held");
     return absl::FailedPreconditionError(
-        absl::StrCat("another process uses ", directory, " (", locked.ToString(), ")"));
+        held ? absl::StrCat("another process uses ", directory, " (", why, ")")
+             : absl::StrCat("the data directory ", directory, " cannot be written: ", why));
   }
   return std::unique_ptr<DirectoryLock>(new DirectoryLock(files, lock));
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/addressee.h"
 #include "runtime/check.h"
 #include "runtime/simulated/simulated_network.h"
 
@@ -71,6 +72,11 @@ SimulatedNetwork* Wire::Endpoint(NodeId node, uint64_t incarnation) const {
 }
 
 MonotonicTime Wire::Transmit(Transmission what, Deliver deliver, Failed failed) {
+  // SH-ADDRESSEE: traffic that the listener refuses fails like traffic to a node that is down.
+  if (const auto listener = listeners_.find(what.to);
+      listener != listeners_.end() && runtime::CheckAddressee(what.to, listener->second).ok()) {
+    what.to = listener->second;
+  }
   const auto [from, to, extra_delay, not_before, draw_loss] = what;
   const uint64_t incarnation = IncarnationOf(to);
   if (from == to) {

@@ -42,9 +42,12 @@ class Wire {
   // The connections between the two break: what is on its way is lost, calls under way end with
   // UNAVAILABLE, their handlers are cancelled.
   void BreakConnection(NodeId a, NodeId b);
+  // From now on `listener` has the address under which the others know `peer`. That is a node that
+  // is gone for good, or a placeholder (runtime/addressee.h).
+  void GiveAddress(NodeId peer, NodeId listener) { listeners_[peer] = listener; }
 
   // For the endpoints.
-  bool Knows(NodeId node) const { return known_(node); }
+  bool Knows(NodeId node) const { return known_(node) || listeners_.contains(node); }
   void Attach(NodeId node, SimulatedNetwork* endpoint);
   // The incarnation has crashed; its peers may hear of it.
   void Detach(NodeId node);
@@ -76,6 +79,7 @@ class Wire {
   Links links_;
   const std::function<bool(NodeId)> known_;
   std::map<NodeId, SimulatedNetwork*> endpoints_;
+  std::map<NodeId, NodeId> listeners_;
 };
 
 }  // namespace simulated

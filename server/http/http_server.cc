@@ -44,7 +44,10 @@ Task<void> HttpServer::Accept(runtime::StreamListener* listener) {
 }
 
 Task<void> HttpServer::Talk(std::unique_ptr<ByteStream> stream) {
-  if (options_.tls && !(co_await stream->StartTls()).ok()) co_return;
+  if (options_.tls &&
+      !(co_await runtime::WithTimeout(options_.idle_timeout, stream->StartTls())).ok()) {
+    co_return;
+  }
   HttpRequestReader reader;
   while (true) {
     const absl::StatusOr<HttpRequest> request =

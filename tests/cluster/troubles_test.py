@@ -79,7 +79,7 @@ class OneNode(unittest.TestCase):
         self.node.start()
         self.node.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
         self.node.stop()
-        for name in ["identity", "founded", "directory"]:
+        for name in ["identity", "founded"]:
             with self.subTest(name):
                 path = os.path.join(self.node.data, name)
                 os.rename(path, path + ".kept")

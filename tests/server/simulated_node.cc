@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/arrival.h"
+#include "runtime/addressee.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "tests/txn/wide_source.h"
@@ -49,6 +50,7 @@ Task<absl::Status> SimulatedNode::Begin() {
 }
 
 simulated::NodeWorld& AddMachine(simulated::Universe* universe, NodeId node, int shards) {
+  universe->wire().GiveAddress(runtime::PlaceholderNode(0), NodeId(1));
   simulated::NodeOptions options;
   options.program = [universe, shards](runtime::World& world) {
     return std::make_unique<SimulatedNode>(universe, static_cast<simulated::NodeWorld*>(&world),
