@@ -20,5 +20,6 @@ add_floor(
     new_shards.cc
     reshape.cc
     wants.cc
+    keys_in_use.cc
   FLOORS runtime storage paxos txn sql/catalog sql/schema sql/session cluster
   PACKAGES absl::status absl::statusor absl::strings absl::span)

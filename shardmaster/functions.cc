@@ -79,8 +79,8 @@ absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_v
   }
   if (table->interleave_in) {
     const std::string& parent = catalog.FindTable(*table->interleave_in)->name;
-    return Reject(absl::StrCat("rows of \"", name, "\" stand with those of \"", parent,
-                               "\": split that one"));
+    return Reject(absl::StrCat("rows of \"", name, "\" are interleaved in \"", parent,
+                               "\": split that table"));
   }
   if (table->columns[table->primary().columns[0].column].hidden) {
     return Reject(absl::StrCat("\"", name, "\" has no primary key to split it at"));
@@ -151,7 +151,7 @@ Task<absl::StatusOr<ShardFunctions::Planned>> ShardFunctions::Plan(Planner plann
 absl::Status ShardFunctions::CheckKnown(GroupId group) const {
   if (master_.Knows(group)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("there is no shard ", group.value(),
-                                                 ": isochron.shards has those that there are"));
+                                                 "; SELECT * FROM isochron.shards lists them"));
 }
 
 Task<absl::Status> ShardFunctions::Check(Checker checker) {
@@ -165,7 +165,10 @@ Task<absl::Status> ShardFunctions::Check(Checker checker) {
 }
 
 Task<absl::Status> ShardFunctions::Give(Planned planned) {
-  co_return ToSql(co_await master_.Give(std::move(planned.order), planned.leader));
+  const absl::Status done = co_await master_.Give(std::move(planned.order), planned.leader);
+  if (!absl::IsUnavailable(done) && !absl::IsDeadlineExceeded(done)) co_return ToSql(done);
+  co_return ToSql(absl::UnknownError(
+      absl::StrCat(done.message(), "; isochron.shards shows whether the change took effect")));
 }
 
 Task<absl::Status> ShardFunctions::SetCut(storage::Key key, bool wanted) {
@@ -202,7 +205,8 @@ Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
                         return shardmaster::MergeAt(picture, key);
                       }));
   CO_RETURN_IF_ERROR(co_await Give(planned));
-  CO_RETURN_IF_ERROR(co_await SetCut(key, /*wanted=*/false));
+  // The merge has happened. A cut that stays on record splits nothing, so this is no failure.
+  (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
   co_return Arguments{absl::StrCat("shard ", planned.order.group.value(), " has the rows of shard ",
                                    planned.order.other.value(), ", too")};
 }
@@ -330,7 +334,7 @@ Task<ShardFunctions::Lines> ShardFunctions::PlanRebalance(Arguments,
     lines.push_back(absl::StrCat(ToText(order, sql::NameKey(session->catalog(), order.at)),
                                  ", because ", order.reason));
   }
-  if (lines.empty()) lines.emplace_back("nothing: all is as it is wanted");
+  if (lines.empty()) lines.emplace_back("nothing: no change is needed");
   co_return lines;
 }
 

@@ -20,6 +20,7 @@
 #include "shardmaster/kernel/decide.h"
 #include "shardmaster/master_records.h"
 #include "shardmaster/wants.h"
+#include "sql/catalog/key_space.h"
 
 namespace shardmaster {
 
@@ -40,6 +41,17 @@ using runtime::Now;
 bool HasCome(const Picture& picture, const Picture::Move& move) {
   const auto shard = std::ranges::find(picture.shards, move.group, &Picture::Shard::group);
   return shard != picture.shards.end() && shard->configuration.FindNode(move.from) == nullptr;
+}
+
+// Whether a node that joined later answers at the address of `silent`, as after a disk replacement.
+bool IsSuperseded(NodeId silent, const Picture& picture, const cluster::Directory& known) {
+  const auto old = known.nodes().find(silent);
+  if (old == known.nodes().end() || old->second.address.empty()) return false;
+  return std::ranges::any_of(picture.nodes, [&](const Picture::Node& node) {
+    const auto record = known.nodes().find(node.node);
+    return node.node > silent && node.standing == Picture::Standing::kAlive &&
+           record != known.nodes().end() && record->second.address == old->second.address;
+  });
 }
 
 }  // namespace
@@ -116,6 +128,9 @@ Task<bool> ShardMaster::LookAfterAll() {
     if (HasCome(*picture, move)) done.push_back(move);
   }
   if (!done.empty()) co_await EndMoves(std::move(done));
+  // After an error, the next look finds the same work again.
+  (co_await ForgetCuts(picture->obsolete_cuts)).IgnoreError();
+  (co_await BridgeGap(&*picture)).IgnoreError();
   std::vector<Order> orders = Decide(*picture);
   const bool something = !orders.empty();
   BeginOrders(std::move(orders), *picture);
@@ -186,11 +201,49 @@ Task<void> ShardMaster::EndMoves(std::vector<Picture::Move> done) {
   changed.IgnoreError();  // The next look finds them again.
 }
 
+// --- Dropped tables ---
+
+Task<absl::Status> ShardMaster::ForgetCuts(std::vector<storage::Key> cuts) {
+  if (cuts.empty()) co_return absl::OkStatus();
+  std::ranges::sort(cuts);
+  co_return co_await rows_.ChangeWishes([&cuts](wire::ShardWishes* wishes) {
+    const auto goes = [&cuts](const auto& cut) { return std::ranges::binary_search(cuts, cut); };
+    auto* const all = wishes->mutable_cuts();
+    all->erase(std::remove_if(all->begin(), all->end(), goes), all->end());
+    return absl::OkStatus();
+  });
+}
+
+Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
+  constexpr uint64_t kPartStart = uint64_t{sql::kOwnShardsPart} * sql::kIdsPerPart;
+  const storage::KeyRange gap{sql::TableRange(sql::TableId(kPartStart)).start,
+                              sql::TableRange(sql::TableId(kPartStart + sql::kFirstTableId)).start};
+  const auto left = std::ranges::adjacent_find(
+      picture->shards, [&gap](const Picture::Shard& a, const Picture::Shard& b) {
+        return a.range.end == gap.start && b.range.start == gap.end && b.unused && b.load.settled;
+      });
+  if (left == picture->shards.end()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const wire::ShardWishes before, co_await rows_.ReadWishes());
+  const std::vector<NodeId> nodes = PlaceNew(*picture, 1).front();
+  if (!before.bridge().empty() || nodes.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const GroupId group, co_await TakeNumber(gap.start));
+  wire::Shard bridge;
+  cluster::Encode(cluster::ShardRecord{.group = group,
+                                       .descriptor = {.range = gap, .generation = 1},
+                                       .configuration = paxos::Configuration::Initial(nodes)},
+                  &bridge);
+  // SH-COVER: if two masters race, the first record stands. TakeWholePicture() publishes it.
+  co_return co_await rows_.ChangeWishes([&bridge](wire::ShardWishes* wishes) {
+    if (wishes->bridge().empty()) wishes->set_bridge(bridge.SerializeAsString());
+    return absl::OkStatus();
+  });
+}
+
 // --- Orders ---
 
-Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(Order order) {
+Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(storage::Key start) {
   std::vector<cluster::ShardRecord> shards(1);
-  shards[0].descriptor.range.start = order.at;
+  shards[0].descriptor.range.start = std::move(start);
   const GroupId used = directory_.known().shards().rbegin()->first;
   const txn::Gateway::Body body = [used, &shards](txn::Transaction* transaction) {
     return cluster::TakeShardNumbers(transaction, used, &shards);
@@ -202,7 +255,7 @@ Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(Order order) {
 Task<absl::Status> ShardMaster::Give(Order order, NodeId leader) {
   wire::Operation operation = ToOperation(order, world_.clocks().Realtime());
   if (order.kind == Order::Kind::kSplit) {
-    CO_ASSIGN_OR_RETURN(order.other, co_await TakeNumber(order));
+    CO_ASSIGN_OR_RETURN(order.other, co_await TakeNumber(order.at));
   }
   CO_RETURN_IF_ERROR((co_await runtime::Call(&world_.network(), cluster::kChange, leader,
                                              ToRequest(order), options_.change_timeout))
@@ -283,8 +336,17 @@ Task<Picture> ShardMaster::TakePicture() {
 }
 
 Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> catalog, co_await catalog_());
   CO_ASSIGN_OR_RETURN(const wire::ShardWishes wishes, co_await rows_.ReadWishes());
+  // The catalog is read second, so a cut whose table it lacks belongs to a dropped table.
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> catalog, co_await catalog_());
+  if (wire::Shard bridge; !wishes.bridge().empty() && bridge.ParseFromString(wishes.bridge())) {
+    CO_ASSIGN_OR_RETURN(const cluster::ShardRecord record, cluster::Decode(bridge));
+    // Its nodes create their replicas when they hear of it. Later, a merge has covered its keys.
+    const auto covers = [&record](const auto& shard) {
+      return shard.second.descriptor.range.Contains(record.descriptor.range.start);
+    };
+    if (std::ranges::none_of(directory_.known().shards(), covers)) directory_.Learn(record);
+  }
   replace_after_ = wishes.replace_after() == 0 ? options_.replace_after
                                                : runtime::Duration(wishes.replace_after());
   for (const uint32_t node : wishes.removed()) directory_.Remove(NodeId(node));
@@ -330,7 +392,8 @@ void ShardMaster::JudgeNodes(Picture* picture) const {
     const auto found = health_.find(node.node);
     if (node.standing == Picture::Standing::kAlive || found == health_.end()) continue;
     const Health& health = found->second;
-    if (health.detector.silence(Now()) >= replace_after_) {
+    if (health.detector.silence(Now()) >= replace_after_ ||
+        IsSuperseded(node.node, *picture, directory_.known())) {
       node.standing = Picture::Standing::kGone;
     } else if (health.heard && health.detector.Phi(Now()) < kSilentPhi) {
       node.standing = Picture::Standing::kAlive;

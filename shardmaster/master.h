@@ -109,7 +109,11 @@ class ShardMaster {
   runtime::Task<void> CarryOut(Order order, runtime::NodeId leader);
   // Forgets wishes for moves that have come true.
   runtime::Task<void> EndMoves(std::vector<Picture::Move> done);
-  runtime::Task<absl::StatusOr<storage::GroupId>> TakeNumber(Order order);
+  runtime::Task<absl::Status> ForgetCuts(std::vector<storage::Key> cuts);
+  // No shard has the keys between the founding shards and the first table with shards of its own.
+  // Once that table is dropped, this founds one, so that the table's shard can be merged leftwards.
+  runtime::Task<absl::Status> BridgeGap(const Picture* picture);
+  runtime::Task<absl::StatusOr<storage::GroupId>> TakeNumber(storage::Key start);
 
   runtime::Task<void> Beat();
   runtime::Task<void> AskHealth(runtime::NodeId node);

@@ -52,7 +52,8 @@ Task<absl::Status> NewShards::Found(std::vector<storage::KeyRange> ranges) {
   const std::vector<std::vector<NodeId>> places = PlaceNew(picture, ranges.size());
   std::vector<cluster::ShardRecord> shards;
   for (size_t i = 0; i < ranges.size(); ++i) {
-    if (places[i].empty()) co_return absl::UnavailableError("no node answers that could have it");
+    if (places[i].empty())
+      co_return absl::UnavailableError("no node is available for the new shard");
     shards.push_back({.group = {},
                       .descriptor = {.range = std::move(ranges[i]), .generation = 1},
                       .configuration = paxos::Configuration::Initial(places[i])});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "shardmaster/keys_in_use.h"
 #include "sql/catalog/key_space.h"
 #include "sql/rows/row_family.h"
 #include "sql/schema/create_table.h"
@@ -19,7 +20,7 @@ namespace {
 // without any tables is to keep them.
 void AddFoundingCuts(std::vector<storage::Key>* cuts) {
   for (const storage::KeyRange& range : sql::FoundingRanges(sql::kFoundingShardsMax)) {
-    cuts->push_back(range.end);
+    if (!range.start.empty()) cuts->push_back(range.start);
   }
 }
 
@@ -28,10 +29,8 @@ void AddTableCuts(const sql::Catalog& catalog, std::vector<storage::Key>* cuts) 
     const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, *table);
     // What cannot be read any more was written for other columns.
     if (!ranges.ok()) continue;
-    for (const storage::KeyRange& range : *ranges) {
-      cuts->push_back(range.start);
-      cuts->push_back(range.end);
-    }
+    // The table's end is not kept: what follows is another such table, or a dropped one.
+    for (const storage::KeyRange& range : *ranges) cuts->push_back(range.start);
   }
 }
 
@@ -46,6 +45,15 @@ void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
     cut->clear();
     load.why_whole = "half of it is one row with those that are interleaved there";
   }
+}
+
+// A split among the rows of a dropped table would be merged away again.
+void MarkUnused(const KeysInUse& used, Picture::Shard* shard) {
+  shard->unused = !used.Overlaps(shard->range);
+  ShardLoad& load = shard->load;
+  if (load.middle.empty() || used.Overlaps({load.middle, shard->range.end})) return;
+  load.middle.clear();
+  load.why_whole = "half of it is dropped data that awaits garbage collection";
 }
 
 }  // namespace
@@ -89,7 +97,11 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
   for (const auto& move : wishes.moves()) {
     picture->moves.push_back({GroupId(move.group()), NodeId(move.from()), NodeId(move.to())});
   }
-  for (Picture::Shard& shard : picture->shards) CutBetweenFamilies(catalog, &shard);
+  const KeysInUse used(catalog);
+  for (Picture::Shard& shard : picture->shards) {
+    CutBetweenFamilies(catalog, &shard);
+    MarkUnused(used, &shard);
+  }
   for (const wire::ShardWishes::Table& wish : wishes.tables()) {
     const Rules rules = RulesOf(wish, picture->rules);
     // It may have been dropped, or have nothing of its own any more.
@@ -100,7 +112,9 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
   std::ranges::sort(picture->places, {},
                     [](const Picture::Place& place) { return place.range.start; });
   std::vector<storage::Key>& cuts = picture->cuts;
-  cuts.assign(wishes.cuts().begin(), wishes.cuts().end());
+  for (const storage::Key& cut : wishes.cuts()) {
+    (used.Contains(cut) ? cuts : picture->obsolete_cuts).push_back(cut);
+  }
   AddFoundingCuts(&cuts);
   AddTableCuts(catalog, &cuts);
   std::sort(cuts.begin(), cuts.end());

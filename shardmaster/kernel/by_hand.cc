@@ -57,8 +57,7 @@ absl::StatusOr<const Picture::Shard*> FindKey(const Picture& picture, const Key&
   const auto found = std::ranges::find_if(
       picture.shards, [&key](const Picture::Shard& shard) { return shard.range.Contains(key); });
   if (found != picture.shards.end()) return &*found;
-  return absl::UnavailableError(
-      "the shard of this key has no leader, and so nobody who could do it");
+  return absl::UnavailableError("the shard of this key has no leader");
 }
 
 std::vector<NodeId> MembersOf(const Picture::Shard& shard) {
@@ -78,6 +77,26 @@ absl::Status CheckZone(const Picture& picture, const std::string& zone) {
   const std::set<std::string> zones = ZonesOf(picture);
   if (zones.contains(zone)) return absl::OkStatus();
   return Refuse(absl::StrCat("there is no zone \"", zone, "\": the nodes are in ", List(zones)));
+}
+
+// Whether shards with these rules can do without the zone whose last node is `last`.
+absl::Status CheckZoneCanGo(const Picture& picture, const Picture::Node& last, const Rules& rules) {
+  const auto allowed = [&rules](const std::string& zone) {
+    return rules.zones.empty() || std::ranges::find(rules.zones, zone) != rules.zones.end();
+  };
+  std::set<std::string> left;
+  for (const Picture::Node& node : picture.nodes) {
+    const bool stays = !node.drained && node.standing != Picture::Standing::kGone;
+    if (stays && node.zone != last.zone && allowed(node.zone)) left.insert(node.zone);
+  }
+  const std::string is_last =
+      absl::StrCat("node ", last.node.value(), " is the last one of zone \"", last.zone, "\"");
+  if (!rules.leader_zone.empty() && rules.leader_zone == last.zone) {
+    return Refuse(is_last + ", the leader_zone of a table: change that, or add a node there first");
+  }
+  if (!allowed(last.zone) || left.size() >= rules.replicas) return absl::OkStatus();
+  return Refuse(absl::StrCat(is_last, ", which would leave ", left.size(), " zones for ",
+                             rules.replicas, " replicas: add a node there first"));
 }
 
 }  // namespace
@@ -105,7 +124,7 @@ absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
   const auto left = std::ranges::find(picture.shards, key,
                                       [](const Picture::Shard& shard) { return shard.range.end; });
   if (key.empty() || left == picture.shards.end()) {
-    return Refuse(absl::StrCat("there is no shard before ", Name(*right), " to become one with"));
+    return Refuse(absl::StrCat("there is no shard before ", Name(*right), " to merge it with"));
   }
   if (MembersOf(*left) != MembersOf(*right)) {
     return Refuse(absl::StrCat(Name(*left), " is on ", ListNodes(MembersOf(*left)), " and ",
@@ -194,13 +213,13 @@ absl::Status CheckDrain(const Picture& picture, NodeId id) {
   if (others < picture.rules.replicas) {
     return Refuse(absl::StrCat("without node ", id.value(), " there are ", others,
                                " nodes for shards with ", picture.rules.replicas,
-                               " replicas: add a node first, or want fewer with "
+                               " replicas: add a node first, or lower the number with "
                                "isochron.set_replicas()"));
   }
-  if (in_zone == 0) {
-    return Refuse(absl::StrCat("node ", id.value(), " is the last one of zone \"", node->zone,
-                               "\", without which the shards would bear less: add another one "
-                               "there first"));
+  if (in_zone > 0) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckZoneCanGo(picture, *node, picture.rules));
+  for (const Picture::Place& place : picture.places) {
+    RETURN_IF_ERROR(CheckZoneCanGo(picture, *node, place.rules));
   }
   return absl::OkStatus();
 }
@@ -224,8 +243,9 @@ absl::Status CheckRules(const Picture& picture, const Rules& rules) {
     }
   }
   if (rules.replicas % 2 == 0) {
-    return Refuse(absl::StrCat(
-        rules.replicas, " replicas bear no more failures than one fewer: ", "take an odd number"));
+    return Refuse(
+        absl::StrCat(rules.replicas,
+                     " replicas tolerate no more failures than one fewer: ", "take an odd number"));
   }
   const auto nodes = std::ranges::count_if(picture.nodes, [&rules](const Picture::Node& node) {
     const bool allowed =
@@ -235,7 +255,7 @@ absl::Status CheckRules(const Picture& picture, const Rules& rules) {
   if (static_cast<size_t>(nodes) < rules.replicas) {
     return Refuse(absl::StrCat("there are ", nodes, " nodes for ", rules.replicas, " replicas",
                                rules.zones.empty() ? "" : " in zones " + List(rules.zones),
-                               ": add nodes, or want fewer"));
+                               ": add nodes, or lower the number of replicas"));
   }
   return absl::OkStatus();
 }

@@ -57,6 +57,8 @@ struct Picture {
     ShardLoad load = {};
     // Nodes that live and do not have the replica that votes there: its disk was lost, or it was never made.
     std::vector<runtime::NodeId> absent = {};
+    // None of its keys belongs to an existing table or index.
+    bool unused = false;
   };
   // Keys with rules of their own, which get shards of their own.
   struct Place {
@@ -79,6 +81,8 @@ struct Picture {
   std::vector<Move> moves = {};
   // Where people wanted shards to begin, ascending: these are not merged away.
   std::vector<storage::Key> cuts = {};
+  // Requested cuts whose table was dropped or truncated.
+  std::vector<storage::Key> obsolete_cuts = {};
 
   // Shards that are copied to a new replica at the same time, and leads that change hands at once.
   size_t copies_max = 4;

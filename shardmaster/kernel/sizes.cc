@@ -112,21 +112,25 @@ std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
   const Picture::Shard& right = ledger->shard(shard + 1);
   const uint64_t bytes = left.load.bytes + right.load.bytes;
   const double requests = left.load.requests + right.load.requests;
-  if (left.range.end.empty() || left.range.end != right.range.start ||
-      bytes >= ledger->wants(shard).rules->bytes_min || !IsKnown(left.load) ||
-      !IsKnown(right.load) || requests >= kIdleShare * picture.requests_max ||
-      IsKept(picture, right.range.start) || !IsSettled(*ledger, shard)) {
+  const double idle = kIdleShare * picture.requests_max;
+  const bool small =
+      bytes < ledger->wants(shard).rules->bytes_min && requests < idle && IsKnown(left.load);
+  // Such a shard adds no load to its neighbour, whose garbage collection then frees its old rows.
+  const bool abandoned = right.unused && right.load.requests < idle;
+  if (left.range.end.empty() || left.range.end != right.range.start || !(small || abandoned) ||
+      !IsKnown(right.load) || IsKept(picture, right.range.start) || !IsSettled(*ledger, shard)) {
     return std::nullopt;
   }
-  std::string reason = absl::StrCat("together they have ", Megabytes(bytes), " and ",
-                                    std::lround(requests), " requests a second");
+  std::string reason = abandoned ? absl::StrCat("no table uses shard ", right.group.value())
+                                 : absl::StrCat("together they have ", Megabytes(bytes), " and ",
+                                                std::lround(requests), " requests a second");
   const std::vector<runtime::NodeId> nodes = NodesOf(*ledger, shard);
   ledger->SetBusy(shard);
   ledger->SetBusy(shard + 1);
   if (nodes != NodesOf(*ledger, shard + 1)) {
     return StepTowards(
         ledger, shard + 1, nodes,
-        absl::StrCat("it is to become one with shard ", left.group.value(), ": ", reason));
+        absl::StrCat("it will be merged with shard ", left.group.value(), ": ", reason));
   }
   return Order{.kind = Order::Kind::kMerge,
                .group = left.group,

@@ -317,6 +317,41 @@ TEST(ShardMasterTest, ADrainedNodeGivesAllAwayAndCanBeStopped) {
   ExpectServes(&universe, NodeId(2));
 }
 
+void ExpectShardsAfter(Universe* universe, const std::string& statement, int shards) {
+  EXPECT_THAT(RunSql(universe, NodeId(1), statement), IsEmpty());
+  universe->RunFor(300s);
+  EXPECT_THAT(RunSql(universe, NodeId(2), "SELECT count(*)::text FROM isochron.shards"),
+              ElementsAre(absl::StrCat(shards)))
+      << statement;
+}
+
+TEST(ShardMasterTest, CutsGoWithTheirTable) {
+  Universe universe(21);
+  Grow(&universe, 3);
+  ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
+  for (const char* const table : {"a", "b", "c"}) {
+    RunSql(&universe, NodeId(1), absl::StrCat("CREATE TABLE ", table, " (id int PRIMARY KEY)"));
+    RunSql(&universe, NodeId(1), absl::StrCat("SELECT isochron.split_at('", table, "', '5')"));
+  }
+  ExpectShardsAfter(&universe, "DROP TABLE a", kShards + 2);
+  ExpectShardsAfter(&universe, "TRUNCATE b", kShards + 1);
+}
+
+TEST(ShardMasterTest, ATablesOwnShardsGoWithIt) {
+  Universe universe(22);
+  Grow(&universe, 4);
+  const auto create = [](const char* table) {
+    return absl::StrCat("CREATE TABLE ", table, " (id int PRIMARY KEY) WITH (split_at = '(5)')");
+  };
+  for (const char* const table : {"a", "b", "c"}) RunSql(&universe, NodeId(1), create(table));
+  RunSql(&universe, NodeId(1), "INSERT INTO b VALUES (1), (9)");
+  ExpectShardsAfter(&universe, "DROP TABLE a, c", kShards + 2);
+  EXPECT_THAT(RunSql(&universe, NodeId(3), "SELECT id::text FROM b"), ElementsAre("1", "9"));
+  ExpectShardsAfter(&universe, "DROP TABLE b", kShards);
+  ExpectShardsAfter(&universe, create("d"), kShards + 2);
+  EXPECT_THAT(RunSql(&universe, NodeId(3), "INSERT INTO d VALUES (1), (9)"), IsEmpty());
+}
+
 TEST(ShardMasterTest, ANodeThatIsDeadForGoodIsReplaced) {
   Universe universe(6);
   Grow(&universe, 4);
@@ -408,7 +443,7 @@ TEST(ShardMasterTest, AReplicaGoesWhereItIsSent) {
   Universe universe(7);
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
-  const std::string rest = "nothing: all is as it is wanted";
+  const std::string rest = "nothing: no change is needed";
   for (int i = 0; i < 60 && AskNode(&universe, NodeId(2), "plan_rebalance", {}) != rest; ++i) {
     universe.RunFor(1s);
   }

@@ -37,6 +37,17 @@ TEST(ByHandTest, WhatCanBeIsAnOrder) {
   EXPECT_TRUE(CheckRules(picture, {.zones = {"a", "b"}, .leader_zone = "b"}).ok());
 }
 
+TEST(ByHandTest, AZoneCanBeDrainedUnlessSomeShardNeedsIt) {
+  Picture picture = Four();
+  picture.nodes.back().zone = "d";
+  EXPECT_TRUE(CheckDrain(picture, NodeId(2)).ok());
+  picture.places = {{.range = {}, .rules = {.zones = {"a", "b", "c"}}}};
+  EXPECT_THAT(CheckDrain(picture, NodeId(2)).ToString(), HasSubstr("2 zones for 3 replicas"));
+  EXPECT_TRUE(CheckDrain(picture, NodeId(4)).ok());
+  picture.places = {{.range = {}, .rules = {.leader_zone = "b"}}};
+  EXPECT_THAT(CheckDrain(picture, NodeId(2)).ToString(), HasSubstr("leader_zone"));
+}
+
 // Who asks waits for its leader.
 TEST(ByHandTest, AShardWithoutALeaderIsUnavailable) {
   for (size_t lost = 0; lost < Four().shards.size(); ++lost) {
