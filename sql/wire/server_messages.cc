@@ -3,7 +3,6 @@
 #include <boost/endian/conversion.hpp>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "sql/types/utf8.h"
@@ -30,8 +29,7 @@ absl::string_view SeverityName(Severity severity, absl::string_view sqlstate) {
     case Severity::kNotice:
       break;
   }
-  return absl::StartsWith(sqlstate, "01") || absl::StartsWith(sqlstate, "25") ? "WARNING"
-                                                                              : "NOTICE";
+  return IsWarning(sqlstate) ? "WARNING" : "NOTICE";
 }
 
 }  // namespace
@@ -161,9 +159,11 @@ void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::
     const absl::string_view before = text.substr(0, static_cast<size_t>(report.position));
     ErrorField('P', absl::StrCat(CharactersOf(before) + 1));
   }
+  if (!report.table.empty()) ErrorField('s', "public");  // All stored tables are there.
   ErrorField('t', report.table);
   ErrorField('c', report.column);
   ErrorField('n', report.constraint);
+  ErrorField('R', report.routine);
   Int8(0);
   End();
 }

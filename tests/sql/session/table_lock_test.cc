@@ -20,14 +20,14 @@ class TableLockTest : public testing::Test {
   void Ada(const std::string& text) {
     EXPECT_EQ(cluster_.Run("ada", text).status(), absl::OkStatus()) << text;
   }
-  // 'X' if another transaction has to wait with this statement, otherwise '.'.
+  // 'w' if another transaction has to wait with this statement, otherwise '.'.
   char Conflict(const std::string& text) {
     // It has to be the younger one on any clock. An older one would abort the holder.
     cluster_.cluster().RunFor(std::chrono::milliseconds(5));
     const absl::Status status = cluster_.Run("ben", "BEGIN; " + text).status();
     cluster_.Run("ben", "ROLLBACK");
     EXPECT_TRUE(status.ok() || HasState(status, sqlstate::kLockNotAvailable)) << status;
-    return status.ok() ? '.' : 'X';
+    return status.ok() ? '.' : 'w';
   }
 
   SqlCluster cluster_;
@@ -38,10 +38,10 @@ TEST_F(TableLockTest, ModesConflictAsInPostgreSQL) {
     std::string name;
     std::string conflicts;  // With each mode, then with INSERT, UPDATE and DELETE.
   } modes[] = {
-      {"ACCESS SHARE", ".......X ..."},  {"ROW SHARE", "......XX ..."},
-      {"ROW EXCLUSIVE", "....XXXX ..."}, {"SHARE UPDATE EXCLUSIVE", "...XXXXX ..."},
-      {"SHARE", "..XX.XXX XXX"},         {"SHARE ROW EXCLUSIVE", "..XXXXXX XXX"},
-      {"EXCLUSIVE", ".XXXXXXX XXX"},     {"ACCESS EXCLUSIVE", "XXXXXXXX XXX"},
+      {"ACCESS SHARE", ".......w ..."},  {"ROW SHARE", "......ww ..."},
+      {"ROW EXCLUSIVE", "....wwww ..."}, {"SHARE UPDATE EXCLUSIVE", "...wwwww ..."},
+      {"SHARE", "..ww.www www"},         {"SHARE ROW EXCLUSIVE", "..wwwwww www"},
+      {"EXCLUSIVE", ".wwwwwww www"},     {"ACCESS EXCLUSIVE", "wwwwwwww www"},
   };
   for (const auto& held : modes) {
     Ada("BEGIN; LOCK t IN " + held.name + " MODE");
@@ -59,8 +59,8 @@ TEST_F(TableLockTest, ModesConflictAsInPostgreSQL) {
 
 TEST_F(TableLockTest, IsHeldAgainAfterASchemaChangeOfItsBlock) {
   Ada("BEGIN; LOCK t; SAVEPOINT s; CREATE INDEX ON t (v); ROLLBACK TO s");
-  EXPECT_EQ(Conflict("LOCK t NOWAIT"), 'X');
-  EXPECT_EQ(Conflict("SELECT v FROM t WHERE v = 1"), 'X');
+  EXPECT_EQ(Conflict("LOCK t NOWAIT"), 'w');
+  EXPECT_EQ(Conflict("SELECT v FROM t WHERE v = 1"), 'w');
   Ada("INSERT INTO t VALUES (2, 2); COMMIT");
   EXPECT_EQ(Conflict("LOCK t NOWAIT"), '.');
 }
