@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "cli/command.h"
 #include "cli/parse.h"
@@ -26,6 +28,10 @@ namespace {
 // After this the banner comes although some shard does not answer yet.
 constexpr runtime::Duration kServingMax = std::chrono::seconds(10);
 
+// CLI11's validators return an empty text on success.
+bool IsFile(const std::string& path) { return CLI::ExistingFile(path).empty(); }
+bool IsDirectory(const std::string& path) { return CLI::ExistingDirectory(path).empty(); }
+
 class StartCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override;
@@ -36,6 +42,8 @@ class StartCommand final : public Command {
   // What stands in the file counts where no flag was given.
   absl::Status ReadConfig();
   absl::Status ReadTime();
+  absl::Status CheckPaths() const;
+  std::string DescribeProtection(const server::Admission& admission) const;
   void PrintBanner(server::RealNode* node, bool serving) const;
 
   CLI::App* start_ = nullptr;
@@ -50,40 +58,75 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   const auto add = [this](const char* flag, auto* value, const char* what) {
     start_->add_option(flag, *value, what)->capture_default_str();
   };
-  add("--data", &options_.data, "Where the node keeps its data");
-  add("--join", &options_.join, "Nodes of the cluster to join, host:port; a new node needs one");
-  add("--listen", &options_.listen, "Where other nodes reach it");
-  add("--advertise", &options_.advertise, "What they are told, if that is another address");
-  add("--sql", &options_.sql_listen, "Where SQL clients reach it");
-  add("--http", &options_.http_listen, "Where /metrics, /healthz, /readyz and /status are");
-  add("--zone", &options_.zone, "What fails together with it: replicas are spread over zones");
-  add("--time", &time_, "chrony, chrony:ADDRESS, or fixed:EPSILON for nodes of one machine");
-  add("--shards", &options_.shards, "Shards of a new cluster");
-  add("--replicas", &options_.replicas, "Replicas that each shard is to have");
+  add("--data", &options_.data, "Data directory; created if it does not exist");
+  start_->add_option("--join", options_.join,
+                     "HOST:PORT of members of the cluster to join; needed at the first start only");
+  add("--listen", &options_.listen, "HOST:PORT to listen on for other nodes");
+  add("--advertise", &options_.advertise,
+      "HOST:PORT that other nodes connect to (default: --listen)");
+  add("--sql", &options_.sql_listen, "HOST:PORT to listen on for SQL clients");
+  add("--http", &options_.http_listen, "HOST:PORT for /metrics, /healthz, /readyz and /status");
+  add("--zone", &options_.zone,
+      "Failure domain of this node, such as a rack. Replicas are spread over zones");
+  add("--time", &time_,
+      "Time source: chrony, chrony:ADDRESS, or fixed:EPSILON if all nodes share one machine");
+  add("--shards", &options_.shards, "Number of shards that a new cluster starts with");
+  add("--replicas", &options_.replicas, "Number of replicas of each shard");
   add("--copy-rate", &options_.copy_rate,
-      "Megabytes a second in which copies of shards come here at most; 0: no limit");
-  add("--log", &options_.log_file, "The file of the log (default: standard error)");
+      "Limit on copying shards to this node, in MB/s; 0: no limit");
+  add("--max-connections", &options_.max_connections,
+      "Limit on SQL sessions; 5 more are reserved for psql and isochron sql");
+  start_->add_option("--database-names", options_.database_names,
+                     "Names of the database besides isochron and postgres; '*' accepts any name");
+  add("--log", &options_.log_file, "Log file (default: standard error)");
   start_->add_flag("--experiments", options_.experiments,
-                   "Let SQL make the clock worse, to see what that costs");
+                   "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
   DescribeSecurity();
-  start_->add_option("--config", config_, "A file in TOML with these settings: data = \"...\"");
+  start_->add_option(
+      "--config", config_,
+      "TOML file with these settings, such as data = \"/var/lib/isochron\"; flags override it");
   return start_;
 }
 
 void StartCommand::DescribeSecurity() {
-  start_->add_option("--ca", options_.tls.ca_file, "PEM file: who signs the nodes' certificates");
-  start_->add_option("--certificate", options_.tls.certificate_file,
-                     "PEM file: the node's certificate, for nodes, SQL and HTTP");
-  start_->add_option("--key", options_.tls.key_file, "PEM file: its key");
+  start_->add_option(
+      "--join-secret", options_.tls.join_secrets,
+      "Secret that all nodes share; the first node prints it. It is saved in the data directory");
+  start_->add_option("--join-secret-file", options_.join_secret_file,
+                     "File with the join secret, which keeps it out of the process list");
+  start_->add_option("--ca", options_.tls.ca_file,
+                     "PEM file of the authority that signs the nodes' certificates");
+  start_->add_option(
+      "--certificate", options_.tls.certificate_file,
+      "PEM file of this node's certificate, for nodes, SQL and HTTP; reloaded when it changes");
+  start_->add_option("--key", options_.tls.key_file, "PEM file of the certificate's private key");
+  start_->add_flag("--allow-plain-nodes", options_.tls.allow_plain,
+                   "Also talk to nodes without a join secret or certificate. Unsafe: meant for the "
+                   "time in which a cluster adopts one");
   start_
       ->add_option("--allow", allow_,
-                   "Which SQL clients to let in: WHERE (local, all, or a network), then trust or "
-                   "password, then tls if that is a must; the first that fits counts")
+                   "Access rules for SQL clients, each \"local|all|NETWORK trust|password [tls]\". "
+                   "The first rule that matches the client's address applies")
       ->capture_default_str();
+}
+
+absl::Status StartCommand::CheckPaths() const {
+  if (options_.data.empty() || IsFile(options_.data)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--data '", options_.data, "' is not a directory"));
+  }
+  if (!options_.tls.join_secrets.empty() && !options_.join_secret_file.empty()) {
+    return absl::InvalidArgumentError("give either --join-secret or --join-secret-file, not both");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status StartCommand::ReadConfig() {
   if (config_.empty()) return absl::OkStatus();
+  if (IsDirectory(config_)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--config ", config_, " is a directory, not a file"));
+  }
   std::vector<CLI::ConfigItem> items;
   try {
     items = CLI::ConfigTOML().from_file(config_);
@@ -92,8 +135,9 @@ absl::Status StartCommand::ReadConfig() {
   }
   for (const CLI::ConfigItem& item : items) {
     if (!item.parents.empty()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          config_, " has a section [", item.parents.front(), "]: settings stand in none"));
+      return absl::InvalidArgumentError(absl::StrCat(config_, " has a section [",
+                                                     item.parents.front(),
+                                                     "]: write all settings at the top level"));
     }
     CLI::Option* const option = start_->get_option_no_throw("--" + item.name);
     if (option == nullptr || item.name == "config") {
@@ -106,7 +150,12 @@ absl::Status StartCommand::ReadConfig() {
       option->run_callback();
     } catch (const CLI::Error& error) {
       return absl::InvalidArgumentError(
-          absl::StrCat(config_, " sets '", item.name, "' wrongly: ", error.what()));
+          absl::StrCat(config_, " sets '", item.name, "' to an invalid value: ", error.what()));
+    }
+    if (int number = 0; item.name == "data" && absl::SimpleAtoi(options_.data, &number) &&
+                        !IsDirectory(options_.data)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          config_, " sets 'data' to a number: write a path, such as \"./", number, "\""));
     }
   }
   return absl::OkStatus();
@@ -127,10 +176,21 @@ absl::Status StartCommand::ReadTime() {
       "there is no time source '", time_, "': it is chrony, chrony:ADDRESS or fixed:EPSILON"));
 }
 
+std::string StartCommand::DescribeProtection(const server::Admission& admission) const {
+  std::vector<std::string> accepted;
+  if (options_.tls.enabled()) accepted.emplace_back("TLS");
+  if (!admission.join_secrets.empty()) {
+    accepted.push_back(absl::StrCat("join secret in ", options_.data, "/join-secret"));
+  }
+  if (accepted.empty()) return "";
+  if (options_.tls.allow_plain) accepted.emplace_back("plain text");
+  return absl::StrCat(" (", absl::StrJoin(accepted, ", or "), ")");
+}
+
 void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
   const cluster::NodeRecord& self = node->self();
   absl::PrintF("Isochron node %d is running; data in %s.\n\n", self.node.value(), options_.data);
-  absl::PrintF("  nodes    %s%s\n", self.address, options_.tls.enabled() ? " (TLS)" : "");
+  absl::PrintF("  nodes    %s%s\n", self.address, DescribeProtection(node->admission()));
   if (!self.sql_address.empty()) {
     absl::PrintF("  SQL      %s, so: isochron sql %s\n", self.sql_address, self.sql_address);
   }
@@ -139,13 +199,19 @@ void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
                  self.http_address);
   }
   absl::PrintF("  time     %s\n", node->DescribeTime());
-  if (!serving) absl::PrintF("\nSome shards do not answer: it waits for the other nodes.\n");
+  if (node->admission().secret_generated) {
+    absl::PrintF("\nStart the other nodes with\n\n  --join %s --join-secret %s\n", self.address,
+                 node->admission().join_secrets.front());
+  }
+  for (const std::string& warning : node->warnings()) absl::PrintF("\nWARNING: %s\n", warning);
+  if (!serving) absl::PrintF("\nSome shards do not answer yet. Waiting for the other nodes.\n");
   std::fflush(stdout);
 }
 
 int StartCommand::Run() {
   absl::Status read = ReadConfig();
   read.Update(ReadTime());
+  read.Update(CheckPaths());
   const absl::StatusOr<AccessRules> access = AccessRules::Parse(allow_);
   read.Update(access.status());
   if (!read.ok()) return Refuse(read);

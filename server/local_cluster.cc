@@ -8,6 +8,7 @@
 #include "runtime/random.h"
 #include "runtime/real/listen_address.h"
 #include "runtime/status_macros.h"
+#include "server/admission.h"
 #include "sql/catalog/key_space.h"
 
 namespace server {
@@ -70,6 +71,7 @@ absl::StatusOr<int> Found(const LocalClusterOptions& options) {
       cluster::PlanFounding(&random, options.nodes, options.shards, /*replicas=*/3);
   // Node 1 last: without it, nothing has begun.
   for (int node = options.nodes; node >= 1; --node) {
+    RETURN_IF_ERROR(WriteEdition(nobody.get(), DirectoryOf(options, node), kEdition));
     RETURN_IF_ERROR(cluster::MakeFoundingNode(files, DirectoryOf(options, node),
                                               NodeId(static_cast<uint32_t>(node)), founding));
   }
@@ -117,6 +119,7 @@ LocalCluster::~LocalCluster() {
 absl::Status LocalCluster::StartNodes(std::vector<RealNodeOptions> nodes) {
   cluster::Directory all;
   for (RealNodeOptions& node : nodes) {
+    node.nodes_in_process = nodes.size();
     ASSIGN_OR_RETURN(std::unique_ptr<RealNode> made, RealNode::Create(std::move(node)));
     all.Merge(made->self());
     nodes_.push_back(std::move(made));

@@ -9,12 +9,14 @@
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"
 #include "runtime/format.h"
+#include "runtime/real/connection_limit.h"
 #include "runtime/real/listen_address.h"
 #include "runtime/real/secret.h"
 #include "runtime/real/socket_address.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
+#include "server/certificate_watch.h"
 #include "sql/catalog/key_space.h"
 #include "truetime/chrony_source.h"
 #include "truetime/fixed_source.h"
@@ -47,14 +49,14 @@ Task<absl::Status> CheckTime(runtime::World* world, RealNodeOptions options) {
                    "--time fixed:1ms"));
 }
 
-Task<absl::StatusOr<cluster::Identity>> Identify(runtime::World* world, RealNodeOptions options,
-                                                 std::string address) {
-  CO_RETURN_IF_ERROR(co_await CheckTime(world, options));
-  co_return co_await cluster::Arrive(world, {.data = options.data,
-                                             .address = std::move(address),
-                                             .join = options.join,
-                                             .shards = options.shards,
-                                             .replicas = options.replicas});
+absl::StatusOr<cluster::Identity> Identify(const RealNodeOptions& options,
+                                           const std::string& address) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
+  return nobody->RunUntilDone(cluster::Arrive(nobody.get(), {.data = options.data,
+                                                             .address = address,
+                                                             .join = options.join,
+                                                             .shards = options.shards,
+                                                             .replicas = options.replicas}));
 }
 
 absl::Status CheckSizes(const RealNodeOptions& options) {
@@ -67,10 +69,13 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(
         absl::StrCat("a shard has 1 to ", kReplicasMax, " replicas, not ", options.replicas));
   }
+  if (options.max_connections < 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--max-connections must be at least 1, not ", options.max_connections));
+  }
   if (options.copy_rate < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "copies come at 1 megabyte a second or more, or, with 0, as fast as they can; not at ",
-        options.copy_rate));
+        "--copy-rate limits copying at 1 MB/s or more (0: no limit), not at ", options.copy_rate));
   }
   return absl::OkStatus();
 }
@@ -79,7 +84,7 @@ Task<absl::Status> GiveUpWhenStopped(const std::function<bool()>* stopped) {
   while (!(*stopped)()) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
   }
-  co_return absl::CancelledError("it was stopped before its clock knew the time");
+  co_return absl::CancelledError("the node was stopped before its clock was synchronized");
 }
 
 Task<absl::Status> WaitUntilOver(Node* node, const std::function<bool()>* stopped) {
@@ -124,7 +129,7 @@ absl::StatusOr<std::string> AddressToTell(const RealNodeOptions& options, int po
   if (IsAnyAddress(listen.host)) {
     return absl::InvalidArgumentError(
         absl::StrCat("other nodes cannot reach ", options.listen,
-                     ": say with --advertise HOST:PORT where this one is to be found"));
+                     ": give this node's address with --advertise HOST:PORT"));
   }
   return Join(listen.host, port);
 }
@@ -132,6 +137,7 @@ absl::StatusOr<std::string> AddressToTell(const RealNodeOptions& options, int po
 // Listens for clients, and says where; `node`: the node's own address, as it is told.
 absl::StatusOr<std::unique_ptr<real::ClientListener>> ListenForClients(const std::string& address,
                                                                        const real::TlsOptions& tls,
+                                                                       size_t connections_max,
                                                                        const std::string& node,
                                                                        std::string* told) {
   if (address.empty()) return nullptr;
@@ -139,7 +145,8 @@ absl::StatusOr<std::unique_ptr<real::ClientListener>> ListenForClients(const std
   ASSIGN_OR_RETURN(std::unique_ptr<real::ClientListener> listener,
                    real::ClientListener::Open({.address = address,
                                                .certificate_file = tls.certificate_file,
-                                               .key_file = tls.key_file}));
+                                               .key_file = tls.key_file,
+                                               .connections_max = connections_max}));
   ASSIGN_OR_RETURN(const real::HostAndPort machine, real::ParseHostAndPort(node));
   *told = Join(IsAnyAddress(listen.host) ? machine.host : listen.host, listener->port());
   return listener;
@@ -165,12 +172,22 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));
   }
-  cluster::Identity identity;
+  ASSIGN_OR_RETURN(const real::HostAndPort advertised, real::ParseHostAndPort(address));
+  const ConnectionBudget budget =
+      DivideDescriptors(real::RaiseDescriptorLimit() / options.nodes_in_process,
+                        static_cast<size_t>(options.max_connections));
+  Admission admission;
   {
     ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
-    ASSIGN_OR_RETURN(identity, nobody->RunUntilDone(Identify(nobody.get(), options, address)));
+    RETURN_IF_ERROR(nobody->RunUntilDone(CheckTime(nobody.get(), options)));
+    ASSIGN_OR_RETURN(admission, DecideAdmission(nobody.get(), options, advertised.host));
   }
+  options.tls.join_secrets = admission.join_secrets;
+  if (options.database_names.empty() && admission.edition == 0) options.database_names = {"*"};
+  ASSIGN_OR_RETURN(const cluster::Identity identity, Identify(options, address));
   real::RealWorldOptions world_options;
+  world_options.edition = admission.edition;
+  world_options.connections_max = budget.peers;
   world_options.node = identity.node;
   if (!absl::SimpleHexAtoi(identity.cluster, &world_options.cluster)) {
     return absl::FailedPreconditionError(
@@ -189,23 +206,49 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   cluster::NodeRecord self{
       .node = identity.node, .zone = options.zone, .started = world->clocks().Realtime()};
   ASSIGN_OR_RETURN(self.address, AddressToTell(options, world->port()));
-  std::unique_ptr<RealNode> node(
-      new RealNode(std::move(options), std::move(world), std::move(self)));
+  std::unique_ptr<RealNode> node(new RealNode(std::move(options), std::move(world), std::move(self),
+                                              std::move(admission), budget));
   RETURN_IF_ERROR(node->Listen());
+  node->Warn();
   return node;
 }
 
+void RealNode::Warn() {
+  const auto warn = [this](absl::string_view event, std::string text) {
+    world_->log().Write(runtime::Severity::kWarning, event, {{"warning", text}});
+    warnings_.push_back(std::move(text));
+  };
+  if (admission_.unprotected) {
+    warn(
+        "server.unprotected",
+        absl::StrCat("any host that reaches ", self_.address,
+                     " can join this cluster, and read and change all its data. Run all nodes with "
+                     "--join-secret or certificates, and without --allow-plain-nodes "
+                     "(docs/operations.md)."));
+  }
+  if (std::cmp_less(budget_.sessions, options_.max_connections)) {
+    warn("server.few_descriptors",
+         absl::StrCat("the limit on open files allows only ", budget_.sessions,
+                      " SQL connections, not ", options_.max_connections,
+                      ". Raise it (ulimit -Hn, or LimitNOFILE of systemd)."));
+  }
+}
+
 absl::Status RealNode::Listen() {
-  ASSIGN_OR_RETURN(
-      sql_, ListenForClients(options_.sql_listen, options_.tls, self_.address, &self_.sql_address));
-  ASSIGN_OR_RETURN(http_, ListenForClients(options_.http_listen, options_.tls, self_.address,
-                                           &self_.http_address));
+  ASSIGN_OR_RETURN(sql_, ListenForClients(options_.sql_listen, options_.tls, budget_.sql,
+                                          self_.address, &self_.sql_address));
+  ASSIGN_OR_RETURN(http_, ListenForClients(options_.http_listen, options_.tls, budget_.http,
+                                           self_.address, &self_.http_address));
   return absl::OkStatus();
 }
 
 RealNode::RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
-                   cluster::NodeRecord self)
-    : options_(std::move(options)), world_(std::move(world)), self_(std::move(self)) {}
+                   cluster::NodeRecord self, Admission admission, ConnectionBudget budget)
+    : options_(std::move(options)),
+      world_(std::move(world)),
+      self_(std::move(self)),
+      admission_(std::move(admission)),
+      budget_(budget) {}
 
 RealNode::~RealNode() { Close(Node::Leaving::kWithAll); }
 
@@ -235,6 +278,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   options.front.database.experiments = node->options_.experiments;
   options.front.clients.access = node->options_.access;
+  options.front.clients.database_names = node->options_.database_names;
+  options.front.clients.connections_max = node->budget_.sessions;
   options.front.clients.secret = real::MakeSecret();
   options.front.http.tls = node->options_.tls.enabled();
   node->node_ = std::make_unique<Node>(world, node->MakeSource(), std::move(data), options);
@@ -247,6 +292,12 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   const absl::Status opened = (co_await runtime::WhenAny(std::move(first))).second;
   if (opened.ok() && node->sql_ != nullptr) front.ServeSql(node->sql_.get());
   if (!opened.ok()) node->node_.reset();
+  if (opened.ok() && node->options_.tls.enabled()) {
+    CO_ASSIGN_OR_RETURN(const real::HostAndPort self, real::ParseHostAndPort(node->self_.address));
+    node->certificate_watch_ = std::make_unique<runtime::TaskScope>(runtime::Executor::Current());
+    node->certificate_watch_->Spawn(
+        WatchCertificates(world, self.host, {node->sql_.get(), node->http_.get()}));
+  }
   co_return opened;
 }
 
@@ -266,6 +317,8 @@ void RealNode::Close(Node::Leaving leaving) { world_->RunUntilDone(CloseNode(thi
 
 Task<void> RealNode::CloseNode(RealNode* node, Node::Leaving leaving) {
   if (node->node_ == nullptr) co_return;
+  if (node->certificate_watch_ != nullptr) co_await node->certificate_watch_->Close();
+  node->certificate_watch_.reset();
   co_await node->node_->Close(leaving);
   node->node_.reset();
 }

@@ -23,6 +23,9 @@
 #include "runtime/real/client_listener.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/tls_options.h"
+#include "runtime/task_scope.h"
+#include "server/admission.h"
+#include "server/connection_budget.h"
 #include "server/node.h"
 #include "sql/wire/access_rules.h"
 
@@ -52,8 +55,15 @@ struct RealNodeOptions {
   std::string chrony;  // Its socket, or address and port; empty: the usual ones.
 
   real::TlsOptions tls;
+  // Read instead of tls.join_secrets: one secret per line.
+  std::string join_secret_file;
   // Whom SQL clients are let in as, and how.
   sql::wire::AccessRules access;
+  // As in ClientServerOptions. Empty: the default of the cluster's edition.
+  std::vector<std::string> database_names;
+  int max_connections = 1000;
+  // They share the process's file descriptors.
+  size_t nodes_in_process = 1;
   // Of a cluster that is founded.
   int shards = 6;
   int replicas = 3;
@@ -93,10 +103,14 @@ class RealNode {
   std::string DescribeTime();
   // As others are told.
   const cluster::NodeRecord& self() const { return self_; }
+  const Admission& admission() const { return admission_; }
+  // What the operator should know about this configuration. It is in the log too.
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
   RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
-           cluster::NodeRecord self);
+           cluster::NodeRecord self, Admission admission, ConnectionBudget budget);
+  void Warn();
   absl::Status Listen();
   static runtime::Task<absl::Status> OpenNode(RealNode* node, cluster::Directory news);
   static runtime::Task<void> CloseNode(RealNode* node, Node::Leaving leaving);
@@ -105,9 +119,13 @@ class RealNode {
   const RealNodeOptions options_;
   const std::unique_ptr<real::RealWorld> world_;
   cluster::NodeRecord self_;
+  const Admission admission_;
+  const ConnectionBudget budget_;
+  std::vector<std::string> warnings_;
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<runtime::TaskScope> certificate_watch_;  // While it is open with certificates.
 };
 
 }  // namespace server

@@ -34,9 +34,12 @@ add_floor(
     tls_files.cc
     tls_session.cc
     wire.cc
+    connection_limit.cc
+    join_secret.cc
+    keyring.cc
   PROTOS peer.proto
   FLOORS runtime
-  PACKAGES absl::btree absl::flat_hash_map absl::synchronization gRPC::grpc++ OpenSSL::Crypto OpenSSL::SSL leveldb::leveldb
+  PACKAGES absl::btree absl::flat_hash_map absl::synchronization gRPC::grpc gRPC::grpc++ OpenSSL::Crypto OpenSSL::SSL leveldb::leveldb
            spdlog::spdlog)
 
 # gRPC's inline code works on what libgrpc++ hands from thread to thread, which the sanitizer does not see; our own

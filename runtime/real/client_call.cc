@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/addressee.h"
 #include "runtime/real/tls_errors.h"
 
 namespace real {
@@ -26,6 +27,7 @@ void ClientCall::Start(std::shared_ptr<ClientCall> call, runtime::Duration timeo
   context_.AddMetadata(kSenderKey,
                        EncodeSender({shared_->self, shared_->stamps->Now(), shared_->cluster}));
   context_.AddMetadata(kMethodKey, method_);
+  context_.AddMetadata(kAddresseeKey, absl::StrCat(target_->peer.value()));
   context_.set_deadline(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                                      gpr_time_from_nanos(timeout.count(), GPR_TIMESPAN)));
   started_ = shared_->clocks->Raw();
@@ -44,6 +46,9 @@ void ClientCall::Ended(grpc::Status status) {
   status_ = std::move(status);
   if (const auto sender = FindSender(context_.GetServerInitialMetadata()); sender.has_value()) {
     answered_ = true;
+    // Nodes of older releases do not check the addressee themselves.
+    const absl::Status addressee = runtime::CheckAddressee(target_->peer, sender->node);
+    if (!addressee.ok()) status_ = ToGrpc(addressee);
     shared_->stamps->Observe(sender->node, sender->stamp, started_);
   }
   shared_->metrics->calls.Add();

@@ -22,26 +22,24 @@ absl::StatusOr<std::unique_ptr<ClientListener>> ClientListener::Open(
   if (!options.certificate_file.empty() || !options.key_file.empty()) {
     ASSIGN_OR_RETURN(const TlsFiles files,
                      ReadOwnCertificate(options.certificate_file, options.key_file));
-    ASSIGN_OR_RETURN(listener->tls_.context, TlsContext::ForServer(files));
+    RETURN_IF_ERROR(listener->UseCertificate(files));
   }
   ASSIGN_OR_RETURN(listener->sockets_, SocketListener::Open(options.address));
   return listener;
 }
 
+absl::Status ClientListener::UseCertificate(const TlsFiles& files) {
+  ASSIGN_OR_RETURN(tls_.context, TlsContext::ForServer(files));
+  return absl::OkStatus();
+}
+
 Task<absl::StatusOr<std::unique_ptr<ByteStream>>> ClientListener::Accept() {
-  while (connections_->open >= connections_max_) {
-    connections_->one_closed.Reset();
-    CO_RETURN_IF_ERROR(co_await connections_->one_closed.Wait());
-  }
+  CO_RETURN_IF_ERROR(co_await limit_.MakeRoom());
   CO_ASSIGN_OR_RETURN(SocketListener::Accepted accepted, co_await sockets_->Accept());
   PrepareConnection(accepted.socket, kClientSilence);
-  ++connections_->open;
-  std::shared_ptr<void> counted(nullptr, [connections = connections_](void*) {
-    --connections->open;
-    connections->one_closed.Set();
-  });
+  auto slot = std::make_unique<ConnectionLimit::Slot>(&limit_, accepted.socket.number());
   auto stream = std::make_unique<SocketStream>(std::move(accepted.socket), std::move(accepted.peer),
-                                               tls_, std::move(counted));
+                                               tls_, std::move(slot));
   CO_RETURN_IF_ERROR(stream->status());
   co_return std::move(stream);
 }

@@ -13,9 +13,10 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/byte_stream.h"
-#include "runtime/event.h"
+#include "runtime/real/connection_limit.h"
 #include "runtime/real/socket_listener.h"
 #include "runtime/real/socket_stream.h"
 
@@ -27,7 +28,7 @@ struct ClientListenerOptions {
   // PEM files: the certificate, followed by the intermediate ones, and its key. Both empty: no TLS.
   std::string certificate_file = {};
   std::string key_file = {};
-  // While so many connections are open, further ones wait in the kernel.
+  // See connection_limit.h.
   size_t connections_max = 10'000;
 };
 
@@ -41,17 +42,13 @@ class ClientListener final : public runtime::StreamListener {
 
   runtime::Task<absl::StatusOr<std::unique_ptr<runtime::ByteStream>>> Accept() override;
 
+  // For the connections that are accepted from now on. On the loop of Accept().
+  absl::Status UseCertificate(const TlsFiles& files);
+
  private:
-  // The open connections; they keep it alive.
-  struct Connections {
-    size_t open = 0;
-    runtime::Event one_closed;
-  };
+  explicit ClientListener(size_t connections_max) : limit_(connections_max) {}
 
-  explicit ClientListener(size_t connections_max) : connections_max_(connections_max) {}
-
-  const size_t connections_max_;
-  const std::shared_ptr<Connections> connections_ = std::make_shared<Connections>();
+  ConnectionLimit limit_;
   SocketTls tls_;
   std::unique_ptr<SocketListener> sockets_;
 };

@@ -1,4 +1,4 @@
-// gRPC credentials from a node's TLS options and files; plaintext ones without TLS.
+// gRPC credentials from a node's keyring.
 #ifndef RUNTIME_REAL_CREDENTIALS_H_
 #define RUNTIME_REAL_CREDENTIALS_H_
 
@@ -7,15 +7,15 @@
 
 #include <memory>
 
-#include "runtime/real/tls_files.h"
-#include "runtime/real/tls_options.h"
+#include "runtime/real/keyring.h"
 
 namespace real {
 
-std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const TlsOptions& options,
-                                                                 const TlsFiles& files);
-std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const TlsOptions& options,
-                                                               const TlsFiles& files);
+std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const PeerKeys& keys);
+
+// Serves all TLS protections of `keyring`, which outlives the server, and follows its reloads.
+// gRPC selects the certificate by the host name that the client asks for.
+std::shared_ptr<grpc::ServerCredentials> MakeTlsServerCredentials(const Keyring* keyring);
 
 }  // namespace real
 

@@ -7,7 +7,9 @@
 
 #include <utility>
 
+#include "runtime/addressee.h"
 #include "runtime/real/connection_settings.h"
+#include "runtime/real/credentials.h"
 #include "runtime/real/hand_over.h"
 #include "runtime/real/wire.h"
 
@@ -117,9 +119,9 @@ grpc::ServerUnaryReactor* GrpcServer::Serve(grpc::CallbackServerContext* call,
   hand_over_.Take();
   const Introduction& self = serving_->introduction;
   const Sender sender = FindSender(call->client_metadata()).value_or(Sender());
-  if (const absl::Status stranger =
-          CheckCluster(self.self, self.cluster, sender.node, sender.cluster);
-      !stranger.ok()) {
+  absl::Status stranger = CheckCluster(self.self, self.cluster, sender.node, sender.cluster);
+  stranger.Update(runtime::CheckAddressee(FindAddressee(call->client_metadata()), self.self));
+  if (!stranger.ok()) {
     hand_over_.Give();
     return new Refused(stranger);
   }
@@ -139,13 +141,23 @@ grpc::ServerUnaryReactor* GrpcServer::Serve(grpc::CallbackServerContext* call,
   return reactor;
 }
 
-absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(
-    const Serving* serving, std::shared_ptr<grpc::ServerCredentials> credentials) {
+absl::StatusOr<std::unique_ptr<GrpcServer>> GrpcServer::Start(const Serving* serving) {
   std::unique_ptr<GrpcServer> server(new GrpcServer(serving));
   grpc::ServerBuilder builder;
-  server->acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
-      grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
-      std::move(credentials));
+  constexpr auto kFromSocket =
+      grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD;
+  const Keyring* const keyring = serving->introduction.keyring;
+  if (keyring->All().front()->protection != Protection::kPlain) {
+    server->tls_credentials_ = MakeTlsServerCredentials(keyring);
+    server->tls_ =
+        builder.experimental().AddExternalConnectionAcceptor(kFromSocket, server->tls_credentials_);
+  }
+  if (keyring->Find(Protection::kPlain) != nullptr) {
+    server->plain_ = builder.experimental().AddExternalConnectionAcceptor(
+        kFromSocket, grpc::InsecureServerCredentials());
+  }
+  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+                             static_cast<int>(kGreetingTimeout.count()));
   builder.RegisterService(server->calls_.get());
   builder.SetMaxReceiveMessageSize(kWireBytesMax);
   builder.SetMaxSendMessageSize(kWireBytesMax);
@@ -167,11 +179,13 @@ GrpcServer::~GrpcServer() {
   hand_over_.Take();
 }
 
-void GrpcServer::Take(const FileDescriptor& listener, FileDescriptor connection) {
+void GrpcServer::Take(const FileDescriptor& listener, FileDescriptor connection, bool tls) {
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters taken;
   taken.listener_fd = listener.number();
   taken.fd = std::move(connection).Release();
-  acceptor_->HandleNewConnection(&taken);
+  // A connection of a kind that is not allowed fails the handshake of the other kind.
+  const bool use_tls = plain_ == nullptr || (tls && tls_ != nullptr);
+  (use_tls ? tls_ : plain_)->HandleNewConnection(&taken);
 }
 
 }  // namespace real

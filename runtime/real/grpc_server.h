@@ -22,14 +22,13 @@ namespace real {
 class GrpcServer final {
  public:
   // `serving` outlives it.
-  static absl::StatusOr<std::unique_ptr<GrpcServer>> Start(
-      const Serving* serving, std::shared_ptr<grpc::ServerCredentials> credentials);
+  static absl::StatusOr<std::unique_ptr<GrpcServer>> Start(const Serving* serving);
   // Cancels the calls under way and waits for the last of gRPC's callbacks. After the loops have
   // stopped and dropped what was on them, since until then handlers may run.
   ~GrpcServer();
 
-  // Serves a connection that came to `listener`. From any thread.
-  void Take(const FileDescriptor& listener, FileDescriptor connection);
+  // Serves a connection that came to `listener`. `tls`: it begins like TLS. From any thread.
+  void Take(const FileDescriptor& listener, FileDescriptor connection, bool tls);
 
  private:
   class CallReactor;
@@ -45,7 +44,10 @@ class GrpcServer final {
   const Serving* const serving_;
   HandOver hand_over_;
   const std::unique_ptr<CallService> calls_;
-  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  // Each is null unless the keyring allows such connections.
+  std::shared_ptr<grpc::ServerCredentials> tls_credentials_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> tls_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> plain_;
   std::unique_ptr<grpc::Server> server_;
 };
 

@@ -8,8 +8,6 @@
 #include "runtime/deadline.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/shared_call.h"
-#include "runtime/real/socket_address.h"
-#include "runtime/real/socket_listener.h"
 #include "runtime/real/wire.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -148,13 +146,14 @@ Task<void> MessageSender::Run() {
 }
 
 Task<absl::Status> MessageSender::ConnectAndConverse(std::string address) {
-  absl::StatusOr<std::unique_ptr<PeerStream>> connected =
-      co_await runtime::WithTimeout(kConnectTimeout, Connect(address));
+  absl::StatusOr<std::unique_ptr<PeerStream>> connected = co_await runtime::WithTimeout(
+      kConnectTimeout, PeerStream::Call(shared_->self, shared_->blocking, peer_, address));
   if (absl::IsDeadlineExceeded(connected.status())) {
     co_return absl::UnavailableError("it does not answer");
   }
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<PeerStream> stream, std::move(connected));
   connected_ = true;
+  protection_ = stream->protection();
   failures_ = 0;
   shared_->metrics->peers_connected.Add(1);
   shared_->log->Write(runtime::Severity::kInfo, "network.connected",
@@ -164,21 +163,6 @@ Task<absl::Status> MessageSender::ConnectAndConverse(std::string address) {
   both_ways.push_back(ReadReplies(stream.get()));
   const auto [first, reason] = co_await runtime::WhenAny(std::move(both_ways));
   co_return reason;
-}
-
-Task<absl::StatusOr<std::unique_ptr<PeerStream>>> MessageSender::Connect(std::string address) {
-  CO_ASSIGN_OR_RETURN(const HostAndPort parsed, ParseHostAndPort(address));
-  CO_ASSIGN_OR_RETURN(const std::vector<SocketAddress> found,
-                      co_await LookUp(shared_->blocking, address));
-  absl::Status status;
-  for (const SocketAddress& one : found) {
-    const std::string& name = shared_->peer_name.empty() ? parsed.host : shared_->peer_name;
-    absl::StatusOr<std::unique_ptr<SocketStream>> socket = co_await SocketStream::Connect(
-        one, SocketPeer{address}, SocketTls{shared_->tls, name}, kPeerSilence);
-    status = socket.status();
-    if (status.ok()) co_return co_await PeerStream::Call(shared_->self, *std::move(socket));
-  }
-  co_return status;
 }
 
 Task<absl::Status> MessageSender::WriteBatches(PeerStream* stream) {
@@ -265,6 +249,7 @@ void MessageSender::Replied(Batch* replies) {
 
 void MessageSender::Ended(const std::string& address, const std::string& reason) {
   const bool was_connected = std::exchange(connected_, false);
+  protection_ = Protection::kUnknown;
   const std::string lost = absl::StrCat("node ", peer_.value(), " at ", address, ": ", reason);
   ++failures_;
   // Another address than this one was not tried yet.

@@ -51,9 +51,7 @@ struct MessageSenderContext {
   const Introduction* self;
   NetworkMetrics* metrics;
   runtime::Log* log;
-  runtime::Blocking* blocking;            // Looks up names.
-  std::shared_ptr<const TlsContext> tls;  // Null: there is no TLS.
-  std::string peer_name;  // That the peers' certificates carry; empty: the host of their address.
+  runtime::Blocking* blocking;  // Looks up names.
   size_t queue_bytes_max;
   size_t batch_bytes_max;
 };
@@ -75,6 +73,8 @@ class MessageSender final {
   void Abandon(std::shared_ptr<SharedCall> call);
 
   runtime::NodeId peer() const { return peer_; }
+  // Of the current connection; kUnknown while there is none.
+  Protection protection() const { return protection_; }
 
   // Goes on with the peer at its new address.
   void Redirect(std::string address);
@@ -107,7 +107,6 @@ class MessageSender final {
   runtime::Task<void> Run();
   // A connection, from its first attempt to its end, and why it ended.
   runtime::Task<absl::Status> ConnectAndConverse(std::string address);
-  runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> Connect(std::string address);
   runtime::Task<absl::Status> WriteBatches(PeerStream* stream);
   runtime::Task<absl::Status> ReadReplies(PeerStream* stream);
 
@@ -129,6 +128,7 @@ class MessageSender final {
   const runtime::NodeId peer_;
   ByteBudget budget_;
   std::atomic<uint64_t> calls_made_ = 0;
+  std::atomic<Protection> protection_ = Protection::kUnknown;
 
   // The loop's:
   std::string address_;

@@ -20,8 +20,7 @@ namespace {
 using runtime::Duration;
 using runtime::Task;
 
-// Who connects has so long to say who it is, and then to introduce itself.
-constexpr Duration kGreetingTimeout = std::chrono::seconds(10);
+constexpr char kTlsHandshakeRecord = 0x16;
 // The system has no more descriptors: some may be free again by then.
 constexpr Duration kAcceptAgain = std::chrono::milliseconds(100);
 
@@ -45,7 +44,7 @@ Task<absl::StatusOr<char>> FirstLetter(int socket) {
 absl::StatusOr<std::unique_ptr<PeerListener>> PeerListener::Open(const std::string& address,
                                                                  PeerListenerOptions options) {
   ASSIGN_OR_RETURN(std::unique_ptr<SocketListener> sockets, SocketListener::Open(address));
-  return std::unique_ptr<PeerListener>(new PeerListener(std::move(sockets), std::move(options)));
+  return std::unique_ptr<PeerListener>(new PeerListener(std::move(sockets), options));
 }
 
 void PeerListener::Start(Loop* loop, ForGrpc for_grpc) {
@@ -57,10 +56,11 @@ void PeerListener::Start(Loop* loop, ForGrpc for_grpc) {
 }
 
 Task<void> PeerListener::AcceptAll() {
-  while (true) {
+  while ((co_await limit_.MakeRoom()).ok()) {
     absl::StatusOr<SocketListener::Accepted> accepted = co_await sockets_->Accept();
     if (accepted.ok()) {
-      tasks_->Spawn(Admit(*std::move(accepted)));
+      auto slot = std::make_unique<ConnectionLimit::Slot>(&limit_, accepted->socket.number());
+      tasks_->Spawn(Admit(*std::move(accepted), std::move(slot)));
     } else {
       options_.log->Write(runtime::Severity::kWarning, "network.cannot_accept",
                           {{"reason", std::string(accepted.status().message())}});
@@ -69,25 +69,28 @@ Task<void> PeerListener::AcceptAll() {
   }
 }
 
-Task<void> PeerListener::Admit(SocketListener::Accepted accepted) {
+Task<void> PeerListener::Admit(SocketListener::Accepted accepted,
+                               std::unique_ptr<ConnectionLimit::Slot> slot) {
   PrepareConnection(accepted.socket, kPeerSilence);
   const absl::StatusOr<char> letter =
       co_await runtime::WithTimeout(kGreetingTimeout, FirstLetter(accepted.socket.number()));
   if (!letter.ok()) co_return;
   if (*letter != PeerStream::kFirstLetter) {
-    for_grpc_(sockets_->socket(), std::move(accepted.socket));
+    for_grpc_(sockets_->socket(), std::move(accepted.socket), *letter == kTlsHandshakeRecord);
+    co_await slot->WaitUntilClosed(kGreetingTimeout);
     co_return;
   }
   const std::string address = accepted.peer.text;
-  const absl::Status refusal = co_await Serve(std::move(accepted));
+  const absl::Status refusal = co_await Serve(std::move(accepted), std::move(slot));
   if (refusal.ok()) co_return;
   options_.log->Write(runtime::Severity::kWarning, "network.caller_refused",
                       {{"address", address}, {"reason", std::string(refusal.message())}});
 }
 
-Task<absl::Status> PeerListener::Serve(SocketListener::Accepted accepted) {
+Task<absl::Status> PeerListener::Serve(SocketListener::Accepted accepted,
+                                       std::unique_ptr<ConnectionLimit::Slot> slot) {
   auto socket = std::make_unique<SocketStream>(std::move(accepted.socket), std::move(accepted.peer),
-                                               SocketTls{options_.tls, ""});
+                                               SocketTls{}, std::move(slot));
   CO_RETURN_IF_ERROR(socket->status());
   CO_ASSIGN_OR_RETURN(std::unique_ptr<PeerStream> stream,
                       co_await runtime::WithTimeout(

@@ -12,25 +12,26 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "runtime/log.h"
+#include "runtime/real/connection_limit.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/loop.h"
 #include "runtime/real/serving.h"
 #include "runtime/real/socket_listener.h"
-#include "runtime/real/tls_session.h"
 #include "runtime/task_scope.h"
 
 namespace real {
 
 struct PeerListenerOptions {
   const Serving* serving;
-  std::shared_ptr<const TlsContext> tls;  // Null: there is no TLS.
+  size_t connections_max;
   runtime::Log* log;
 };
 
 class PeerListener {
  public:
   // Takes the connection of a gRPC client, which came to `listener`. On the listener's loop.
-  using ForGrpc = absl::AnyInvocable<void(const FileDescriptor& listener, FileDescriptor)>;
+  using ForGrpc =
+      absl::AnyInvocable<void(const FileDescriptor& listener, FileDescriptor, bool tls)>;
 
   // On `address`; the errors are those of ListenOn(). Callers wait in the kernel until Start().
   static absl::StatusOr<std::unique_ptr<PeerListener>> Open(const std::string& address,
@@ -42,15 +43,18 @@ class PeerListener {
 
  private:
   PeerListener(std::unique_ptr<SocketListener> sockets, PeerListenerOptions options)
-      : sockets_(std::move(sockets)), options_(std::move(options)) {}
+      : sockets_(std::move(sockets)), options_(options), limit_(options.connections_max) {}
 
   runtime::Task<void> AcceptAll();
   // Finds out who calls, and serves them.
-  runtime::Task<void> Admit(SocketListener::Accepted accepted);
-  runtime::Task<absl::Status> Serve(SocketListener::Accepted accepted);
+  runtime::Task<void> Admit(SocketListener::Accepted accepted,
+                            std::unique_ptr<ConnectionLimit::Slot> slot);
+  runtime::Task<absl::Status> Serve(SocketListener::Accepted accepted,
+                                    std::unique_ptr<ConnectionLimit::Slot> slot);
 
   const std::unique_ptr<SocketListener> sockets_;
   const PeerListenerOptions options_;
+  ConnectionLimit limit_;
   ForGrpc for_grpc_;
   std::optional<runtime::TaskScope> tasks_;
 };

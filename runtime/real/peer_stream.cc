@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <boost/endian/conversion.hpp>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/addressee.h"
 #include "runtime/check.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/wire.h"
@@ -21,21 +23,60 @@ using runtime::Task;
 
 constexpr absl::string_view kPreface = "isochron";
 static_assert(kPreface.front() == PeerStream::kFirstLetter);
-constexpr char kTls = 'T';
-constexpr char kPlain = 'P';
 
 constexpr uint32_t kVersion = 1;
 constexpr size_t kLengthBytes = 4;
 constexpr size_t kReadBytes = 65536;
 constexpr size_t kHelloBytesMax = 4096;
 
-char Speaks(const SocketStream& socket) { return socket.can_start_tls() ? kTls : kPlain; }
+std::string LetterOf(Protection protection) {
+  return std::string(1, static_cast<char>(protection));
+}
+
+const char* NameOf(Protection protection) {
+  switch (protection) {
+    case Protection::kCertificate:
+      return "TLS certificates (--ca, --certificate, --key)";
+    case Protection::kJoinSecret:
+      return "a join secret (--join-secret)";
+    case Protection::kPlain:
+      return "plain text";
+    default:
+      return "an unknown protocol";
+  }
+}
+
+absl::Status Mismatch(Protection theirs, Protection ours) {
+  return absl::UnauthenticatedError(
+      absl::StrCat("it uses ", NameOf(theirs), ", but this node uses ", NameOf(ours)));
+}
+
+// Tells a rejected certificate, by OpenSSL's words for it, from a connection that merely broke.
+absl::Status ExplainHandshake(absl::Status error, Protection protection) {
+  if (!absl::StrContains(error.message(), "certificate verify failed") &&
+      !absl::StrContains(error.message(), " alert ")) {
+    return error;
+  }
+  return absl::UnauthenticatedError(
+      protection == Protection::kJoinSecret ? "it has a different join secret" : error.message());
+}
+
+Task<absl::StatusOr<std::unique_ptr<SocketStream>>> ConnectToAny(
+    std::vector<SocketAddress> addresses, SocketPeer peer, SocketTls tls) {
+  absl::StatusOr<std::unique_ptr<SocketStream>> socket;
+  for (const SocketAddress& address : addresses) {
+    socket = co_await SocketStream::Connect(address, peer, tls, kPeerSilence);
+    if (socket.ok()) break;
+  }
+  co_return std::move(socket);
+}
 
 Hello Introduce(const Introduction& self) {
   Hello hello;
   hello.set_version(kVersion);
   hello.set_node(self.self.value());
   hello.set_cluster(self.cluster);
+  hello.set_edition(self.edition);
   return hello;
 }
 
@@ -53,25 +94,31 @@ absl::Status CheckCaller(const Introduction& self, const Hello& caller) {
 PeerStream::PeerStream(std::unique_ptr<SocketStream> socket)
     : socket_(std::move(socket)), longest_(kHelloBytesMax) {}
 
-Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Call(
-    const Introduction* self, std::unique_ptr<SocketStream> socket) {
-  std::unique_ptr<PeerStream> stream(new PeerStream(std::move(socket)));
-  CO_RETURN_IF_ERROR(co_await stream->AskForTls());
-  const Hello introduction = Introduce(*self);
-  CO_RETURN_IF_ERROR(co_await stream->Write(&introduction));
-  Hello answer;
-  CO_RETURN_IF_ERROR(co_await stream->Read(&answer));
-  if (answer.code() != 0) {
-    co_return absl::Status(static_cast<absl::StatusCode>(answer.code()), answer.reason());
+Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Call(const Introduction* self,
+                                                                   runtime::Blocking* blocking,
+                                                                   runtime::NodeId peer,
+                                                                   std::string address) {
+  CO_ASSIGN_OR_RETURN(const HostAndPort parsed, ParseHostAndPort(address));
+  CO_ASSIGN_OR_RETURN(const std::vector<SocketAddress> found, co_await LookUp(blocking, address));
+  const std::vector<Keyring::Keys> ours = self->keyring->All();
+  Protection theirs = Protection::kUnknown;
+  for (const Keyring::Keys& keys : ours) {
+    const SocketTls tls{keys->calling, keys->peer_name.empty() ? parsed.host : keys->peer_name};
+    CO_ASSIGN_OR_RETURN(std::unique_ptr<SocketStream> socket,
+                        co_await ConnectToAny(found, SocketPeer{address}, tls));
+    std::unique_ptr<PeerStream> stream(new PeerStream(std::move(socket)));
+    CO_ASSIGN_OR_RETURN(theirs, co_await stream->Offer(keys->protection));
+    if (theirs != keys->protection) continue;
+    CO_RETURN_IF_ERROR(ExplainHandshake(co_await stream->Greet(self, peer), theirs));
+    co_return std::move(stream);
   }
-  stream->longest_ = kWireBytesMax;
-  co_return std::move(stream);
+  co_return Mismatch(theirs, ours.front()->protection);
 }
 
 Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Answer(
     const Introduction* self, std::unique_ptr<SocketStream> socket) {
   std::unique_ptr<PeerStream> stream(new PeerStream(std::move(socket)));
-  CO_RETURN_IF_ERROR(co_await stream->AnswerForTls());
+  CO_RETURN_IF_ERROR(co_await stream->AnswerOffer(self->keyring));
   Hello caller;
   CO_RETURN_IF_ERROR(co_await stream->Read(&caller));
   Hello answer = Introduce(*self);
@@ -80,32 +127,45 @@ Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Answer(
   answer.set_reason(std::string(refusal.message()));
   CO_RETURN_IF_ERROR(co_await stream->Write(&answer));
   CO_RETURN_IF_ERROR(refusal);
+  stream->socket_->MarkAuthenticated();
   stream->longest_ = kWireBytesMax;
   co_return std::move(stream);
 }
 
-Task<absl::Status> PeerStream::AskForTls() {
-  const char ours = Speaks(*socket_);
-  CO_RETURN_IF_ERROR(co_await socket_->Write(absl::StrCat(kPreface, std::string(1, ours))));
-  CO_ASSIGN_OR_RETURN(const std::string theirs, co_await ReadBytes(1));
-  if (theirs[0] != ours) {
-    co_return absl::UnavailableError(ours == kTls ? "it does not speak TLS, which we demand"
-                                                  : "it demands TLS, which we do not speak");
-  }
-  if (ours == kTls) co_return co_await socket_->StartTls();
-  co_return absl::OkStatus();
+Task<absl::StatusOr<Protection>> PeerStream::Offer(Protection protection) {
+  protection_ = protection;
+  CO_RETURN_IF_ERROR(co_await socket_->Write(absl::StrCat(kPreface, LetterOf(protection))));
+  CO_ASSIGN_OR_RETURN(const std::string answer, co_await ReadBytes(1));
+  co_return static_cast<Protection>(answer[0]);
 }
 
-Task<absl::Status> PeerStream::AnswerForTls() {
+Task<absl::Status> PeerStream::Greet(const Introduction* self, runtime::NodeId peer) {
+  if (protection_ != Protection::kPlain) CO_RETURN_IF_ERROR(co_await socket_->StartTls());
+  const Hello introduction = Introduce(*self);
+  CO_RETURN_IF_ERROR(co_await Write(&introduction));
+  Hello answer;
+  CO_RETURN_IF_ERROR(co_await Read(&answer));
+  if (answer.code() != 0) {
+    co_return absl::Status(static_cast<absl::StatusCode>(answer.code()), answer.reason());
+  }
+  peer_edition_ = answer.edition();
+  longest_ = kWireBytesMax;
+  co_return runtime::CheckAddressee(peer, runtime::NodeId(answer.node()));
+}
+
+Task<absl::Status> PeerStream::AnswerOffer(const Keyring* keyring) {
   CO_ASSIGN_OR_RETURN(const std::string preface, co_await ReadBytes(kPreface.size() + 1));
   if (!absl::StartsWith(preface, kPreface)) {
-    co_return absl::InvalidArgumentError("who called is no node");
+    co_return absl::InvalidArgumentError("the caller is not an Isochron node");
   }
-  const char ours = Speaks(*socket_);
-  CO_RETURN_IF_ERROR(co_await socket_->Write(std::string(1, ours)));
-  if (preface.back() != ours) co_return absl::UnavailableError("only one of us speaks TLS");
-  if (ours == kTls) co_return co_await socket_->StartTls();
-  co_return absl::OkStatus();
+  const auto theirs = static_cast<Protection>(preface.back());
+  const Keyring::Keys keys = keyring->Find(theirs);
+  const Protection ours = keys != nullptr ? theirs : keyring->All().front()->protection;
+  CO_RETURN_IF_ERROR(co_await socket_->Write(LetterOf(ours)));
+  if (keys == nullptr) co_return Mismatch(theirs, ours);
+  if (ours == Protection::kPlain) co_return absl::OkStatus();
+  socket_->set_tls({keys->called, ""});
+  co_return ExplainHandshake(co_await socket_->StartTls(), ours);
 }
 
 Task<absl::StatusOr<std::string>> PeerStream::ReadBytes(size_t bytes) {
@@ -143,7 +203,7 @@ absl::StatusOr<bool> PeerStream::Parse(google::protobuf::MessageLite* message) {
     }
     if (waiting.size() >= kLengthBytes + length) {
       if (!message->ParseFromArray(waiting.data() + kLengthBytes, static_cast<int>(length))) {
-        return absl::InvalidArgumentError("what came is not a message between nodes");
+        return absl::InvalidArgumentError("the peer sent a malformed message");
       }
       parsed_ += kLengthBytes + length;
       return true;

@@ -1,9 +1,9 @@
 // PeerStream: a connection from one node to another, on which protobuf messages travel.
 //
 //   caller                                   called
-//   "isochron" and 'T' (TLS) or 'P' (plain)  ->
-//                                            <- the letter that it speaks itself
-//   TLS, if both said 'T'; the connection ends if they differ
+//   "isochron" and a Protection's letter     ->
+//                                            <- the same letter, or else that of its own best
+//   TLS, unless both said 'P'. If they differ, the caller connects again with its next protection.
 //   Hello                                    ->
 //                                            <- Hello, perhaps with a refusal
 //   batches                                  <->
@@ -22,8 +22,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/network.h"
+#include "runtime/real/keyring.h"
 #include "runtime/real/socket_stream.h"
 #include "runtime/real/stamps.h"
 #include "runtime/task.h"
@@ -43,6 +45,8 @@ struct Introduction {
   uint64_t cluster;  // 0: of none yet.
   runtime::Clocks* clocks;
   Stamps* stamps;
+  const Keyring* keyring;
+  uint32_t edition;
 };
 
 class PeerStream {
@@ -50,9 +54,12 @@ class PeerStream {
   // The first letter of who calls as a node.
   static constexpr char kFirstLetter = 'i';
 
-  // Introduces us to the node that `socket` leads to. UNAVAILABLE, or the reason of its refusal.
+  // Connects to `peer` at `address`; `blocking` looks up the name. UNAUTHENTICATED: the two nodes
+  // have no protection in common, or their keys do not match. Otherwise UNAVAILABLE, the errors of
+  // LookUp(), or the peer's refusal.
   static runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> Call(
-      const Introduction* self, std::unique_ptr<SocketStream> socket);
+      const Introduction* self, runtime::Blocking* blocking, runtime::NodeId peer,
+      std::string address);
   // The other end of it. A caller of another cluster is turned away: FAILED_PRECONDITION, here and there.
   static runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> Answer(
       const Introduction* self, std::unique_ptr<SocketStream> socket);
@@ -63,12 +70,17 @@ class PeerStream {
   // Ends when the system has taken all of `message`, which is not needed after the call.
   runtime::Task<absl::Status> Write(const google::protobuf::MessageLite* message);
 
+  // Of a stream made by Call().
+  Protection protection() const { return protection_; }
+  uint32_t peer_edition() const { return peer_edition_; }
+
  private:
   explicit PeerStream(std::unique_ptr<SocketStream> socket);
 
-  // As the caller, and as the called one: both ends agree on TLS.
-  runtime::Task<absl::Status> AskForTls();
-  runtime::Task<absl::Status> AnswerForTls();
+  // The caller's handshake. Offer() returns the peer's answer.
+  runtime::Task<absl::StatusOr<Protection>> Offer(Protection protection);
+  runtime::Task<absl::Status> Greet(const Introduction* self, runtime::NodeId peer);
+  runtime::Task<absl::Status> AnswerOffer(const Keyring* keyring);
   // Exactly so many bytes.
   runtime::Task<absl::StatusOr<std::string>> ReadBytes(size_t bytes);
   // Takes the next message out of received_ if it is whole there.
@@ -78,6 +90,8 @@ class PeerStream {
   size_t longest_;        // That a message may be: little, until both have introduced themselves.
   std::string received_;  // Those before parsed_ have been taken.
   size_t parsed_ = 0;
+  Protection protection_ = Protection::kUnknown;
+  uint32_t peer_edition_ = 0;
 };
 
 }  // namespace real

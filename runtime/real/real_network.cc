@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "runtime/addressee.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/real/connection_settings.h"
@@ -43,50 +44,39 @@ runtime::Task<absl::StatusOr<std::string>> AwaitSelf(std::shared_ptr<ServedMetho
 absl::StatusOr<std::unique_ptr<RealNetwork>> RealNetwork::Create(const RealNetworkOptions& options,
                                                                  const RealNetworkWorld& world) {
   const bool listens = !options.listen_address.empty();
-  ASSIGN_OR_RETURN(const TlsFiles tls, ReadTlsFiles(options.tls, listens));
-  std::unique_ptr<RealNetwork> network(new RealNetwork(options, world));
-  network->channel_credentials_ = MakeChannelCredentials(options.tls, tls);
-  if (options.tls.enabled()) {
-    ASSIGN_OR_RETURN(network->senders_.tls, TlsContext::ForCallingNode(tls));
-  }
-  if (listens) RETURN_IF_ERROR(network->Listen(options, tls, world.log));
+  ASSIGN_OR_RETURN(std::unique_ptr<Keyring> keyring, Keyring::Load(options.tls, listens));
+  std::unique_ptr<RealNetwork> network(new RealNetwork(options, world, std::move(keyring)));
+  if (listens) RETURN_IF_ERROR(network->Listen(options, world.log));
   return network;
 }
 
-absl::Status RealNetwork::Listen(const RealNetworkOptions& options, const TlsFiles& tls,
-                                 runtime::Log* log) {
-  PeerListenerOptions listening{&serving_, nullptr, log};
-  if (tls_) {
-    ASSIGN_OR_RETURN(listening.tls, TlsContext::ForCalledNode(options.tls, tls));
-  }
-  ASSIGN_OR_RETURN(listener_, PeerListener::Open(options.listen_address, std::move(listening)));
-  ASSIGN_OR_RETURN(server_, GrpcServer::Start(&serving_, MakeServerCredentials(options.tls, tls)));
-  listener_->Start(loops_.front(), [this](const FileDescriptor& listener, FileDescriptor caller) {
-    server_->Take(listener, std::move(caller));
-  });
+absl::Status RealNetwork::Listen(const RealNetworkOptions& options, runtime::Log* log) {
+  const PeerListenerOptions listening{&serving_, options.connections_max, log};
+  ASSIGN_OR_RETURN(listener_, PeerListener::Open(options.listen_address, listening));
+  ASSIGN_OR_RETURN(server_, GrpcServer::Start(&serving_));
+  listener_->Start(loops_.front(),
+                   [this](const FileDescriptor& listener, FileDescriptor caller, bool tls) {
+                     server_->Take(listener, std::move(caller), tls);
+                   });
   return absl::OkStatus();
 }
 
-RealNetwork::RealNetwork(const RealNetworkOptions& options, const RealNetworkWorld& world)
+RealNetwork::RealNetwork(const RealNetworkOptions& options, const RealNetworkWorld& world,
+                         std::unique_ptr<Keyring> keyring)
     : self_(options.self),
       loops_(world.loops),
+      keyring_(std::move(keyring)),
       metrics_(world.metrics),
       calls_{options.self, world.clocks, &stamps_, &metrics_, &outstanding_, options.cluster},
-      introduction_{options.self, options.cluster, world.clocks, &stamps_},
-      senders_{&introduction_,
-               &metrics_,
-               world.log,
-               world.blocking,
-               /*tls=*/nullptr,
-               options.tls.peer_name,
-               options.queue_bytes_max,
-               options.batch_bytes_max},
+      introduction_{options.self, options.cluster, world.clocks,
+                    &stamps_,     keyring_.get(),  options.edition},
+      senders_{
+          &introduction_,         &metrics_, world.log, world.blocking, options.queue_bytes_max,
+          options.batch_bytes_max},
       slots_(options.self, options.calls_max, &metrics_),
       messages_(&metrics_),
       to_self_(options.queue_bytes_max),
       grpc_log_(world.log),
-      tls_(options.tls.enabled()),
-      peer_name_(tls_ ? options.tls.peer_name : ""),
       serving_{introduction_,
                &slots_,
                &methods_,
@@ -103,7 +93,8 @@ RealNetwork::~RealNetwork() {
   outstanding_.WaitForNone();
 }
 
-std::shared_ptr<grpc::Channel> RealNetwork::MakeChannel(const std::string& address) const {
+std::shared_ptr<grpc::Channel> RealNetwork::MakeChannel(const std::string& address,
+                                                        const PeerKeys& keys) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kWireBytesMax);
   arguments.SetMaxSendMessageSize(kWireBytesMax);
@@ -120,21 +111,18 @@ std::shared_ptr<grpc::Channel> RealNetwork::MakeChannel(const std::string& addre
   // Whether to try again is for the caller to say.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   for (const ConnectionSetting& one : kConnectionSettings) arguments.SetInt(one.name, one.value);
-  if (!peer_name_.empty()) arguments.SetSslTargetNameOverride(peer_name_);
-  return grpc::CreateCustomChannel(address, channel_credentials_, arguments);
+  if (!keys.peer_name.empty()) arguments.SetSslTargetNameOverride(keys.peer_name);
+  return grpc::CreateCustomChannel(address, MakeChannelCredentials(keys), arguments);
 }
 
 void RealNetwork::SetPeer(runtime::NodeId peer, std::string address) {
   if (peer == self_) return;
   MessageSender* redirected = nullptr;
-  std::shared_ptr<const ClientCallTarget> target;
   {
     MutexLock lock(&mutex_);
     Peer& known = peers_[peer];
-    if (known.target != nullptr && known.target->address == address) return;
-    target = std::make_shared<ClientCallTarget>(
-        ClientCallTarget{peer, address, tls_, MakeChannel(address)});
-    known.target = target;
+    if (known.sender != nullptr && known.address == address) return;
+    known.address = address;
     if (known.sender == nullptr) {
       Loop* const loop = loops_[peer.value() % loops_.size()];
       known.sender = std::make_shared<MessageSender>(&senders_, loop, peer, std::move(address));
@@ -145,11 +133,51 @@ void RealNetwork::SetPeer(runtime::NodeId peer, std::string address) {
   redirected->Redirect(std::move(address));
 }
 
-absl::StatusOr<RealNetwork::Peer> RealNetwork::FindPeer(runtime::NodeId peer) {
+absl::StatusOr<MessageSender*> RealNetwork::FindSenderTo(runtime::NodeId peer) {
   MutexLock lock(&mutex_);
   const auto found = peers_.find(peer);
-  if (found != peers_.end()) return found->second;
+  if (found != peers_.end()) return found->second.sender.get();
   return absl::NotFoundError(absl::StrCat("no address is known for node ", peer.value()));
+}
+
+std::shared_ptr<const ClientCallTarget> RealNetwork::TargetOf(runtime::NodeId peer,
+                                                              const Keyring::Keys& keys) {
+  std::string address;
+  {
+    MutexLock lock(&mutex_);
+    const Peer& known = peers_[peer];
+    if (known.keys == keys && known.target->address == known.address) return known.target;
+    address = known.address;
+  }
+  // The new channel is made, and the old one destroyed, outside the lock.
+  auto target = std::make_shared<const ClientCallTarget>(ClientCallTarget{
+      peer, address, keys->protection != Protection::kPlain, MakeChannel(address, *keys)});
+  MutexLock lock(&mutex_);
+  Peer& known = peers_[peer];
+  known.keys = keys;
+  known.target.swap(target);
+  return known.target;
+}
+
+runtime::Task<absl::StatusOr<Keyring::Keys>> RealNetwork::AgreedKeys(MessageSender* sender,
+                                                                     runtime::Duration timeout) {
+  if (sender->protection() == Protection::kUnknown) {
+    // No node serves this method. Calling it makes the shared lane connect.
+    const absl::StatusOr<std::string> reply =
+        co_await CallShared(sender->peer(), "/isochron.runtime.Peer/Connect", "", timeout);
+    if (!absl::IsUnimplemented(reply.status())) CO_RETURN_IF_ERROR(reply.status());
+  }
+  Keyring::Keys keys = keyring_->Find(sender->protection());
+  if (keys != nullptr) co_return keys;
+  co_return absl::UnavailableError(
+      absl::StrCat("node ", sender->peer().value(), " closed the connection"));
+}
+
+runtime::Task<absl::StatusOr<uint32_t>> RealNetwork::AskEdition(std::string address) {
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<PeerStream> stream,
+                      co_await PeerStream::Call(&introduction_, senders_.blocking,
+                                                runtime::PlaceholderNode(0), std::move(address)));
+  co_return stream->peer_edition();
 }
 
 Loop* RealNetwork::ToLoop(runtime::Executor* executor) const {
@@ -176,8 +204,16 @@ runtime::Task<absl::StatusOr<std::string>> RealNetwork::CallPeer(runtime::NodeId
                                                                  std::string method,
                                                                  std::string request,
                                                                  runtime::Duration timeout) {
-  CO_ASSIGN_OR_RETURN(const Peer known, FindPeer(peer));
-  auto call = std::make_shared<ClientCall>(&calls_, known.target, std::move(method), request);
+  CO_ASSIGN_OR_RETURN(MessageSender* const sender, FindSenderTo(peer));
+  const std::vector<Keyring::Keys> all = keyring_->All();
+  Keyring::Keys keys = all.front();
+  if (all.size() > 1) {
+    const runtime::MonotonicTime deadline = runtime::Now() + timeout;
+    CO_ASSIGN_OR_RETURN(keys, co_await AgreedKeys(sender, timeout));
+    timeout = std::max(deadline - runtime::Now(), runtime::Duration::zero());
+  }
+  auto call =
+      std::make_shared<ClientCall>(&calls_, TargetOf(peer, keys), std::move(method), request);
   co_return co_await ClientCall::Awaiter(std::move(call), timeout);
 }
 
@@ -185,9 +221,9 @@ runtime::Task<absl::StatusOr<std::string>> RealNetwork::CallShared(runtime::Node
                                                                    std::string method,
                                                                    std::string request,
                                                                    runtime::Duration timeout) {
-  CO_ASSIGN_OR_RETURN(const Peer known, FindPeer(peer));
-  co_return co_await SharedCallAwaiter(known.sender.get(), std::move(method), std::move(request),
-                                       timeout, calls_.clocks->Raw());
+  CO_ASSIGN_OR_RETURN(MessageSender* const sender, FindSenderTo(peer));
+  co_return co_await SharedCallAwaiter(sender, std::move(method), std::move(request), timeout,
+                                       calls_.clocks->Raw());
 }
 
 runtime::Task<absl::StatusOr<std::string>> RealNetwork::CallSelf(std::string method,
@@ -218,8 +254,8 @@ runtime::Network::Registration RealNetwork::Serve(std::string method, runtime::E
 absl::Status RealNetwork::Send(runtime::NodeId peer, runtime::MessageKind kind,
                                std::string payload) {
   if (peer == self_) return SendToSelf(kind, std::move(payload));
-  ASSIGN_OR_RETURN(const Peer known, FindPeer(peer));
-  return known.sender->Send(kind, std::move(payload));
+  ASSIGN_OR_RETURN(MessageSender* const sender, FindSenderTo(peer));
+  return sender->Send(kind, std::move(payload));
 }
 
 absl::Status RealNetwork::SendToSelf(runtime::MessageKind kind, std::string payload) {
@@ -239,8 +275,8 @@ absl::Status RealNetwork::SendToSelf(runtime::MessageKind kind, std::string payl
 
 runtime::Task<absl::Status> RealNetwork::Writable(runtime::NodeId peer) {
   if (peer == self_) co_return co_await to_self_.HalfFree();
-  CO_ASSIGN_OR_RETURN(const Peer known, FindPeer(peer));
-  co_return co_await known.sender->Writable();
+  CO_ASSIGN_OR_RETURN(MessageSender* const sender, FindSenderTo(peer));
+  co_return co_await sender->Writable();
 }
 
 runtime::Network::Registration RealNetwork::Receive(runtime::MessageKind kind,

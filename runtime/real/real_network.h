@@ -41,6 +41,8 @@ struct RealNetworkOptions {
   size_t queue_bytes_max;
   size_t batch_bytes_max;
   uint64_t cluster;
+  uint32_t edition;
+  size_t connections_max;
 };
 
 // The parts of the world that the network uses; they outlive it.
@@ -62,6 +64,9 @@ class RealNetwork final : public runtime::Network {
   int port() const { return listener_ != nullptr ? listener_->port() : 0; }
   // Destroys the calls that `loop`, which has stopped, was serving.
   void StopCallsOn(Loop* loop) { methods_.DestroyCallsOn(loop); }
+  Keyring& keyring() { return *keyring_; }
+  // See RealWorld.
+  runtime::Task<absl::StatusOr<uint32_t>> AskEdition(std::string address);
 
   runtime::NodeId self() const override { return self_; }
   void SetPeer(runtime::NodeId peer, std::string address) override;
@@ -77,15 +82,24 @@ class RealNetwork final : public runtime::Network {
 
  private:
   struct Peer {
+    std::string address;
+    // The gRPC channel, made by the first call that needs it, and the keys that it uses.
     std::shared_ptr<const ClientCallTarget> target;
+    Keyring::Keys keys;
     std::shared_ptr<MessageSender> sender;  // Stays as long as the network.
   };
 
-  RealNetwork(const RealNetworkOptions& options, const RealNetworkWorld& world);
-  absl::Status Listen(const RealNetworkOptions& options, const TlsFiles& tls, runtime::Log* log);
+  RealNetwork(const RealNetworkOptions& options, const RealNetworkWorld& world,
+              std::unique_ptr<Keyring> keyring);
+  absl::Status Listen(const RealNetworkOptions& options, runtime::Log* log);
 
-  absl::StatusOr<Peer> FindPeer(runtime::NodeId peer);
-  std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address) const;
+  absl::StatusOr<MessageSender*> FindSenderTo(runtime::NodeId peer);
+  // The keys of the protection that the shared lane has negotiated with the sender's peer.
+  runtime::Task<absl::StatusOr<Keyring::Keys>> AgreedKeys(MessageSender* sender,
+                                                          runtime::Duration timeout);
+  std::shared_ptr<const ClientCallTarget> TargetOf(runtime::NodeId peer, const Keyring::Keys& keys);
+  static std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
+                                                    const PeerKeys& keys);
   runtime::Task<absl::StatusOr<std::string>> CallPeer(runtime::NodeId peer, std::string method,
                                                       std::string request,
                                                       runtime::Duration timeout);
@@ -100,6 +114,7 @@ class RealNetwork final : public runtime::Network {
 
   const runtime::NodeId self_;
   const std::vector<Loop*> loops_;
+  const std::unique_ptr<Keyring> keyring_;
   NetworkMetrics metrics_;
   Stamps stamps_;
   Outstanding outstanding_;
@@ -111,9 +126,6 @@ class RealNetwork final : public runtime::Network {
   MessageHandlers messages_;
   ByteBudget to_self_;  // Messages to the own node that wait for their loop.
   const GrpcLog grpc_log_;
-  const bool tls_;
-  const std::string peer_name_;
-  std::shared_ptr<grpc::ChannelCredentials> channel_credentials_;
   const Serving serving_;
   std::unique_ptr<GrpcServer> server_;
   std::unique_ptr<PeerListener> listener_;

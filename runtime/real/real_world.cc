@@ -112,7 +112,8 @@ absl::StatusOr<std::unique_ptr<RealNetwork>> RealWorld::MakeNetwork(Parts* parts
   for (auto& loop : parts->loops) world.loops.push_back(loop.get());
   const RealWorldOptions& options = parts->options;
   return RealNetwork::Create({options.node, options.listen_address, options.tls, options.calls_max,
-                              options.queue_bytes_max, options.batch_bytes_max, options.cluster},
+                              options.queue_bytes_max, options.batch_bytes_max, options.cluster,
+                              options.edition, options.connections_max},
                              world);
 }
 
@@ -153,6 +154,11 @@ void RealWorld::RunToEnd(runtime::Task<void> task) {
   root.WaitForEnd();
 }
 
+runtime::Task<absl::StatusOr<uint32_t>> RealWorld::AskEdition(std::string address) {
+  return parts_->network->AskEdition(std::move(address));
+}
+
+Keyring& RealWorld::keyring() { return parts_->network->keyring(); }
 int RealWorld::port() const { return parts_->network->port(); }
 runtime::NodeId RealWorld::node() const { return parts_->options.node; }
 int RealWorld::loop_count() const { return static_cast<int>(parts_->loops.size()); }

@@ -30,6 +30,7 @@
 
 namespace real {
 
+class Keyring;
 class RealNetwork;
 
 enum class LogDestination { kNowhere, kStandardError, kFile };
@@ -40,6 +41,8 @@ struct RealWorldOptions {
   // Which cluster the node is of. Nodes of different ones do not talk: they number their nodes and groups
   // alike, and an address may change hands. 0: of none; it may ask any.
   uint64_t cluster = 0;
+  // Told to nodes that connect: which defaults the cluster was founded with.
+  uint32_t edition = 0;
 
   // How many event loops; 0: one per core.
   int loops = 0;
@@ -51,6 +54,8 @@ struct RealWorldOptions {
   // Where peers reach this node, "host:port"; port 0 takes a free one. Empty: it does not listen.
   std::string listen_address;
   TlsOptions tls;
+  // Of that port; see connection_limit.h.
+  size_t connections_max = 4096;
   // Calls from other nodes beyond this many under way are refused with RESOURCE_EXHAUSTED.
   int calls_max = 10'000;
   // One-way messages waiting for one peer, and how much of them goes in one batch.
@@ -72,6 +77,10 @@ class RealWorld final : public runtime::World {
 
   // The port this node listens on; 0 if it does not.
   int port() const;
+  Keyring& keyring();
+  // Completes a handshake with the node at `address`, and returns its edition. The errors are those
+  // of PeerStream::Call(). The caller sets a deadline.
+  runtime::Task<absl::StatusOr<uint32_t>> AskEdition(std::string address);
 
   // Runs `task` on loop 0 and blocks until it ends.
   template <typename T>

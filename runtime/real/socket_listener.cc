@@ -53,6 +53,13 @@ absl::StatusOr<std::unique_ptr<SocketListener>> SocketListener::Open(const std::
   return std::unique_ptr<SocketListener>(new SocketListener(std::move(socket), port));
 }
 
+bool SocketListener::loopback() const {
+  sockaddr_storage address{};
+  socklen_t length = sizeof(address);
+  return getsockname(socket_.number(), reinterpret_cast<sockaddr*>(&address), &length) == 0 &&
+         Describe(address).local;
+}
+
 Task<absl::StatusOr<SocketListener::Accepted>> SocketListener::Accept() {
   if (!watch_.has_value()) watch_.emplace(&Loop::Current(), socket_.number());
   CO_RETURN_IF_ERROR(watch_->status());

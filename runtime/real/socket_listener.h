@@ -27,6 +27,8 @@ class SocketListener {
   static absl::StatusOr<std::unique_ptr<SocketListener>> Open(const std::string& address);
 
   int port() const { return port_; }
+  // Whether only this machine can connect.
+  bool loopback() const;
   const FileDescriptor& socket() const { return socket_; }
 
   // The next connection; waits for it. RESOURCE_EXHAUSTED: the system cannot open more now; trying again after

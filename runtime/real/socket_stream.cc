@@ -45,8 +45,8 @@ void PrepareConnection(const FileDescriptor& socket, SilenceLimits limits) {
 }
 
 SocketStream::SocketStream(FileDescriptor socket, SocketPeer peer, SocketTls tls,
-                           std::shared_ptr<void> kept)
-    : kept_(std::move(kept)),
+                           std::unique_ptr<ConnectionLimit::Slot> slot)
+    : slot_(std::move(slot)),
       socket_(std::move(socket)),
       peer_(std::move(peer)),
       tls_(std::move(tls)),

@@ -9,8 +9,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "runtime/byte_stream.h"
+#include "runtime/real/connection_limit.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/socket_address.h"
 #include "runtime/real/socket_watch.h"
@@ -42,9 +44,9 @@ void PrepareConnection(const FileDescriptor& socket, SilenceLimits limits);
 
 class SocketStream final : public runtime::ByteStream {
  public:
-  // `socket` does not block. `kept` is let go when the connection has ended.
+  // `socket` does not block. `slot` is released when the connection has ended.
   SocketStream(FileDescriptor socket, SocketPeer peer, SocketTls tls,
-               std::shared_ptr<void> kept = nullptr);
+               std::unique_ptr<ConnectionLimit::Slot> slot = nullptr);
   ~SocketStream() override;
 
   // A connection to `address`, which is `peer`. UNAVAILABLE: there is none.
@@ -55,12 +57,20 @@ class SocketStream final : public runtime::ByteStream {
 
   // Of the watch: without it the stream is of no use.
   const absl::Status& status() const { return watch_.status(); }
+  // Before StartTls().
+  void set_tls(SocketTls tls) { tls_ = std::move(tls); }
 
   runtime::Task<absl::StatusOr<std::string>> Read(size_t bytes_max) override;
   runtime::Task<absl::Status> Write(std::string bytes) override;
   runtime::Task<absl::Status> StartTls() override;
   bool tls() const override { return session_.has_value(); }
   bool can_start_tls() const override { return tls_.context != nullptr && !tls(); }
+  std::string ChannelBinding() const override {
+    return session_.has_value() ? session_->CertificateHash() : "";
+  }
+  void MarkAuthenticated() override {
+    if (slot_ != nullptr) slot_->MarkAuthenticated();
+  }
   const std::string& peer() const override { return peer_.text; }
   bool local() const override { return peer_.local; }
 
@@ -76,10 +86,10 @@ class SocketStream final : public runtime::ByteStream {
   runtime::Task<absl::StatusOr<std::string>> ReadTls(size_t bytes_max);
   runtime::Task<absl::Status> WriteTls(std::string bytes);
 
-  const std::shared_ptr<void> kept_;
+  const std::unique_ptr<ConnectionLimit::Slot> slot_;
   const FileDescriptor socket_;
   const SocketPeer peer_;
-  const SocketTls tls_;
+  SocketTls tls_;
   SocketWatch watch_;
   std::optional<TlsSession> session_;
   bool cut_off_ = false;  // A write ended half-way.

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <fstream>
 #include <memory>
 #include <sstream>
@@ -85,6 +86,9 @@ absl::StatusOr<TlsFiles> ReadOwnCertificate(const std::string& certificate_file,
                    ParseCertificate("certificate", certificate_file, files.certificate));
   ASSIGN_OR_RETURN(files.key, ReadFile("key", key_file));
   RETURN_IF_ERROR(CheckKey(key_file, files.key, certificate.get(), certificate_file));
+  std::tm end{};
+  if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &end) == 1)
+    files.expires = timegm(&end);
   return files;
 }
 
@@ -105,9 +109,8 @@ absl::StatusOr<TlsFiles> ReadTlsFiles(const TlsOptions& options, bool listens) {
     return Wrong("a node that listens with TLS needs a certificate file and a key file");
   }
   ASSIGN_OR_RETURN(TlsFiles own, ReadOwnCertificate(options.certificate_file, options.key_file));
-  files.certificate = std::move(own.certificate);
-  files.key = std::move(own.key);
-  return files;
+  own.ca = std::move(files.ca);
+  return own;
 }
 
 }  // namespace real

@@ -3,6 +3,7 @@
 #ifndef RUNTIME_REAL_TLS_FILES_H_
 #define RUNTIME_REAL_TLS_FILES_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -15,6 +16,9 @@ struct TlsFiles {
   std::string ca;
   std::string certificate;
   std::string key;
+  int64_t expires = 0;  // The end of `certificate`, in seconds since the Unix epoch.
+
+  friend bool operator==(const TlsFiles&, const TlsFiles&) = default;
 };
 
 // One sentence that names the file, if one cannot be read, is not PEM, has expired, if the key does

@@ -3,6 +3,7 @@
 #define RUNTIME_REAL_TLS_OPTIONS_H_
 
 #include <string>
+#include <vector>
 
 namespace real {
 
@@ -19,6 +20,13 @@ struct TlsOptions {
   // The name that peers' certificates carry; empty: the host part of their address.
   std::string peer_name;
 
+  // Secrets that the nodes of a cluster share (join_secret.h). The node proves that it knows the
+  // first, and accepts peers that know any of them.
+  std::vector<std::string> join_secrets = {};
+  // Also talk to peers in plain text, although there are certificates or a join secret.
+  bool allow_plain = false;
+
+  // Whether certificate files are given.
   bool enabled() const {
     return !ca_file.empty() || !certificate_file.empty() || !key_file.empty();
   }

@@ -182,6 +182,21 @@ absl::Status TlsSession::Write(absl::string_view bytes) {
   return absl::UnavailableError(absl::StrCat("the TLS connection broke: ", TakeReason()));
 }
 
+std::string TlsSession::CertificateHash() const {
+  X509* const certificate = SSL_get_certificate(ssl_.get());
+  int algorithm = NID_undef;
+  if (certificate == nullptr ||
+      X509_get_signature_info(certificate, &algorithm, nullptr, nullptr, nullptr) != 1) {
+    return "";
+  }
+  if (algorithm == NID_md5 || algorithm == NID_sha1) algorithm = NID_sha256;
+  const EVP_MD* const digest = EVP_get_digestbynid(algorithm);
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash;
+  unsigned int size = 0;
+  if (digest == nullptr || X509_digest(certificate, digest, hash.data(), &size) != 1) return "";
+  return std::string(hash.begin(), hash.begin() + size);
+}
+
 void TlsSession::Close() {
   ERR_clear_error();
   SSL_shutdown(ssl_.get());

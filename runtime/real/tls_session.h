@@ -64,6 +64,9 @@ class TlsSession {
   // Says farewell, so that the peer knows that nothing was cut off.
   void Close();
 
+  // The hash of our certificate, as ByteStream::ChannelBinding() describes it.
+  std::string CertificateHash() const;
+
  private:
   struct Free {
     void operator()(SSL* ssl) const { SSL_free(ssl); }

@@ -6,6 +6,7 @@
 #include <boost/endian/conversion.hpp>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/real/peer.pb.h"
 
@@ -83,6 +84,14 @@ std::optional<Sender> FindSender(
 std::string FindMethod(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata) {
   const auto entry = metadata.find(kMethodKey);
   return entry != metadata.end() ? std::string(entry->second.data(), entry->second.size()) : "";
+}
+
+runtime::NodeId FindAddressee(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata) {
+  const auto entry = metadata.find(kAddresseeKey);
+  uint32_t node = 0;
+  const bool found = entry != metadata.end() &&
+                     absl::SimpleAtoi({entry->second.data(), entry->second.size()}, &node);
+  return runtime::NodeId(found ? node : 0);
 }
 
 void Encode(runtime::ClockStamp stamp, isochron::runtime::Stamp* to) {

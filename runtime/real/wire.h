@@ -22,6 +22,8 @@ namespace real {
 // All calls on a lane of their own; the metadata entry kMethodKey says which method is meant.
 inline constexpr char kCallMethod[] = "/isochron.runtime.Peer/Call";
 inline constexpr char kMethodKey[] = "isochron-method";
+// The metadata entry with the number of the node that a call is meant for, in decimal.
+inline constexpr char kAddresseeKey[] = "isochron-to";
 
 // No message on the wire, either way, is longer.
 inline constexpr int kWireBytesMax = 64 << 20;
@@ -55,6 +57,9 @@ std::optional<Sender> FindSender(const std::multimap<grpc::string_ref, grpc::str
 
 // Empty if there is no such entry.
 std::string FindMethod(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata);
+
+// Node 0 if there is no such entry.
+runtime::NodeId FindAddressee(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata);
 
 // A clock's interval in a batch.
 void Encode(runtime::ClockStamp stamp, isochron::runtime::Stamp* to);

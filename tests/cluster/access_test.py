@@ -3,6 +3,9 @@
 Usage: access_test.py ISOCHRON
 """
 
+import base64
+import hashlib
+import hmac
 import os
 import shutil
 import subprocess
@@ -52,6 +55,25 @@ class Access(unittest.TestCase):
                 self.assertIn('password authentication failed for user "eve"', self.connect(program, "eve", "pencil", "require"))
                 self.assertIn('role "app" is not permitted to log in', self.connect(program, "app", "pencil", "require"))
                 self.assertIn("only with TLS", self.connect(program, "ada", "pencil", "disable"))
+
+    def test_channel_binding_and_passwords_beyond_ascii(self):
+        passwords = ["pass\u00a0word", "\u2168", "\ufb01", "e\u0301", "\u00ad", "a\u200bb",
+                     "a\u0340", "\u2168\U0001f600", "\u0627\u00a01"]
+        self.node.sql("".join(f"CREATE USER u{i} PASSWORD '{p}';" for i, p in enumerate(passwords)))
+        self.restart("all password tls")
+        for i, password in enumerate(passwords):
+            user = self.connect("psql", f"u{i}", password, "require&channel_binding=require")
+            self.assertEqual(f"u{i}", user)
+        self.assertEqual("ada", self.connect("psql", "ada", "pencil",
+                                             "require&channel_binding=disable"))
+
+    def test_an_empty_password_is_no_password(self):
+        salted = hashlib.pbkdf2_hmac("sha256", b"", b"salt", 4096)
+        parts = [b"salt", hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest(),
+                 hmac.digest(salted, b"Server Key", "sha256")]
+        hashed = "SCRAM-SHA-256$4096:{}${}:{}".format(*(base64.b64encode(p).decode() for p in parts))
+        self.node.sql(f"ALTER ROLE ada PASSWORD ''; ALTER ROLE app PASSWORD '{hashed}'")
+        self.assertEqual(["0"], self.node.sql("SELECT count(rolpassword) FROM pg_authid"))
 
     def test_the_first_rule_that_fits(self):
         self.restart("10.0.0.0/8 trust", "local password")

@@ -97,6 +97,9 @@ class Node:
 def start_cluster(nodes, *flags):
     """The first founds it and the others join; back when each shard has three replicas and a leader."""
     nodes[0].start(*flags)
+    secret = os.path.join(nodes[0].data, "join-secret")
+    if os.path.exists(secret):
+        flags = (*flags, "--join-secret-file", secret)
     for node in nodes[1:]:
         node.start("--join", nodes[0].address, *flags)
     until("three replicas of each shard", lambda: nodes[-1].sql(

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "runtime/network.h"
+#include "runtime/real/keyring.h"
 #include "runtime/real/real_world.h"
 #include "runtime/sleep.h"
 #include "tests/runtime/real/certificates.h"
@@ -98,6 +99,57 @@ TEST_P(TlsTest, TheNameInTheCertificateMustBeThePeers) {
   TlsOptions wrong_name = TlsFor(authority_, client_);
   wrong_name.peer_name = "somebody.example";
   ExpectTlsError(CallBetween(wrong_name, TlsFor(authority_, server_)));
+}
+
+TlsOptions WithSecrets(const std::string& letters) {
+  TlsOptions options;
+  for (const char letter : letters) options.join_secrets.emplace_back(32, letter);
+  return options;
+}
+
+TEST_P(TlsTest, NodesTalkExactlyIfTheyHaveAProtectionInCommon) {
+  const auto protect = [this](int set, const Identity& node) {
+    TlsOptions options = (set & 4) != 0 ? TlsFor(authority_, node) : TlsOptions();
+    if ((set & 2) != 0) options.join_secrets = WithSecrets("a").join_secrets;
+    options.allow_plain = (set & 1) != 0;
+    return options;
+  };
+  for (int caller = 1; caller < 8; ++caller) {
+    for (int called = 1; called < 8; ++called) {
+      const Reply reply = CallBetween(protect(caller, client_), protect(called, server_));
+      EXPECT_EQ(reply.ok(), (caller & called) != 0) << caller << " " << called << reply.status();
+    }
+  }
+}
+
+TEST_P(TlsTest, EachEndMustAcceptTheFirstJoinSecretOfTheOther) {
+  EXPECT_TRUE(CallBetween(WithSecrets("ab"), WithSecrets("a")).ok());
+  EXPECT_TRUE(CallBetween(WithSecrets("ab"), WithSecrets("ba")).ok());
+  EXPECT_FALSE(CallBetween(WithSecrets("ba"), WithSecrets("a")).ok());
+  EXPECT_FALSE(CallBetween(WithSecrets("a"), WithSecrets("ba")).ok());
+}
+
+TEST_P(TlsTest, ReloadedCertificatesAreUsedInBothDirections) {
+  RealWorldOptions options = ListeningOptions(1);
+  options.tls = TlsFor(authority_, server_);
+  const auto renewed = TestWorld(options);
+  const Identity next = other_authority_.Sign("server");
+  std::ofstream(options.tls.certificate_file) << next.CertificatePem();
+  EXPECT_FALSE(renewed->keyring().Reload("127.0.0.1").ok()) << "the key does not match";
+  std::ofstream(options.tls.key_file) << next.KeyPem();
+  EXPECT_FALSE(renewed->keyring().Reload("127.0.0.1").ok()) << "the authority is unknown";
+  std::ofstream(options.tls.ca_file) << other_authority_.CertificatePem();
+  ASSERT_TRUE(renewed->keyring().Reload("127.0.0.1").ok());
+  options.node = NodeId(2);
+  const auto other = TestWorld(options);
+  for (const auto& [from, to] :
+       {std::pair(renewed.get(), other.get()), {other.get(), renewed.get()}}) {
+    const auto served = to->network().Serve(kSecretMethod, &to->loop(0), Repeat);
+    from->network().SetPeer(to->node(), AddressOf(*to));
+    EXPECT_EQ(from->RunUntilDone(
+                  from->network().Call(to->node(), kSecretMethod, "hello", 100s, GetParam())),
+              Reply("hello"));
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Lanes, TlsTest, testing::Values(Lane::kOwn, Lane::kShared),

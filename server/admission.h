@@ -1,0 +1,43 @@
+// Admission: decides, before a node starts, what its peers have to prove.
+//
+// A node that listens beyond its own machine needs certificates or a join secret. A node that
+// founds a cluster and has neither generates a secret. The data directory keeps the secret, and the
+// cluster's edition, which says whether this rule applies (docs/formats.md).
+//
+// Concurrency: all functions block, on a thread that runs no loop.
+#ifndef SERVER_ADMISSION_H_
+#define SERVER_ADMISSION_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/world.h"
+
+namespace server {
+
+struct RealNodeOptions;
+
+// Clusters of edition 0 accept plain text from any address, and any database name, with warnings.
+inline constexpr uint32_t kEdition = 1;
+
+struct Admission {
+  uint32_t edition = kEdition;
+  std::vector<std::string> join_secrets;
+  bool secret_generated = false;  // By this start; the operator has yet to see it.
+  bool unprotected = false;       // Other machines can connect as nodes without proving anything.
+};
+
+// For a node that its peers reach at `host`. A joining node waits here until a member answers.
+// Writes to the data directory only if it succeeds.
+absl::StatusOr<Admission> DecideAdmission(runtime::World* world, const RealNodeOptions& options,
+                                          const std::string& host);
+
+// Call before the directory gets its identity: without this file it is of edition 0.
+absl::Status WriteEdition(runtime::World* world, const std::string& data, uint32_t edition);
+
+}  // namespace server
+
+#endif  // SERVER_ADMISSION_H_

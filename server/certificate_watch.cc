@@ -1,0 +1,39 @@
+#include "server/certificate_watch.h"
+
+#include "runtime/blocking.h"
+#include "runtime/log.h"
+#include "runtime/metrics.h"
+#include "runtime/real/keyring.h"
+#include "runtime/sleep.h"
+
+namespace server {
+
+runtime::Task<void> WatchCertificates(real::RealWorld* world, std::string host,
+                                      std::vector<real::ClientListener*> listeners) {
+  real::Keyring* const keyring = &world->keyring();
+  real::Keyring::Keys used = keyring->Find(real::Protection::kCertificate);
+  runtime::Gauge& expiry = world->metrics().GetGauge(
+      "isochron_certificate_expiry_timestamp_seconds", "When the certificate in use expires", {});
+  expiry.Set(static_cast<double>(used->files.expires));
+  absl::Status logged;
+  while ((co_await runtime::SleepFor(std::chrono::seconds(1))).ok()) {
+    const absl::StatusOr<real::Keyring::Keys> keys = co_await runtime::RunBlocking(
+        &world->blocking(), [keyring, host] { return keyring->Reload(host); });
+    absl::Status status = keys.status();
+    if (keys.ok() && *keys != used) {
+      used = *keys;
+      for (real::ClientListener* const listener : listeners) {
+        if (listener != nullptr) status.Update(listener->UseCertificate(used->files));
+      }
+      expiry.Set(static_cast<double>(used->files.expires));
+      world->log().Write(runtime::Severity::kInfo, "server.certificates_reloaded", {});
+    }
+    if (!status.ok() && status != logged) {
+      world->log().Write(runtime::Severity::kWarning, "server.certificates_refused",
+                         {{"reason", status.message()}});
+    }
+    logged = status;
+  }
+}
+
+}  // namespace server

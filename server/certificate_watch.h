@@ -1,0 +1,24 @@
+// WatchCertificates: makes a running node use renewed certificate files.
+//
+// The files are read every second. Open connections are not touched. While the files are invalid,
+// as they are between replacing a key and its certificate, the previous ones stay in use.
+#ifndef SERVER_CERTIFICATE_WATCH_H_
+#define SERVER_CERTIFICATE_WATCH_H_
+
+#include <string>
+#include <vector>
+
+#include "runtime/real/client_listener.h"
+#include "runtime/real/real_world.h"
+#include "runtime/task.h"
+
+namespace server {
+
+// Runs on the listeners' loop until it is cancelled. Peers reach the node at `host`. Null listeners
+// are skipped.
+runtime::Task<void> WatchCertificates(real::RealWorld* world, std::string host,
+                                      std::vector<real::ClientListener*> listeners);
+
+}  // namespace server
+
+#endif  // SERVER_CERTIFICATE_WATCH_H_

@@ -1,0 +1,108 @@
+"""Limits on connections, database names, and what clients are told at shutdown.
+
+Usage: connections_test.py ISOCHRON
+"""
+
+import http.client
+import os
+import pathlib
+import resource
+import shutil
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from node_process import LIMIT, Node
+
+ISOCHRON = sys.argv.pop(1)
+
+
+@unittest.skipUnless(shutil.which("psql") and shutil.which("prlimit"), "needs psql and prlimit")
+class Connections(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = Node(ISOCHRON, self.folder, 1)
+        self.addCleanup(self.node.end)
+
+    def connect(self, port):
+        return self.enterContext(socket.create_connection(("127.0.0.1", port), LIMIT))
+
+    def ask(self, client, message):
+        """The answer, up to ReadyForQuery or the end of the connection."""
+        client.sendall(message)
+        answer = b""
+        while not answer.endswith(b"Z\0\0\0\5I") and (more := client.recv(4096)):
+            answer += more
+        return answer
+
+    def log_in(self, database="isochron", client=None):
+        body = f"user\0ada\0database\0{database}\0\0".encode()
+        return self.ask(client or self.connect(self.node.sql_port),
+                        struct.pack("!ii", len(body) + 8, 3 << 16) + body)
+
+    def test_idle_sockets_on_every_port_starve_nothing(self):
+        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self.node.prefix = ["prlimit", "--nofile=256:1024"]
+        secret = ["--join-secret", "s" * 32]
+        self.node.start(*secret)
+        session = self.connect(self.node.sql_port)
+        self.log_in(client=session)
+        for i in range(1000):
+            peer, _, _ = map(self.connect, self.node.ports)
+            peer.sendall([b"", b"i", b"\x16"][i % 3])  # Nothing, or the start of either lane.
+        self.node.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
+        self.assertLess(len(os.listdir(f"/proc/{self.node.process.pid}/fd")), 768)
+        self.assertIn(b"SELECT 1", self.ask(session, b"Q\0\0\0\x0cTABLE t\0"))
+        browser = http.client.HTTPConnection("127.0.0.1", self.node.ports[2], timeout=LIMIT / 2)
+        self.addCleanup(browser.close)
+        browser.request("GET", "/healthz")
+        self.assertEqual(200, browser.getresponse().status)
+        other = Node(ISOCHRON, self.folder, 2)
+        self.addCleanup(other.end)
+        other.start("--join", self.node.address, *secret)
+        self.assertEqual(["1"], other.sql("TABLE t"))
+        log = pathlib.Path(self.node.log).read_text()
+        self.assertIn("allows only 443 SQL connections", log)
+        self.assertNotIn("Too many open files", log)
+
+    def test_an_operator_gets_into_a_full_node(self):
+        self.node.start("--max-connections", "2")
+        self.assertEqual([False, False, True], [b"C53300" in self.log_in() for _ in range(3)])
+        self.assertEqual(["3"], self.node.sql("SELECT count(*) FROM isochron.sessions"))
+
+    def test_database_names(self):
+        self.node.start("--database-names", "app")
+        for name in ["isochron", "postgres", "app"]:
+            self.assertIn(b"server_version", self.log_in(name))
+        self.assertIn(b'C3D000\0Mdatabase "app_test" does not exist', self.log_in("app_test"))
+
+    def test_names_are_escaped_in_the_log(self):
+        self.node.start("--database-names", "*")
+        self.assertIn(b"server_version", self.log_in("\x1b[1m\x9b"))
+        self.assertIn(r'database="\033[1m\302\233"', pathlib.Path(self.node.log).read_text())
+
+    def test_a_busy_client_is_told_of_the_shutdown(self):
+        self.node.start()
+        self.node.sql("CREATE TABLE t (id int PRIMARY KEY)")
+        script = pathlib.Path(self.folder, "inserts.sql")
+        script.write_text("".join(f"INSERT INTO t VALUES ({i});\n" for i in range(50000)))
+        with subprocess.Popen(
+                ["psql", "-X", "-v", "VERBOSITY=verbose", "-f", script,
+                 f"postgresql://{self.node.sql_address}/isochron"],
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as psql:
+            said = psql.stdout.readline()
+            self.node.process.terminate()
+            said += psql.stdout.read()
+        self.node.stop()
+        self.node.start()
+        rows = int(self.node.sql("SELECT count(*) FROM t")[0])
+        # The error belongs to the first statement that did not run.
+        self.assertIn(f"inserts.sql:{rows + 1}: FATAL:  57P01", said)
+
+
+if __name__ == "__main__":
+    unittest.main()
