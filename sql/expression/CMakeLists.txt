@@ -43,6 +43,8 @@ add_floor(
     resolver.cc
     resolver_common.cc
     type_category.cc
+    regex_automaton.cc
+    number_format.cc
   FLOORS runtime sql/types sql/catalog
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map absl::flat_hash_set
-           Boost::headers OpenSSL::Crypto re2::re2)
+           Boost::headers OpenSSL::Crypto absl::function_ref mpfr)

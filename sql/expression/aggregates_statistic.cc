@@ -1,6 +1,7 @@
 // Aggregates of statistics: variances and deviations, and what two columns have to do with each other.
 #include <cmath>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -49,8 +50,8 @@ class DecimalSpread : public Accumulator {
     if (numerator.is_number() && numerator.sign() <= 0) return Datum(Decimal(0));
     ASSIGN_OR_RETURN(const Decimal denominator, Decimal::Multiply(count, Decimal(free)));
     ASSIGN_OR_RETURN(Decimal variance, Decimal::Divide(numerator, denominator));
-    if (!IsDeviation(kSpread)) return Datum(std::move(variance));
-    ASSIGN_OR_RETURN(Decimal deviation, DecimalSquareRoot(variance));
+    if (!IsDeviation(kSpread) || !variance.is_number()) return Datum(std::move(variance));
+    ASSIGN_OR_RETURN(Decimal deviation, DecimalSquareRootAt(variance, variance.scale()));
     return Datum(std::move(deviation));
   }
   size_t bytes() const override {
@@ -71,21 +72,31 @@ struct Moments {
   double sum_x = 0, sum_y = 0;
   double square_x = 0, square_y = 0, product = 0;
 
-  void Add(double x, double y) {
+  // `y` is absent for aggregates of one column.
+  absl::Status Add(double x, std::optional<double> y) {
+    const bool finite_x = std::isfinite(sum_x) && std::isfinite(x);
+    const bool finite_y = std::isfinite(sum_y) && std::isfinite(y.value_or(0));
     count += 1;
     sum_x += x;
-    sum_y += y;
-    if (count == 1) {
-      // An infinity or NaN has no distance to any mean.
-      if (!std::isfinite(x)) square_x = product = NAN;
-      if (!std::isfinite(y)) square_y = product = NAN;
-      return;
+    sum_y += y.value_or(0);
+    const double distance_x = x * count - sum_x, pairs = count * (count - 1);
+    // The two branches round as PostgreSQL does for one column and for two.
+    if (count > 1 && !y) {
+      square_x += distance_x * distance_x / pairs;
+    } else if (count > 1) {
+      const double distance_y = *y * count - sum_y, scale = 1 / pairs;
+      square_x += distance_x * distance_x * scale;
+      square_y += distance_y * distance_y * scale;
+      product += distance_x * distance_y * scale;
     }
-    const double distance_x = x * count - sum_x, distance_y = y * count - sum_y;
-    const double scale = count * (count - 1);
-    square_x += distance_x * distance_x / scale;
-    square_y += distance_y * distance_y / scale;
-    product += distance_x * distance_y / scale;
+    // An infinity or NaN has no distance from the mean.
+    if (!finite_x) square_x = product = NAN;
+    if (!finite_y) square_y = product = NAN;
+    if ((finite_x && std::isinf(sum_x)) || (finite_y && std::isinf(sum_y)) ||
+        std::isinf(square_x) || std::isinf(square_y) || std::isinf(product)) {
+      return SqlError(sqlstate::kNumberOutOfRange, "value out of range: overflow");
+    }
+    return absl::OkStatus();
   }
 };
 
@@ -95,7 +106,7 @@ class RealSpread : public Accumulator {
   explicit RealSpread(const Aggregate&) {}
 
   absl::Status Add(Values values) override {
-    if (!values[0].is_null()) moments_.Add(values[0].real(), 0);
+    if (!values[0].is_null()) return moments_.Add(values[0].real(), std::nullopt);
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Finish() override {
@@ -110,22 +121,22 @@ class RealSpread : public Accumulator {
   Moments moments_;
 };
 
-// Of pairs (y, x). `kResult` gives it; NaN where there is none.
-template <double (*kResult)(const Moments&)>
+// An aggregate of pairs (y, x). `kResult` returns nothing where the result is NULL.
+template <std::optional<double> (*kResult)(const Moments&)>
 class OfPairs : public Accumulator {
  public:
   explicit OfPairs(const Aggregate&) {}
 
   absl::Status Add(Values values) override {
     if (!values[0].is_null() && !values[1].is_null()) {
-      moments_.Add(values[1].real(), values[0].real());
+      return moments_.Add(values[1].real(), values[0].real());
     }
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Finish() override {
     if (moments_.count < 1) return Datum();
-    const double result = kResult(moments_);
-    return std::isnan(result) && !std::isnan(moments_.product) ? Datum() : Datum(result);
+    const std::optional<double> result = kResult(moments_);
+    return result ? Datum(*result) : Datum();
   }
   size_t bytes() const override { return sizeof(*this); }
 
@@ -133,19 +144,25 @@ class OfPairs : public Accumulator {
   Moments moments_;
 };
 
-double PopulationCovariance(const Moments& m) { return m.product / m.count; }
-double SampleCovariance(const Moments& m) { return m.count < 2 ? NAN : m.product / (m.count - 1); }
-double Correlation(const Moments& m) {
-  if (m.square_x == 0 || m.square_y == 0) return NAN;
+std::optional<double> PopulationCovariance(const Moments& m) { return m.product / m.count; }
+std::optional<double> SampleCovariance(const Moments& m) {
+  if (m.count < 2) return std::nullopt;
+  return m.product / (m.count - 1);
+}
+std::optional<double> Correlation(const Moments& m) {
+  if (m.square_x == 0 || m.square_y == 0) return std::nullopt;
   return m.product / std::sqrt(m.square_x * m.square_y);
 }
-double Slope(const Moments& m) { return m.square_x == 0 ? NAN : m.product / m.square_x; }
-double Intercept(const Moments& m) {
-  if (m.square_x == 0) return NAN;
+std::optional<double> Slope(const Moments& m) {
+  if (m.square_x == 0) return std::nullopt;
+  return m.product / m.square_x;
+}
+std::optional<double> Intercept(const Moments& m) {
+  if (m.square_x == 0) return std::nullopt;
   return (m.sum_y - m.sum_x * m.product / m.square_x) / m.count;
 }
-double Determination(const Moments& m) {
-  if (m.square_x == 0) return NAN;
+std::optional<double> Determination(const Moments& m) {
+  if (m.square_x == 0) return std::nullopt;
   return m.square_y == 0 ? 1 : m.product * m.product / (m.square_x * m.square_y);
 }
 

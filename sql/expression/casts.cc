@@ -13,6 +13,7 @@
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/format.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -38,9 +39,6 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kName, TypeId::kText, kImplicit},
     {TypeId::kName, TypeId::kVarchar, kAssignment},
     {TypeId::kName, TypeId::kBpchar, kAssignment},
-    {TypeId::kChar, TypeId::kText, kImplicit},
-    {TypeId::kChar, TypeId::kVarchar, kAssignment},
-    {TypeId::kChar, TypeId::kBpchar, kAssignment},
     {TypeId::kOid, TypeId::kBigint, kAssignment},
     {TypeId::kOid, TypeId::kRegclass, kImplicit},
     {TypeId::kOid, TypeId::kRegtype, kImplicit},
@@ -60,24 +58,27 @@ absl::StatusOr<Datum> Input(const Function& self, const Evaluation& in, const st
   return ReadText(self.result, text, in);
 }
 
-std::string Output(const Function& self, const Evaluation& in, const Datum& value) {
-  return WriteText(self.arguments[0], value, in);
+absl::StatusOr<std::string> Output(const Function& self, const Evaluation& in, const Datum& value) {
+  if (SameKind(self.arguments[0], {TypeId::kBytea}))
+    RETURN_IF_ERROR(CheckValueBytes(2 * value.text().size()));
+  std::string text = WriteText(self.arguments[0], value, in);
+  RETURN_IF_ERROR(CheckValueBytes(text.size()));
+  return text;
 }
 
 absl::StatusOr<Datum> CastElements(const Function& self, const Evaluation& in, const Array& array) {
-  Array result;
-  result.elements.reserve(array.elements.size());
+  ArrayBuilder result;
   for (const Datum& element : array.elements) {
     if (element.is_null()) {
-      result.elements.emplace_back();
+      RETURN_IF_ERROR(result.Add(Datum()));
       continue;
     }
     const Datum* const argument = &element;
     Datum made;
     RETURN_IF_ERROR(self.element->evaluate(*self.element, Arguments({&argument, 1}), in, &made));
-    result.elements.push_back(std::move(made));
+    RETURN_IF_ERROR(result.Add(std::move(made)));
   }
-  return Datum(std::move(result));
+  return Datum(result.Finish());
 }
 
 absl::StatusOr<Datum> FitModifier(const Function& self, const Datum& value, int64_t modifier,
@@ -86,16 +87,16 @@ absl::StatusOr<Datum> FitModifier(const Function& self, const Datum& value, int6
   type.modifier = static_cast<int32_t>(modifier);
   if (!type.array) return ApplyModifier(type, value, cut);
   type.array = false;
-  Array result;
+  ArrayBuilder result;
   for (const Datum& element : value.array().elements) {
     if (element.is_null()) {
-      result.elements.emplace_back();
+      RETURN_IF_ERROR(result.Add(Datum()));
       continue;
     }
     ASSIGN_OR_RETURN(Datum fitted, ApplyModifier(type, element, cut));
-    result.elements.push_back(std::move(fitted));
+    RETURN_IF_ERROR(result.Add(std::move(fitted)));
   }
-  return Datum(std::move(result));
+  return Datum(result.Finish());
 }
 
 // Texts of these depend on the session: its zone, its tables, its settings.

@@ -29,7 +29,10 @@ std::string BpcharToName(const std::string& text) { return TextToName(WithoutBla
 
 std::string BooleanToText(bool value) { return value ? "true" : "false"; }
 
-std::string TextToChar(const std::string& text) { return text.substr(0, 1); }
+absl::StatusOr<Datum> TextToChar(const std::string& text) {
+  return FromText({TypeId::kChar}, text, {});
+}
+std::string CharToText(const Datum& value) { return ToText({TypeId::kChar}, value, {}); }
 int64_t CharToInteger(const std::string& text) {
   return text.empty() ? 0 : static_cast<int8_t>(text[0]);
 }
@@ -59,6 +62,9 @@ constexpr CastEntry kTextCasts[] = {
     {"char(text) char", Wrap<TextToChar>, kAssignment},
     {"char(varchar) char", Wrap<TextToChar>, kAssignment},
     {"char(bpchar) char", Wrap<TextToChar>, kAssignment},
+    {"text(char) text", Wrap<CharToText>},
+    {"varchar(char) varchar", Wrap<CharToText>, kAssignment},
+    {"bpchar(char) bpchar", Wrap<CharToText>, kAssignment},
     {"int4(char) int4", Wrap<CharToInteger>, kExplicit},
     {"char(int4) char", Wrap<IntegerToChar>, kExplicit},
 

@@ -1,9 +1,9 @@
 // Roots, powers and logarithms of decimals, with as many digits as PostgreSQL gives.
+#include <mpfr.h>
+
 #include <algorithm>
-#include <boost/multiprecision/cpp_dec_float.hpp>
 #include <cmath>
 #include <cstdint>
-#include <ios>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -21,12 +21,40 @@ constexpr double kLog10OfE = 0.434294481903252;
 constexpr char kInvalidLogarithm[] = "2201E";
 constexpr char kInvalidPower[] = "2201F";
 
-template <unsigned kDigits>
-using Float = boost::multiprecision::number<boost::multiprecision::cpp_dec_float<kDigits>,
-                                            boost::multiprecision::et_off>;
+// e^x overflows from this x on, as in PostgreSQL.
+constexpr double kExponentMax = 6000;
+
+absl::Status NumericOverflow() {
+  return SqlError(sqlstate::kNumberOutOfRange, "value overflows numeric format");
+}
+
+// A binary floating-point number with the precision of `digits` decimal digits.
+class Float {
+ public:
+  Float(const std::string& text, size_t digits) {
+    mpfr_init2(value_, static_cast<mpfr_prec_t>(digits * 10 / 3));
+    mpfr_set_str(value_, text.c_str(), 10, MPFR_RNDN);
+  }
+  Float(const Float&) = delete;
+  Float& operator=(const Float&) = delete;
+  ~Float() { mpfr_clear(value_); }
+
+  mpfr_ptr get() { return value_; }
+
+  absl::StatusOr<Decimal> ToDecimal(int scale) {
+    char* text = nullptr;
+    if (mpfr_asprintf(&text, "%.*Rf", scale, value_) < 0) return NumericOverflow();
+    absl::StatusOr<Decimal> result = Decimal::FromText(text);
+    mpfr_free_str(text);
+    return result;
+  }
+
+ private:
+  mpfr_t value_;
+};
 
 int ScaleOf(int weight, const Decimal& a, const Decimal& b = Decimal()) {
-  return std::clamp(kSignificantDigitsMin - weight, std::max({a.scale(), b.scale(), 0}), kScaleMax);
+  return std::min(std::max({kSignificantDigitsMin - weight, a.scale(), b.scale(), 0}), kScaleMax);
 }
 
 // The power of ten of the first digit. Not of zero.
@@ -34,24 +62,30 @@ int WeightOf(const Decimal& value) {
   return static_cast<int>(value.digits().size()) - value.scale() - 1;
 }
 
-// Computes with more digits than the result has: its `weight` before the point, and `scale` behind it.
-template <typename Compute>
-absl::StatusOr<Decimal> Computed(int weight, int scale, const Compute& compute) {
+// `compute` replaces its first operand by the result, which has about `weight` digits before the
+// point and is rounded to `scale` digits after it.
+absl::StatusOr<Decimal> Computed(int weight, int scale, void (*compute)(mpfr_ptr, mpfr_ptr),
+                                 const Decimal& a, const Decimal& b = Decimal()) {
   constexpr int kGuard = 20;
-  const int digits = std::max(weight, 0) + scale + kGuard;
-  if (digits <= 100) {
-    return Decimal::FromText(compute(Float<100>()).str(scale, std::ios_base::fixed));
-  }
-  constexpr int kDigitsMax = 2100;
-  if (digits > kDigitsMax) {
-    return SqlError(sqlstate::kNumberOutOfRange, "value overflows numeric format");
-  }
-  return Decimal::FromText(compute(Float<kDigitsMax>()).str(scale, std::ios_base::fixed));
+  const std::string first = a.ToText(), second = b.ToText();
+  // The operands' digits count too, because they cancel in the logarithm of a number close to 1.
+  const size_t digits = std::max(weight, 0) + scale + 2 * kGuard + first.size() + second.size();
+  Float x(first, digits), y(second, digits);
+  compute(x.get(), y.get());
+  // Rounding in two steps restores an exact half, which binary digits can only approximate.
+  const int guarded = scale + kGuard + static_cast<int>(first.size());
+  ASSIGN_OR_RETURN(const Decimal result, x.ToDecimal(std::min(guarded, Decimal::kScaleMax)));
+  return result.Rounded(scale);
 }
 
-template <typename Number>
-Number As(const Decimal& value) {
-  return Number(value.ToText());
+void ComputeRoot(mpfr_ptr x, mpfr_ptr) { mpfr_sqrt(x, x, MPFR_RNDN); }
+void ComputeExp(mpfr_ptr x, mpfr_ptr) { mpfr_exp(x, x, MPFR_RNDN); }
+void ComputeLn(mpfr_ptr x, mpfr_ptr) { mpfr_log(x, x, MPFR_RNDN); }
+void ComputePower(mpfr_ptr x, mpfr_ptr y) { mpfr_pow(x, x, y, MPFR_RNDN); }
+void ComputeLog(mpfr_ptr x, mpfr_ptr base) {
+  mpfr_log(x, x, MPFR_RNDN);
+  mpfr_log(base, base, MPFR_RNDN);
+  mpfr_div(x, x, base, MPFR_RNDN);
 }
 
 // The power of ten of ln(value), about, as PostgreSQL guesses it.
@@ -78,21 +112,27 @@ absl::Status CheckLogarithm(const Decimal& value) {
 
 bool IsWhole(const Decimal& value) { return value.Truncated(0) == value; }
 
-// By squaring, so that 2.0 ^ 100 is exact.
-template <typename Number>
-Number WholePower(Number base, int64_t exponent) {
-  Number result = 1;
-  for (uint64_t left = std::abs(exponent); left > 0; left >>= 1) {
-    if (left & 1) result *= base;
-    base *= base;
-  }
-  return exponent < 0 ? Number(1 / result) : result;
+// A double that behaves like `value` next to an infinity or NaN: it has the same sign, the same
+// side of 1, and is odd, even or fractional as `value` is.
+double StandIn(const Decimal& value) {
+  const int size = Decimal::Compare(AbsoluteDecimal(value), Decimal(1));
+  if (!value.is_number() || value.sign() == 0 || size == 0) return value.ToDouble();
+  if (!IsWhole(value)) return value.sign() * (size < 0 ? 0.5 : 1.5);
+  return value.sign() * (2 + (value.Truncated(0).digits().back() - '0') % 2);
 }
 
-// Where one side is no number, doubles know the answer.
 absl::StatusOr<Decimal> SpecialPower(const Decimal& base, const Decimal& exponent) {
-  ASSIGN_OR_RETURN(const double result, Power(base.ToDouble(), exponent.ToDouble()));
+  ASSIGN_OR_RETURN(const double result, Power(StandIn(base), StandIn(exponent)));
   return Decimal::FromDouble(result);
+}
+
+// ln(|base| ^ exponent) to about eight digits. The scale of a power depends on this estimate.
+absl::StatusOr<double> EstimateLnOfPower(const Decimal& base, const Decimal& exponent) {
+  const Decimal size = AbsoluteDecimal(base);
+  const int weight = LogarithmWeight(size), scale = std::max(8 - weight, 0);
+  ASSIGN_OR_RETURN(const Decimal ln, Computed(weight, scale, ComputeLn, size));
+  ASSIGN_OR_RETURN(const Decimal product, Decimal::Multiply(ln, exponent));
+  return product.Rounded(scale).ToDouble();
 }
 
 }  // namespace
@@ -105,43 +145,41 @@ absl::StatusOr<Decimal> DecimalSquareRoot(const Decimal& value) {
   // PostgreSQL counts in groups of four digits.
   const int group = value.sign() == 0 ? 0 : static_cast<int>(std::floor(WeightOf(value) / 4.0));
   const int weight = (group + 1) * 2 - 1;
-  const int scale = ScaleOf(weight, value);
-  return Computed(weight, scale, [&](auto number) { return sqrt(As<decltype(number)>(value)); });
+  return DecimalSquareRootAt(value, ScaleOf(weight, value));
+}
+
+absl::StatusOr<Decimal> DecimalSquareRootAt(const Decimal& value, int scale) {
+  return Computed(WeightOf(value) / 2, scale, ComputeRoot, value);
 }
 
 absl::StatusOr<Decimal> DecimalExp(const Decimal& value) {
   if (value.kind() == Decimal::Kind::kNegativeInfinity) return Decimal(0);
   if (!value.is_number()) return value;
-  const double weight = value.ToDouble() * kLog10OfE;
-  if (std::abs(weight) > kScaleMax) {
-    if (weight < 0) return Decimal(0).Rounded(kScaleMax);
-    return SqlError(sqlstate::kNumberOutOfRange, "value overflows numeric format");
-  }
-  const int scale = ScaleOf(static_cast<int>(weight), value);
-  return Computed(static_cast<int>(weight), scale,
-                  [&](auto number) { return exp(As<decltype(number)>(value)); });
+  const double exponent = value.ToDouble();
+  if (exponent >= kExponentMax) return NumericOverflow();
+  if (exponent <= -kExponentMax) return Decimal(0).Rounded(kScaleMax);
+  const int weight = static_cast<int>(exponent * kLog10OfE);
+  return Computed(weight, ScaleOf(weight, value), ComputeExp, value);
 }
 
 absl::StatusOr<Decimal> DecimalLn(const Decimal& value) {
   RETURN_IF_ERROR(CheckLogarithm(value));
   if (!value.is_number()) return value;
   const int weight = LogarithmWeight(value);
-  return Computed(weight, ScaleOf(weight, value),
-                  [&](auto number) { return log(As<decltype(number)>(value)); });
+  return Computed(weight, ScaleOf(weight, value), ComputeLn, value);
 }
 
 absl::StatusOr<Decimal> DecimalLog(const Decimal& base, const Decimal& value) {
+  if (base.kind() == Decimal::Kind::kNaN) return base;
+  if (value.kind() == Decimal::Kind::kNaN) return value;
   RETURN_IF_ERROR(CheckLogarithm(base));
   RETURN_IF_ERROR(CheckLogarithm(value));
+  if (!base.is_number())
+    return value.is_number() ? Decimal(0) : Decimal::OfKind(Decimal::Kind::kNaN);
+  if (!value.is_number()) return value;
   if (base == Decimal(1)) return DivisionByZero();
-  if (!base.is_number() || !value.is_number()) {
-    return Decimal::FromDouble(std::log(value.ToDouble()) / std::log(base.ToDouble()));
-  }
   const int weight = LogarithmWeight(value) - LogarithmWeight(base);
-  return Computed(weight, ScaleOf(weight, base, value), [&](auto number) {
-    using Number = decltype(number);
-    return Number(log(As<Number>(value)) / log(As<Number>(base)));
-  });
+  return Computed(weight, ScaleOf(weight, base, value), ComputeLog, value, base);
 }
 
 absl::StatusOr<Decimal> DecimalPower(const Decimal& base, const Decimal& exponent) {
@@ -153,28 +191,18 @@ absl::StatusOr<Decimal> DecimalPower(const Decimal& base, const Decimal& exponen
     return SqlError(kInvalidPower,
                     "a negative number raised to a non-integer power yields a complex result");
   }
-  if (base.sign() == 0) return Decimal(exponent.sign() == 0).Rounded(kSignificantDigitsMin);
-
-  const double weight =
-      (WeightOf(base) + std::log10(std::abs(base.ToDouble()) / std::pow(10, WeightOf(base)))) *
-      exponent.ToDouble();
-  constexpr double kWeightMax = 131072;
-  if (weight > kWeightMax) {
-    return SqlError(sqlstate::kNumberOutOfRange, "value overflows numeric format");
+  const bool is_integer = IsWhole(exponent) && exponent.ToInteger(TypeId::kInteger).ok();
+  if (base.sign() == 0) {
+    return Decimal(exponent.sign() == 0)
+        .Rounded(is_integer ? ScaleOf(0, base) : kSignificantDigitsMin);
   }
-  const absl::StatusOr<int64_t> whole = exponent.ToInteger(TypeId::kInteger);
-  if (IsWhole(exponent) && whole.ok()) {
-    const int scale = ScaleOf(0, base);
-    if (weight < -scale - 1) return Decimal(0).Rounded(scale);
-    return Computed(static_cast<int>(weight), scale,
-                    [&](auto number) { return WholePower(As<decltype(number)>(base), *whole); });
-  }
-  const int scale = ScaleOf(static_cast<int>(std::max(weight, -1.0 * kScaleMax)), base, exponent);
+  constexpr double kWeightMax = 131073;
+  ASSIGN_OR_RETURN(const double ln, EstimateLnOfPower(base, exponent));
+  if (is_integer ? ln * kLog10OfE > kWeightMax : ln >= kExponentMax) return NumericOverflow();
+  const int weight = static_cast<int>(std::max(ln, -kExponentMax) * kLog10OfE);
+  const int scale = is_integer ? ScaleOf(0, base) : ScaleOf(weight, base, exponent);
   if (weight < -scale - 1) return Decimal(0).Rounded(scale);
-  return Computed(static_cast<int>(weight), scale, [&](auto number) {
-    using Number = decltype(number);
-    return Number(pow(As<Number>(base), As<Number>(exponent)));
-  });
+  return Computed(weight, scale, ComputePower, base, exponent);
 }
 
 }  // namespace sql

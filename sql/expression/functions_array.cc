@@ -12,6 +12,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -24,11 +25,6 @@ Type ElementType(const Function& self) { return Type{self.arguments[0].id}; }
 bool Same(const Type& type, const Datum& a, const Datum& b) {
   if (a.is_null() || b.is_null()) return a.is_null() && b.is_null();
   return Compare(type, a, b) == 0;
-}
-
-// A null array counts as an empty one where elements are added to it.
-Elements ElementsOf(const Datum& array) {
-  return array.is_null() ? Elements() : array.array().elements;
 }
 
 int64_t Cardinality(const Array& array) { return static_cast<int64_t>(array.elements.size()); }
@@ -53,22 +49,25 @@ Datum Element(const Array& array, int64_t index) {
 
 // --- Made anew ---
 
-Array Append(const Datum& array, const Datum& element) {
-  Elements elements = ElementsOf(array);
-  elements.push_back(element);
-  return {std::move(elements)};
+absl::StatusOr<Array> Append(const Datum& array, const Datum& element) {
+  ArrayBuilder result;
+  RETURN_IF_ERROR(result.AddElementsOf(array));
+  RETURN_IF_ERROR(result.AddCopies(element, 1));
+  return result.Finish();
 }
-Array Prepend(const Datum& element, const Datum& array) {
-  Elements elements = ElementsOf(array);
-  elements.insert(elements.begin(), element);
-  return {std::move(elements)};
+absl::StatusOr<Array> Prepend(const Datum& element, const Datum& array) {
+  ArrayBuilder result;
+  RETURN_IF_ERROR(result.AddCopies(element, 1));
+  RETURN_IF_ERROR(result.AddElementsOf(array));
+  return result.Finish();
 }
-Datum Concatenate(const Datum& a, const Datum& b) {
+absl::StatusOr<Datum> Concatenate(const Datum& a, const Datum& b) {
   if (a.is_null()) return b;
   if (b.is_null()) return a;
-  Elements elements = a.array().elements;
-  elements.insert(elements.end(), b.array().elements.begin(), b.array().elements.end());
-  return Datum(Array{std::move(elements)});
+  ArrayBuilder result;
+  RETURN_IF_ERROR(result.AddElementsOf(a));
+  RETURN_IF_ERROR(result.AddElementsOf(b));
+  return Datum(result.Finish());
 }
 Datum Remove(const Function& self, const Datum& array, const Datum& element) {
   if (array.is_null()) return Datum();
@@ -77,13 +76,14 @@ Datum Remove(const Function& self, const Datum& array, const Datum& element) {
                 [&](const Datum& other) { return Same(ElementType(self), other, element); });
   return Datum(Array{std::move(elements)});
 }
-Datum Replace(const Function& self, const Datum& array, const Datum& from, const Datum& to) {
+absl::StatusOr<Datum> Replace(const Function& self, const Datum& array, const Datum& from,
+                              const Datum& to) {
   if (array.is_null()) return Datum();
-  Elements elements = array.array().elements;
-  for (Datum& element : elements) {
-    if (Same(ElementType(self), element, from)) element = to;
+  ArrayBuilder result;
+  for (const Datum& element : array.array().elements) {
+    RETURN_IF_ERROR(result.AddCopies(Same(ElementType(self), element, from) ? to : element, 1));
   }
-  return Datum(Array{std::move(elements)});
+  return Datum(result.Finish());
 }
 
 absl::StatusOr<Datum> Fill(const Datum& element, const Datum& sizes) {
@@ -95,11 +95,13 @@ absl::StatusOr<Datum> Fill(const Datum& element, const Datum& sizes) {
   if (bounds.empty()) return Datum(Array());
   if (bounds[0].is_null()) return SqlError("22004", "dimension values cannot be null");
   const int64_t size = bounds[0].integer();
-  if (size > kElementsMax) {
+  if (size < 0 || size > kElementsMax) {
     return SqlError(sqlstate::kLimitExceeded,
                     absl::StrCat("array size exceeds the maximum allowed (", kElementsMax, ")"));
   }
-  return Datum(Array{Elements(static_cast<size_t>(std::max<int64_t>(size, 0)), element)});
+  ArrayBuilder result;
+  RETURN_IF_ERROR(result.AddCopies(element, static_cast<size_t>(size)));
+  return Datum(result.Finish());
 }
 
 // --- Searched ---
@@ -160,47 +162,49 @@ bool Overlaps(const Function& self, const Array& a, const Array& b) {
 
 // --- To and from text ---
 
-Datum JoinWithNulls(const Function& self, const Evaluation& in, const Datum& array,
-                    const Datum& separator, const Datum& null) {
+absl::StatusOr<Datum> JoinWithNulls(const Function& self, const Evaluation& in, const Datum& array,
+                                    const Datum& separator, const Datum& null) {
   if (array.is_null() || separator.is_null()) return Datum();
   std::string result;
   bool first = true;
   for (const Datum& element : array.array().elements) {
     if (element.is_null() && null.is_null()) continue;
-    absl::StrAppend(&result, first ? "" : separator.text(),
-                    element.is_null() ? null.text() : WriteText(ElementType(self), element, in));
+    if (!first) RETURN_IF_ERROR(AppendLimited(&result, {separator.text()}));
+    RETURN_IF_ERROR(AppendLimited(
+        &result, {element.is_null() ? null.text() : WriteText(ElementType(self), element, in)}));
     first = false;
   }
   return Datum(std::move(result));
 }
-Datum Join(const Function& self, const Evaluation& in, const Datum& array, const Datum& separator) {
+absl::StatusOr<Datum> Join(const Function& self, const Evaluation& in, const Datum& array,
+                           const Datum& separator) {
   return JoinWithNulls(self, in, array, separator, Datum());
 }
 
 // A null separator cuts between all characters. Parts that equal `null` are null.
-Datum SplitWithNulls(const Datum& text, const Datum& separator, const Datum& null) {
+absl::StatusOr<Datum> SplitWithNulls(const Datum& text, const Datum& separator, const Datum& null) {
   if (text.is_null()) return Datum();
-  Array parts;
+  ArrayBuilder parts;
   const auto add = [&](absl::string_view part) {
     const bool is_null = !null.is_null() && part == null.text();
-    parts.elements.push_back(is_null ? Datum() : Datum(std::string(part)));
+    return parts.Add(is_null ? Datum() : Datum(std::string(part)));
   };
   absl::string_view rest = text.text();
-  if (rest.empty()) return Datum(std::move(parts));
+  if (rest.empty()) return Datum(parts.Finish());
   while (separator.is_null() && !rest.empty()) {
-    add(rest.substr(0, CharacterBytes(rest[0])));
+    RETURN_IF_ERROR(add(rest.substr(0, CharacterBytes(rest[0]))));
     rest.remove_prefix(std::min(rest.size(), CharacterBytes(rest[0])));
   }
-  if (separator.is_null()) return Datum(std::move(parts));
+  if (separator.is_null()) return Datum(parts.Finish());
   const std::string& cut = separator.text();
   for (size_t at = cut.empty() ? rest.npos : rest.find(cut); at != rest.npos; at = rest.find(cut)) {
-    add(rest.substr(0, at));
+    RETURN_IF_ERROR(add(rest.substr(0, at)));
     rest.remove_prefix(at + cut.size());
   }
-  add(rest);
-  return Datum(std::move(parts));
+  RETURN_IF_ERROR(add(rest));
+  return Datum(parts.Finish());
 }
-Datum Split(const Datum& text, const Datum& separator) {
+absl::StatusOr<Datum> Split(const Datum& text, const Datum& separator) {
   return SplitWithNulls(text, separator, Datum());
 }
 

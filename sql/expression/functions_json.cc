@@ -8,18 +8,21 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
 
-void AppendQuoted(absl::string_view text, std::string* out) {
+absl::Status AppendQuoted(absl::string_view text, std::string* out) {
   constexpr absl::string_view kEscaped = "\b\f\n\r\t\"\\", kLetters = "bfnrt\"\\";
   out->push_back('"');
   for (const char c : text) {
+    RETURN_IF_ERROR(CheckValueBytes(out->size()));
     if (const size_t at = kEscaped.find(c); at != absl::string_view::npos) {
       out->push_back('\\');
       out->push_back(kLetters[at]);
@@ -29,48 +32,54 @@ void AppendQuoted(absl::string_view text, std::string* out) {
       out->push_back(c);
     }
   }
-  out->push_back('"');
+  return AppendLimited(out, {"\""});
 }
 
-void AppendJson(const Type& type, const Datum& value, const Evaluation& in, std::string* out) {
+// Changes the text of a timestamp to the form of XML Schema: 2020-01-01T00:00:00+00:00.
+void ToSchemaTimestamp(std::string* text) {
+  const size_t blank = text->find(' ');
+  if (blank == std::string::npos) return;
+  (*text)[blank] = 'T';
+  const size_t sign = text->find_first_of("+-", blank);
+  if (sign != std::string::npos && text->find(':', sign) == std::string::npos)
+    text->insert(sign + 3, ":00");
+}
+
+absl::Status AppendJson(const Type& type, const Datum& value, const Evaluation& in,
+                        std::string* out) {
   if (value.is_null()) {
-    out->append("null");
-    return;
+    return AppendLimited(out, {"null"});
   }
   if (type.array) {
     const char* separator = "";
     out->push_back('[');
     for (const Datum& element : value.array().elements) {
       out->append(std::exchange(separator, ","));
-      AppendJson({type.id}, element, in, out);
+      RETURN_IF_ERROR(AppendJson({type.id}, element, in, out));
     }
-    out->push_back(']');
-    return;
+    return AppendLimited(out, {"]"});
   }
   if (type.id == TypeId::kBoolean) {
-    out->append(value.boolean() ? "true" : "false");
-    return;
+    return AppendLimited(out, {value.boolean() ? "true" : "false"});
   }
   std::string text = WriteText(type, value, in);
   // JSON knows no infinities.
   if (IsNumber(type.id) && text != "NaN" && !absl::StrContains(text, "Infinity")) {
-    out->append(text);
-    return;
+    return AppendLimited(out, {text});
   }
-  const bool is_timestamp = type.id == TypeId::kTimestamp || type.id == TypeId::kTimestamptz;
-  if (const size_t blank = text.find(' '); is_timestamp && blank != std::string::npos) {
-    text[blank] = 'T';
-  }
-  AppendQuoted(text, out);
+  if (type.id == TypeId::kTimestamp || type.id == TypeId::kTimestamptz) ToSchemaTimestamp(&text);
+  return AppendQuoted(text, out);
 }
 
-std::string ToJson(const Function& self, const Evaluation& in, const Datum& value) {
+absl::StatusOr<std::string> ToJson(const Function& self, const Evaluation& in, const Datum& value) {
   std::string json;
-  AppendJson(self.arguments[0], value, in, &json);
+  RETURN_IF_ERROR(AppendJson(self.arguments[0], value, in, &json));
   return json;
 }
 
-std::string Value(const Datum& json) { return json.is_null() ? "null" : json.text(); }
+absl::string_view Value(const Datum& json) {
+  return json.is_null() ? "null" : absl::string_view(json.text());
+}
 
 absl::StatusOr<std::string> BuildObject(Arguments values) {
   if (values.size() % 2 != 0) {
@@ -87,23 +96,26 @@ absl::StatusOr<std::string> BuildObject(Arguments values) {
                       absl::StrCat("argument ", i + 1, " cannot be null"));
     }
     const std::string& key = values[i].text();
-    absl::StrAppend(&object, i == 0 ? "" : ", ");
+    RETURN_IF_ERROR(AppendLimited(&object, {i == 0 ? "" : ", "}));
     if (absl::StartsWith(key, "\"")) {
-      object.append(key);
+      RETURN_IF_ERROR(AppendLimited(&object, {key}));
+    } else if (absl::StartsWith(key, "[")) {
+      return SqlError(sqlstate::kInvalidParameter,
+                      "key value must be scalar, not array, composite, or json");
     } else {
-      AppendQuoted(key, &object);
+      RETURN_IF_ERROR(AppendQuoted(key, &object));
     }
-    absl::StrAppend(&object, " : ", Value(values[i + 1]));
+    RETURN_IF_ERROR(AppendLimited(&object, {" : ", Value(values[i + 1])}));
   }
-  return object + "}";
+  return std::move(object) + "}";
 }
 
-std::string BuildArray(Arguments values) {
+absl::StatusOr<std::string> BuildArray(Arguments values) {
   std::string array = "[";
   for (size_t i = 0; i < values.size(); ++i) {
-    absl::StrAppend(&array, i == 0 ? "" : ", ", Value(values[i]));
+    RETURN_IF_ERROR(AppendLimited(&array, {i == 0 ? "" : ", ", Value(values[i])}));
   }
-  return array + "]";
+  return std::move(array) + "]";
 }
 
 // It is given the JSON.

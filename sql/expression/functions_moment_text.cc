@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "sql/expression/wrap.h"
 #include "sql/types/datetime.h"
 #include "sql/types/error.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -55,7 +57,11 @@ class Writer {
   explicit Writer(const Fields& fields) : fields_(fields) {}
 
   absl::StatusOr<std::string> Write(absl::string_view format) {
-    for (const MomentItem& item : ParseMomentFormat(format)) RETURN_IF_ERROR(Put(item));
+    ASSIGN_OR_RETURN(const std::vector<MomentItem> items, ParseMomentFormat(format));
+    for (const MomentItem& item : items) {
+      RETURN_IF_ERROR(Put(item));
+      RETURN_IF_ERROR(CheckValueBytes(out_.size()));
+    }
     return std::move(out_);
   }
 
@@ -63,9 +69,14 @@ class Writer {
   // --- How things are written ---
 
   absl::Status PutNumber(const MomentItem& item, int64_t number, int width) {
-    // A sign takes a place of its own.
-    if (number < 0) ++width;
-    absl::StrAppendFormat(&out_, "%0*d", item.unpadded ? 0 : width, number);
+    return PutDigits(item, number, item.unpadded ? 0 : width);
+  }
+  // The sign of a negative `source` takes a place of its own.
+  absl::Status PutSigned(const MomentItem& item, int64_t number, int width, int64_t source) {
+    return PutNumber(item, number, width + (source < 0));
+  }
+  absl::Status PutDigits(const MomentItem& item, int64_t number, int width) {
+    absl::StrAppendFormat(&out_, "%0*d", width, number);
     if (item.ordinal != MomentItem::Ordinal::kNone) {
       out_ += OrdinalSuffix(number, item.ordinal == MomentItem::Ordinal::kUpper);
     }
@@ -80,11 +91,28 @@ class Writer {
   absl::Status PutYear(const MomentItem& item, int64_t year) {
     // There is no year 0: before 1 AD comes 1 BC.
     if (!fields_.is_interval && year <= 0) year = 1 - year;
+    if (item.field == kYearWithComma) {
+      absl::StrAppend(&out_, year / 1000, ",");
+      return PutDigits(item, year % 1000, 3);
+    }
     constexpr int64_t kLast[] = {0, 10, 100, 1000};
-    return PutNumber(item, item.digits < 4 ? year % kLast[item.digits] : year, item.digits);
+    return PutSigned(item, item.digits < 4 ? year % kLast[item.digits] : year, item.digits,
+                     item.digits > 1 ? year : 0);
+  }
+  // The months of a negative interval count back from December.
+  absl::Status PutRomanMonth(const MomentItem& item) {
+    int month = fields_.date.month;
+    if (month == 0 && fields_.date.year == 0) return absl::OkStatus();
+    if (month == 0) month = fields_.date.year > 0 ? 12 : -12;
+    return PutText(item, kRomanMonths[month > 0 ? month - 1 : month + 12], 4);
   }
 
-  int64_t DayOfYear() const { return fields_.day_number - DaysOf({.year = fields_.date.year}) + 1; }
+  int64_t DayOfYear() const {
+    if (fields_.is_interval) {
+      return (fields_.date.year * 12 + fields_.date.month) * 30 + fields_.date.day;
+    }
+    return fields_.day_number - DaysOf({.year = fields_.date.year}) + 1;
+  }
   int64_t Century() const {
     const int64_t year = fields_.date.year;
     if (fields_.is_interval) return year / 100;
@@ -96,22 +124,23 @@ class Writer {
       case kLiteral:
         out_ += item.text;
         return absl::OkStatus();
-      case kHour24:
-        return PutNumber(item, fields_.hour, 2);
-      case kHour12:
-        return PutNumber(item, fields_.hour % 12 == 0 ? 12 : fields_.hour % 12, 2);
-      case kMinute:
-        return PutNumber(item, fields_.minute, 2);
-      case kSecond:
-        return PutNumber(item, fields_.second, 2);
-      case kMillisecond:
-        return PutNumber(item, fields_.microsecond / 1000, 3);
-      case kMicrosecond:
-        return PutNumber(item, fields_.microsecond, 6);
-      case kFraction: {
-        const std::string all = absl::StrFormat("%06d", fields_.microsecond);
-        out_ += all.substr(0, static_cast<size_t>(item.digits));
+      case kExact:
         return absl::OkStatus();
+      case kHour24:
+        return PutSigned(item, fields_.hour, 2, fields_.hour);
+      case kHour12:
+        return PutSigned(item, fields_.hour % 12 == 0 ? 12 : fields_.hour % 12, 2, fields_.hour);
+      case kMinute:
+        return PutSigned(item, fields_.minute, 2, fields_.minute);
+      case kSecond:
+        return PutSigned(item, fields_.second, 2, fields_.second);
+      case kMillisecond:
+        return PutDigits(item, fields_.microsecond / 1000, 3);
+      case kMicrosecond:
+        return PutDigits(item, fields_.microsecond, 6);
+      case kFraction: {
+        constexpr int64_t kUnits[] = {100000, 10000, 1000, 100, 10, 1};
+        return PutDigits(item, fields_.microsecond / kUnits[item.digits - 1], item.digits);
       }
       case kSecondOfDay:
         return PutNumber(item, (fields_.hour * 60 + fields_.minute) * 60 + fields_.second, 0);
@@ -120,17 +149,24 @@ class Writer {
       case kAmPmDots:
         return PutText(item, fields_.hour % 24 >= 12 ? "P.M." : "A.M.");
       case kYear:
-        return PutYear(item, fields_.date.year);
       case kYearWithComma:
-        absl::StrAppendFormat(&out_, "%d,%03d", fields_.date.year / 1000, fields_.date.year % 1000);
-        return absl::OkStatus();
+        return PutYear(item, fields_.date.year);
       case kMonth:
-        return PutNumber(item, fields_.date.month, 2);
+        return PutSigned(item, fields_.date.month, 2, fields_.date.month);
       case kDay:
         return PutNumber(item, fields_.date.day, 2);
       case kCentury:
-        return PutNumber(item, Century(), 2);
+        return PutSigned(item, Century(), 2, Century());
+      case kRomanMonth:
+        return PutRomanMonth(item);
+      case kDayOfYear:
+        return PutNumber(item, DayOfYear(), 3);
+      case kWeekOfYear:
+        return PutNumber(item, (DayOfYear() - 1) / 7 + 1, 2);
+      case kWeekOfMonth:
+        return PutNumber(item, (int64_t{fields_.date.day} - 1) / 7 + 1, 0);
       case kQuarter:
+        if (fields_.date.month == 0) return absl::OkStatus();
         return PutNumber(item, (fields_.date.month - 1) / 3 + 1, 0);
       default:
         return PutOfCalendar(item);
@@ -156,22 +192,14 @@ class Writer {
         return PutText(item, month_name, 9);
       case kMonthNameShort:
         return PutText(item, std::string(month_name, 3));
-      case kRomanMonth:
-        return PutText(item, kRomanMonths[fields_.date.month - 1], 4);
       case kEra:
         return PutText(item, fields_.date.year <= 0 ? "BC" : "AD");
       case kEraDots:
         return PutText(item, fields_.date.year <= 0 ? "B.C." : "A.D.");
-      case kDayOfYear:
-        return PutNumber(item, DayOfYear(), 3);
-      case kDayOfWeek:
-        return PutNumber(item, IsoWeekdayOf(day) % 7 + 1, 0);
-      case kWeekOfYear:
-        return PutNumber(item, (DayOfYear() - 1) / 7 + 1, 2);
-      case kWeekOfMonth:
-        return PutNumber(item, (fields_.date.day - 1) / 7 + 1, 0);
       case kJulian:
         return PutNumber(item, day + kJulianDay, 0);
+      case kDayOfWeek:
+        return PutNumber(item, IsoWeekdayOf(day) % 7 + 1, 0);
       default:
         return PutIsoOrZone(item);
     }

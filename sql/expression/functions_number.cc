@@ -25,6 +25,11 @@ template <double (*kFunction)(double)>
 double Real(double value) {
   return kFunction(value);
 }
+template <double (*kFunction)(double)>
+absl::StatusOr<double> OfAngle(double value) {
+  if (std::isinf(value)) return SqlError(sqlstate::kNumberOutOfRange, "input is out of range");
+  return kFunction(value);
+}
 // Of what is defined from -1 to 1.
 template <double (*kFunction)(double)>
 absl::StatusOr<double> OfRatio(double value) {
@@ -80,10 +85,35 @@ absl::StatusOr<int64_t> WidthBucket(double value, double low, double high, int64
     return SqlError(kInvalidBucket, "lower and upper bounds must be finite");
   }
   if (low == high) return SqlError(kInvalidBucket, "lower bound cannot equal upper bound");
-  const double part = (value - low) / (high - low);
-  if (part < 0) return 0;
-  if (part >= 1) return count + 1;
-  return static_cast<int64_t>(part * static_cast<double>(count)) + 1;
+  if (low < high ? value < low : value > low) return 0;
+  if (low < high ? value >= high : value <= high) return AddIntegers<int32_t>(count, 1);
+  const auto buckets = static_cast<double>(count);
+  double before = buckets * (value - low) / (high - low);
+  if (!std::isfinite(before) || std::isinf(high - low)) {
+    before = buckets * ((value / 2 - low / 2) / (high / 2 - low / 2));
+  }
+  return std::min(static_cast<int64_t>(before) + 1, count);
+}
+
+absl::StatusOr<int64_t> DecimalWidthBucket(const Decimal& value, const Decimal& low,
+                                           const Decimal& high, int64_t count) {
+  const int direction = Decimal::Compare(high, low);
+  if (count <= 0 || direction == 0 || !value.is_number() || !low.is_number() || !high.is_number()) {
+    // Only the order of the bounds matters for errors and infinite operands.
+    const auto special_or = [](const Decimal& number, double finite) {
+      return number.is_number() ? finite : number.ToDouble();
+    };
+    return WidthBucket(special_or(value, 0), special_or(low, 0), special_or(high, direction),
+                       count);
+  }
+  if (Decimal::Compare(value, low) * direction < 0) return 0;
+  if (Decimal::Compare(value, high) * direction >= 0) return AddIntegers<int32_t>(count, 1);
+  ASSIGN_OR_RETURN(const Decimal distance, Decimal::Subtract(value, low));
+  ASSIGN_OR_RETURN(const Decimal width, Decimal::Subtract(high, low));
+  ASSIGN_OR_RETURN(const Decimal scaled, Decimal::Multiply(distance, Decimal(count)));
+  ASSIGN_OR_RETURN(const Decimal quotient, Decimal::DivideTruncated(scaled, width, 0));
+  ASSIGN_OR_RETURN(const int64_t before, quotient.ToInteger(TypeId::kInteger));
+  return before + 1;
 }
 
 // --- Decimals ---
@@ -95,7 +125,11 @@ Decimal TruncateWhole(const Decimal& value) { return value.Truncated(0); }
 int ScaleWanted(int64_t scale) {
   return static_cast<int>(std::clamp<int64_t>(scale, -131072, Decimal::kScaleMax));
 }
-Decimal Round(const Decimal& value, int64_t scale) { return value.Rounded(ScaleWanted(scale)); }
+absl::StatusOr<Decimal> Round(const Decimal& value, int64_t scale) {
+  if (scale < ScaleWanted(scale) && value.is_number()) return Decimal(0);
+  // Rounding up can exceed the range of numeric, which the addition checks.
+  return Decimal::Add(value.Rounded(ScaleWanted(scale)), Decimal(0));
+}
 Decimal Truncate(const Decimal& value, int64_t scale) {
   return value.Truncated(ScaleWanted(scale));
 }
@@ -186,6 +220,7 @@ constexpr FunctionEntry kNumberFunctions[] = {
     {"min_scale(numeric) int4", Wrap<LeastScale>},
     {"trim_scale(numeric) numeric", Wrap<TrimScale>},
     {"width_bucket(float8, float8, float8, int4) int4", Wrap<WidthBucket>},
+    {"width_bucket(numeric, numeric, numeric, int4) int4", Wrap<DecimalWidthBucket>},
 
     {"power(float8, float8) float8", Wrap<Power>},
     {"power(numeric, numeric) numeric", Wrap<DecimalPower>},
@@ -207,10 +242,10 @@ constexpr FunctionEntry kNumberFunctions[] = {
     {"pi() float8", Wrap<Pi>},
     {"degrees(float8) float8", Wrap<Degrees>},
     {"radians(float8) float8", Wrap<Radians>},
-    {"sin(float8) float8", Wrap<Real<std::sin>>},
-    {"cos(float8) float8", Wrap<Real<std::cos>>},
-    {"tan(float8) float8", Wrap<Real<std::tan>>},
-    {"cot(float8) float8", Wrap<Cot>},
+    {"sin(float8) float8", Wrap<OfAngle<std::sin>>},
+    {"cos(float8) float8", Wrap<OfAngle<std::cos>>},
+    {"tan(float8) float8", Wrap<OfAngle<std::tan>>},
+    {"cot(float8) float8", Wrap<OfAngle<Cot>>},
     {"asin(float8) float8", Wrap<OfRatio<std::asin>>},
     {"acos(float8) float8", Wrap<OfRatio<std::acos>>},
     {"atan(float8) float8", Wrap<Real<std::atan>>},
@@ -233,8 +268,7 @@ absl::StatusOr<double> Power(double base, double exponent) {
   if (base == 0 && exponent < 0) {
     return SqlError(kInvalidPower, "zero raised to a negative power is undefined");
   }
-  if (std::isfinite(base) && base < 0 && std::isfinite(exponent) &&
-      exponent != std::floor(exponent)) {
+  if (base < 0 && std::isfinite(exponent) && exponent != std::floor(exponent)) {
     return SqlError(kInvalidPower,
                     "a negative number raised to a non-integer power yields a complex result");
   }

@@ -3,9 +3,10 @@
 #include <array>
 #include <cmath>
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -13,316 +14,152 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/letters.h"
 #include "sql/expression/moment_format.h"
+#include "sql/expression/number_format.h"
+#include "sql/expression/number_functions.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
+#include "sql/types/utf8.h"
 
 namespace sql {
 namespace {
 
-// One place of a picture of a number.
-struct Item {
-  enum class Kind : uint8_t {
-    kNine,  // A digit, or a blank where the number has none.
-    kZero,  // A digit.
-    kGroup,
-    kPoint,
-    kSign,       // S: + or -, next to the number.
-    kSignHere,   // SG: + or -, at its place.
-    kMinusHere,  // MI
-    kPlusHere,   // PL
-    kOrdinal,    // TH
-    kOrdinalLower,
-    kCurrency,
-    kLiteral,
-  };
-  Kind kind = Kind::kLiteral;
-  std::string text = {};
-};
+constexpr int kRomanWidth = 15;
 
-struct Keyword {
-  absl::string_view text;
-  Item::Kind kind;
-};
-constexpr Keyword kKeywords[] = {
-    {"9", Item::Kind::kNine},      {"0", Item::Kind::kZero},     {",", Item::Kind::kGroup},
-    {"G", Item::Kind::kGroup},     {".", Item::Kind::kPoint},    {"D", Item::Kind::kPoint},
-    {"SG", Item::Kind::kSignHere}, {"S", Item::Kind::kSign},     {"MI", Item::Kind::kMinusHere},
-    {"PL", Item::Kind::kPlusHere}, {"L", Item::Kind::kCurrency},
-};
-
-// How a number is to look.
-struct Picture {
-  std::vector<Item> items;
-  int whole = 0;       // Digits before the point.
-  int fraction = 0;    // And behind it.
-  int first_zero = 0;  // The first digit before the point that is always written.
-  int shift = 0;       // V: times a power of ten.
-  bool has_point = false;
-  bool unpadded = false;  // FM
-  bool brackets = false;  // PR: <1> is -1.
-  bool roman = false;
-  bool roman_lower = false;
-  bool exponent = false;     // EEEE
-  bool own_sign = false;     // SG or MI: nothing besides.
-  bool sign_before = false;  // S
-  bool sign_behind = false;
-};
-
-absl::Status Refuse(absl::string_view message) { return SqlError(sqlstate::kSyntaxError, message); }
-
-class PictureReader {
+// Writes a number, already rounded, into the places of a template.
+class NumberWriter {
  public:
-  explicit PictureReader(absl::string_view rest) : rest_(rest) {}
-
-  absl::StatusOr<Picture> Run() {
-    while (!rest_.empty()) {
-      if (TakeMode()) continue;
-      RETURN_IF_ERROR(TakeItem());
+  NumberWriter(const NumberFormat& format, absl::string_view number)
+      : format_(format), negative_(absl::ConsumePrefix(&number, "-")), digits_(number) {
+    if (format.Has(kRoman)) return;
+    padding_ = format.whole - static_cast<int>(std::min(digits_.find('.'), digits_.size()));
+    if (padding_ < 0) {
+      digits_ = std::string(format.whole, '#') + "." + std::string(format.fraction, '#');
+      padding_ = 0;
     }
-    if (picture_.exponent && picture_.unpadded) {
-      return Refuse("\"EEEE\" is incompatible with other formats");
+    const bool drops_plus =
+        !negative_ && format.Has(kUnpadded) && !format.Has(kSign) && !format.Has(kPlus);
+    sign_pending_ = !format.Has(kMinus) && !format.Has(kSignHere) && !drops_plus;
+    brackets_ = format.Has(kBrackets) && !drops_plus;
+    if (format.Has(kUnpadded) && format.Has(kPoint) && absl::StrContains(digits_, '.')) {
+      const auto last_zero = static_cast<size_t>(std::max(format.zeros_end - padding_, 0));
+      last_shown_ =
+          std::max(digits_.find_last_not_of('0'), std::min(last_zero, digits_.size() - 1));
     }
-    if (first_zero_ < 0) picture_.first_zero = picture_.whole;
-    return std::move(picture_);
   }
 
- private:
-  bool Take(absl::string_view keyword) {
-    return absl::ConsumePrefix(&rest_, keyword) ||
-           absl::ConsumePrefix(&rest_, absl::AsciiStrToLower(keyword));
-  }
-
-  // What says something about the whole.
-  bool TakeMode() {
-    if (Take("FM")) return picture_.unpadded = true;
-    if (Take("PR")) return picture_.brackets = true;
-    if (Take("EEEE")) return picture_.exponent = true;
-    if (Take("B")) return true;
-    if (Take("V")) return in_shift_ = true;
-    if (absl::ConsumePrefix(&rest_, "rn")) picture_.roman_lower = true;
-    if (picture_.roman_lower || absl::ConsumePrefix(&rest_, "RN")) {
-      const bool first = !picture_.roman;
-      picture_.roman = true;
-      return first;
+  absl::StatusOr<std::string> Write() {
+    if (HasOrdinal() && !absl::ascii_isdigit(digits_.back())) {
+      return SqlError(sqlstate::kInvalidText, absl::StrCat("\"", digits_, "\" is not a number"));
     }
-    return false;
-  }
-
-  absl::Status TakeItem() {
-    if (absl::ConsumePrefix(&rest_, "TH")) return Add({.kind = Item::Kind::kOrdinal});
-    if (absl::ConsumePrefix(&rest_, "th")) return Add({.kind = Item::Kind::kOrdinalLower});
-    for (const Keyword& keyword : kKeywords) {
-      if (Take(keyword.text)) return Add({.kind = keyword.kind});
+    for (const NumberItem& item : format_.items) {
+      if (!exhausted_) Put(item);
     }
-    std::string text;
-    if (absl::ConsumePrefix(&rest_, "\"")) {
-      const size_t end = std::min(rest_.find('"'), rest_.size());
-      text = std::string(rest_.substr(0, end));
-      rest_.remove_prefix(std::min(end + 1, rest_.size()));
-    } else {
-      const size_t bytes = std::min(rest_.size(), CharacterBytes(rest_[0]));
-      text = std::string(rest_.substr(0, bytes));
-      rest_.remove_prefix(bytes);
-    }
-    return Add({.text = std::move(text)});
-  }
-
-  absl::Status Add(Item item) {
-    switch (item.kind) {
-      case Item::Kind::kNine:
-      case Item::Kind::kZero:
-        if (picture_.has_point) {
-          ++picture_.fraction;
-          break;
-        }
-        if (item.kind == Item::Kind::kZero && first_zero_ < 0) {
-          first_zero_ = picture_.first_zero = picture_.whole;
-        }
-        ++picture_.whole;
-        picture_.shift += in_shift_;
-        break;
-      case Item::Kind::kPoint:
-        if (picture_.has_point) return Refuse("multiple decimal points");
-        if (in_shift_) return Refuse("cannot use \"V\" and decimal point together");
-        picture_.has_point = true;
-        break;
-      case Item::Kind::kSign:
-        if (picture_.sign_before || picture_.sign_behind) return Refuse("cannot use \"S\" twice");
-        // Behind digits it stands at the end.
-        picture_.sign_before = rest_.find_first_of("90") != rest_.npos;
-        picture_.sign_behind = !picture_.sign_before;
-        if (picture_.sign_before) return absl::OkStatus();
-        break;
-      case Item::Kind::kSignHere:
-      case Item::Kind::kMinusHere:
-        picture_.own_sign = true;
-        break;
-      default:
-        break;
-    }
-    picture_.items.push_back(std::move(item));
-    return absl::OkStatus();
-  }
-
-  absl::string_view rest_;
-  Picture picture_;
-  int first_zero_ = -1;
-  bool in_shift_ = false;
-};
-
-// A number that is rounded to what its picture shows.
-struct Digits {
-  bool negative = false;
-  std::string whole;     // "0" if there is none.
-  std::string fraction;  // As many as the picture has.
-};
-
-Digits DigitsOf(absl::string_view text) {
-  Digits digits;
-  digits.negative = absl::ConsumePrefix(&text, "-");
-  const size_t point = std::min(text.find('.'), text.size());
-  digits.whole = std::string(text.substr(0, point));
-  digits.fraction = std::string(text.substr(std::min(point + 1, text.size())));
-  if (digits.whole.find_first_not_of('0') == std::string::npos &&
-      digits.fraction.find_first_not_of('0') == std::string::npos) {
-    digits.negative = false;
-  }
-  return digits;
-}
-
-class Painter {
- public:
-  Painter(const Picture& picture, const Digits& digits) : picture_(picture), digits_(digits) {
-    const int given = static_cast<int>(digits.whole.size());
-    too_long_ = given > picture.whole;
-    begin_ = std::min(too_long_ ? 0 : picture.whole - given, picture.first_zero);
-    // The zero of 0.5 is not written where the picture has a 9 for it.
-    const bool bare = digits.whole == "0" && picture.fraction > 0 && picture.whole > 0 &&
-                      picture.first_zero == picture.whole;
-    shown_ = picture.fraction;
-    if (picture.unpadded) {
-      const size_t last = digits.fraction.find_last_not_of('0');
-      shown_ = last == std::string::npos ? 0 : static_cast<int>(last) + 1;
-    }
-    if (bare && (!picture.unpadded || shown_ > 0)) begin_ = picture.whole;
-  }
-
-  std::string Paint() {
-    for (const Item& item : picture_.items) PutItem(item);
     return std::move(out_);
   }
 
  private:
+  using enum NumberItem::Kind;
+
   void PutBlank() {
-    if (!picture_.unpadded) out_ += ' ';
+    if (!format_.Has(kUnpadded)) out_ += ' ';
   }
-
-  // Next to the first digit.
-  void PutSign() {
-    if (signed_) return;
-    signed_ = true;
-    if (picture_.sign_before) {
-      out_ += digits_.negative ? '-' : '+';
-    } else if (picture_.brackets) {
-      if (digits_.negative) out_ += '<';
-      if (!digits_.negative) PutBlank();
-    } else if (!picture_.own_sign && !picture_.sign_behind) {
-      if (digits_.negative) out_ += '-';
-      if (!digits_.negative) PutBlank();
-    }
-  }
-  void PutClosingBracket() {
-    if (!picture_.brackets || ++written_ < picture_.whole + picture_.fraction) return;
-    if (digits_.negative) out_ += '>';
-    if (!digits_.negative) PutBlank();
-  }
-
-  void PutDigit(const Item& item) {
-    if (behind_point_) {
-      const int place = fraction_++;
-      if (place < shown_ || item.kind == Item::Kind::kZero) {
-        out_ += too_long_ ? '#' : digits_.fraction[static_cast<size_t>(place)];
-      }
-      return PutClosingBracket();
-    }
-    const int place = whole_++;
-    if (place < begin_) {
-      PutBlank();
+  void PutOrBlank(bool condition, char c) {
+    if (condition) {
+      out_ += c;
     } else {
-      PutSign();
-      const int offset = picture_.whole - static_cast<int>(digits_.whole.size());
-      out_ += too_long_        ? '#'
-              : place < offset ? '0'
-                               : digits_.whole[static_cast<size_t>(place - offset)];
+      PutBlank();
     }
-    PutClosingBracket();
   }
+  void PutSign() { out_ += negative_ ? '-' : '+'; }
 
-  void PutItem(const Item& item) {
+  void Put(const NumberItem& item) {
+    const bool upper = absl::ascii_isupper(item.text[0]);
     switch (item.kind) {
-      case Item::Kind::kNine:
-      case Item::Kind::kZero:
-        return PutDigit(item);
-      case Item::Kind::kGroup:
-        if (whole_ > begin_) {
-          out_ += ',';
-        } else {
-          PutBlank();
-        }
+      case kNine:
+      case kZero:
+      case kPoint:
+        if (!format_.Has(kRoman)) PutPlace(item.kind == kZero);
         return;
-      case Item::Kind::kPoint:
-        behind_point_ = true;
-        PutSign();
-        if (picture_.fraction > 0) out_ += '.';
+      case kGroup:
+        return PutOrBlank(after_digit_, ',');
+      case kMinus:
+        return PutOrBlank(negative_, '-');
+      case kPlus:
+        return PutOrBlank(!negative_, '+');
+      case kSignHere:
+        return PutSign();
+      case kCurrency:
+        return out_.push_back(' ');
+      case kOrdinal:
+        return PutOrdinal(upper);
+      case kRoman:
+        absl::StrAppendFormat(&out_, "%*s", format_.Has(kUnpadded) ? 0 : kRomanWidth,
+                              upper ? digits_ : absl::AsciiStrToLower(digits_));
         return;
-      case Item::Kind::kSign:
-      case Item::Kind::kSignHere:
-        out_ += digits_.negative ? '-' : '+';
-        return;
-      case Item::Kind::kMinusHere:
-        if (digits_.negative) out_ += '-';
-        if (!digits_.negative) PutBlank();
-        return;
-      case Item::Kind::kPlusHere:
-        if (!digits_.negative) out_ += '+';
-        if (digits_.negative) PutBlank();
-        return;
-      case Item::Kind::kCurrency:
-        out_ += ' ';
-        return;
-      case Item::Kind::kOrdinal:
-      case Item::Kind::kOrdinalLower:
-        if (!digits_.negative && !picture_.has_point && !too_long_) {
-          out_ += OrdinalSuffix(digits_.whole.back() - '0' + TensOf(digits_.whole) * 10,
-                                item.kind == Item::Kind::kOrdinal);
-        }
-        return;
-      case Item::Kind::kLiteral:
-        out_ += item.text;
+      case kLiteral:
+        return absl::StrAppend(&out_, item.text);
+      default:
         return;
     }
   }
-  static int TensOf(const std::string& whole) {
-    return whole.size() < 2 ? 0 : whole[whole.size() - 2] - '0';
+
+  bool HasOrdinal() const {
+    return format_.Has(kOrdinal) && !format_.Has(kPoint) && !format_.Has(kRoman) && !negative_ &&
+           digits_[0] != '#';
+  }
+  void PutOrdinal(bool upper) {
+    if (!HasOrdinal()) return;
+    const int tens = digits_.size() > 1 ? digits_[digits_.size() - 2] - '0' : 0;
+    out_ += OrdinalSuffix(tens * 10 + digits_.back() - '0', upper);
   }
 
-  const Picture& picture_;
-  const Digits& digits_;
-  bool too_long_ = false;
-  int begin_ = 0;  // The first place before the point that is written.
-  int shown_ = 0;  // Places behind the point.
-  int whole_ = 0, fraction_ = 0, written_ = 0;
-  bool behind_point_ = false;
-  bool signed_ = false;
+  // Writes a digit, the point or padding, with the signs that touch the number.
+  void PutPlace(bool forced) {
+    const bool is_padding = place_ < padding_;
+    const bool is_zero_padding = is_padding && format_.first_zero && place_ >= *format_.first_zero;
+    // The zero of 0.5 is left out, unless no other digit is written.
+    const bool is_bare_zero =
+        !format_.first_zero && next_ == 0 && digits_[0] == '0' && format_.fraction > 0;
+    const bool is_blank = (is_padding && !is_zero_padding) ||
+                          (is_bare_zero && !(last_shown_ && digits_[*last_shown_] == '.'));
+    if (!is_blank && std::exchange(sign_pending_, false)) {
+      if (format_.sign_leads) PutSign();
+      if (!format_.Has(kSign)) PutOrBlank(negative_, brackets_ ? '<' : '-');
+    }
+    after_digit_ = false;
+    if (is_blank) {
+      PutBlank();
+    } else if (is_padding || forced || !last_shown_ || next_ <= *last_shown_) {
+      exhausted_ = next_ == digits_.size();
+      if (exhausted_) return;
+      out_ += is_padding ? '0' : digits_[next_];
+      after_digit_ = out_.back() != '.' && !is_bare_zero;
+    }
+    if (!is_padding && next_ < digits_.size()) ++next_;
+    if (++place_ != format_.whole + format_.fraction + format_.Has(kPoint)) return;
+    if (brackets_) out_ += negative_ ? '>' : ' ';
+    if (format_.Has(kSign) && !format_.sign_leads) PutSign();
+  }
+
+  const NumberFormat& format_;
+  const bool negative_;
+  std::string digits_;
+  int padding_ = 0;                   // Places before the first digit.
+  std::optional<size_t> last_shown_;  // With FM, the zeros after this digit are dropped.
+  bool brackets_ = false;
+  bool sign_pending_ = false;
+
+  int place_ = 0;
+  size_t next_ = 0;
+  bool after_digit_ = false;
+  bool exhausted_ = false;  // The template has more places than the number; the output ends here.
   std::string out_;
 };
 
-std::string Roman(const Picture& picture, int64_t number) {
-  constexpr size_t kWidth = 15;
+std::string Roman(double number) {
   constexpr std::array<std::pair<int, const char*>, 13> kLetters = {{{1000, "M"},
                                                                      {900, "CM"},
                                                                      {500, "D"},
@@ -336,97 +173,180 @@ std::string Roman(const Picture& picture, int64_t number) {
                                                                      {5, "V"},
                                                                      {4, "IV"},
                                                                      {1, "I"}}};
-  if (number < 1 || number > 3999) return std::string(kWidth, '#');
+  if (std::isnan(number) || number < 1 || number > 3999) return std::string(kRomanWidth, '#');
   std::string text;
+  int left = static_cast<int>(number);
   for (const auto& [value, letters] : kLetters) {
-    for (; number >= value; number -= value) text += letters;
+    for (; left >= value; left -= value) text += letters;
   }
-  if (picture.roman_lower) absl::AsciiStrToLower(&text);
-  return picture.unpadded ? text : absl::StrFormat("%*s", kWidth, text);
+  return text;
 }
 
-std::string Scientific(const Picture& picture, double value) {
-  return absl::StrFormat("% .*e", picture.fraction, value);
+// What EEEE shows for NaN and the infinities.
+std::string ScientificFiller(const NumberFormat& format) {
+  return absl::StrCat(" ", std::string(format.whole, '#'), ".",
+                      std::string(format.fraction + 4, '#'));
 }
 
-absl::StatusOr<std::string> DecimalToChar(const Decimal& value, const std::string& format) {
-  ASSIGN_OR_RETURN(const Picture picture, PictureReader(format).Run());
-  if (picture.roman) return Roman(picture, static_cast<int64_t>(value.Rounded(0).ToDouble()));
-  if (picture.exponent) return Scientific(picture, value.ToDouble());
-  Decimal shifted = value;
-  for (int i = 0; i < picture.shift; ++i) {
-    ASSIGN_OR_RETURN(shifted, Decimal::Multiply(shifted, Decimal(10)));
+absl::StatusOr<std::string> Scientific(const NumberFormat& format, const Decimal& value) {
+  if (!value.is_number()) return ScientificFiller(format);
+  std::string digits = value.digits();
+  const int exponent = digits.empty() ? 0 : static_cast<int>(digits.size()) - 1 - value.scale();
+  digits.resize(format.fraction + 2, '0');
+  ASSIGN_OR_RETURN(const Decimal mantissa, Decimal::FromDigits(false, digits, format.fraction + 1));
+  return absl::StrFormat("%c%se%+03d", value.sign() < 0 ? '-' : ' ',
+                         mantissa.Rounded(format.fraction).ToText(), exponent);
+}
+
+absl::StatusOr<std::string> DecimalToChar(const Decimal& value, const std::string& text) {
+  ASSIGN_OR_RETURN(const NumberFormat format, ParseNumberFormat(text));
+  if (format.Has(NumberItem::Kind::kRoman)) {
+    ASSIGN_OR_RETURN(const int64_t whole, value.ToInteger(TypeId::kInteger));
+    return NumberWriter(format, Roman(static_cast<double>(whole))).Write();
   }
-  const Digits digits = DigitsOf(shifted.Rounded(picture.fraction).ToText());
-  return Painter(picture, digits).Paint();
+  if (format.Has(NumberItem::Kind::kExponent)) return Scientific(format, value);
+  ASSIGN_OR_RETURN(const Decimal factor, Decimal::FromDigits(false, "1", -format.shift));
+  ASSIGN_OR_RETURN(const Decimal shifted, Decimal::Multiply(value, factor));
+  return NumberWriter(format, shifted.Rounded(format.fraction).ToText()).Write();
 }
 
-absl::StatusOr<std::string> IntegerToChar(int64_t value, const std::string& format) {
-  return DecimalToChar(Decimal(value), format);
-}
-
-// With no more digits than the type has.
-template <int kDigits>
-absl::StatusOr<std::string> RealToChar(double value, const std::string& format) {
-  ASSIGN_OR_RETURN(Picture picture, PictureReader(format).Run());
-  if (picture.roman) return Roman(picture, static_cast<int64_t>(std::nearbyint(value)));
-  if (picture.exponent) return Scientific(picture, value);
-  value *= std::pow(10, picture.shift);
-  const std::string whole = absl::StrFormat("%.0f", std::abs(value));
-  const int left = std::max(kDigits - static_cast<int>(whole.size()), 0);
-  if (picture.fraction > left) {
-    // The places that are too many go.
-    for (int i = picture.fraction; i > left; --i) {
-      const auto last =
-          std::find_if(picture.items.rbegin(), picture.items.rend(), [](const Item& item) {
-            return item.kind == Item::Kind::kNine || item.kind == Item::Kind::kZero;
-          });
-      picture.items.erase(std::next(last).base());
-    }
-    picture.fraction = left;
+// Digits after the point are written only up to the precision of the type.
+template <typename Real, int kDigits = std::numeric_limits<Real>::digits10>
+absl::StatusOr<std::string> RealToChar(double value, const std::string& text) {
+  ASSIGN_OR_RETURN(NumberFormat format, ParseNumberFormat(text));
+  if (!std::isfinite(value) && format.Has(NumberItem::Kind::kExponent))
+    return ScientificFiller(format);
+  if (format.Has(NumberItem::Kind::kRoman)) {
+    return NumberWriter(format, Roman(std::nearbyint(value))).Write();
   }
-  const Digits digits =
-      DigitsOf(std::isnan(value)   ? "NaN"
-               : std::isinf(value) ? "Infinity"
-                                   : absl::StrFormat("%.*f", picture.fraction, value));
-  return Painter(picture, digits).Paint();
+  if (format.Has(NumberItem::Kind::kExponent))
+    return absl::StrFormat("% .*e", format.fraction, value);
+  value = static_cast<Real>(value) * static_cast<Real>(std::pow(10, format.shift));
+  const auto print = [](double number, int fraction) {
+    return std::isfinite(number) ? absl::StrFormat("%.*f", fraction, number)
+                                 : Decimal::FromDouble(number).ToText();
+  };
+  const int whole = static_cast<int>(print(std::abs(value), 0).size());
+  format.fraction = std::clamp(kDigits - whole, 0, format.fraction);
+  return NumberWriter(format, print(value, format.fraction)).Write();
+}
+
+absl::StatusOr<std::string> BigintToChar(int64_t value, const std::string& text) {
+  return DecimalToChar(Decimal(value), text);
+}
+// PostgreSQL rounds the mantissa of an integer as that of a double.
+absl::StatusOr<std::string> IntegerToChar(int64_t value, const std::string& text) {
+  ASSIGN_OR_RETURN(const NumberFormat format, ParseNumberFormat(text));
+  return format.Has(NumberItem::Kind::kExponent)
+             ? RealToChar<double>(static_cast<double>(value), text)
+             : BigintToChar(value, text);
 }
 
 // --- to_number() ---
 
-// The digits of `text` that the picture has places for, and its sign, wherever that stands.
-absl::StatusOr<Decimal> ToNumber(const std::string& text, const std::string& format) {
-  ASSIGN_OR_RETURN(const Picture picture, PictureReader(format).Run());
-  std::string number;
-  bool negative = false;
-  int whole = 0, fraction = 0;
-  bool behind_point = false;
-  for (const char c : text) {
-    if (absl::ascii_isdigit(static_cast<unsigned char>(c))) {
-      int& count = behind_point ? fraction : whole;
-      if (count++ < (behind_point ? picture.fraction : picture.whole)) number += c;
-    } else if (c == '.' && !behind_point) {
-      if (!picture.has_point) break;
-      behind_point = true;
-      number += c;
-    } else if (c == '-' || (c == '<' && picture.brackets)) {
-      negative = true;
+// Each item of the template consumes about one character of the text.
+class NumberReader {
+ public:
+  NumberReader(const NumberFormat& format, absl::string_view text) : format_(format), rest_(text) {}
+
+  absl::StatusOr<Decimal> Read() {
+    if (format_.Has(kExponent)) return NotSupported("\"EEEE\" in to_number()");
+    if (format_.Has(kRoman)) return NotSupported("\"RN\" in to_number()");
+    for (const NumberItem& item : format_.items) ReadItem(item.kind);
+    ASSIGN_OR_RETURN(Decimal value, Decimal::FromText(sign_ + digits_));
+    if (value.sign() != 0 &&
+        static_cast<int>(value.digits().size()) - value.scale() > format_.whole) {
+      return SqlError(sqlstate::kNumberOutOfRange, "numeric field overflow");
+    }
+    if (!format_.Has(kShift)) return value;
+    ASSIGN_OR_RETURN(const Decimal factor, DecimalPower(Decimal(10), Decimal(-format_.shift)));
+    return Decimal::Multiply(value, factor);
+  }
+
+ private:
+  using enum NumberItem::Kind;
+
+  bool Sees(absl::string_view any) const {
+    return !rest_.empty() && absl::StrContains(any, rest_[0]);
+  }
+  void Skip() { rest_.remove_prefix(OffsetOf(rest_, 1)); }
+  void SkipDecoration(int characters) {
+    for (; characters > 0 && !Sees("0123456789.,+-"); --characters) Skip();
+  }
+  bool TakeSign(absl::string_view signs) {
+    if (!Sees(signs)) return false;
+    sign_ = rest_[0] == '+' ? '+' : '-';
+    Skip();
+    return true;
+  }
+
+  void ReadItem(NumberItem::Kind kind) {
+    switch (kind) {
+      case kNine:
+      case kZero:
+      case kPoint:
+        return ReadPlace(kind != kPoint);
+      case kGroup:
+        if (!format_.Has(kUnpadded) && Sees(",")) Skip();
+        return;
+      case kMinus:
+      case kPlus:
+      case kSignHere:
+        if (!TakeSign(kind == kMinus ? "-" : kind == kPlus ? "+" : "+-")) SkipDecoration(1);
+        return;
+      case kCurrency:
+        return SkipDecoration(1);
+      case kOrdinal:
+        return SkipDecoration(format_.Has(kPoint) || sign_ == '-' ? 0 : 2);
+      case kLiteral:
+        return Skip();
+      default:
+        return;
     }
   }
-  if (whole + fraction == 0) number = " ";
-  ASSIGN_OR_RETURN(Decimal value, Decimal::FromText(number));
-  for (int i = 0; i < picture.shift; ++i) {
-    ASSIGN_OR_RETURN(value, Decimal::Divide(value, Decimal(10)));
+
+  void ReadPlace(bool is_digit) {
+    if (Sees(" ")) Skip();
+    if (sign_ == ' ' && is_digit && !has_digit_) TakeSign(format_.Has(kBrackets) ? "+-<" : "+-");
+    if (Sees("0123456789")) {
+      if (has_point_ && fraction_ == format_.fraction) return Skip();
+      fraction_ += has_point_;
+      has_digit_ = true;
+    } else if (Sees(".") && format_.Has(kPoint) && !has_point_) {
+      has_point_ = true;
+    } else {
+      const bool has_loose_sign =
+          format_.Has(kMinus) || format_.Has(kPlus) || format_.Has(kSignHere);
+      if (!(sign_ == ' ' && has_digit_ && has_loose_sign && TakeSign("+-"))) Skip();
+      return;
+    }
+    digits_ += rest_[0];
+    Skip();
+    if (sign_ == ' ' && has_digit_ && format_.Has(kSign)) TakeSign("+-");
   }
-  return negative ? value.Negated() : value;
+
+  const NumberFormat& format_;
+  absl::string_view rest_;
+  char sign_ = ' ';
+  std::string digits_;
+  int fraction_ = 0;
+  bool has_digit_ = false;
+  bool has_point_ = false;
+};
+
+absl::StatusOr<Datum> ToNumber(const std::string& number, const std::string& text) {
+  if (text.empty()) return Datum();
+  ASSIGN_OR_RETURN(const NumberFormat format, ParseNumberFormat(text));
+  ASSIGN_OR_RETURN(Decimal value, NumberReader(format, number).Read());
+  return Datum(std::move(value));
 }
 
 constexpr FunctionEntry kNumberTextFunctions[] = {
     {"to_char(int4, text) text", Wrap<IntegerToChar>, kStable},
-    {"to_char(int8, text) text", Wrap<IntegerToChar>, kStable},
+    {"to_char(int8, text) text", Wrap<BigintToChar>, kStable},
     {"to_char(numeric, text) text", Wrap<DecimalToChar>, kStable},
-    {"to_char(float4, text) text", Wrap<RealToChar<6>>, kStable},
-    {"to_char(float8, text) text", Wrap<RealToChar<15>>, kStable},
+    {"to_char(float4, text) text", Wrap<RealToChar<float>>, kStable},
+    {"to_char(float8, text) text", Wrap<RealToChar<double>>, kStable},
     {"to_number(text, text) numeric", Wrap<ToNumber>, kStable},
 };
 

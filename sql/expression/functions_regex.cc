@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
@@ -14,6 +15,7 @@
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -25,40 +27,18 @@ Datum TextOf(const std::optional<absl::string_view>& part) {
 // `g`, which is no flag of a pattern but says that all matches count.
 bool TakeGlobal(std::string* flags) { return std::erase(*flags, 'g') > 0; }
 
-// Walks over the matches in a text, none of which overlap.
-class Matches {
- public:
-  // From character `begin` on.
-  Matches(const Regex* regex, absl::string_view text, int64_t begin = 1)
-      : regex_(*regex), text_(text), at_(OffsetOf(text, static_cast<size_t>(begin - 1))) {}
-
-  std::optional<Regex::Match> Next() {
-    if (at_ > text_.size()) return std::nullopt;
-    std::optional<Regex::Match> match = regex_.Search(text_, at_);
-    if (!match) {
-      at_ = text_.size() + 1;
-      return match;
-    }
-    const size_t end = OffsetBehind(*match);
-    // Behind an empty match the search goes on one character later.
-    at_ = !(*match)[0]->empty() ? end
-          : end < text_.size()  ? end + CharacterBytes(text_[end])
-                                : end + 1;
-    return match;
-  }
-
-  size_t OffsetOfMatch(const Regex::Match& match) const {
-    return static_cast<size_t>(match[0]->data() - text_.data());
-  }
-  size_t OffsetBehind(const Regex::Match& match) const {
-    return OffsetOfMatch(match) + match[0]->size();
-  }
-
- private:
-  const Regex& regex_;
-  const absl::string_view text_;
-  size_t at_;
-};
+// The captures of the first match, or the match itself if the pattern has no groups. The result is
+// empty if there is no match.
+absl::StatusOr<RegexMatcher::Groups> FirstCaptures(absl::string_view text,
+                                                   absl::string_view pattern,
+                                                   absl::string_view flags) {
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, flags));
+  ASSIGN_OR_RETURN(const bool found, matcher.Next());
+  if (!found) return RegexMatcher::Groups();
+  ASSIGN_OR_RETURN(RegexMatcher::Groups groups, matcher.Captures());
+  if (groups.size() > 1) groups.erase(groups.begin());
+  return groups;
+}
 
 absl::StatusOr<Datum> MatchFirst(const std::string& text, const std::string& pattern,
                                  const std::string& flags) {
@@ -67,14 +47,11 @@ absl::StatusOr<Datum> MatchFirst(const std::string& text, const std::string& pat
                      .message = "regexp_match() does not support the \"global\" option",
                      .hint = "Use the regexp_matches function instead."});
   }
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex, Regex::Find(pattern, flags));
-  const std::optional<Regex::Match> match = regex->Search(text, 0);
-  if (!match) return Datum();
-  Array parts;
-  for (size_t i = match->size() > 1 ? 1 : 0; i < match->size(); ++i) {
-    parts.elements.push_back(TextOf((*match)[i]));
-  }
-  return Datum(std::move(parts));
+  ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, FirstCaptures(text, pattern, flags));
+  if (groups.empty()) return Datum();
+  ArrayBuilder parts;
+  for (const auto& group : groups) RETURN_IF_ERROR(parts.Add(TextOf(group)));
+  return Datum(parts.Finish());
 }
 absl::StatusOr<Datum> MatchFirstPlain(const std::string& text, const std::string& pattern) {
   return MatchFirst(text, pattern, "");
@@ -82,16 +59,14 @@ absl::StatusOr<Datum> MatchFirstPlain(const std::string& text, const std::string
 
 // What the first parentheses matched, or the whole pattern if it has none.
 absl::StatusOr<Datum> SubstringOfMatch(const std::string& text, const std::string& pattern) {
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex, Regex::Find(pattern, ""));
-  const std::optional<Regex::Match> match = regex->Search(text, 0);
-  if (!match) return Datum();
-  return TextOf((*match)[match->size() > 1 ? 1 : 0]);
+  ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, FirstCaptures(text, pattern, ""));
+  return groups.empty() ? Datum() : TextOf(groups[0]);
 }
 
 absl::StatusOr<bool> MatchesWithFlags(const std::string& text, const std::string& pattern,
                                       const std::string& flags) {
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex, Regex::Find(pattern, flags));
-  return regex->Matches(text);
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, flags));
+  return matcher.MatchesAnywhere();
 }
 absl::StatusOr<bool> MatchesPlain(const std::string& text, const std::string& pattern) {
   return MatchesWithFlags(text, pattern, "");
@@ -100,22 +75,23 @@ absl::StatusOr<bool> MatchesPlain(const std::string& text, const std::string& pa
 // --- Replacing ---
 
 // \1 stands for what the first parentheses matched, \& for the whole.
-void AppendReplacement(std::string* result, absl::string_view replacement,
-                       const Regex::Match& match) {
+absl::Status AppendReplacement(std::string* result, absl::string_view replacement,
+                               RegexMatcher* matcher) {
+  if (!absl::StrContains(replacement, '\\')) return AppendLimited(result, {replacement});
+  ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, matcher->Captures());
   for (size_t i = 0; i < replacement.size(); ++i) {
-    if (replacement[i] != '\\' || i + 1 == replacement.size()) {
-      *result += replacement[i];
-      continue;
-    }
-    const char next = replacement[++i];
+    absl::string_view part = replacement.substr(i, 1);
+    const char next = part == "\\" && i + 1 < replacement.size() ? replacement[i + 1] : '\0';
     if (next == '&' || (next >= '1' && next <= '9')) {
       const size_t group = next == '&' ? 0 : static_cast<size_t>(next - '0');
-      if (group < match.size() && match[group]) absl::StrAppend(result, *match[group]);
-    } else {
-      if (next != '\\') *result += '\\';
-      *result += next;
+      part = group < groups.size() ? groups[group].value_or("") : "";
+      ++i;
+    } else if (next == '\\') {
+      ++i;
     }
+    RETURN_IF_ERROR(AppendLimited(result, {part}));
   }
+  return absl::OkStatus();
 }
 
 // Replaces match number `count`; 0: all.
@@ -130,19 +106,23 @@ absl::StatusOr<std::string> ReplaceFrom(const std::string& text, const std::stri
     return SqlError(sqlstate::kInvalidParameter,
                     absl::StrCat("invalid value for parameter \"n\": ", count));
   }
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex, Regex::Find(pattern, flags));
-  Matches matches(regex.get(), text, begin);
+  std::string options = flags;
+  TakeGlobal(&options);  // `count` overrides it.
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, options));
+  matcher.StartAfter(static_cast<size_t>(begin - 1));
+  const absl::string_view source = text;
   std::string result;
   size_t copied = 0;
-  for (int64_t number = 1; const std::optional<Regex::Match> match = matches.Next(); ++number) {
-    if (count != 0 && number < count) continue;
-    const size_t offset = matches.OffsetOfMatch(*match);
-    result.append(text, copied, offset - copied);
-    AppendReplacement(&result, replacement, *match);
-    copied = matches.OffsetBehind(*match);
-    if (count != 0) break;
+  for (int64_t number = 1; count == 0 || number <= count; ++number) {
+    ASSIGN_OR_RETURN(const bool found, matcher.Next());
+    if (!found) break;
+    if (number < count) continue;
+    RETURN_IF_ERROR(AppendLimited(&result, {source.substr(copied, matcher.begin() - copied)}));
+    RETURN_IF_ERROR(AppendReplacement(&result, replacement, &matcher));
+    copied = matcher.end();
   }
-  return result.append(text, copied);
+  RETURN_IF_ERROR(AppendLimited(&result, {source.substr(copied)}));
+  return result;
 }
 absl::StatusOr<std::string> ReplaceWithFlags(const std::string& text, const std::string& pattern,
                                              const std::string& replacement,
@@ -173,31 +153,30 @@ absl::StatusOr<Array> SplitWithFlags(const std::string& text, const std::string&
     return SqlError(sqlstate::kInvalidParameter,
                     "regexp_split_to_array() does not support the \"global\" option");
   }
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex, Regex::Find(pattern, flags));
-  Matches matches(regex.get(), text);
-  Array parts;
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, flags));
+  ArrayBuilder parts;
   size_t begin = 0;
-  while (const std::optional<Regex::Match> match = matches.Next()) {
-    const size_t offset = matches.OffsetOfMatch(*match);
-    // An empty match at either end separates nothing.
-    const bool empty = (*match)[0]->empty();
-    if (empty && (offset == begin || offset == text.size())) continue;
-    parts.elements.emplace_back(text.substr(begin, offset - begin));
-    begin = matches.OffsetBehind(*match);
+  while (true) {
+    ASSIGN_OR_RETURN(const bool found, matcher.Next());
+    if (!found) break;
+    // An empty match at either end of a part separates nothing.
+    if (matcher.end() == begin || matcher.begin() == text.size()) continue;
+    RETURN_IF_ERROR(parts.Add(Datum(text.substr(begin, matcher.begin() - begin))));
+    begin = matcher.end();
   }
-  parts.elements.emplace_back(text.substr(begin));
-  return parts;
+  RETURN_IF_ERROR(parts.Add(Datum(text.substr(begin))));
+  return parts.Finish();
 }
 absl::StatusOr<Array> Split(const std::string& text, const std::string& pattern) {
   return SplitWithFlags(text, pattern, "");
 }
 
 absl::StatusOr<int64_t> CountMatches(const std::string& text, const std::string& pattern) {
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex, Regex::Find(pattern, ""));
-  Matches matches(regex.get(), text);
-  int64_t count = 0;
-  while (matches.Next()) ++count;
-  return count;
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, ""));
+  for (int64_t count = 0;; ++count) {
+    ASSIGN_OR_RETURN(const bool found, matcher.Next());
+    if (!found) return count;
+  }
 }
 
 // --- LIKE's escapes, and SIMILAR TO ---
@@ -206,6 +185,49 @@ absl::StatusOr<std::string> LikeEscape(const std::string& pattern, const std::st
   return WithEscape(pattern, escape);
 }
 
+// Translates a SIMILAR TO pattern to a regular expression, character by character.
+class SimilarTranslator {
+ public:
+  absl::Status AddEscaped(absl::string_view character) {
+    at_first_ = may_negate_ = false;
+    if (character != "\"" || brackets_ > 0) return AppendLimited(&out_, {"\\", character});
+    if (++separators_ > 2) {
+      return SqlError(
+          "2200C",
+          "SQL regular expression may not contain more than two escape-double-quote separators");
+    }
+    // The part before the first separator matches as little as possible, the middle part as much.
+    return AppendLimited(&out_, {separators_ == 1 ? "){1,1}?(" : "){1,1}(?:"});
+  }
+
+  absl::Status Add(absl::string_view character) {
+    const char c = character[0];
+    if (brackets_ > 0) {
+      if (c == '[') ++brackets_;
+      if (c == ']' && !at_first_) --brackets_;
+      at_first_ = std::exchange(may_negate_, false) && c == '^';
+      return AppendLimited(&out_, {c == '\\' ? "\\" : "", character});
+    }
+    if (c == '[') {
+      brackets_ = 1;
+      at_first_ = may_negate_ = true;
+    }
+    if (c == '%') character = ".*";
+    if (c == '_') character = ".";
+    if (c == '(') character = "(?:";
+    return AppendLimited(&out_, {absl::StrContains("\\.^$", c) ? "\\" : "", character});
+  }
+
+  std::string Finish() { return std::move(out_) + ")$"; }
+
+ private:
+  std::string out_ = "^(?:";
+  int separators_ = 0;
+  int brackets_ = 0;
+  bool at_first_ = false;  // A closing bracket here is a member of the set.
+  bool may_negate_ = false;
+};
+
 // SQL's own patterns: % and _ as in LIKE, the rest as in regular expressions; they match the whole text.
 absl::StatusOr<std::string> SimilarPattern(const std::string& pattern, const std::string& escape) {
   if (CharactersOf(escape) > 1) {
@@ -213,28 +235,25 @@ absl::StatusOr<std::string> SimilarPattern(const std::string& pattern, const std
                      .message = "invalid escape string",
                      .hint = "Escape string must be empty or one character."});
   }
-  std::string result = "^(?:";
-  bool in_brackets = false;
-  for (size_t i = 0; i < pattern.size(); ++i) {
-    const char c = pattern[i];
-    if (!escape.empty() && c == escape[0] && i + 1 < pattern.size()) {
-      absl::StrAppend(&result, "\\", std::string(1, pattern[++i]));
-    } else if (in_brackets) {
-      in_brackets = c != ']';
-      absl::StrAppend(&result, c == '\\' ? "\\" : "", std::string(1, c));
-    } else if (c == '%') {
-      result += ".*";
-    } else if (c == '_') {
-      result += '.';
-    } else if (c == '(') {
-      result += "(?:";
+  SimilarTranslator translator;
+  bool escaped = false;
+  for (absl::string_view rest = pattern; !rest.empty();) {
+    const absl::string_view character = rest.substr(0, CharacterBytes(rest[0]));
+    rest.remove_prefix(character.size());
+    if (std::exchange(escaped, false)) {
+      RETURN_IF_ERROR(translator.AddEscaped(character));
+    } else if (character == escape) {
+      escaped = true;
     } else {
-      in_brackets = c == '[';
-      const bool literal = c == '\\' || c == '.' || c == '^' || c == '$';
-      absl::StrAppend(&result, literal ? "\\" : "", std::string(1, c));
+      RETURN_IF_ERROR(translator.Add(character));
     }
   }
-  return result + ")$";
+  return translator.Finish();
+}
+absl::StatusOr<Datum> SubstringSimilar(const std::string& text, const std::string& pattern,
+                                       const std::string& escape) {
+  ASSIGN_OR_RETURN(const std::string translated, SimilarPattern(pattern, escape));
+  return SubstringOfMatch(text, translated);
 }
 absl::StatusOr<std::string> SimilarPatternPlain(const std::string& pattern) {
   return SimilarPattern(pattern, "\\");
@@ -254,6 +273,7 @@ constexpr FunctionEntry kRegexFunctions[] = {
     {"regexp_split_to_array(text, text) text[]", Wrap<Split>},
     {"regexp_split_to_array(text, text, text) text[]", Wrap<SplitWithFlags>},
     {"substring(text, text) text", Wrap<SubstringOfMatch>},
+    {"substring(text, text, text) text", Wrap<SubstringSimilar>},
 
     {"like_escape(text, text) text", Wrap<LikeEscape>},
     {"similar_to_escape(text) text", Wrap<SimilarPatternPlain>},

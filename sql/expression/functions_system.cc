@@ -94,23 +94,24 @@ Uuid RandomUuid(const Evaluation& in) {
 int64_t TypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
 
 // In the greatest unit of which there are ten or more.
-std::string PrettySize(int64_t bytes) {
-  constexpr std::array<const char*, 6> kUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
-  constexpr uint64_t kMax = 10 * 1024;
-  uint64_t size = bytes < 0 ? -static_cast<uint64_t>(bytes) : static_cast<uint64_t>(bytes);
-  size_t unit = 0;
-  // Halves of the unit are kept until the end, to round by.
-  for (uint64_t limit = kMax; size >= limit && unit + 1 < kUnits.size(); ++unit) {
-    size >>= unit == 0 ? 9 : 10;
-    limit = 2 * kMax - 1;
-  }
-  if (unit > 0) size = (size + 1) / 2;
-  return absl::StrCat(bytes < 0 ? "-" : "", size, " ", kUnits[unit]);
-}
 absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
-  ASSIGN_OR_RETURN(const int64_t size, bytes.Truncated(0).ToInteger(TypeId::kBigint));
-  return PrettySize(size);
+  constexpr std::array<const char*, 6> kUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
+  constexpr int64_t kMax = 10 * 1024;
+  Decimal size = bytes.sign() < 0 ? bytes.Negated() : bytes;
+  size_t unit = 0;
+  // The size counts halves of the unit until it is rounded at the end.
+  for (Decimal limit(kMax); Decimal::Compare(size, limit) >= 0 && unit + 1 < kUnits.size();
+       ++unit) {
+    ASSIGN_OR_RETURN(size, Decimal::DivideTruncated(size, Decimal(unit == 0 ? 512 : 1024), 0));
+    limit = Decimal(2 * kMax - 1);
+  }
+  if (unit > 0) {
+    ASSIGN_OR_RETURN(size, Decimal::DivideTruncated(size, Decimal(2), 1));
+    size = size.Rounded(0);
+  }
+  return absl::StrCat(bytes.sign() < 0 ? "-" : "", size.ToText(), " ", kUnits[unit]);
 }
+absl::StatusOr<std::string> PrettySize(int64_t bytes) { return PrettyDecimalSize(Decimal(bytes)); }
 
 std::string Nothing() { return ""; }
 bool No() { return false; }

@@ -4,23 +4,28 @@
 #include <limits>
 #include <string>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
 
-constexpr int64_t kBytesMax = int64_t{1} << 30;
-
-absl::Status TooLong() { return SqlError(sqlstate::kLimitExceeded, "requested length too large"); }
+// Appends the first `bytes` bytes of an endless repetition of `text`.
+void AppendRepeated(std::string* out, absl::string_view text, size_t bytes) {
+  const size_t begin = out->size(), end = begin + bytes;
+  out->reserve(end);
+  out->append(text.data(), std::min(text.size(), bytes));
+  while (out->size() < end) out->append(*out, begin, end - out->size());
+}
 
 int64_t Length(const std::string& text) { return static_cast<int64_t>(CharactersOf(text)); }
 int64_t LengthWithoutBlanks(const std::string& text) {
@@ -81,8 +86,15 @@ bool StartsWith(const std::string& text, const std::string& prefix) {
 absl::StatusOr<std::string> Overlay(const std::string& text, const std::string& part, int64_t begin,
                                     int64_t length) {
   if (begin <= 0) return SqlError("22011", "negative substring length not allowed");
-  const std::string head = From<false>(text, 1, begin);
-  return absl::StrCat(head, part, SubstringFrom<false>(text, begin + length));
+  if (begin + length > std::numeric_limits<int32_t>::max()) {
+    return SqlError(sqlstate::kNumberOutOfRange, "integer out of range");
+  }
+  const absl::string_view source = text;
+  const size_t head = OffsetOf(text, static_cast<size_t>(begin - 1));
+  const size_t tail = OffsetOf(text, static_cast<size_t>(std::max<int64_t>(begin + length - 1, 0)));
+  std::string result;
+  RETURN_IF_ERROR(AppendLimited(&result, {source.substr(0, head), part, source.substr(tail)}));
+  return result;
 }
 absl::StatusOr<std::string> OverlayAll(const std::string& text, const std::string& part,
                                        int64_t begin) {
@@ -155,12 +167,16 @@ template <bool kLeft>
 absl::StatusOr<std::string> Pad(const std::string& text, int64_t length, const std::string& fill) {
   const int64_t missing = length - Length(text);
   if (missing <= 0 || fill.empty()) return Left(text, std::max<int64_t>(length, 0));
-  if (missing * 4 > kBytesMax) return TooLong();
-  std::string padding;
-  const int64_t fill_length = Length(fill);
-  for (int64_t i = 0; i < missing / fill_length; ++i) padding += fill;
-  padding += Left(fill, missing % fill_length);
-  return kLeft ? absl::StrCat(padding, text) : absl::StrCat(text, padding);
+  const int64_t fill_length = std::max<int64_t>(Length(fill), 1);
+  const size_t padding = static_cast<size_t>(missing / fill_length) * fill.size() +
+                         OffsetOf(fill, static_cast<size_t>(missing % fill_length));
+  RETURN_IF_ERROR(CheckValueBytes(text.size() + padding));
+  std::string result;
+  result.reserve(text.size() + padding);
+  if (!kLeft) result += text;
+  AppendRepeated(&result, fill, padding);
+  if (kLeft) result += text;
+  return result;
 }
 template <bool kLeft>
 absl::StatusOr<std::string> PadWithBlanks(const std::string& text, int64_t length) {
@@ -169,10 +185,10 @@ absl::StatusOr<std::string> PadWithBlanks(const std::string& text, int64_t lengt
 
 absl::StatusOr<std::string> Repeat(const std::string& text, int64_t count) {
   if (count <= 0) return std::string();
-  if (static_cast<int64_t>(text.size()) > kBytesMax / count) return TooLong();
+  const size_t bytes = text.size() * static_cast<size_t>(count);
+  RETURN_IF_ERROR(CheckValueBytes(bytes));
   std::string result;
-  result.reserve(text.size() * static_cast<size_t>(count));
-  for (int64_t i = 0; i < count; ++i) result += text;
+  AppendRepeated(&result, text, bytes);
   return result;
 }
 
@@ -181,17 +197,34 @@ absl::StatusOr<std::string> Repeat(const std::string& text, int64_t count) {
 absl::StatusOr<std::string> Replace(const std::string& text, const std::string& from,
                                     const std::string& to) {
   if (from.empty()) return text;
-  return absl::StrReplaceAll(text, {{from, to}});
+  std::string result;
+  absl::string_view rest = text;
+  for (size_t at = rest.find(from); at != rest.npos; at = rest.find(from)) {
+    RETURN_IF_ERROR(AppendLimited(&result, {rest.substr(0, at), to}));
+    rest.remove_prefix(at + from.size());
+  }
+  RETURN_IF_ERROR(AppendLimited(&result, {rest}));
+  return result;
 }
 
-std::string Translate(const std::string& text, const std::string& from, const std::string& to) {
+absl::StatusOr<std::string> Translate(const std::string& text, const std::string& from,
+                                      const std::string& to) {
+  const auto take = [](absl::string_view* rest) {
+    const absl::string_view character =
+        rest->substr(0, rest->empty() ? 0 : CharacterBytes(rest->front()));
+    rest->remove_prefix(character.size());
+    return character;
+  };
+  absl::flat_hash_map<absl::string_view, absl::string_view> substitutes;
+  for (absl::string_view old = from, added = to; !old.empty();) {
+    substitutes.try_emplace(take(&old), take(&added));
+  }
   std::string result;
   for (absl::string_view rest = text; !rest.empty();) {
-    const absl::string_view character = rest.substr(0, CharacterBytes(rest[0]));
-    rest.remove_prefix(character.size());
-    const int64_t position = Position(from, std::string(character));
-    absl::StrAppend(
-        &result, position == 0 ? std::string(character) : From<false>(to, position, position + 1));
+    const absl::string_view character = take(&rest);
+    const auto found = substitutes.find(character);
+    RETURN_IF_ERROR(
+        AppendLimited(&result, {found == substitutes.end() ? character : found->second}));
   }
   return result;
 }

@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
@@ -16,42 +17,54 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/identifier.h"
+#include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/bytes_text.h"
 #include "sql/types/error.h"
+#include "sql/types/number_text.h"
 #include "sql/types/utf8.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
 
-std::string Concat(Arguments values) {
+absl::StatusOr<std::string> Concat(Arguments values) {
   std::string result;
   for (size_t i = 0; i < values.size(); ++i) {
-    if (!values[i].is_null()) result += values[i].text();
+    if (!values[i].is_null()) RETURN_IF_ERROR(AppendLimited(&result, {values[i].text()}));
   }
   return result;
 }
 
-std::optional<std::string> ConcatWithSeparator(Arguments values) {
+absl::StatusOr<std::optional<std::string>> ConcatWithSeparator(Arguments values) {
   if (values[0].is_null()) return std::nullopt;
   std::string result;
   bool first = true;
   for (size_t i = 1; i < values.size(); ++i) {
     if (values[i].is_null()) continue;
-    absl::StrAppend(&result, first ? "" : values[0].text(), values[i].text());
+    const absl::string_view separator = values[0].text();
+    RETURN_IF_ERROR(AppendLimited(&result, {first ? "" : separator, values[i].text()}));
     first = false;
   }
   return result;
 }
 
-std::string QuoteIdent(const std::string& name) { return QuoteIdentifier(name); }
-std::string QuoteText(const std::string& text) { return QuoteLiteral(text); }
-std::string QuoteNullable(const Datum& text) {
-  return text.is_null() ? "NULL" : QuoteLiteral(text.text());
+absl::StatusOr<std::string> QuoteIdent(const std::string& name) {
+  RETURN_IF_ERROR(CheckValueBytes(name.size() + std::ranges::count(name, '"')));
+  return QuoteIdentifier(name);
 }
-std::string QuoteValue(const Function& self, const Evaluation& in, const Datum& value) {
-  return value.is_null() ? "NULL" : QuoteLiteral(TextOf(self.arguments[0], value, in));
+absl::StatusOr<std::string> QuoteText(const std::string& text) {
+  RETURN_IF_ERROR(CheckValueBytes(text.size() + std::ranges::count(text, '\'') +
+                                  std::ranges::count(text, '\\')));
+  return QuoteLiteral(text);
+}
+absl::StatusOr<std::string> QuoteNullable(const Datum& text) {
+  return text.is_null() ? "NULL" : QuoteText(text.text());
+}
+absl::StatusOr<std::string> QuoteValue(const Function& self, const Evaluation& in,
+                                       const Datum& value) {
+  return value.is_null() ? "NULL" : QuoteText(TextOf(self.arguments[0], value, in));
 }
 
 // --- format() ---
@@ -64,7 +77,7 @@ class Formatter {
   absl::StatusOr<std::string> Run() {
     while (true) {
       const size_t percent = std::min(rest_.find('%'), rest_.size());
-      absl::StrAppend(&result_, rest_.substr(0, percent));
+      RETURN_IF_ERROR(AppendLimited(&result_, {rest_.substr(0, percent)}));
       rest_.remove_prefix(percent);
       if (rest_.empty()) return std::move(result_);
       rest_.remove_prefix(1);
@@ -81,11 +94,12 @@ class Formatter {
     return SqlError(sqlstate::kInvalidParameter, message);
   }
 
-  std::optional<int64_t> TakeNumber() {
+  absl::StatusOr<std::optional<int64_t>> TakeNumber() {
     const size_t end = std::min(rest_.find_first_not_of("0123456789"), rest_.size());
-    int64_t number = 0;
-    if (end == 0 || end > 9 || !absl::SimpleAtoi(rest_.substr(0, end), &number)) {
-      return std::nullopt;
+    if (end == 0) return std::nullopt;
+    int32_t number = 0;
+    if (!absl::SimpleAtoi(rest_.substr(0, end), &number)) {
+      return SqlError(sqlstate::kNumberOutOfRange, "number is out of range");
     }
     rest_.remove_prefix(end);
     return number;
@@ -94,59 +108,74 @@ class Formatter {
   // The argument at `position`; without one, the next.
   absl::StatusOr<const Datum*> Value(std::optional<int64_t> position) {
     const auto index = position ? static_cast<size_t>(*position) : next_;
-    if (index == 0) return Refuse("format specifies argument 0, but arguments are numbered from 1");
     if (index >= values_.size()) return Refuse("too few arguments for format()");
     next_ = index + 1;
     return &values_[index];
   }
 
-  absl::Status PutNext() {
-    std::optional<int64_t> position, width = TakeNumber();
-    if (width && absl::ConsumePrefix(&rest_, "$")) {
-      position = width;
-      width.reset();
-    }
+  // %[position$][-][width | *[position$]]type
+  struct Specifier {
+    std::optional<int64_t> position, width, width_position;
     bool left = false;
-    if (!width) {
-      left = absl::ConsumePrefix(&rest_, "-");
-      width = TakeNumber();
+    bool width_is_argument = false;
+    char type = 's';
+  };
+
+  absl::StatusOr<Specifier> TakeSpecifier() {
+    Specifier specifier;
+    ASSIGN_OR_RETURN(specifier.width, TakeNumber());
+    if (specifier.width && absl::ConsumePrefix(&rest_, "$"))
+      std::swap(specifier.position, specifier.width);
+    if (!specifier.width) {
+      while (absl::ConsumePrefix(&rest_, "-")) specifier.left = true;
+      specifier.width_is_argument = absl::ConsumePrefix(&rest_, "*");
+      ASSIGN_OR_RETURN(const std::optional<int64_t> number, TakeNumber());
+      (specifier.width_is_argument ? specifier.width_position : specifier.width) = number;
     }
-    if (!width && absl::ConsumePrefix(&rest_, "*")) {
-      ASSIGN_OR_RETURN(const Datum* const value, Value(std::nullopt));
-      int64_t number = 0;
-      if (!value->is_null() && !absl::SimpleAtoi(value->text(), &number)) {
-        return SqlError(
-            sqlstate::kInvalidText,
-            absl::StrCat("invalid input syntax for type integer: \"", value->text(), "\""));
-      }
-      left |= number < 0;
-      width = std::abs(number);
+    if (specifier.width_position && !absl::ConsumePrefix(&rest_, "$")) {
+      return Refuse("width argument position must be ended by \"$\"");
+    }
+    if (specifier.position == 0 || specifier.width_position == 0) {
+      return Refuse("format specifies argument 0, but arguments are numbered from 1");
     }
     if (rest_.empty()) return Refuse("unterminated format() type specifier");
-    const char type = rest_[0];
+    specifier.type = rest_[0];
+    if (!absl::StrContains("sIL", specifier.type)) {
+      return SqlError({.sqlstate = sqlstate::kInvalidParameter,
+                       .message = absl::StrCat("unrecognized format() type specifier \"",
+                                               rest_.substr(0, CharacterBytes(rest_[0])), "\""),
+                       .hint = "For a single \"%\" use \"%%\"."});
+    }
     rest_.remove_prefix(1);
-    ASSIGN_OR_RETURN(const std::string text, Text(type, position));
+    return specifier;
+  }
+
+  absl::Status PutNext() {
+    ASSIGN_OR_RETURN(const Specifier specifier, TakeSpecifier());
+    int64_t width = specifier.width.value_or(0);
+    if (specifier.width_is_argument) {
+      ASSIGN_OR_RETURN(const Datum* const value, Value(specifier.width_position));
+      if (!value->is_null()) {
+        ASSIGN_OR_RETURN(width, ParseInteger(kIntegerType, value->text()));
+      }
+    }
+    ASSIGN_OR_RETURN(const std::string text, Text(specifier.type, specifier.position));
     const auto length = static_cast<int64_t>(CharactersOf(text));
-    const std::string padding(static_cast<size_t>(std::max<int64_t>(width.value_or(0) - length, 0)),
-                              ' ');
-    absl::StrAppend(&result_, left ? "" : padding, text, left ? padding : "");
+    const auto padding = static_cast<size_t>(std::max<int64_t>(std::abs(width) - length, 0));
+    RETURN_IF_ERROR(CheckValueBytes(result_.size() + text.size() + padding));
+    const bool left = specifier.left || width < 0;
+    result_.append(left ? 0 : padding, ' ').append(text).append(left ? padding : 0, ' ');
     return absl::OkStatus();
   }
 
   absl::StatusOr<std::string> Text(char type, std::optional<int64_t> position) {
-    if (type != 's' && type != 'I' && type != 'L') {
-      return SqlError(
-          {.sqlstate = sqlstate::kInvalidParameter,
-           .message = absl::StrFormat("unrecognized format() type specifier \"%c\"", type),
-           .hint = "For a single \"%\" use \"%%\"."});
-    }
     ASSIGN_OR_RETURN(const Datum* const value, Value(position));
     if (type == 'L') return QuoteNullable(*value);
     if (type == 's') return value->is_null() ? std::string() : value->text();
     if (value->is_null()) {
       return SqlError("22004", "null values cannot be formatted as an SQL identifier");
     }
-    return QuoteIdentifier(value->text());
+    return QuoteIdent(value->text());
   }
 
   absl::string_view rest_;
@@ -181,11 +210,18 @@ absl::Status NoSuchEncoding(const std::string& name) {
 
 absl::StatusOr<std::string> Encode(const std::string& bytes, const std::string& encoding) {
   const std::string name = absl::AsciiStrToLower(encoding);
-  if (name == "hex") return absl::BytesToHexString(bytes);
-  if (name == "base64") return ToBase64(bytes);
+  if (name == "hex") {
+    RETURN_IF_ERROR(CheckValueBytes(bytes.size() * 2));
+    return absl::BytesToHexString(bytes);
+  }
+  if (name == "base64") {
+    RETURN_IF_ERROR(CheckValueBytes(bytes.size() / 3 * 4));
+    return ToBase64(bytes);
+  }
   if (name != "escape") return NoSuchEncoding(encoding);
   std::string result;
   for (const char byte : bytes) {
+    RETURN_IF_ERROR(CheckValueBytes(result.size()));
     if (byte == '\0' || static_cast<uint8_t>(byte) >= 0x80) {
       absl::StrAppendFormat(&result, "\\%03o", static_cast<uint8_t>(byte));
     } else {

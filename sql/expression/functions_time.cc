@@ -51,13 +51,16 @@ absl::StatusOr<int64_t> DateBin(const Interval& width, int64_t moment, int64_t o
     return SqlError(sqlstate::kFeatureNotSupported,
                     "timestamps cannot be binned into intervals containing months or years");
   }
-  const int64_t length = width.days * kPerDay + width.microseconds;
+  const __int128 length = static_cast<__int128>(width.days) * kPerDay + width.microseconds;
+  const __int128 distance = static_cast<__int128>(moment) - origin;
+  if (length != static_cast<int64_t>(length) || distance != static_cast<int64_t>(distance)) {
+    return SqlError(sqlstate::kDatetimeOverflow, "interval out of range");
+  }
   if (length <= 0) {
     return SqlError(sqlstate::kDatetimeOverflow, "stride must be greater than zero");
   }
-  const __int128 distance = static_cast<__int128>(moment) - origin;
   const __int128 behind = (distance % length + length) % length;
-  return static_cast<int64_t>(moment - behind);
+  return AddToTimestamp(moment, {.microseconds = -static_cast<int64_t>(behind)});
 }
 
 // --- Ages ---
@@ -131,9 +134,12 @@ absl::StatusOr<int64_t> TimestampOfUnix(double seconds) {
 
 // --- Zones: AT TIME ZONE ---
 
+absl::StatusOr<int64_t> CheckedLocal(int64_t timestamptz, const TimeZone& zone) {
+  return AddToTimestamp(timestamptz, {.microseconds = zone.OffsetAt(timestamptz) * kPerSecond});
+}
 absl::StatusOr<int64_t> LocalInZone(const std::string& name, int64_t timestamptz) {
   ASSIGN_OR_RETURN(const TimeZone zone, TimeZone::Find(name));
-  return ToLocal(timestamptz, zone);
+  return CheckedLocal(timestamptz, zone);
 }
 absl::StatusOr<int64_t> MomentInZone(const std::string& name, int64_t timestamp) {
   ASSIGN_OR_RETURN(const TimeZone zone, TimeZone::Find(name));
@@ -144,11 +150,14 @@ absl::StatusOr<TimeZone> ZoneOfOffset(const Interval& offset) {
     return SqlError(sqlstate::kInvalidParameter,
                     "interval time zone must not include months or days");
   }
+  if (std::abs(offset.microseconds / kPerSecond) > INT32_MAX) {
+    return SqlError(sqlstate::kZoneOverflow, "time zone displacement out of range");
+  }
   return TimeZone::OfOffset(static_cast<int>(offset.microseconds / kPerSecond));
 }
 absl::StatusOr<int64_t> LocalAtOffset(const Interval& offset, int64_t timestamptz) {
   ASSIGN_OR_RETURN(const TimeZone zone, ZoneOfOffset(offset));
-  return ToLocal(timestamptz, zone);
+  return CheckedLocal(timestamptz, zone);
 }
 absl::StatusOr<int64_t> MomentAtOffset(const Interval& offset, int64_t timestamp) {
   ASSIGN_OR_RETURN(const TimeZone zone, ZoneOfOffset(offset));

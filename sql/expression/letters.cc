@@ -30,16 +30,61 @@ std::string Mapped(absl::string_view text, Map map) {
   return result;
 }
 
-char32_t Lower(char32_t character) {
+}  // namespace
+
+char32_t LowerCharacter(char32_t character) {
   return character < 0x80 ? absl::ascii_tolower(static_cast<unsigned char>(character))
                           : towlower_l(character, Unicode());
 }
-char32_t Upper(char32_t character) {
+char32_t UpperCharacter(char32_t character) {
   return character < 0x80 ? absl::ascii_toupper(static_cast<unsigned char>(character))
                           : towupper_l(character, Unicode());
 }
 
-}  // namespace
+std::optional<CharacterClass> FindCharacterClass(absl::string_view name) {
+  // In the order of the enumeration.
+  constexpr absl::string_view kNames[] = {"alnum", "alpha", "ascii", "blank", "cntrl",
+                                          "digit", "graph", "lower", "print", "punct",
+                                          "space", "upper", "word",  "xdigit"};
+  for (size_t i = 0; i < std::size(kNames); ++i) {
+    if (kNames[i] == name) return static_cast<CharacterClass>(i);
+  }
+  return std::nullopt;
+}
+
+bool IsOfClass(char32_t character, CharacterClass wanted) {
+  switch (wanted) {
+    case CharacterClass::kAlnum:
+      return iswalnum_l(character, Unicode());
+    case CharacterClass::kAlpha:
+      return iswalpha_l(character, Unicode());
+    case CharacterClass::kDigit:
+      return iswdigit_l(character, Unicode());
+    case CharacterClass::kGraph:
+      return iswgraph_l(character, Unicode());
+    case CharacterClass::kLower:
+      return iswlower_l(character, Unicode());
+    case CharacterClass::kPrint:
+      return iswprint_l(character, Unicode());
+    case CharacterClass::kPunct:
+      return iswpunct_l(character, Unicode());
+    case CharacterClass::kSpace:
+      return iswspace_l(character, Unicode());
+    case CharacterClass::kUpper:
+      return iswupper_l(character, Unicode());
+    case CharacterClass::kXdigit:
+      return iswxdigit_l(character, Unicode());
+    case CharacterClass::kAscii:
+      return character < 0x80;
+    case CharacterClass::kBlank:
+      return character == ' ' || character == '\t';
+    case CharacterClass::kCntrl:
+      return character < 0x20 || (character >= 0x7F && character < 0xA0);
+    case CharacterClass::kWord:
+      return character == '_' || iswalnum_l(character, Unicode());
+  }
+  return false;
+}
 
 char32_t FirstCharacter(absl::string_view text) {
   const size_t bytes = std::min(CharacterBytes(text[0]), text.size());
@@ -68,14 +113,14 @@ void AppendCharacter(std::string* text, char32_t character) {
   put(0x80 | (character & 0x3F));
 }
 
-std::string ToLower(absl::string_view text) { return Mapped(text, Lower); }
+std::string ToLower(absl::string_view text) { return Mapped(text, LowerCharacter); }
 
-std::string ToUpper(absl::string_view text) { return Mapped(text, Upper); }
+std::string ToUpper(absl::string_view text) { return Mapped(text, UpperCharacter); }
 
 std::string ToTitle(absl::string_view text) {
   bool in_word = false;
   return Mapped(text, [&in_word](char32_t character) {
-    const char32_t mapped = in_word ? Lower(character) : Upper(character);
+    const char32_t mapped = in_word ? LowerCharacter(character) : UpperCharacter(character);
     in_word = iswalnum_l(character, Unicode());
     return mapped;
   });

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -20,6 +21,28 @@ inline size_t CharacterBytes(char first) {
 char32_t FirstCharacter(absl::string_view text);
 void AppendCharacter(std::string* text, char32_t character);
 
+// The character classes of regular expressions, such as [:alpha:].
+enum class CharacterClass : uint8_t {
+  kAlnum,
+  kAlpha,
+  kAscii,
+  kBlank,
+  kCntrl,
+  kDigit,
+  kGraph,
+  kLower,
+  kPrint,
+  kPunct,
+  kSpace,
+  kUpper,
+  kWord,
+  kXdigit
+};
+std::optional<CharacterClass> FindCharacterClass(absl::string_view name);
+bool IsOfClass(char32_t character, CharacterClass wanted);
+
+char32_t LowerCharacter(char32_t character);
+char32_t UpperCharacter(char32_t character);
 std::string ToLower(absl::string_view text);
 std::string ToUpper(absl::string_view text);
 // Words begin in upper case and go on in lower case.

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/match.h"
+#include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
 #include "sql/types/error.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -15,12 +17,23 @@ void RemoveCharacter(absl::string_view* text) {
 
 }  // namespace
 
+int64_t MatchingBudget(absl::string_view text) {
+  constexpr int64_t kBaseSteps = 50'000'000, kStepsPerByte = 16;
+  return kBaseSteps + kStepsPerByte * static_cast<int64_t>(text.size());
+}
+
+absl::Status MatchingBudgetExceeded() {
+  return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
+                   .message = "pattern is too expensive to match against this text",
+                   .hint = "Simplify the pattern, or apply it to a shorter text."});
+}
+
 absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern) {
   // Where to go on if what is behind the last % does not match here: there, one character later. Earlier
   // ones need no second try, so this ends after text times pattern steps.
   absl::string_view pattern_behind_any, text_behind_any;
   bool has_any = false;
-  while (true) {
+  for (int64_t steps = MatchingBudget(text); steps > 0; --steps) {
     if (!pattern.empty() && pattern[0] == '%') {
       pattern.remove_prefix(1);
       if (pattern.empty()) return true;
@@ -59,6 +72,7 @@ absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view patte
     text = text_behind_any;
     pattern = pattern_behind_any;
   }
+  return MatchingBudgetExceeded();
 }
 
 absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_view escape) {
@@ -78,7 +92,7 @@ absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_v
       result += '\\';  // It stands for itself.
     }
     const size_t bytes = std::min(pattern.size(), CharacterBytes(pattern[0]));
-    result.append(pattern.data(), bytes);
+    RETURN_IF_ERROR(AppendLimited(&result, {pattern.substr(0, bytes)}));
     pattern.remove_prefix(bytes);
   }
   return result;

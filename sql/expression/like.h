@@ -2,12 +2,19 @@
 #ifndef SQL_EXPRESSION_LIKE_H_
 #define SQL_EXPRESSION_LIKE_H_
 
+#include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
 namespace sql {
+
+// The number of steps that LIKE or a regular expression may take on `text`. Matching cannot be
+// interrupted, so it fails with MatchingBudgetExceeded() (54001) instead of stalling the node.
+int64_t MatchingBudget(absl::string_view text);
+absl::Status MatchingBudgetExceeded();
 
 // 22025: the pattern ends in a backslash, and the text came as far as that.
 absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern);

@@ -6,7 +6,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -39,6 +41,7 @@ constexpr Keyword kKeywords[] = {
     {"FF4", kFraction, 4},
     {"FF5", kFraction, 5},
     {"FF6", kFraction, 6},
+    {"FX", kExact},
     {"HH24", kHour24},
     {"HH12", kHour12},
     {"HH", kHour12},
@@ -104,36 +107,42 @@ bool TakeField(absl::string_view* rest, MomentItem* item) {
   return false;
 }
 
-// Text in quotes, where a backslash takes the next character as it is.
-std::string TakeQuoted(absl::string_view* rest) {
-  std::string text;
-  while (!rest->empty() && !absl::ConsumePrefix(rest, "\"")) {
-    if (rest->size() > 1) absl::ConsumePrefix(rest, "\\");
-    text += (*rest)[0];
-    rest->remove_prefix(1);
-  }
-  return text;
-}
-
 }  // namespace
 
-std::vector<MomentItem> ParseMomentFormat(absl::string_view format) {
+std::vector<absl::string_view> TakeTemplateText(absl::string_view* rest) {
+  std::vector<absl::string_view> characters;
+  const bool quoted = absl::ConsumePrefix(rest, "\"");
+  while (!rest->empty() && (quoted ? !absl::ConsumePrefix(rest, "\"") : characters.empty())) {
+    // Outside quotes a backslash escapes only a quote.
+    if (rest->size() > 1 && (quoted || (*rest)[1] == '"')) absl::ConsumePrefix(rest, "\\");
+    characters.push_back(rest->substr(0, CharacterBytes(rest->front())));
+    rest->remove_prefix(characters.back().size());
+  }
+  return characters;
+}
+
+absl::StatusOr<std::vector<MomentItem>> ParseMomentFormat(absl::string_view format) {
+  RETURN_IF_ERROR(CheckValueBytes(format.size() * sizeof(MomentItem)));
   std::vector<MomentItem> items;
-  absl::string_view rest = format;
-  while (!rest.empty()) {
-    MomentItem item;
-    if (absl::ConsumePrefix(&rest, "FX") || absl::ConsumePrefix(&rest, "fx")) continue;
-    item.unpadded = absl::ConsumePrefix(&rest, "FM") || absl::ConsumePrefix(&rest, "fm");
-    if (TakeField(&rest, &item)) {
-      if (absl::ConsumePrefix(&rest, "TH")) item.ordinal = MomentItem::Ordinal::kUpper;
-      if (absl::ConsumePrefix(&rest, "th")) item.ordinal = MomentItem::Ordinal::kLower;
-    } else if (absl::ConsumePrefix(&rest, "\"")) {
-      item.text = TakeQuoted(&rest);
-    } else if (!rest.empty()) {
-      if (absl::StartsWith(rest, "\\\"")) rest.remove_prefix(1);
-      const size_t bytes = std::min(rest.size(), CharacterBytes(rest[0]));
-      item.text = std::string(rest.substr(0, bytes));
-      rest.remove_prefix(bytes);
+  const auto take = [&](absl::string_view word) { return absl::ConsumePrefix(&format, word); };
+  while (!format.empty()) {
+    MomentItem item{.unpadded = take("FM") || take("fm")};
+    const bool translated = !item.unpadded && (take("TM") || take("tm"));
+    if (!TakeField(&format, &item)) {
+      const bool quoted = absl::StartsWith(format, "\"");
+      for (const absl::string_view character : TakeTemplateText(&format)) {
+        items.push_back({.quoted = quoted, .text = std::string(character)});
+      }
+      continue;
+    }
+    // The locale is C, so translated names differ only in their padding.
+    item.unpadded |= translated && IsName(item.field);
+    if (take("TH")) {
+      item.ordinal = MomentItem::Ordinal::kUpper;
+    } else if (take("th")) {
+      item.ordinal = MomentItem::Ordinal::kLower;
+    } else {
+      take("SP");  // It has no effect in PostgreSQL.
     }
     items.push_back(std::move(item));
   }

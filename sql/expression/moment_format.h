@@ -6,12 +6,14 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
 namespace sql {
 
 enum class MomentField : uint8_t {
-  kLiteral,  // Text that stands for itself.
+  kLiteral,  // One character that stands for itself.
+  kExact,    // FX
   kAmPm,
   kAmPmDots,
   kEra,
@@ -56,12 +58,16 @@ struct MomentItem {
   MomentField field = MomentField::kLiteral;
   int digits = 0;
   Letters letters = Letters::kUpper;
-  bool unpadded = false;                                                            // FM
+  bool unpadded = false;  // FM
+  bool quoted = false;
   enum class Ordinal : uint8_t { kNone, kUpper, kLower } ordinal = Ordinal::kNone;  // TH, th
   std::string text = {};  // As it is written.
 };
 
-std::vector<MomentItem> ParseMomentFormat(absl::string_view format);
+absl::StatusOr<std::vector<MomentItem>> ParseMomentFormat(absl::string_view format);
+
+// Takes one literal character of a template, or all characters of a text in double quotes.
+std::vector<absl::string_view> TakeTemplateText(absl::string_view* rest);
 
 inline constexpr const char* kMonthNames[] = {"January",   "February", "March",    "April",
                                               "May",       "June",     "July",     "August",

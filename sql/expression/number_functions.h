@@ -27,6 +27,8 @@ double CubeRoot(double value);
 
 absl::StatusOr<Decimal> DecimalPower(const Decimal& base, const Decimal& exponent);
 absl::StatusOr<Decimal> DecimalSquareRoot(const Decimal& value);
+// The root of a finite `value` >= 0, rounded to `scale` digits after the point.
+absl::StatusOr<Decimal> DecimalSquareRootAt(const Decimal& value, int scale);
 absl::StatusOr<Decimal> DecimalExp(const Decimal& value);
 absl::StatusOr<Decimal> DecimalLn(const Decimal& value);
 absl::StatusOr<Decimal> DecimalLog(const Decimal& base, const Decimal& value);

@@ -1,7 +1,6 @@
 // Operators of texts: ||, LIKE, ILIKE and regular expressions.
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/letters.h"
@@ -9,18 +8,23 @@
 #include "sql/expression/regex.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
 
-std::string Concatenate(const std::string& a, const std::string& b) { return absl::StrCat(a, b); }
-std::string ConcatenateValue(const Function& self, const Evaluation& in, const std::string& text,
-                             const Datum& value) {
-  return absl::StrCat(text, TextOf(self.arguments[1], value, in));
+absl::StatusOr<std::string> Concatenate(const std::string& a, const std::string& b) {
+  std::string result;
+  RETURN_IF_ERROR(AppendLimited(&result, {a, b}));
+  return result;
 }
-std::string ConcatenateToValue(const Function& self, const Evaluation& in, const Datum& value,
-                               const std::string& text) {
-  return absl::StrCat(TextOf(self.arguments[0], value, in), text);
+absl::StatusOr<std::string> ConcatenateValue(const Function& self, const Evaluation& in,
+                                             const std::string& text, const Datum& value) {
+  return Concatenate(text, TextOf(self.arguments[1], value, in));
+}
+absl::StatusOr<std::string> ConcatenateToValue(const Function& self, const Evaluation& in,
+                                               const Datum& value, const std::string& text) {
+  return Concatenate(TextOf(self.arguments[0], value, in), text);
 }
 
 template <bool kWanted>
@@ -35,9 +39,9 @@ absl::StatusOr<bool> LikeInAnyCase(const std::string& text, const std::string& p
 }
 template <bool kWanted, bool kAnyCase>
 absl::StatusOr<bool> Matches(const std::string& text, const std::string& pattern) {
-  ASSIGN_OR_RETURN(const std::shared_ptr<const Regex> regex,
-                   Regex::Find(pattern, kAnyCase ? "i" : ""));
-  return regex->Matches(text) == kWanted;
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, kAnyCase ? "i" : ""));
+  ASSIGN_OR_RETURN(const bool matches, matcher.MatchesAnywhere());
+  return matches == kWanted;
 }
 bool BeginsWith(const std::string& text, const std::string& prefix) {
   return text.compare(0, prefix.size(), prefix) == 0;

@@ -1,54 +1,56 @@
-// Regex: PostgreSQL's advanced regular expressions, run by RE2 in time linear to the text, whatever the pattern.
+// RegexMatcher: matches one regular expression against one text by PostgreSQL's rules (manual,
+// section 9.7.3.5).
 //
-// The longest match counts, as POSIX has it, or the shortest if the first quantifier is a lazy one. What needs
-// more than linear time does not exist: 0A000 for back references and lookaround.
+// Automata find the leftmost match, the longest or the shortest as the pattern demands. The match
+// is then divided among the parts of the pattern, from left to right, to find the captures. Nothing
+// backtracks. All searches of a matcher share one budget of work and fail with 54001 beyond it, so
+// no pattern can stall a node. Each thread caches the patterns that it compiled last.
 #ifndef SQL_EXPRESSION_REGEX_H_
 #define SQL_EXPRESSION_REGEX_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
-namespace re2 {
-class RE2;
+namespace sql {
+namespace regex {
+class Compiled;
 }
 
-namespace sql {
-
-// A pattern as RE2 writes it.
-struct RegexPattern {
-  std::string text;
-  bool any_case = false;
-  bool longest = true;
-};
-// `flags`: the letters that the functions take last: i, c, n, m, s, p, w, x, q. 22023: there is no such
-// letter.
-absl::StatusOr<RegexPattern> TranslateRegex(absl::string_view pattern, absl::string_view flags);
-
-class Regex {
+class RegexMatcher {
  public:
-  // From the thread's cache, where those that were used last stay. 2201B: it is no regular expression.
-  static absl::StatusOr<std::shared_ptr<const Regex>> Find(absl::string_view pattern,
-                                                           absl::string_view flags);
-  ~Regex();
+  // `text` must outlive the matcher. For flags and errors see regex_pattern.h.
+  static absl::StatusOr<RegexMatcher> Make(absl::string_view text, absl::string_view pattern,
+                                           absl::string_view flags);
 
-  bool Matches(absl::string_view text) const;
+  absl::StatusOr<bool> MatchesAnywhere();
 
-  // The whole match, then what each pair of parentheses matched; none: it took no part.
-  using Match = std::vector<std::optional<absl::string_view>>;
-  // The first match that begins at or behind `from`. None: there is none.
-  std::optional<Match> Search(absl::string_view text, size_t from) const;
+  // Makes the next search begin after the first `characters` characters of the text.
+  void StartAfter(size_t characters);
+  // Finds the next match that does not overlap the last one. Returns false if there is none.
+  absl::StatusOr<bool> Next();
+
+  // The byte offsets of the last match.
+  size_t begin() const { return begin_; }
+  size_t end() const { return end_; }
+  // The last match, then the text of each capturing group. An unused group has none.
+  using Groups = std::vector<std::optional<absl::string_view>>;
+  absl::StatusOr<Groups> Captures();
 
  private:
-  explicit Regex(std::unique_ptr<const re2::RE2> compiled);
+  RegexMatcher(std::shared_ptr<regex::Compiled> compiled, absl::string_view text);
 
-  const std::unique_ptr<const re2::RE2> compiled_;
-  int groups_ = 0;
+  std::shared_ptr<regex::Compiled> compiled_;
+  absl::string_view text_;
+  int64_t steps_;
+  size_t from_ = 0;
+  size_t begin_ = 0;
+  size_t end_ = 0;
 };
 
 }  // namespace sql

@@ -1,335 +1,406 @@
-// PostgreSQL's regular expressions in the words of RE2.
-#include <re2/re2.h>
+#include "sql/expression/regex_pattern.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <string>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/regex.h"
 #include "sql/types/error.h"
 
-namespace sql {
+namespace sql::regex {
 namespace {
+
+constexpr size_t kPatternSizeMax = 200'000;
+constexpr int kNestingMax = 250;
+constexpr int kCountMax = 1000;
 
 absl::Status Invalid(absl::string_view reason) {
   return SqlError(sqlstate::kInvalidRegex, absl::StrCat("invalid regular expression: ", reason));
 }
+absl::Status TooComplex() { return Invalid("regular expression is too complex"); }
+absl::Status InvalidEscape() { return Invalid("invalid escape \\ sequence"); }
+
+enum class Flavor : uint8_t { kAdvanced, kExtended, kBasic, kLiteral };
 
 struct Syntax {
+  Flavor flavor = Flavor::kAdvanced;
   bool any_case = false;
-  bool literal = false;
-  bool expanded = false;          // Blanks and comments mean nothing.
-  bool any_stops = false;         // . and [^...] do not match the end of a line.
-  bool anchors_at_lines = false;  // ^ and $ match at lines.
+  bool expanded = false;          // White space and comments are ignored.
+  bool newline_stops = false;     // . and [^...] do not match a newline.
+  bool anchors_at_lines = false;  // ^ and $ also match at a newline.
+
+  // Returns false for an unknown flag.
+  bool Apply(char flag) {
+    if (flag == 'b' || flag == 'e') {
+      flavor = flag == 'b' ? Flavor::kBasic : Flavor::kExtended;
+    } else if (flag == 'q') {
+      flavor = Flavor::kLiteral;
+    } else if (flag == 'c' || flag == 'i') {
+      any_case = flag == 'i';
+    } else if (flag == 't' || flag == 'x') {
+      expanded = flag == 'x';
+    } else if (absl::StrContains("mnpws", flag)) {
+      newline_stops = absl::StrContains("mnp", flag);
+      anchors_at_lines = absl::StrContains("mnw", flag);
+    } else {
+      return false;
+    }
+    return true;
+  }
 };
 
-absl::StatusOr<Syntax> ReadFlags(absl::string_view flags, Syntax syntax) {
-  for (const char flag : flags) {
-    switch (flag) {
-      case 'b':
-      case 'e':
-      case 't':
-        break;  // Older kinds of syntax; all that is common reads the same.
-      case 'c':
-        syntax.any_case = false;
-        break;
-      case 'i':
-        syntax.any_case = true;
-        break;
-      case 'm':
-      case 'n':
-        syntax.any_stops = syntax.anchors_at_lines = true;
-        break;
-      case 'p':
-        syntax.any_stops = true;
-        syntax.anchors_at_lines = false;
-        break;
-      case 'w':
-        syntax.any_stops = false;
-        syntax.anchors_at_lines = true;
-        break;
-      case 's':
-        syntax.any_stops = syntax.anchors_at_lines = false;
-        break;
-      case 'q':
-        syntax.literal = true;
-        break;
-      case 'x':
-        syntax.expanded = true;
-        break;
-      default:
-        return SqlError(sqlstate::kInvalidParameter,
-                        absl::StrFormat("invalid regular expression option: \"%c\"", flag));
-    }
-  }
-  return syntax;
+bool Conflict(Greed a, Greed b) { return a != Greed::kNone && b != Greed::kNone && a != b; }
+
+// A node without a greediness of its own takes that of its first child that has one.
+void Adopt(Node* parent, Node child) {
+  parent->mixed |= child.mixed || Conflict(parent->greed, child.greed);
+  if (parent->greed == Greed::kNone) parent->greed = child.greed;
+  parent->captures |= child.captures;
+  parent->size += child.size;
+  parent->children.push_back(std::move(child));
 }
 
-// Reads a pattern from left to right and writes it anew.
-class Translator {
+class Parser {
  public:
-  Translator(absl::string_view pattern, Syntax syntax) : rest_(pattern), syntax_(syntax) {}
+  Parser(absl::string_view pattern, Syntax syntax) : rest_(pattern), syntax_(syntax) {}
 
-  absl::StatusOr<RegexPattern> Run() {
-    while (!rest_.empty()) RETURN_IF_ERROR(TranslateNext());
-    // The first quantifier says whether the whole match is the longest or the shortest; alternatives always
-    // want the longest.
-    const bool shortest = first_is_lazy_ && !has_alternatives_;
-    const char* const lines = syntax_.anchors_at_lines ? "m" : "";
-    const char* const any = syntax_.any_stops ? "" : "s";
-    const char* const lazy = shortest ? "U" : "";
-    const std::string flags = absl::StrCat(lines, any, lazy);
-    return RegexPattern{.text = flags.empty() ? out_ : absl::StrCat("(?", flags, ")", out_),
-                        .any_case = syntax_.any_case,
-                        .longest = !shortest};
+  absl::StatusOr<Pattern> Run() {
+    Node root;
+    if (syntax_.flavor == Flavor::kLiteral) {
+      while (!rest_.empty()) Adopt(&root, Single(TakeCharacter()));
+    } else {
+      ASSIGN_OR_RETURN(root, ParseChoice());
+    }
+    if (!rest_.empty()) return Invalid("parentheses () not balanced");
+    return Pattern{.root = std::move(root), .groups = groups_};
   }
 
  private:
-  char Take() {
-    const char taken = rest_[0];
-    rest_.remove_prefix(1);
-    return taken;
+  bool advanced() const { return syntax_.flavor == Flavor::kAdvanced; }
+  bool basic() const { return syntax_.flavor == Flavor::kBasic; }
+  bool Sees(absl::string_view token) const { return absl::StartsWith(rest_, token); }
+  bool SeesDigit() const { return !rest_.empty() && absl::ascii_isdigit(rest_[0]); }
+  bool Take(absl::string_view token) { return absl::ConsumePrefix(&rest_, token); }
+  char32_t TakeCharacter() {
+    const char32_t character = FirstCharacter(rest_);
+    rest_.remove_prefix(std::min(rest_.size(), CharacterBytes(rest_[0])));
+    return character;
   }
+  void SkipPast(char end) { rest_.remove_prefix(std::min(rest_.find(end), rest_.size() - 1) + 1); }
 
-  absl::Status TranslateNext() {
-    const char next = Take();
-    switch (next) {
-      case '\\':
-        return TranslateEscape(/*in_brackets=*/false);
-      case '[':
-        return TranslateBrackets();
-      case '(':
-        return TranslateParenthesis();
-      case ')':
-        --depth_;
-        out_ += next;
-        return absl::OkStatus();
-      case '|':
-        has_alternatives_ |= depth_ == 0;
-        out_ += next;
-        return absl::OkStatus();
-      case '*':
-      case '+':
-      case '?':
-        out_ += next;
-        return FinishQuantifier();
-      case '{':
-        return TranslateBound();
-      default:
-        if (syntax_.expanded && absl::ascii_isspace(static_cast<unsigned char>(next))) {
-          return absl::OkStatus();
-        }
-        if (syntax_.expanded && next == '#') {
-          rest_.remove_prefix(std::min(rest_.find('\n'), rest_.size()));
-          return absl::OkStatus();
-        }
-        out_ += next;
-        return absl::OkStatus();
+  void SkipIgnored() {
+    while (!rest_.empty()) {
+      if (advanced() && Sees("(?#")) {
+        SkipPast(')');
+      } else if (syntax_.expanded && Sees("#")) {
+        SkipPast('\n');
+      } else if (syntax_.expanded && IsOfClass(FirstCharacter(rest_), CharacterClass::kSpace)) {
+        TakeCharacter();
+      } else {
+        return;
+      }
     }
   }
 
-  // Behind a quantifier, a question mark makes it lazy.
-  absl::Status FinishQuantifier() {
-    const bool lazy = absl::ConsumePrefix(&rest_, "?");
-    if (!has_quantifier_) first_is_lazy_ = lazy;
-    has_quantifier_ = true;
-    return absl::OkStatus();
+  Node OneOf(CharacterSet set) const {
+    set.any_case = syntax_.any_case;
+    if (set.negated && syntax_.newline_stops) set.ranges.emplace_back('\n', '\n');
+    return {.kind = Node::Kind::kCharacter, .characters = std::move(set)};
+  }
+  Node Single(char32_t character) const { return OneOf({.ranges = {{character, character}}}); }
+
+  // --- Structure ---
+
+  absl::StatusOr<Node> ParseChoice() {
+    Node choice{.kind = Node::Kind::kChoice, .greed = Greed::kLongest};
+    do {
+      ASSIGN_OR_RETURN(Node branch, ParseBranch());
+      Adopt(&choice, std::move(branch));
+    } while (Take("|"));
+    if (choice.size > kPatternSizeMax) return TooComplex();
+    if (choice.children.size() == 1) return std::move(choice.children[0]);
+    return choice;
   }
 
-  absl::Status TranslateBound() {
-    if (rest_.empty() || !absl::ascii_isdigit(static_cast<unsigned char>(rest_[0]))) {
-      out_ += "\\{";
-      return absl::OkStatus();
-    }
-    const size_t end = rest_.find('}');
-    if (end == rest_.npos) return Invalid("braces {} not balanced");
-    absl::StrAppend(&out_, "{", rest_.substr(0, end), "}");
-    rest_.remove_prefix(end + 1);
-    return FinishQuantifier();
+  bool AtBranchEnd() {
+    SkipIgnored();
+    if (basic()) return rest_.empty() || Sees("\\)");
+    return rest_.empty() || Sees("|") || (Sees(")") && (advanced() || depth_ > 0));
   }
 
-  absl::Status TranslateParenthesis() {
-    if (absl::ConsumePrefix(&rest_, "?#")) {
-      rest_.remove_prefix(std::min(rest_.find(')'), rest_.size() - 1) + 1);
-      return absl::OkStatus();
+  // Adjacent atoms without captures and of the same greediness form one run. When a match is
+  // divided among the children of a branch, a run takes its share as a whole.
+  absl::StatusOr<Node> ParseBranch() {
+    Node branch, run;
+    const auto end_run = [&] {
+      if (!run.children.empty()) Adopt(&branch, std::exchange(run, Node()));
+    };
+    bool star_is_literal = basic();
+    for (bool first = true; !AtBranchEnd(); first = false) {
+      const bool caret = Sees("^");
+      if (const std::optional<Constraint> constraint = TakeConstraint(first)) {
+        Adopt(&run, {.kind = Node::Kind::kConstraint, .constraint = *constraint});
+        star_is_literal &= caret;
+        continue;
+      }
+      ASSIGN_OR_RETURN(Node atom, ParseAtom(std::exchange(star_is_literal, false)));
+      ASSIGN_OR_RETURN(atom, ParseQuantifier(std::move(atom)));
+      const bool separate = atom.captures || atom.mixed || Conflict(run.greed, atom.greed);
+      if (separate) end_run();
+      Adopt(separate ? &branch : &run, std::move(atom));
     }
-    if (absl::StartsWith(rest_, "?=") || absl::StartsWith(rest_, "?!") ||
-        absl::StartsWith(rest_, "?<")) {
-      return NotSupported("lookaround in regular expressions");
+    end_run();
+    return branch;
+  }
+
+  std::optional<Constraint> TakeConstraint(bool first) {
+    using enum Constraint;
+    if ((first || !basic()) && Take("^")) return syntax_.anchors_at_lines ? kLineBegin : kTextBegin;
+    if ((!basic() || rest_ == "$" || Sees("$\\)")) && Take("$")) {
+      return syntax_.anchors_at_lines ? kLineEnd : kTextEnd;
     }
-    if (absl::StartsWith(rest_, "?") && !absl::StartsWith(rest_, "?:")) {
+    if (Take("[[:<:]]") || (basic() && Take("\\<"))) return kWordBegin;
+    if (Take("[[:>:]]") || (basic() && Take("\\>"))) return kWordEnd;
+    if (!advanced()) return std::nullopt;
+    if (Take("\\A")) return kTextBegin;
+    if (Take("\\Z")) return kTextEnd;
+    if (Take("\\m")) return kWordBegin;
+    if (Take("\\M")) return kWordEnd;
+    if (Take("\\y")) return kWordEdge;
+    if (Take("\\Y")) return kNoWordEdge;
+    return std::nullopt;
+  }
+
+  absl::StatusOr<Node> ParseAtom(bool star_is_literal) {
+    if (Take(basic() ? "\\(" : "(")) return ParseGroup();
+    if (Take("[")) return ParseBrackets();
+    if (Take(".")) return OneOf({.negated = true});
+    if ((Sees("*") && !star_is_literal) || (!basic() && (Sees("+") || Sees("?"))) || TakeBrace()) {
       return Invalid("quantifier operand invalid");
     }
-    ++depth_;
-    out_ += '(';
-    if (absl::ConsumePrefix(&rest_, "?:")) out_ += "?:";
-    return absl::OkStatus();
+    if (CharacterSet set; TakeClassEscape(&set)) return OneOf(std::move(set));
+    if (!Take("\\")) return Single(TakeCharacter());
+    ASSIGN_OR_RETURN(const char32_t character, ParseEscape());
+    return Single(character);
   }
 
-  absl::Status TranslateBrackets() {
-    if (absl::ConsumePrefix(&rest_, "[:<:]]") || absl::ConsumePrefix(&rest_, "[:>:]]")) {
-      out_ += "\\b";
-      return absl::OkStatus();
+  absl::StatusOr<Node> ParseGroup() {
+    if (advanced() && (Sees("?=") || Sees("?!") || Sees("?<=") || Sees("?<!"))) {
+      return NotSupported("lookaround in regular expressions");
     }
-    out_ += '[';
-    if (absl::ConsumePrefix(&rest_, "^")) {
-      out_ += '^';
-      if (syntax_.any_stops) out_ += "\\n";
-    }
-    for (bool first = true; !rest_.empty(); first = false) {
-      const char next = Take();
-      if (next == ']' && !first) {
-        out_ += ']';
-        return absl::OkStatus();
-      }
-      if (next == '\\') {
-        RETURN_IF_ERROR(TranslateEscape(/*in_brackets=*/true));
-      } else if (next == '[' && !rest_.empty() && absl::StrContains(":.=", rest_[0])) {
-        RETURN_IF_ERROR(TranslateClass());
-      } else if (next == '[' || next == ']') {
-        absl::StrAppend(&out_, "\\", std::string(1, next));
-      } else {
-        out_ += next;
-      }
-    }
-    return Invalid("brackets [] not balanced");
+    const size_t group = advanced() && Take("?:") ? 0 : ++groups_;
+    if (++depth_ > kNestingMax) return TooComplex();
+    ASSIGN_OR_RETURN(Node inner, ParseChoice());
+    --depth_;
+    if (!Take(basic() ? "\\)" : ")")) return Invalid("parentheses () not balanced");
+    if (group == 0) return inner;
+    Node capture{.kind = Node::Kind::kCapture, .group = group, .captures = true};
+    Adopt(&capture, std::move(inner));
+    return capture;
   }
 
-  // [:alpha:], [.a.] and [=a=] inside of brackets. Letters are those of Unicode.
-  absl::Status TranslateClass() {
-    const char kind = Take();
-    const size_t end = rest_.find(absl::StrCat(std::string(1, kind), "]"));
-    if (end == rest_.npos) return Invalid("brackets [] not balanced");
-    const absl::string_view name = rest_.substr(0, end);
-    rest_.remove_prefix(end + 2);
-    if (kind != ':') {
-      absl::StrAppend(&out_, re2::RE2::QuoteMeta({name.data(), name.size()}));
-    } else if (name == "alpha") {
-      out_ += "\\pL";
-    } else if (name == "alnum") {
-      out_ += "\\pL\\pN";
-    } else if (name == "lower") {
-      out_ += "\\p{Ll}";
-    } else if (name == "upper") {
-      out_ += "\\p{Lu}";
+  // --- Quantifiers ---
+
+  // A brace opens a bound only if a digit follows.
+  bool TakeBrace() {
+    if (basic()) return Take("\\{");
+    const absl::string_view before = rest_;
+    if (!Take("{")) return false;
+    SkipIgnored();
+    if (SeesDigit()) return true;
+    rest_ = before;
+    return false;
+  }
+
+  int TakeCount() {
+    int count = 0;
+    for (; SeesDigit(); SkipIgnored()) {
+      count = std::min(count * 10 + static_cast<int>(TakeCharacter() - '0'), kCountMax + 1);
+    }
+    return count;
+  }
+
+  absl::Status ParseBound(Node* repeat) {
+    repeat->min = repeat->max = TakeCount();
+    if (Take(",")) {
+      SkipIgnored();
+      repeat->max = SeesDigit() ? TakeCount() : kUnbounded;
     } else {
-      absl::StrAppend(&out_, "[:", name, ":]");
+      repeat->greed = Greed::kNone;
+    }
+    if (rest_.empty()) return Invalid("braces {} not balanced");
+    if (!Take(basic() ? "\\}" : "}") || std::max(repeat->min, repeat->max) > kCountMax ||
+        (repeat->max != kUnbounded && repeat->min > repeat->max)) {
+      return Invalid("invalid repetition count(s)");
     }
     return absl::OkStatus();
   }
 
-  void PutCharacter(uint32_t character) { absl::StrAppendFormat(&out_, "\\x{%x}", character); }
-
-  // The character whose number is written in up to `digits` digits of a base.
-  absl::Status TranslateNumber(size_t digits, int base) {
-    size_t size = 0;
-    uint32_t character = 0;
-    for (; size < std::min(digits, rest_.size()); ++size) {
-      const char digit = absl::ascii_tolower(static_cast<unsigned char>(rest_[size]));
-      const size_t value = absl::string_view("0123456789abcdef").find(digit);
-      if (value >= static_cast<size_t>(base)) break;
-      character = character * static_cast<uint32_t>(base) + static_cast<uint32_t>(value);
+  absl::StatusOr<Node> ParseQuantifier(Node atom) {
+    SkipIgnored();
+    Node repeat{.kind = Node::Kind::kRepeat, .max = kUnbounded, .greed = Greed::kLongest};
+    if (TakeBrace()) {
+      RETURN_IF_ERROR(ParseBound(&repeat));
+    } else if (!basic() && Take("+")) {
+      repeat.min = 1;
+    } else if (!basic() && Take("?")) {
+      repeat.max = 1;
+    } else if (!Take("*")) {
+      return atom;
     }
-    if (size == 0) return Invalid("invalid escape \\ sequence");
-    rest_.remove_prefix(size);
-    PutCharacter(character);
-    return absl::OkStatus();
+    if (advanced() && Take("?") && repeat.greed != Greed::kNone) repeat.greed = Greed::kShortest;
+    if (repeat.max == 0) return Node();
+    // PostgreSQL ignores {1,1} on a capture of fixed length that ends a branch.
+    if (repeat.min == 1 && repeat.max == 1 && atom.captures && atom.greed == Greed::kNone &&
+        AtBranchEnd()) {
+      return atom;
+    }
+    Adopt(&repeat, std::move(atom));
+    repeat.size *= static_cast<size_t>(std::max({repeat.min, repeat.max, 1}));
+    return repeat;
   }
 
-  absl::Status TranslateEscape(bool in_brackets) {
-    if (rest_.empty()) return Invalid("invalid escape \\ sequence");
-    const char escaped = Take();
-    const auto put = [&](absl::string_view text) {
-      absl::StrAppend(&out_, text);
-      return absl::OkStatus();
-    };
-    switch (escaped) {
-      case 'w':
-        return put(in_brackets ? "\\pL\\pN_" : "[\\pL\\pN_]");
-      case 'W':
-        return in_brackets ? Invalid("invalid escape \\ sequence") : put("[^\\pL\\pN_]");
-      case 's':
-        return put(in_brackets ? "[:space:]" : "[[:space:]]");
-      case 'S':
-        return in_brackets ? Invalid("invalid escape \\ sequence") : put("[^[:space:]]");
-      case 'm':
-      case 'M':
-      case 'y':
-        return put("\\b");  // The beginning of a word, its end, or either.
-      case 'Y':
-        return put("\\B");
-      case 'Z':
-        return put("\\z");
-      case 'B':
-        return put("\\\\");
-      case 'b':
-        return put("\\x08");
-      case 'e':
-        return put("\\x1b");
-      case 'c':
-        if (rest_.empty()) return Invalid("invalid escape \\ sequence");
-        PutCharacter(static_cast<uint8_t>(Take()) & 0x1F);
-        return absl::OkStatus();
-      case 'u':
-        return TranslateNumber(4, 16);
-      case 'U':
-        return TranslateNumber(8, 16);
-      case 'x':
-        return TranslateNumber(8, 16);
-      case '0':
-        rest_ = {rest_.data() - 1, rest_.size() + 1};
-        return TranslateNumber(3, 8);
-      default:
-        return TranslateOtherEscape(escaped);
-    }
+  // --- Characters ---
+
+  bool TakeClassEscape(CharacterSet* set) {
+    constexpr CharacterClass kClasses[] = {CharacterClass::kDigit, CharacterClass::kSpace,
+                                           CharacterClass::kWord};
+    if (!advanced() || rest_.size() < 2 || rest_[0] != '\\') return false;
+    const size_t index = absl::string_view("dswDSW").find(rest_[1]);
+    if (index == absl::string_view::npos) return false;
+    set->classes.emplace_back(kClasses[index % 3], index < 3);
+    rest_.remove_prefix(2);
+    return true;
   }
 
-  absl::Status TranslateOtherEscape(char escaped) {
-    const auto byte = static_cast<unsigned char>(escaped);
-    if (absl::ascii_isdigit(byte)) return NotSupported("back references in regular expressions");
-    if (absl::ascii_isalpha(byte) && !absl::StrContains("dDAafnrtv", escaped)) {
-      return Invalid("invalid escape \\ sequence");
+  absl::StatusOr<char32_t> ParseCode(size_t base, size_t digits_min, size_t digits_max) {
+    size_t code = 0, digits = 0;
+    for (; digits < digits_max && !rest_.empty(); ++digits) {
+      const size_t digit =
+          absl::string_view("0123456789abcdef").find(absl::ascii_tolower(rest_[0]));
+      if (digit >= base || (base == 8 && code * base + digit > 0xFF)) break;
+      code = code * base + digit;
+      if (code >= INT32_MAX) return InvalidEscape();
+      rest_.remove_prefix(1);
     }
-    // Other characters stand for themselves; a byte of a longer one needs no backslash.
-    if (byte < 0x80) out_ += '\\';
-    out_ += escaped;
-    return absl::OkStatus();
+    if (digits < digits_min) return InvalidEscape();
+    return static_cast<char32_t>(code);
+  }
+
+  // Digits after a backslash are a back reference or an octal character code.
+  absl::StatusOr<char32_t> ParseDigitEscape() {
+    if (!Sees("0")) {
+      const absl::string_view digits = rest_;
+      const size_t number = basic() ? TakeCharacter() - '0' : static_cast<size_t>(TakeCount());
+      if (number <= groups_) return NotSupported("a back reference in a regular expression");
+      if (number < 10) return Invalid("invalid backreference number");
+      rest_ = digits;
+    }
+    return ParseCode(8, 1, 3);
+  }
+
+  // The backslash has been read.
+  absl::StatusOr<char32_t> ParseEscape() {
+    if (rest_.empty()) return InvalidEscape();
+    if (SeesDigit() && (advanced() || (basic() && !Sees("0")))) return ParseDigitEscape();
+    if (!advanced() || !absl::ascii_isalpha(rest_[0])) return TakeCharacter();
+    if (Take("u")) return ParseCode(16, 4, 4);
+    if (Take("U")) return ParseCode(16, 8, 8);
+    if (Take("x")) return ParseCode(16, 1, 255);
+    if (rest_.size() > 1 && Take("c")) return TakeCharacter() & 0x1F;
+    constexpr absl::string_view kLetters = "abBefnrtv", kMeanings = "\a\b\\\033\f\n\r\t\v";
+    const size_t index = kLetters.find(static_cast<char>(TakeCharacter()));
+    if (index == absl::string_view::npos) return InvalidEscape();
+    return static_cast<char32_t>(kMeanings[index]);
+  }
+
+  // Returns a character, which may be one end of a range, or adds a class to `set`.
+  absl::StatusOr<std::optional<char32_t>> ParseBracketItem(CharacterSet* set) {
+    if (rest_.empty()) return Invalid("brackets [] not balanced");
+    if (TakeClassEscape(set)) return std::nullopt;
+    if (advanced() && Take("\\")) {
+      ASSIGN_OR_RETURN(const char32_t character, ParseEscape());
+      return character;
+    }
+    if (!Sees("[:") && !Sees("[.") && !Sees("[=")) return TakeCharacter();
+    const absl::string_view kind = rest_.substr(1, 1);
+    const size_t end = rest_.find(absl::StrCat(kind, "]"), 2);
+    if (end == rest_.npos) return Invalid("brackets [] not balanced");
+    absl::string_view name = rest_.substr(2, end - 2);
+    rest_.remove_prefix(end + 2);
+    if (kind != ":") {
+      if (name.empty()) return Invalid("invalid collating element");
+      if (name.size() == CharacterBytes(name[0])) return FirstCharacter(name);
+      return NotSupported("a named collating element in a regular expression");
+    }
+    if (syntax_.any_case && (name == "lower" || name == "upper")) name = "alpha";
+    const std::optional<CharacterClass> found = FindCharacterClass(name);
+    if (!found) return Invalid("invalid character class");
+    set->classes.emplace_back(*found, true);
+    return std::nullopt;
+  }
+
+  absl::StatusOr<Node> ParseBrackets() {
+    CharacterSet set{.negated = Take("^")};
+    const auto take_dash = [&] { return !Sees("-]") && Take("-"); };
+    do {
+      ASSIGN_OR_RETURN(const std::optional<char32_t> low, ParseBracketItem(&set));
+      std::optional<char32_t> high = low;
+      if (take_dash()) {
+        ASSIGN_OR_RETURN(high, ParseBracketItem(&set));
+        if (!low || !high || *high < *low || take_dash()) return Invalid("invalid character range");
+      }
+      if (low) set.ranges.emplace_back(*low, *high);
+    } while (!Take("]"));
+    return OneOf(std::move(set));
   }
 
   absl::string_view rest_;
   const Syntax syntax_;
-  std::string out_;
+  size_t groups_ = 0;
   int depth_ = 0;
-  bool has_alternatives_ = false;
-  bool has_quantifier_ = false;
-  bool first_is_lazy_ = false;
 };
 
 }  // namespace
 
-absl::StatusOr<RegexPattern> TranslateRegex(absl::string_view pattern, absl::string_view flags) {
-  ASSIGN_OR_RETURN(Syntax syntax, ReadFlags(flags, Syntax()));
-  if (absl::ConsumePrefix(&pattern, "***=")) syntax.literal = true;
-  absl::ConsumePrefix(&pattern, "***:");
-  if (syntax.literal) {
-    return RegexPattern{.text = re2::RE2::QuoteMeta({pattern.data(), pattern.size()}),
-                        .any_case = syntax.any_case};
+bool CharacterSet::Contains(char32_t character) const {
+  const char32_t lower = any_case ? LowerCharacter(character) : character;
+  const char32_t upper = any_case ? UpperCharacter(character) : character;
+  for (const auto& [low, high] : ranges) {
+    for (const char32_t variant : {character, lower, upper}) {
+      if (variant >= low && variant <= high) return !negated;
+    }
   }
-  // (?i) and its kin, at the very beginning.
-  if (absl::StartsWith(pattern, "(?") && pattern.size() > 2 &&
-      absl::ascii_isalpha(static_cast<unsigned char>(pattern[2]))) {
-    const size_t end = pattern.find(')');
-    if (end == pattern.npos) return Invalid("parentheses () not balanced");
-    ASSIGN_OR_RETURN(syntax, ReadFlags(pattern.substr(2, end - 2), syntax));
-    pattern.remove_prefix(end + 1);
+  for (const auto& [named, wanted] : classes) {
+    if (IsOfClass(character, named) == wanted) return !negated;
   }
-  return Translator(pattern, syntax).Run();
+  return negated;
 }
 
-}  // namespace sql
+absl::StatusOr<Pattern> ParsePattern(absl::string_view pattern, absl::string_view flags) {
+  Syntax syntax;
+  for (size_t i = 0; i < flags.size(); ++i) {
+    if (syntax.Apply(flags[i])) continue;
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("invalid regular expression option: \"",
+                                 flags.substr(i, CharacterBytes(flags[i])), "\""));
+  }
+  if (pattern.size() > kPatternSizeMax) return TooComplex();
+  if (syntax.flavor == Flavor::kLiteral || absl::ConsumePrefix(&pattern, "***=")) {
+    syntax.flavor = Flavor::kLiteral;
+  } else if (absl::ConsumePrefix(&pattern, "***:")) {
+    syntax.flavor = Flavor::kAdvanced;
+  }
+  if (syntax.flavor == Flavor::kAdvanced && pattern.size() > 2 && absl::ascii_isalpha(pattern[2]) &&
+      absl::ConsumePrefix(&pattern, "(?")) {
+    for (; !absl::ConsumePrefix(&pattern, ")"); pattern.remove_prefix(1)) {
+      if (pattern.empty() || !syntax.Apply(pattern[0])) return Invalid("invalid embedded option");
+    }
+  }
+  return Parser(pattern, syntax).Run();
+}
+
+}  // namespace sql::regex

@@ -23,6 +23,10 @@ add_floor(
     type.cc
     utf8.cc
     internal_error.cc
+    datetime_tokens.cc
+    posix_zone.cc
+    value_limit.cc
+    zone_names.cc
   FLOORS runtime
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord Boost::headers
            absl::stacktrace absl::symbolize)

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -45,12 +46,12 @@ class ArrayReader {
     if (!absl::ConsumePrefix(&rest_, "{")) {
       return Malformed("Array value must start with \"{\" or dimension information.");
     }
-    Array array;
+    ArrayBuilder array;
     SkipSpace();
     if (!absl::ConsumePrefix(&rest_, "}")) {
       for (bool more = true; more;) {
         ASSIGN_OR_RETURN(Datum value, ReadElement());
-        array.elements.push_back(std::move(value));
+        RETURN_IF_ERROR(array.Add(std::move(value)));
         SkipSpace();
         if (rest_.empty()) return Malformed("Unexpected end of input.");
         more = rest_[0] == ',';
@@ -59,7 +60,7 @@ class ArrayReader {
       }
     }
     if (!rest_.empty()) return Malformed("Junk after closing right brace.");
-    return array;
+    return array.Finish();
   }
 
  private:
@@ -149,12 +150,12 @@ absl::StatusOr<Array> ParseArray(const Type& type, absl::string_view text,
                                  const FormatOptions& options) {
   const Type element{type.id};
   if (!IsVector(type)) return ArrayReader(element, text, options).Read();
-  Array array;
+  ArrayBuilder array;
   for (const absl::string_view part : absl::StrSplit(text, ' ', absl::SkipEmpty())) {
     ASSIGN_OR_RETURN(Datum value, FromText(element, part, options));
-    array.elements.push_back(std::move(value));
+    RETURN_IF_ERROR(array.Add(std::move(value)));
   }
-  return array;
+  return array.Finish();
 }
 
 }  // namespace sql

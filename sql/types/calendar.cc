@@ -48,11 +48,6 @@ TimeOfDay SplitTime(int64_t microseconds) {
           .microsecond = static_cast<int>(microseconds % kPerSecond)};
 }
 
-int64_t JoinTime(const TimeOfDay& time) {
-  return time.hour * kPerHour + time.minute * kPerMinute + time.second * kPerSecond +
-         time.microsecond;
-}
-
 int IsoWeekdayOf(int64_t days) {
   // 2000-01-01 was a Saturday.
   const int64_t since_monday = (days + 5) - FloorDivide(days + 5, 7) * 7;

@@ -52,7 +52,6 @@ int64_t DayOf(int64_t timestamp);
 int64_t TimeOfDayOf(int64_t timestamp);
 // `microseconds` since midnight.
 TimeOfDay SplitTime(int64_t microseconds);
-int64_t JoinTime(const TimeOfDay& time);
 
 // ISO 8601's week of a day, and the year that it belongs to.
 struct IsoWeek {

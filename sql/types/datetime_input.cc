@@ -1,8 +1,6 @@
-// ParseMoment() of datetime_text.h.
+// ParseMoment() of datetime_text.h, by the rules of PostgreSQL's manual, appendix B.1.
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,392 +8,429 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/types/calendar.h"
 #include "sql/types/datetime.h"
 #include "sql/types/datetime_text.h"
+#include "sql/types/datetime_tokens.h"
 #include "sql/types/error.h"
 #include "sql/types/time_zone.h"
 
 namespace sql {
+namespace datetime {
 namespace {
 
-bool IsDigit(char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); }
-bool IsLetter(char c) { return absl::ascii_isalpha(static_cast<unsigned char>(c)); }
-
-constexpr std::array<absl::string_view, 12> kMonths = {
-    "january", "february", "march",     "april",   "may",      "june",
-    "july",    "august",   "september", "october", "november", "december"};
-constexpr std::array<absl::string_view, 7> kWeekdays = {
-    "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"};
-
-// By the whole name, or its first three letters at least ("Sept").
-template <size_t n>
-int FindName(const std::array<absl::string_view, n>& names, absl::string_view word) {
-  for (size_t i = 0; i < n; ++i) {
-    if (word.size() >= 3 && absl::StartsWithIgnoreCase(names[i], word))
-      return static_cast<int>(i) + 1;
-  }
-  return 0;
-}
-
-// Reads a moment word by word, and puts it together at the end.
+// Assigns each token to fields of a date and time. No field may be given twice.
 class MomentReader {
  public:
-  MomentReader(const Type& type, absl::string_view text, const FormatOptions& options)
+  MomentReader(TypeId type, absl::string_view text, const FormatOptions& options)
       : type_(type),
         text_(text),
-        rest_(absl::StripAsciiWhitespace(text)),
         zone_(options.time_zone == nullptr ? TimeZone() : *options.time_zone),
         now_(options.now) {}
 
   absl::StatusOr<int64_t> Read() {
-    if (rest_.empty()) return Invalid();
-    if (absl::EqualsIgnoreCase(rest_, "-infinity") && type_.id != TypeId::kTime)
-      return kInfinitePast;
-    while (!rest_.empty()) {
-      const char c = rest_[0];
-      if (absl::ascii_isspace(static_cast<unsigned char>(c)) || c == ',') {
-        rest_.remove_prefix(1);
-      } else if (IsDigit(c)) {
-        RETURN_IF_ERROR(ReadNumber());
-      } else if (IsLetter(c)) {
-        RETURN_IF_ERROR(ReadWord());
-      } else if ((c == '+' || c == '-') && (time_ || date_)) {
-        RETURN_IF_ERROR(ReadOffset());
-      } else {
-        return Invalid();
-      }
+    ASSIGN_OR_RETURN(tokens_, Tokenize(text_));
+    for (; index_ < tokens_.size(); ++index_) RETURN_IF_ERROR(ReadToken(tokens_[index_]));
+    RETURN_IF_ERROR(CompleteDate());
+    if (Has(kHalfOfDay)) {
+      if (time_.hour > 12) return FieldOverflow();
+      time_.hour = time_.hour % 12 + (afternoon_ ? 12 : 0);
     }
-    return Finish();
+    if (special_) return *special_;
+    if (time_only() && !IsTimeOfDay()) return FieldOverflow();
+    if (Has(kDaylight) && !offset_) return BadSyntax();
+    return time_only() ? FinishTime() : FinishDateOrTimestamp();
+  }
+
+  ErrorReport OverflowReport() const {
+    return {.sqlstate = sqlstate::kDatetimeOverflow,
+            .message = absl::StrCat("date/time field value out of range: \"", text_, "\"")};
   }
 
  private:
-  absl::Status Invalid() const {
-    // PostgreSQL leaves "without time zone" out here.
-    const absl::string_view name =
-        type_.id == TypeId::kTimestamptz ? "timestamp with time zone" : ShortTypeName(type_.id);
-    return SqlError(sqlstate::kInvalidDatetime,
-                    absl::StrCat("invalid input syntax for type ", name, ": \"", text_, "\""));
+  enum Field : unsigned {
+    kYear = 1 << 0,
+    kMonth = 1 << 1,
+    kDay = 1 << 2,
+    kHour = 1 << 3,
+    kMinute = 1 << 4,
+    kSecond = 1 << 5,
+    kZone = 1 << 6,
+    kDaylight = 1 << 7,
+    kHalfOfDay = 1 << 8,
+    kEra = 1 << 9,
+    kWeekday = 1 << 10,
+    kSpecial = 1 << 11,
+    kDate = kYear | kMonth | kDay,
+    kTime = kHour | kMinute | kSecond,
+  };
+
+  bool time_only() const { return type_ == TypeId::kTime; }
+  bool Has(unsigned fields) const { return (seen_ & fields) == fields; }
+  bool HasAny(unsigned fields) const { return (seen_ & fields) != 0; }
+  absl::Status Mark(unsigned fields) {
+    if (HasAny(fields)) return BadSyntax();
+    seen_ |= fields;
+    return absl::OkStatus();
   }
-  absl::Status OutOfRange() const {
+  absl::Status Set(Field field, int64_t value) {
+    if (field == kYear) date_.year = value;
+    if (field == kMonth) date_.month = static_cast<int>(value);
+    if (field == kDay) date_.day = static_cast<int>(value);
+    if (field == kHour) time_.hour = value;
+    if (field == kMinute) time_.minute = value;
+    if (field == kSecond) time_.second = value;
+    return Mark(field);
+  }
+  absl::Status SetDay(int64_t day) {
+    date_ = CivilOf(day);
+    return Mark(kDate);
+  }
+  absl::Status SetTime(int64_t microseconds) {
+    const TimeOfDay split = SplitTime(microseconds);
+    time_ = {split.hour, split.minute, split.second, split.microsecond};
+    return Mark(kTime);
+  }
+  absl::Status SetFraction(absl::string_view text) {
+    ASSIGN_OR_RETURN(const double fraction, ParseFraction(text));
+    if (!text.empty()) time_.microsecond = std::llrint(fraction * kPerSecond);
+    return absl::OkStatus();
+  }
+  int64_t Microseconds() const {
+    return time_.hour * kPerHour + time_.minute * kPerMinute + time_.second * kPerSecond +
+           time_.microsecond;
+  }
+  bool IsTimeOfDay() const {
+    return time_.hour <= 24 && time_.minute < 60 && time_.second <= 60 && Microseconds() <= kPerDay;
+  }
+
+  absl::Status ReadToken(const Token& token) {
+    if (token.kind == Token::Kind::kWord) return ReadWord(token.text);
+    if (token.kind == Token::Kind::kSigned) return ReadOffset(token.text);
+    const absl::string_view label = std::exchange(label_, "");
+    if (token.kind == Token::Kind::kClock) {
+      if (!label.empty() && label != "t") return BadSyntax();
+      ASSIGN_OR_RETURN(time_, ParseClock(token.text, /*prefer_seconds=*/false));
+      return time_only() || IsTimeOfDay() ? Mark(kTime) : FieldOverflow();
+    }
+    if (absl::StartsWith(label, "j")) return ReadJulian(token.text);
+    if (token.kind == Token::Kind::kCompound) return ReadCompound(token.text, label);
+    return label.empty() ? ReadNumber(token.text) : ReadLabelled(token.text, label);
+  }
+
+  // --- Numbers ---
+
+  // The text of a time may begin with a date, which decides the offset of a named zone.
+  bool MayBeDateOfTime(bool before_clock) const {
+    return index_ == 0 && tokens_.size() > 1 &&
+           (tokens_.back().kind == Token::Kind::kCompound ||
+            (before_clock && tokens_[1].kind == Token::Kind::kClock));
+  }
+
+  // A date, the name of a zone, or a time with an offset: 040506-08.
+  absl::Status ReadCompound(absl::string_view text, absl::string_view label) {
+    if (time_only() ? MayBeDateOfTime(true) : label.empty() && !Has(kMonth | kDay)) {
+      return ReadDate(text);
+    }
+    if (label.empty() && !absl::ascii_isdigit(text[0])) return ReadZoneName(text);
+    const size_t dash = text.find('-');
+    if ((!label.empty() && label != "t") || Has(kTime) || dash == text.npos) return BadSyntax();
+    RETURN_IF_ERROR(ReadOffset(text.substr(dash)));
+    return ReadPacked(text.substr(0, dash));
+  }
+
+  absl::Status ReadDate(absl::string_view text) {
+    std::vector<absl::string_view> numbers;
+    bool month_is_named = false;
+    while (!text.empty()) {
+      text.remove_prefix(std::ranges::find_if(text, absl::ascii_isalnum) - text.begin());
+      if (text.empty()) return BadSyntax();
+      const bool digits = absl::ascii_isdigit(text[0]);
+      const absl::string_view part = text.substr(
+          0, std::ranges::find_if_not(text, digits ? absl::ascii_isdigit : absl::ascii_isalpha) -
+                 text.begin());
+      text.remove_prefix(std::min(part.size() + 1, text.size()));
+      if (digits) {
+        numbers.push_back(part);
+        continue;
+      }
+      const std::optional<Keyword> keyword = FindKeyword(part);
+      if (!keyword || keyword->kind != Keyword::Kind::kMonth) return BadSyntax();
+      RETURN_IF_ERROR(Set(kMonth, keyword->value));
+      month_is_named = true;
+    }
+    for (const absl::string_view number : numbers) {
+      RETURN_IF_ERROR(ReadDatePart(number, month_is_named));
+    }
+    // PostgreSQL refuses a time or a weekday before such a date, but their meaning is clear.
+    return Has(kDate) ? absl::OkStatus() : BadSyntax();
+  }
+
+  absl::Status ReadNumber(absl::string_view text) {
+    const size_t point = text.find('.');
+    if (point != text.npos) {
+      if (time_only() ? MayBeDateOfTime(false) : !HasAny(kDate)) return ReadDate(text);
+      if (point > 2) return ReadPacked(text);
+    }
+    if (time_only() || (text.size() >= 6 && !(HasAny(kDate) && HasAny(kTime)))) {
+      return ReadPacked(text);
+    }
+    return ReadDatePart(text, month_is_named_);
+  }
+
+  // The fields seen so far decide what a number means. A short first number is the month.
+  absl::Status ReadDatePart(absl::string_view text, bool month_is_named) {
+    absl::string_view rest = text;
+    ASSIGN_OR_RETURN(const int64_t value, TakeInteger(&rest));
+    if (rest == text) return BadSyntax();
+    RETURN_IF_ERROR(SetFraction(rest));
+    const unsigned known = seen_ & kDate;
+    const bool is_long = text.size() > 2;
+    if (known == kDate) return ReadPacked(text);
+    if (known == kYear && text.size() == 3 && value >= 1 && value <= 366) {
+      day_of_year_ = value;
+      return Mark(kMonth | kDay);
+    }
+    if (known == (kMonth | kDay) ||
+        (is_long && (known == 0 || (known == kMonth && month_is_named)))) {
+      short_year_ = !is_long;
+      return Set(kYear, value);
+    }
+    if (known == (kYear | kDay)) return BadSyntax();
+    return Set(Has(kMonth) ? kDay : kMonth, value);
+  }
+
+  // Digits without separators: 20240131, 040506.7, 0405.
+  absl::Status ReadPacked(absl::string_view text) {
+    const absl::string_view digits = text.substr(0, text.find('.'));
+    if (!std::ranges::all_of(digits, absl::ascii_isdigit)) return BadSyntax();
+    RETURN_IF_ERROR(SetFraction(text.substr(digits.size())));
+    const auto pair_at = [&](size_t at) { return (digits[at] - '0') * 10 + digits[at + 1] - '0'; };
+    if (!time_only() && !Has(kDate) && digits == text && digits.size() >= 6) {
+      absl::string_view year = digits.substr(0, digits.size() - 4);
+      short_year_ = year.size() == 2;
+      date_ = {.month = pair_at(year.size()), .day = pair_at(year.size() + 2)};
+      ASSIGN_OR_RETURN(date_.year, TakeInteger(&year));
+      return Mark(kDate);
+    }
+    if (digits.size() != 4 && digits.size() != 6) return BadSyntax();
+    time_ = {pair_at(0), pair_at(2), digits.size() == 6 ? pair_at(4) : 0, time_.microsecond};
+    return Mark(kTime);
+  }
+
+  absl::Status ReadJulian(absl::string_view text) {
+    ASSIGN_OR_RETURN(const int64_t day, TakeInteger(&text));
+    is_julian_ = true;
+    RETURN_IF_ERROR(SetDay(day - kJulianDay));
+    if (text.empty()) return absl::OkStatus();
+    if (text[0] == '-') {
+      RETURN_IF_ERROR(ReadOffset(text));
+      return SetTime(0);
+    }
+    ASSIGN_OR_RETURN(const double fraction, ParseFraction(text));
+    return SetTime(static_cast<int64_t>(fraction * kPerDay));
+  }
+
+  // y2001m02d04h05mm06s07, t040506
+  absl::Status ReadLabelled(absl::string_view text, absl::string_view label) {
+    if (label == "t") return ReadPacked(text);
+    ASSIGN_OR_RETURN(const int64_t value, TakeInteger(&text));
+    if (!text.empty() && label != "s") return BadSyntax();
+    RETURN_IF_ERROR(SetFraction(text));
+    if (label == "y") return Set(kYear, value);
+    if (label == "d") return Set(kDay, value);
+    if (label == "h") return Set(kHour, value);
+    if (label == "s") return Set(kSecond, value);
+    return Set(label == "mm" || Has(kMonth | kHour) ? kMinute : kMonth, value);
+  }
+
+  // --- Zones and words ---
+
+  // "+01", "-03:30", "+0530": east of UTC.
+  absl::Status ReadOffset(absl::string_view text) {
+    absl::string_view rest = text.substr(1);
+    const auto take = [&] { return TakeInteger(&rest).value_or(-1); };
+    int64_t hours = take(), minutes = 0, seconds = 0;
+    if (absl::ConsumePrefix(&rest, ":")) {
+      minutes = take();
+      if (absl::ConsumePrefix(&rest, ":")) seconds = take();
+    } else if (rest.empty() && text.size() > 3) {
+      minutes = hours % 100;
+      hours /= 100;
+    }
+    if (std::min({hours, minutes, seconds}) < 0 || hours > 15 || minutes > 59 || seconds > 59) {
+      return SqlError(sqlstate::kZoneOverflow,
+                      absl::StrCat("time zone displacement out of range: \"", text_, "\""));
+    }
+    offset_ = (hours * 3600 + minutes * 60 + seconds) * (text[0] == '-' ? -1 : 1);
+    return rest.empty() ? Mark(kZone) : BadSyntax();
+  }
+
+  absl::Status ReadZoneName(absl::string_view name) {
+    ASSIGN_OR_RETURN(zone_, TimeZone::Find(name));
+    zone_is_named_ = true;
+    return Mark(kZone);
+  }
+
+  absl::Status ReadWord(absl::string_view word) {
+    if (const std::optional<Keyword> keyword = FindKeyword(word))
+      return ReadKeyword(*keyword, word);
+    if (std::optional<TimeZone> zone = TimeZone::OfAbbreviation(word)) {
+      zone_ = *std::move(zone);
+      if (zone_.IsFixed()) offset_ = zone_.OffsetAt(0);
+      return Mark(kZone);
+    }
+    return ReadZoneName(word).ok() ? absl::OkStatus() : BadSyntax();
+  }
+
+  absl::Status ReadKeyword(Keyword keyword, absl::string_view word) {
+    switch (keyword.kind) {
+      case Keyword::Kind::kMonth:
+        if (time_only()) return BadSyntax();
+        if (std::exchange(month_is_named_, true) || !Has(kMonth) || date_.month < 1 ||
+            date_.month > 31) {
+          return Set(kMonth, keyword.value);
+        }
+        // In "8 January" the number was not the month after all.
+        return Set(kDay, std::exchange(date_.month, keyword.value));
+      case Keyword::Kind::kWeekday:
+        return time_only() ? BadSyntax() : Mark(kWeekday);
+      case Keyword::Kind::kHalfOfDay:
+        afternoon_ = keyword.value == 1;
+        return Mark(kHalfOfDay);
+      case Keyword::Kind::kEra:
+        is_bc_ = keyword.value == 1;
+        return Mark(kEra);
+      case Keyword::Kind::kRelativeDay:
+        return time_only() ? BadSyntax()
+                           : SetDay(DayOf(now_ + now_offset() * kPerSecond) + keyword.value);
+      case Keyword::Kind::kSpecial:
+        return ReadSpecial(word);
+      case Keyword::Kind::kLabel:
+        label_ = word;
+        return word != "t" || MayPrecedeTime() ? absl::OkStatus() : BadSyntax();
+      case Keyword::Kind::kDaylight:
+        if (offset_) *offset_ += 3600;
+        return Mark(kDaylight);
+      case Keyword::Kind::kNoise:
+        break;
+    }
+    return absl::OkStatus();
+  }
+
+  bool MayPrecedeTime() const {
+    return (time_only() || Has(kDate)) && index_ + 1 < tokens_.size() &&
+           absl::ascii_isdigit(tokens_[index_ + 1].text[0]);
+  }
+  int now_offset() const { return session_zone_.OffsetAt(now_); }
+
+  absl::Status ReadSpecial(absl::string_view word) {
+    if (word == "allballs") {
+      offset_ = 0;
+      RETURN_IF_ERROR(SetTime(0));
+      return Mark(kZone);
+    }
+    if (word == "now") {
+      const int64_t local = now_ + now_offset() * kPerSecond;
+      RETURN_IF_ERROR(SetTime(TimeOfDayOf(local)));
+      if (time_only()) return absl::OkStatus();
+      offset_ = now_offset();
+      RETURN_IF_ERROR(SetDay(DayOf(local)));
+      return Mark(kZone);
+    }
+    constexpr int64_t kUnixEpoch = -kUnixEpochSeconds * kPerSecond;
+    if (word == "epoch") {
+      special_ = type_ == TypeId::kDate ? DayOf(kUnixEpoch) : kUnixEpoch;
+    } else {
+      special_ = word == "infinity" ? kInfiniteFuture : kInfinitePast;
+    }
+    return time_only() ? BadSyntax() : Mark(kSpecial);
+  }
+
+  // --- The result ---
+
+  absl::Status CompleteDate() {
+    if (Has(kYear) && !is_julian_) {
+      if (short_year_ && !is_bc_) date_.year += date_.year < 70 ? 2000 : 1900;
+      if (date_.year <= 0) return FieldOverflow();
+      if (is_bc_) date_.year = 1 - date_.year;
+    }
+    if (day_of_year_) date_ = CivilOf(DaysOf({.year = date_.year}) + *day_of_year_ - 1);
+    if (date_.month < 1 || date_.month > 12 || date_.day < 1 || date_.day > 31) {
+      ErrorReport report = OverflowReport();
+      report.hint = "Perhaps you need a different \"datestyle\" setting.";
+      return SqlError(std::move(report));
+    }
+    if (Has(kDate) && date_.day > DaysInMonth(date_.year, date_.month)) return FieldOverflow();
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<int64_t> FinishTime() const {
+    const bool needs_date = HasAny(kDate) || (zone_is_named_ && !zone_.IsFixed());
+    if (!Has(kTime) || (needs_date && !Has(kDate))) return BadSyntax();
+    return Microseconds();
+  }
+
+  absl::StatusOr<int64_t> FinishDateOrTimestamp() const {
+    if (!Has(kDate)) return BadSyntax();
+    const int64_t day = DaysOf(date_);
+    if (type_ == TypeId::kDate) {
+      if (IsDate(day)) return day;
+    } else if (__int128 moment = static_cast<__int128>(day) * kPerDay + Microseconds();
+               moment == static_cast<int64_t>(moment)) {
+      if (type_ == TypeId::kTimestamptz) {
+        moment -=
+            (offset_ ? *offset_ : zone_.OffsetOfLocal(static_cast<int64_t>(moment))) * kPerSecond;
+      }
+      const auto result = static_cast<int64_t>(moment);
+      if (result == moment && IsTimestamp(result)) return result;
+    }
     return SqlError(sqlstate::kDatetimeOverflow,
-                    absl::StrCat("date/time field value out of range: \"", text_, "\""));
-  }
-  absl::Status OutOfTypesRange() const {
-    return SqlError(sqlstate::kDatetimeOverflow,
-                    absl::StrCat(type_.id == TypeId::kDate ? "date" : "timestamp",
-                                 " out of range: \"", text_, "\""));
+                    absl::StrCat(type_ == TypeId::kDate ? "date" : "timestamp", " out of range: \"",
+                                 text_, "\""));
   }
 
-  // Of digits, or of letters.
-  absl::string_view TakeRun(bool (*belongs)(char)) {
-    const size_t end = std::find_if_not(rest_.begin(), rest_.end(), belongs) - rest_.begin();
-    const absl::string_view run = rest_.substr(0, end);
-    rest_.remove_prefix(end);
-    return run;
-  }
-  absl::StatusOr<int> ReadPart() {
-    const absl::string_view digits = TakeRun(IsDigit);
-    int value = 0;
-    if (digits.empty()) return Invalid();
-    if (!absl::SimpleAtoi(digits, &value)) return OutOfRange();
-    return value;
-  }
-  // ".25" in microseconds, if it is there.
-  int64_t ReadFraction() {
-    if (!absl::StartsWith(rest_, ".")) return 0;
-    const size_t end = std::find_if_not(rest_.begin() + 1, rest_.end(), IsDigit) - rest_.begin();
-    double value = 0;
-    if (end > 1 && !absl::SimpleAtod(rest_.substr(0, end), &value)) value = 0;
-    rest_.remove_prefix(end);
-    return static_cast<int64_t>(std::rint(value * kPerSecond));
-  }
-
-  absl::Status ReadNumber();
-  absl::Status ReadWord();
-  absl::Status ReadOffset();
-  absl::Status ReadZone();
-  absl::Status ReadTime(int hour);
-  absl::Status ReadDateBehind(absl::string_view first);
-  absl::Status ReadPackedDigits(absl::string_view digits);
-  absl::Status SetTime(int64_t hour, int64_t minute, int64_t second, int64_t microsecond);
-  absl::Status SetHalfOfDay(bool afternoon);
-  absl::Status SetDate(absl::string_view year, int month, absl::string_view day);
-  bool SetSpecial(absl::string_view word);
-
-  absl::StatusOr<int64_t> Finish();
-  absl::StatusOr<int64_t> Day();
-
-  const Type& type_;
+  const TypeId type_;
   const absl::string_view text_;
-  absl::string_view rest_;
   TimeZone zone_;
+  const TimeZone session_zone_ = zone_;
   const int64_t now_;
+  std::vector<Token> tokens_;
+  size_t index_ = 0;
 
-  // What has been read.
-  std::optional<CivilDate> date_;
-  std::optional<int64_t> time_;
-  std::optional<int> offset_;
-  std::optional<int64_t> moment_;  // now, epoch, infinity: as the type holds it.
-  // "8 January 1999": a month's name, and the numbers around it in their order.
-  int month_ = 0;
-  std::vector<absl::string_view> numbers_;
+  unsigned seen_ = 0;
+  absl::string_view label_;  // A word that says what the next number is.
+  CivilDate date_;
+  Clock time_;
+  std::optional<int64_t> day_of_year_;
+  std::optional<int64_t> offset_;
+  std::optional<int64_t> special_;  // The epoch or an infinity, as the type holds it.
+  bool month_is_named_ = false;
+  bool zone_is_named_ = false;
   bool short_year_ = false;
+  bool is_julian_ = false;
   bool is_bc_ = false;
+  bool afternoon_ = false;
 };
 
-absl::Status MomentReader::SetTime(int64_t hour, int64_t minute, int64_t second,
-                                   int64_t microsecond) {
-  if (time_) return Invalid();
-  time_ = hour * kPerHour + minute * kPerMinute + second * kPerSecond + microsecond;
-  if (minute > 59 || second > 60 || *time_ > kPerDay) return OutOfRange();
-  return absl::OkStatus();
-}
-
-absl::Status MomentReader::SetHalfOfDay(bool afternoon) {
-  if (!time_) return Invalid();
-  const int64_t hour = *time_ / kPerHour;
-  if (hour > 12) return OutOfRange();
-  if (afternoon && hour != 12) *time_ += 12 * kPerHour;
-  if (!afternoon && hour == 12) *time_ -= 12 * kPerHour;
-  return absl::OkStatus();
-}
-
-absl::Status MomentReader::SetDate(absl::string_view year, int month, absl::string_view day) {
-  CivilDate date;
-  date.month = month;
-  if (date_ || !absl::SimpleAtoi(year, &date.year) || !absl::SimpleAtoi(day, &date.day)) {
-    return Invalid();
-  }
-  short_year_ = year.size() <= 2;
-  date_ = date;
-  return absl::OkStatus();
-}
-
-// Behind the hour and its colon.
-absl::Status MomentReader::ReadTime(int hour) {
-  ASSIGN_OR_RETURN(const int minute, ReadPart());
-  int second = 0;
-  if (absl::ConsumePrefix(&rest_, ":")) {
-    ASSIGN_OR_RETURN(second, ReadPart());
-  } else if (absl::StartsWith(rest_, ".")) {
-    return SetTime(0, hour, minute, ReadFraction());  // 12:34.5 are minutes and seconds.
-  }
-  return SetTime(hour, minute, second, ReadFraction());
-}
-
-// 2024-01-31, 1/31/2024, 31-Jan-2024: `first` has been read, a delimiter follows.
-absl::Status MomentReader::ReadDateBehind(absl::string_view first) {
-  const char delimiter = rest_[0];
-  const auto take_part = [&] {
-    rest_.remove_prefix(1);
-    return TakeRun(!rest_.empty() && IsLetter(rest_[0]) ? IsLetter : IsDigit);
-  };
-  const absl::string_view second = take_part();
-  if (rest_.empty() || rest_[0] != delimiter) return Invalid();
-  const absl::string_view third = take_part();
-  if (second.empty() || third.empty()) return Invalid();
-  const bool year_first = first.size() > 2 && IsDigit(first[0]);
-  if (IsLetter(first[0])) return SetDate(third, FindName(kMonths, first), second);
-  if (IsLetter(second[0])) {
-    const int month = FindName(kMonths, second);
-    if (month == 0) return Invalid();
-    return year_first ? SetDate(first, month, third) : SetDate(third, month, first);
-  }
-  int month = 0;
-  if (!absl::SimpleAtoi(year_first ? second : first, &month)) return Invalid();
-  return year_first ? SetDate(first, month, third) : SetDate(third, month, second);
-}
-
-// 20240131 and 040506.
-absl::Status MomentReader::ReadPackedDigits(absl::string_view digits) {
-  const auto number_at = [&](size_t at) {
-    return (digits[at] - '0') * 10 + (digits[at + 1] - '0');
-  };
-  const bool is_time = type_.id == TypeId::kTime || date_;
-  if (is_time && !time_ && (digits.size() == 6 || digits.size() == 4)) {
-    const int second = digits.size() == 6 ? number_at(4) : 0;
-    return SetTime(number_at(0), number_at(2), second, ReadFraction());
-  }
-  if (!date_ && month_ == 0 && (digits.size() == 8 || digits.size() == 6)) {
-    const size_t month = digits.size() - 4;
-    return SetDate(digits.substr(0, month), number_at(month), digits.substr(month + 2));
-  }
-  if (date_ || numbers_.size() == 2) return Invalid();
-  numbers_.push_back(digits);
-  return absl::OkStatus();
-}
-
-absl::Status MomentReader::ReadNumber() {
-  const absl::string_view digits = TakeRun(IsDigit);
-  const char next = rest_.empty() ? ' ' : rest_[0];
-  if (next == ':') {
-    rest_.remove_prefix(1);
-    int hour = 0;
-    if (!absl::SimpleAtoi(digits, &hour)) return OutOfRange();
-    return ReadTime(hour);
-  }
-  const bool is_dotted = next == '.' && absl::StrContains(rest_.substr(1), '.');
-  if (!date_ && month_ == 0 && (next == '-' || next == '/' || is_dotted)) {
-    return ReadDateBehind(digits);
-  }
-  return ReadPackedDigits(digits);
-}
-
-// "+01", "-03:30", "+0530": east of UTC.
-absl::Status MomentReader::ReadOffset() {
-  if (offset_) return Invalid();
-  const bool west = rest_[0] == '-';
-  rest_.remove_prefix(1);
-  const size_t digits = std::find_if_not(rest_.begin(), rest_.end(), IsDigit) - rest_.begin();
-  ASSIGN_OR_RETURN(int hours, ReadPart());
-  int minutes = 0, seconds = 0;
-  if (digits > 2) {
-    minutes = hours % 100;
-    hours /= 100;
-  } else if (absl::ConsumePrefix(&rest_, ":")) {
-    ASSIGN_OR_RETURN(minutes, ReadPart());
-    if (absl::ConsumePrefix(&rest_, ":")) {
-      ASSIGN_OR_RETURN(seconds, ReadPart());
-    }
-  }
-  if (hours > 15 || minutes > 59 || seconds > 59) {
-    return SqlError(sqlstate::kZoneOverflow,
-                    absl::StrCat("time zone displacement out of range: \"", text_, "\""));
-  }
-  const int size = hours * 3600 + minutes * 60 + seconds;
-  offset_ = west ? -size : size;
-  return absl::OkStatus();
-}
-
-absl::Status MomentReader::ReadZone() {
-  const size_t end = std::min(rest_.find_first_of(" \t,"), rest_.size());
-  const absl::string_view name = rest_.substr(0, end);
-  if (offset_) return Invalid();
-  rest_.remove_prefix(end);
-  if (const std::optional<int> offset = OffsetOfAbbreviation(name)) {
-    offset_ = offset;
-    return absl::OkStatus();
-  }
-  absl::StatusOr<TimeZone> zone = TimeZone::Find(name);
-  if (!zone.ok()) return absl::StrContains(name, '/') ? zone.status() : Invalid();
-  zone_ = *std::move(zone);
-  return absl::OkStatus();
-}
-
-bool MomentReader::SetSpecial(absl::string_view word) {
-  const int64_t today = DayOf(ToLocal(now_, zone_));
-  const auto set_day = [&](int64_t day) {
-    date_ = CivilOf(day);
-    short_year_ = false;
-    return true;
-  };
-  if (absl::EqualsIgnoreCase(word, "now")) {
-    set_day(today);
-    time_ = TimeOfDayOf(ToLocal(now_, zone_));
-    // Where clocks are set back this hour comes twice.
-    if (type_.id == TypeId::kTimestamptz) moment_ = now_;
-    return true;
-  }
-  if (absl::EqualsIgnoreCase(word, "allballs")) {
-    time_ = 0;
-    offset_ = 0;
-    return true;
-  }
-  if (type_.id == TypeId::kTime) return false;
-  if (absl::EqualsIgnoreCase(word, "today")) return set_day(today);
-  if (absl::EqualsIgnoreCase(word, "tomorrow")) return set_day(today + 1);
-  if (absl::EqualsIgnoreCase(word, "yesterday")) return set_day(today - 1);
-  if (absl::EqualsIgnoreCase(word, "epoch")) {
-    offset_ = 0;
-    return set_day(-kUnixEpochSeconds / 86'400);
-  }
-  if (absl::EqualsIgnoreCase(word, "infinity")) {
-    moment_ = kInfiniteFuture;
-    return true;
-  }
-  return false;
-}
-
-absl::Status MomentReader::ReadWord() {
-  const absl::string_view from = rest_;
-  const absl::string_view word = TakeRun(IsLetter);
-  const char next = rest_.empty() ? ' ' : rest_[0];
-  if (absl::EqualsIgnoreCase(word, "t") && IsDigit(next) && date_) return absl::OkStatus();
-  if (absl::EqualsIgnoreCase(word, "j") && IsDigit(next) && !date_) {
-    ASSIGN_OR_RETURN(const int julian, ReadPart());
-    date_ = CivilOf(julian - kJulianDay);
-    return absl::OkStatus();
-  }
-  if (const int month = FindName(kMonths, word); month != 0 && !date_ && month_ == 0) {
-    if (absl::StrContains("-/.", next)) return ReadDateBehind(word);
-    month_ = month;
-    return absl::OkStatus();
-  }
-  if (FindName(kWeekdays, word) != 0 || SetSpecial(word)) return absl::OkStatus();
-  if (absl::EqualsIgnoreCase(word, "am")) return SetHalfOfDay(false);
-  if (absl::EqualsIgnoreCase(word, "pm")) return SetHalfOfDay(true);
-  if (absl::EqualsIgnoreCase(word, "ad")) return absl::OkStatus();
-  if (absl::EqualsIgnoreCase(word, "bc")) {
-    is_bc_ = true;
-    return absl::OkStatus();
-  }
-  rest_ = from;
-  return ReadZone();
-}
-
-absl::StatusOr<int64_t> MomentReader::Day() {
-  if (month_ != 0) {
-    if (numbers_.size() != 2) return Invalid();
-    const bool year_first = numbers_[0].size() > 2;
-    RETURN_IF_ERROR(SetDate(numbers_[year_first ? 0 : 1], month_, numbers_[year_first ? 1 : 0]));
-  } else if (!numbers_.empty() || !date_) {
-    return Invalid();
-  }
-  CivilDate date = *date_;
-  if (is_bc_) {
-    if (date.year <= 0) return OutOfRange();
-    date.year = 1 - date.year;
-  } else if (short_year_) {
-    date.year += date.year < 70 ? 2000 : 1900;
-  } else if (date.year == 0 && IsDigit(text_[0])) {
-    return OutOfRange();
-  }
-  if (date.month < 1 || date.month > 12 || date.day < 1 || date.day > 31) {
-    ErrorReport report = ReportOf(OutOfRange());
-    report.hint = "Perhaps you need a different \"datestyle\" setting.";
-    return SqlError(std::move(report));
-  }
-  constexpr int64_t kYearMax = 6'000'000;
-  if (date.year > kYearMax) return OutOfTypesRange();
-  if (date.day > DaysInMonth(date.year, date.month)) return OutOfRange();
-  return DaysOf(date);
-}
-
-absl::StatusOr<int64_t> MomentReader::Finish() {
-  if (moment_) return *moment_;
-  if (type_.id == TypeId::kTime) return time_ ? absl::StatusOr<int64_t>(*time_) : Invalid();
-  ASSIGN_OR_RETURN(const int64_t day, Day());
-  if (type_.id == TypeId::kDate)
-    return IsDate(day) ? absl::StatusOr<int64_t>(day) : OutOfTypesRange();
-  const absl::StatusOr<int64_t> midnight = TimestampOfDate(day);
-  if (!midnight.ok()) return OutOfTypesRange();
-  int64_t timestamp = *midnight + time_.value_or(0);
-  if (type_.id == TypeId::kTimestamptz) {
-    timestamp -= (offset_ ? *offset_ : zone_.OffsetOfLocal(timestamp)) * kPerSecond;
-  }
-  return IsTimestamp(timestamp) ? absl::StatusOr<int64_t>(timestamp) : OutOfTypesRange();
-}
-
 }  // namespace
+}  // namespace datetime
 
 absl::StatusOr<int64_t> ParseMoment(const Type& type, absl::string_view text,
                                     const FormatOptions& options) {
-  return MomentReader(type, text, options).Read();
+  datetime::MomentReader reader(type.id, text, options);
+  absl::StatusOr<int64_t> moment = reader.Read();
+  if (moment.ok()) return moment;
+  if (moment.status() == datetime::FieldOverflow()) return SqlError(reader.OverflowReport());
+  if (moment.status() != datetime::BadSyntax()) return moment;
+  // PostgreSQL leaves "without time zone" out here.
+  const absl::string_view name =
+      type.id == TypeId::kTimestamptz ? "timestamp with time zone" : ShortTypeName(type.id);
+  return SqlError(sqlstate::kInvalidDatetime,
+                  absl::StrCat("invalid input syntax for type ", name, ": \"", text, "\""));
 }
 
 }  // namespace sql

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/array_text.h"
@@ -48,9 +49,23 @@ void AppendRegistered(const Type& type, int64_t oid, const FormatOptions& option
   }
 }
 
+// A "char" is one byte. Beyond ASCII its text is an octal escape, which keeps the text valid UTF-8.
+std::string ParseChar(absl::string_view text) {
+  if (text.size() != 4 || text[0] != '\\' || text.find_first_not_of("01234567", 1) != text.npos) {
+    return std::string(text.substr(0, 1));
+  }
+  const auto byte = static_cast<char>((text[1] - '0') * 64 + (text[2] - '0') * 8 + (text[3] - '0'));
+  return byte == '\0' ? std::string() : std::string(1, byte);
+}
+
+std::string CharText(const std::string& value) {
+  const auto byte = static_cast<uint8_t>(value[0]);
+  return byte < 0x80 ? value : absl::StrFormat("\\%03o", byte);
+}
+
 absl::StatusOr<Datum> StringFromText(const Type& type, absl::string_view text) {
   RETURN_IF_ERROR(CheckText(text));
-  if (type.id == TypeId::kChar) return Datum(std::string(text.substr(0, 1)));
+  if (type.id == TypeId::kChar) return Datum(ParseChar(text));
   if (type.id == TypeId::kName && text.size() > kNameBytes) {
     // Never within a character.
     size_t end = kNameBytes;
@@ -86,9 +101,11 @@ void AppendText(const Type& type, const Datum& value, const FormatOptions& optio
     case TypeId::kVarchar:
     case TypeId::kBpchar:
     case TypeId::kName:
-    case TypeId::kChar:
     case TypeId::kJsonb:
       out->append(value.text());
+      break;
+    case TypeId::kChar:
+      out->append(CharText(value.text()));
       break;
     case TypeId::kBytea:
       AppendBytea(value.text(), options.bytea_escape, out);

@@ -1,308 +1,279 @@
-// ParseInterval() of interval.h.
+// ParseInterval() of interval.h: the forms of PostgreSQL's manual, section 8.5.4.
 #include <algorithm>
+#include <array>
 #include <cmath>
-#include <limits>
 #include <optional>
+#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/charconv.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/types/calendar.h"
+#include "sql/types/datetime_tokens.h"
 #include "sql/types/error.h"
 #include "sql/types/interval.h"
 #include "sql/types/modifier.h"
 #include "sql/types/time_field.h"
 
 namespace sql {
+namespace datetime {
 namespace {
 
-bool IsDigit(char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); }
-bool IsLetter(char c) { return absl::ascii_isalpha(static_cast<unsigned char>(c)); }
-
-// "-1.5" is -1 and -0.5.
-struct Number {
-  bool negative = false;
+// -1.5 is -1 and -0.5.
+struct Quantity {
   int64_t whole = 0;
   double fraction = 0;
 };
 
-class IntervalReader {
+// Sums quantities of units. A fraction spills into the next smaller part of the interval.
+class IntervalSum {
  public:
-  IntervalReader(const Type& type, absl::string_view text)
-      : fields_(IntervalFields(type)), text_(text), rest_(absl::StripAsciiWhitespace(text)) {}
-
-  absl::StatusOr<Interval> Read() {
-    if (rest_.empty()) return Invalid();
-    if (absl::ConsumePrefix(&rest_, "P")) {
-      RETURN_IF_ERROR(ReadIso());
-    } else {
-      RETURN_IF_ERROR(ReadVerbose());
+  absl::Status Add(TimeField unit, Quantity quantity) {
+    switch (unit) {
+      case TimeField::kMicrosecond:
+        return AddTime(quantity, 1);
+      case TimeField::kMillisecond:
+        return AddTime(quantity, 1000);
+      case TimeField::kSecond:
+        return AddTime(quantity, kPerSecond);
+      case TimeField::kMinute:
+        return AddTime(quantity, kPerMinute);
+      case TimeField::kHour:
+        return AddTime(quantity, kPerHour);
+      case TimeField::kDay:
+        return AddDays(quantity, 1);
+      case TimeField::kWeek:
+        return AddDays(quantity, 7);
+      case TimeField::kMonth:
+        RETURN_IF_ERROR(Increase(&months_, quantity.whole, 1));
+        return AddDays({.fraction = quantity.fraction}, 30);
+      case TimeField::kYear:
+        return AddYears(quantity, 1);
+      case TimeField::kDecade:
+        return AddYears(quantity, 10);
+      case TimeField::kCentury:
+        return AddYears(quantity, 100);
+      case TimeField::kMillennium:
+        return AddYears(quantity, 1000);
+      default:
+        return BadSyntax();
     }
-    if (std::abs(months_) > kPartMax) {
+  }
+
+  absl::StatusOr<Interval> Finish(int sign) const {
+    if (sign < 0 &&
+        (std::min({years_, months_, days_}) == INT32_MIN || microseconds_ == INT64_MIN)) {
+      return FieldOverflow();
+    }
+    Interval result{.days = sign * days_, .microseconds = sign * microseconds_};
+    if (!Increase(&result.months, int64_t{years_} * 12 + months_, sign).ok()) {
       return SqlError(sqlstate::kDatetimeOverflow, "interval out of range");
     }
-    if (std::abs(days_) > kPartMax || std::abs(microseconds_) > kTimeMax) return TooLarge();
-    const int sign = ago_ ? -1 : 1;
-    return Interval{.months = static_cast<int32_t>(sign * months_),
-                    .days = static_cast<int32_t>(sign * days_),
-                    .microseconds = static_cast<int64_t>(sign * microseconds_)};
+    return result;
   }
 
  private:
-  static constexpr long double kPartMax = std::numeric_limits<int32_t>::max();
-  static constexpr long double kTimeMax = std::numeric_limits<int64_t>::max();
-
-  absl::Status Invalid() const {
-    return SqlError(sqlstate::kInvalidDatetime,
-                    absl::StrCat("invalid input syntax for type interval: \"", text_, "\""));
-  }
-  absl::Status TooLarge() const {
-    return SqlError(sqlstate::kIntervalOverflow,
-                    absl::StrCat("interval field value out of range: \"", text_, "\""));
-  }
-
-  void SkipBlanks() {
-    rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\n\r\f\v,"), rest_.size()));
-  }
-
-  absl::StatusOr<int64_t> ReadDigits() {
-    const size_t end = std::find_if_not(rest_.begin(), rest_.end(), IsDigit) - rest_.begin();
-    if (end == 0) return Invalid();
-    int64_t value = 0;
-    if (!absl::SimpleAtoi(rest_.substr(0, end), &value)) return TooLarge();
-    rest_.remove_prefix(end);
-    return value;
-  }
-
-  // ".25", if it is there.
-  double ReadFraction() {
-    if (!absl::StartsWith(rest_, ".")) return 0;
-    const size_t end = std::find_if_not(rest_.begin() + 1, rest_.end(), IsDigit) - rest_.begin();
-    double value = 0;
-    if (end > 1 && !absl::SimpleAtod(rest_.substr(0, end), &value)) value = 0;
-    rest_.remove_prefix(end);
-    return value;
-  }
-
-  absl::StatusOr<Number> ReadNumber() {
-    Number number;
-    number.negative = absl::ConsumePrefix(&rest_, "-");
-    if (!number.negative) absl::ConsumePrefix(&rest_, "+");
-    SkipBlanks();
-    if (!absl::StartsWith(rest_, ".")) {
-      ASSIGN_OR_RETURN(number.whole, ReadDigits());
+  template <typename Integer>
+  static absl::Status Increase(Integer* sum, int64_t count, int64_t factor) {
+    Integer product = 0;
+    if (__builtin_mul_overflow(count, factor, &product) ||
+        __builtin_add_overflow(*sum, product, sum)) {
+      return FieldOverflow();
     }
-    number.fraction = ReadFraction();
-    if (number.negative) {
-      number.whole = -number.whole;
-      number.fraction = -number.fraction;
-    }
-    return number;
-  }
-
-  absl::Status ReadVerbose();
-  absl::Status ReadUnit(const Number& number);
-  // Behind the colon of 4:05:06.
-  absl::Status ReadClock(const Number& first);
-  absl::Status ReadIso();
-
-  absl::Status Once(TimeField field) {
-    const uint32_t bit = 1u << static_cast<int>(field);
-    if ((seen_ & bit) != 0) return Invalid();
-    seen_ |= bit;
     return absl::OkStatus();
   }
-  absl::Status AddUnit(TimeField unit, const Number& number);
-  void AddDays(double days) {
-    days_ += std::trunc(days);
-    microseconds_ += std::rint((days - std::trunc(days)) * kPerDay);
+  absl::Status AddTime(Quantity quantity, int64_t length) {
+    RETURN_IF_ERROR(Increase(&microseconds_, quantity.whole, length));
+    double whole = 0;
+    const double rest = std::modf(quantity.fraction * static_cast<double>(length), &whole);
+    return Increase(&microseconds_, std::llrint(whole) + std::llrint(rest), 1);
   }
-  TimeField UnitOfFields() const;
+  absl::Status AddDays(Quantity quantity, int days) {
+    RETURN_IF_ERROR(Increase(&days_, quantity.whole, days));
+    double whole = 0;
+    const double rest = std::modf(quantity.fraction * days, &whole);
+    RETURN_IF_ERROR(Increase(&days_, std::llrint(whole), 1));
+    return AddTime({.fraction = rest}, kPerDay);
+  }
+  absl::Status AddYears(Quantity quantity, int years) {
+    RETURN_IF_ERROR(Increase(&years_, quantity.whole, years));
+    return Increase(&months_, std::llrint(quantity.fraction * years * 12), 1);
+  }
 
-  const int32_t fields_;
-  const absl::string_view text_;
-  absl::string_view rest_;
-  // Long doubles hold each exactly, and more than the range, which is checked at the end.
-  long double months_ = 0, days_ = 0, microseconds_ = 0;
-  uint32_t seen_ = 0;
-  bool ago_ = false;
+  int32_t years_ = 0, months_ = 0, days_ = 0;
+  int64_t microseconds_ = 0;
 };
 
-// The last field that the type names: interval '5' day.
-TimeField IntervalReader::UnitOfFields() const {
-  using namespace interval_fields;
-  if (fields_ == kAll || (fields_ & kSecond) != 0) return TimeField::kSecond;
-  if ((fields_ & kMinute) != 0) return TimeField::kMinute;
-  if ((fields_ & kHour) != 0) return TimeField::kHour;
-  if ((fields_ & kDay) != 0) return TimeField::kDay;
-  if ((fields_ & kMonth) != 0) return TimeField::kMonth;
-  return TimeField::kYear;
+// Reads "1 year 2 days 03:04:05 ago" from right to left, because a unit follows its number.
+class VerboseIntervalReader {
+ public:
+  explicit VerboseIntervalReader(int32_t fields) : fields_(fields), unit_(LastField()) {}
+
+  absl::StatusOr<Interval> Read(absl::string_view text) {
+    ASSIGN_OR_RETURN(std::vector<Token> tokens, Tokenize(text));
+    std::ranges::reverse(tokens);
+    int sign = 1;
+    for (const Token& token : tokens) {
+      if (token.text == "ago") {
+        sign = -1;
+      } else if (token.kind == Token::Kind::kWord) {
+        const std::optional<TimeField> unit = FindTimeField(token.text);
+        if (!unit) return BadSyntax();
+        unit_ = *unit;
+      } else {
+        RETURN_IF_ERROR(absl::StrContains(token.text, ':') ? ReadClock(token.text)
+                                                           : ReadQuantity(token.text));
+      }
+    }
+    if (seen_ == 0) return BadSyntax();
+    return sum_.Finish(sign);
+  }
+
+ private:
+  // The unit of a last number without one: interval '5' day.
+  TimeField LastField() const {
+    if ((fields_ & interval_fields::kSecond) != 0) return TimeField::kSecond;
+    if ((fields_ & interval_fields::kMinute) != 0) return TimeField::kMinute;
+    if ((fields_ & interval_fields::kHour) != 0) return TimeField::kHour;
+    if ((fields_ & interval_fields::kDay) != 0) return TimeField::kDay;
+    if ((fields_ & interval_fields::kMonth) != 0) return TimeField::kMonth;
+    return TimeField::kYear;
+  }
+
+  // Each unit may be given once. A number before hours counts days.
+  absl::Status MarkUnits(TimeField smallest, TimeField largest) {
+    const uint32_t bits = (2u << static_cast<int>(largest)) - (1u << static_cast<int>(smallest));
+    if ((seen_ & bits) != 0) return BadSyntax();
+    seen_ |= bits;
+    if (largest == TimeField::kHour) unit_ = TimeField::kDay;
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadClock(absl::string_view text) {
+    const int sign = absl::ConsumePrefix(&text, "-") ? -1 : 1;
+    ASSIGN_OR_RETURN(const Clock time, ParseClock(text, fields_ == (interval_fields::kMinute |
+                                                                    interval_fields::kSecond)));
+    const int64_t rest = time.minute * kPerMinute + time.second * kPerSecond + time.microsecond;
+    RETURN_IF_ERROR(MarkUnits(TimeField::kMicrosecond, TimeField::kHour));
+    RETURN_IF_ERROR(sum_.Add(TimeField::kHour, {sign * time.hour}));
+    return sum_.Add(TimeField::kMicrosecond, {sign * rest});
+  }
+
+  absl::Status ReadQuantity(absl::string_view text) {
+    const int sign = text[0] == '-' ? -1 : 1;
+    ASSIGN_OR_RETURN(int64_t whole, TakeInteger(&text, INT64_MAX));
+    if (absl::ConsumePrefix(&text, "-")) {  // Years and months: 1-2.
+      ASSIGN_OR_RETURN(const int64_t months, TakeInteger(&text));
+      if (months < 0 || months > 11 || whole != static_cast<int32_t>(whole)) return FieldOverflow();
+      if (!text.empty()) return BadSyntax();
+      whole = whole * 12 + sign * months;
+      unit_ = TimeField::kMonth;
+    }
+    ASSIGN_OR_RETURN(const double fraction, ParseFraction(text));
+    RETURN_IF_ERROR(sum_.Add(unit_, {whole, sign * fraction}));
+    const bool has_subseconds = unit_ == TimeField::kSecond && fraction != 0;
+    return MarkUnits(has_subseconds ? TimeField::kMicrosecond : unit_, unit_);
+  }
+
+  const int32_t fields_;
+  TimeField unit_;
+  uint32_t seen_ = 0;
+  IntervalSum sum_;
+};
+
+// --- ISO 8601: P1Y2M3DT4H5M6S, P0001-02-03T04:05:06 or P00010203T040506 ---
+
+// The part of the text before the T, or after it.
+struct IsoSection {
+  absl::string_view designators;
+  std::array<TimeField, 4> units;
+  absl::string_view separator;
+  size_t packed_digits;
+  TimeField packed_fraction;
+};
+constexpr IsoSection kIsoDate = {
+    "YMDW",
+    {TimeField::kYear, TimeField::kMonth, TimeField::kDay, TimeField::kWeek},
+    "-",
+    8,
+    TimeField::kDay};
+constexpr IsoSection kIsoTime = {"HMS",
+                                 {TimeField::kHour, TimeField::kMinute, TimeField::kSecond},
+                                 ":",
+                                 6,
+                                 TimeField::kMicrosecond};
+
+absl::StatusOr<Quantity> TakeIsoQuantity(absl::string_view* text) {
+  double value = 0, whole = 0;
+  const absl::from_chars_result read = absl::from_chars(text->begin(), text->end(), value);
+  if (read.ec != std::errc() || absl::ascii_isalpha(text->front())) return BadSyntax();
+  if (std::isnan(value) || std::abs(value) > 1e15) return FieldOverflow();
+  text->remove_prefix(read.ptr - text->begin());
+  const double fraction = std::modf(value, &whole);
+  return Quantity{std::llrint(whole), fraction};
 }
 
-absl::Status IntervalReader::AddUnit(TimeField unit, const Number& number) {
-  const auto whole = static_cast<long double>(number.whole);
-  const auto add_time = [&](int64_t length) {
-    microseconds_ += whole * length + std::rint(number.fraction * static_cast<double>(length));
-  };
-  const auto add_years = [&](int years) {
-    months_ += whole * years * 12 + std::rint(number.fraction * years * 12);
-  };
-  switch (unit) {
-    case TimeField::kMicrosecond:
-      add_time(1);
-      break;
-    case TimeField::kMillisecond:
-      add_time(kPerSecond / 1000);
-      break;
-    case TimeField::kSecond:
-      add_time(kPerSecond);
-      break;
-    case TimeField::kMinute:
-      add_time(kPerMinute);
-      break;
-    case TimeField::kHour:
-      add_time(kPerHour);
-      break;
-    case TimeField::kDay:
-      days_ += whole;
-      AddDays(number.fraction);
-      break;
-    case TimeField::kWeek:
-      days_ += whole * 7;
-      AddDays(number.fraction * 7);
-      break;
-    case TimeField::kMonth:
-      months_ += whole;
-      AddDays(number.fraction * 30);
-      break;
-    case TimeField::kYear:
-      add_years(1);
-      break;
-    case TimeField::kDecade:
-      add_years(10);
-      break;
-    case TimeField::kCentury:
-      add_years(100);
-      break;
-    case TimeField::kMillennium:
-      add_years(1000);
-      break;
-    default:
-      return Invalid();
+// Without designators, the position of a number decides its unit.
+absl::Status ReadIsoPositions(absl::string_view text, const IsoSection& section, IntervalSum* sum) {
+  const absl::string_view size = absl::StripPrefix(text, "-");
+  const size_t digits = std::min(size.find_first_not_of("0123456789"), size.size());
+  for (size_t i = 0; i < 3; ++i) {
+    ASSIGN_OR_RETURN(const Quantity quantity, TakeIsoQuantity(&text));
+    if (i == 0 && text.empty() && digits == section.packed_digits) {
+      RETURN_IF_ERROR(sum->Add(section.units[0], {quantity.whole / 10000}));
+      RETURN_IF_ERROR(sum->Add(section.units[1], {quantity.whole / 100 % 100}));
+      RETURN_IF_ERROR(sum->Add(section.units[2], {quantity.whole % 100}));
+      return sum->Add(section.packed_fraction, {.fraction = quantity.fraction});
+    }
+    RETURN_IF_ERROR(sum->Add(section.units[i], quantity));
+    if (text.empty()) return absl::OkStatus();
+    if (!absl::ConsumePrefix(&text, section.separator)) break;
+  }
+  return BadSyntax();
+}
+
+absl::Status ReadIsoSection(absl::string_view text, const IsoSection& section, IntervalSum* sum) {
+  if (!text.empty() && text.find_first_of(section.designators) == text.npos) {
+    return ReadIsoPositions(text, section, sum);
+  }
+  for (; !text.empty(); text.remove_prefix(1)) {
+    ASSIGN_OR_RETURN(const Quantity quantity, TakeIsoQuantity(&text));
+    const size_t index = text.empty() ? text.npos : section.designators.find(text[0]);
+    if (index == text.npos) return BadSyntax();
+    RETURN_IF_ERROR(sum->Add(section.units[index], quantity));
   }
   return absl::OkStatus();
 }
 
-absl::Status IntervalReader::ReadClock(const Number& first) {
-  RETURN_IF_ERROR(Once(TimeField::kHour));
-  ASSIGN_OR_RETURN(int64_t second_part, ReadDigits());
-  int64_t hours = std::abs(first.whole), seconds = 0;
-  const bool has_three = absl::ConsumePrefix(&rest_, ":");
-  if (has_three) {
-    ASSIGN_OR_RETURN(seconds, ReadDigits());
-  }
-  const bool is_minutes = absl::StartsWith(rest_, ".") ||
-                          fields_ == (interval_fields::kMinute | interval_fields::kSecond);
-  if (!has_three && is_minutes) {
-    seconds = std::exchange(second_part, hours);
-    hours = 0;
-  }
-  const double fraction = ReadFraction();
-  if (second_part > 59 || seconds > 60) return TooLarge();
-  const long double size = static_cast<long double>(hours) * kPerHour + second_part * kPerMinute +
-                           seconds * kPerSecond + std::rint(fraction * kPerSecond);
-  microseconds_ += first.negative ? -size : size;
-  return absl::OkStatus();
-}
-
-absl::Status IntervalReader::ReadUnit(const Number& number) {
-  SkipBlanks();
-  const size_t end = std::find_if_not(rest_.begin(), rest_.end(), IsLetter) - rest_.begin();
-  const absl::string_view word = rest_.substr(0, end);
-  if (word.empty() || absl::EqualsIgnoreCase(word, "ago")) {
-    // A bare number before a time counts days, at the end what the type says.
-    const TimeField unit = rest_.empty() || !word.empty() ? UnitOfFields() : TimeField::kDay;
-    if (!rest_.empty() && word.empty() && !absl::StrContains(rest_, ':')) return Invalid();
-    RETURN_IF_ERROR(Once(unit));
-    return AddUnit(unit, number);
-  }
-  const std::optional<TimeField> unit = FindTimeField(word);
-  if (!unit) return Invalid();
-  rest_.remove_prefix(end);
-  RETURN_IF_ERROR(Once(*unit));
-  return AddUnit(*unit, number);
-}
-
-absl::Status IntervalReader::ReadVerbose() {
-  absl::ConsumePrefix(&rest_, "@");
-  for (SkipBlanks(); !rest_.empty(); SkipBlanks()) {
-    if (absl::EqualsIgnoreCase(rest_, "ago") && seen_ != 0) {
-      ago_ = true;
-      return absl::OkStatus();
-    }
-    ASSIGN_OR_RETURN(const Number number, ReadNumber());
-    if (absl::ConsumePrefix(&rest_, ":")) {
-      RETURN_IF_ERROR(ReadClock(number));
-    } else if (rest_.size() > 1 && rest_[0] == '-' && IsDigit(rest_[1])) {
-      // Years and months: 1-2.
-      rest_.remove_prefix(1);
-      ASSIGN_OR_RETURN(const int64_t months, ReadDigits());
-      if (absl::StartsWith(rest_, "-")) return Invalid();  // A date.
-      if (months > 11) return TooLarge();
-      RETURN_IF_ERROR(Once(TimeField::kMonth));
-      months_ += static_cast<long double>(number.whole) * 12 + (number.negative ? -months : months);
-    } else {
-      RETURN_IF_ERROR(ReadUnit(number));
-    }
-  }
-  return seen_ != 0 ? absl::OkStatus() : Invalid();
-}
-
-// ISO 8601: P1Y2M3DT4H5M6S, or P0001-02-03T04:05:06. The P has been read.
-absl::Status IntervalReader::ReadIso() {
-  if (rest_.empty()) return Invalid();
-  constexpr absl::string_view kSeparated = "-:";
-  for (bool in_time = false; !rest_.empty();) {
-    if (!in_time && absl::ConsumePrefix(&rest_, "T")) {
-      in_time = true;
-      if (rest_.empty()) return Invalid();
-      continue;
-    }
-    ASSIGN_OR_RETURN(const Number number, ReadNumber());
-    const char designator = rest_.empty() ? 'T' : rest_[0];
-    if (designator == 'T' || absl::StrContains(kSeparated, designator)) {
-      // Without designators the place says what is counted.
-      constexpr TimeField kDateOrder[] = {TimeField::kYear, TimeField::kMonth, TimeField::kDay};
-      constexpr TimeField kTimeOrder[] = {TimeField::kHour, TimeField::kMinute, TimeField::kSecond};
-      const auto& order = in_time ? kTimeOrder : kDateOrder;
-      const auto* const next = std::find_if(
-          std::begin(order), std::end(order),
-          [&](TimeField unit) { return (seen_ & (1u << static_cast<int>(unit))) == 0; });
-      if (next == std::end(order)) return Invalid();
-      RETURN_IF_ERROR(Once(*next));
-      RETURN_IF_ERROR(AddUnit(*next, number));
-      if (designator != 'T') rest_.remove_prefix(1);
-      continue;
-    }
-    constexpr absl::string_view kDateDesignators = "YMWD", kTimeDesignators = "HMS";
-    constexpr TimeField kDateUnits[] = {TimeField::kYear, TimeField::kMonth, TimeField::kWeek,
-                                        TimeField::kDay};
-    constexpr TimeField kTimeUnits[] = {TimeField::kHour, TimeField::kMinute, TimeField::kSecond};
-    const size_t at = (in_time ? kTimeDesignators : kDateDesignators).find(designator);
-    if (at == absl::string_view::npos) return Invalid();
-    rest_.remove_prefix(1);
-    RETURN_IF_ERROR(AddUnit(in_time ? kTimeUnits[at] : kDateUnits[at], number));
-  }
-  return absl::OkStatus();
+absl::StatusOr<Interval> ReadInterval(const Type& type, absl::string_view text) {
+  if (!absl::ConsumePrefix(&text, "P"))
+    return VerboseIntervalReader(IntervalFields(type)).Read(text);
+  if (text.empty()) return BadSyntax();
+  IntervalSum sum;
+  const size_t t = text.find('T');
+  RETURN_IF_ERROR(ReadIsoSection(text.substr(0, t), kIsoDate, &sum));
+  if (t != text.npos) RETURN_IF_ERROR(ReadIsoSection(text.substr(t + 1), kIsoTime, &sum));
+  return sum.Finish(1);
 }
 
 }  // namespace
+}  // namespace datetime
 
 absl::StatusOr<Interval> ParseInterval(const Type& type, absl::string_view text) {
-  return IntervalReader(type, text).Read();
+  absl::StatusOr<Interval> interval =
+      datetime::ReadInterval(type, absl::StripAsciiWhitespace(text));
+  if (interval.status() == datetime::BadSyntax()) {
+    return SqlError(sqlstate::kInvalidDatetime,
+                    absl::StrCat("invalid input syntax for type interval: \"", text, "\""));
+  }
+  if (interval.status() == datetime::FieldOverflow()) {
+    return SqlError(sqlstate::kIntervalOverflow,
+                    absl::StrCat("interval field value out of range: \"", text, "\""));
+  }
+  return interval;
 }
 
 }  // namespace sql

@@ -85,8 +85,12 @@ constexpr Spelling kSpellings[] = {
 }  // namespace
 
 std::optional<TimeField> FindTimeField(absl::string_view name) {
+  constexpr size_t kSignificant = 10;  // PostgreSQL ignores further letters: "millenniums".
   for (const Spelling& spelling : kSpellings) {
-    if (absl::EqualsIgnoreCase(spelling.name, name)) return spelling.field;
+    if (absl::EqualsIgnoreCase(spelling.name.substr(0, kSignificant),
+                               name.substr(0, kSignificant))) {
+      return spelling.field;
+    }
   }
   return std::nullopt;
 }

@@ -20,8 +20,10 @@ class TimeZone {
   TimeZone();  // UTC
   static TimeZone OfOffset(int seconds_east);
 
-  // "Europe/Berlin" in any case, an abbreviation ("PST"), or an offset by POSIX's rule, which counts to
-  // the west ("+02", "XYZ-1:30"). 22023: `time zone "x" not recognized`.
+  // "PST" or "msk". An abbreviation that has changed means what it meant at the time in question.
+  static std::optional<TimeZone> OfAbbreviation(absl::string_view name);
+  // Tries an abbreviation, then a name such as "Europe/Berlin", then a POSIX rule (posix_zone.h),
+  // each in any case. Fails with 22023.
   static absl::StatusOr<TimeZone> Find(absl::string_view name);
   // What SET TIME ZONE takes: the same without abbreviations, and a bare number of hours to the east.
   static absl::StatusOr<TimeZone> FromSetting(absl::string_view text);
@@ -29,6 +31,8 @@ class TimeZone {
   // As SHOW TIME ZONE has it.
   const std::string& name() const;
 
+  // Whether the offset is the same at all times.
+  bool IsFixed() const;
   int OffsetAt(int64_t timestamptz) const;
   // At a local time. One that is skipped is taken as if the clocks had not been set yet, one that comes
   // twice is the second.
@@ -38,13 +42,11 @@ class TimeZone {
 
  private:
   struct Rules;
+  static std::optional<TimeZone> OfNameOrRule(absl::string_view name);
   explicit TimeZone(std::shared_ptr<const Rules> rules) : rules_(std::move(rules)) {}
 
   std::shared_ptr<const Rules> rules_;
 };
-
-// Of the usual abbreviations ("EST", "cest", "Z"), in any case.
-std::optional<int> OffsetOfAbbreviation(absl::string_view name);
 
 // "+02", "-03:30", "+00:19:32"
 std::string OffsetText(int seconds_east);

@@ -10,4 +10,12 @@ add_isochron_test(
     sql_reader.cc
     text_answers_test.cc
     time_answers_test.cc
+    corner_answers_test.cc
+    limits_test.cc
   LINK sql_expression)
+
+add_test(NAME sql_functions_differential
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/differential/functions_test.py
+                 $<TARGET_FILE:statement_shell> 1 2000)
+set_tests_properties(sql_functions_differential PROPERTIES LABELS sql/expression TIMEOUT 600
+                                                           SKIP_RETURN_CODE 77)
