@@ -14,6 +14,7 @@ add_floor(
     sql_command.cc
     start_command.cc
     truetime_command.cc
+    recover_command.cc
     chart.cc
     command.cc
     commit_wait_measure.cc

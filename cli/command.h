@@ -34,6 +34,7 @@ std::unique_ptr<Command> MakeBenchCommand();
 std::unique_ptr<Command> MakeCheckCommand();
 std::unique_ptr<Command> MakeCommitWaitCommand();
 std::unique_ptr<Command> MakeDemoCommand();
+std::unique_ptr<Command> MakeRecoverCommand();
 std::unique_ptr<Command> MakeShardsCommand();
 std::unique_ptr<Command> MakeSimCommand();
 std::unique_ptr<Command> MakeSqlCommand();

@@ -18,6 +18,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeStartCommand());
   commands.push_back(MakeSqlCommand());
   commands.push_back(MakeShardsCommand());
+  commands.push_back(MakeRecoverCommand());
   commands.push_back(MakeBankCommand());
   commands.push_back(MakeCommitWaitCommand());
   commands.push_back(MakeTrueTimeCommand());

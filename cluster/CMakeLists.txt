@@ -12,8 +12,11 @@ add_floor(
     row_numbers.cc
     shard_directory.cc
     shard_numbers.cc
+    survivor.cc
+    recovery.cc
+    recovery_plan.cc
   PROTOS master.proto records.proto service.proto
-  FLOORS runtime truetime storage paxos txn sql/catalog
+  FLOORS runtime truetime storage paxos txn sql/catalog sql/rows
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 # records.proto uses messages of paxos.
 target_link_libraries(cluster_proto PUBLIC paxos_proto)

@@ -24,6 +24,11 @@ class ClusterFrame {
 
   // Adds a machine to the universe and to the cluster.
   void AddNode(runtime::NodeId id, const simulated::NodeOptions& options);
+  // Crashes a machine for good. Harms that restart machines must not follow.
+  void LoseNode(runtime::NodeId id) {
+    universe_.node(id).Crash();
+    std::erase(nodes_, id);
+  }
   const std::vector<runtime::NodeId>& nodes() const { return nodes_; }
   // The mean delay of a message between any two nodes.
   void SetDistance(runtime::Duration distance);

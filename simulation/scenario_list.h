@@ -24,6 +24,8 @@ void RunRebalanceScenario(simulated::Universe* universe);
 void RunTransactionLiarScenario(simulated::Universe* universe);
 void RunSqlBankScenario(simulated::Universe* universe);
 void RunSqlRebalanceScenario(simulated::Universe* universe);
+void RunSqlReplaceScenario(simulated::Universe* universe);
+void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 

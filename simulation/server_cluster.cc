@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/calls.h"
+#include "runtime/sleep.h"
 #include "simulation/drawn_options.h"
 #include "sql/types/error.h"
 
@@ -23,24 +25,41 @@ constexpr int kReplicas = 3;
 // Clients give a connection up after some seconds, and may meet another one that helps as little.
 constexpr Duration kClientsEnd = 60s;
 constexpr int kMessagesInLine = 100;
+// Well below the ten minutes after which any silent node is replaced.
+constexpr Duration kHealingMax = 240s;
+
+// Runs on a node, and calls `gone` once a second.
+Task<void> ExpectNoAnswer(simulated::Universe* universe, runtime::Network* network, NodeId gone) {
+  while ((co_await runtime::SleepFor(1s)).ok()) {
+    if ((co_await runtime::Call(network, cluster::kHealth, gone, {}, 1s)).ok()) {
+      universe->Fail(absl::StrCat("SH-ADDRESSEE: another node answers for node ", gone.value()));
+    }
+  }
+}
 
 }  // namespace
 
-ServerCluster::ServerCluster(simulated::Universe* universe, Master master) : universe_(*universe) {
+ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copies copies)
+    : universe_(*universe) {
   Random& random = universe_.random();
-  const int nodes = OneOf<int>(&random, {3, 3, 4, 5});
+  const int nodes = copies == Copies::kEverywhere ? kReplicas : OneOf<int>(&random, {3, 3, 4, 5});
   const auto shards = static_cast<int>(random.Uniform(1, 3));
   founding_.plan = cluster::PlanFounding(&random, nodes, shards, kReplicas);
   DrawOptions(master);
-  for (const NodeId id : founding_.plan.nodes) {
-    frame_.AddNode(id, {.program = [this](runtime::World& world) {
-                     return std::make_unique<ServerNode>(&universe_,
-                                                         static_cast<simulated::NodeWorld*>(&world),
-                                                         &founding_, node_options_);
-                   }});
+  if (copies == Copies::kEverywhere) {
+    node_options_.host.log_retained_bytes = paxos::HostOptions().log_retained_bytes;
   }
+  for (const NodeId id : founding_.plan.nodes) AddNode(id);
   const simulated::LinkFaults usual;
   frame_.SetDistance(OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms}));
+}
+
+void ServerCluster::AddNode(NodeId id) {
+  const auto program = [this](runtime::World& world) {
+    return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),
+                                        &founding_, node_options_);
+  };
+  frame_.AddNode(id, {.program = program});
 }
 
 void ServerCluster::DrawOptions(Master master) {
@@ -63,7 +82,7 @@ void ServerCluster::DrawOptions(Master master) {
 
 std::string ServerCluster::PendingWork() const {
   std::string text;
-  for (const NodeId id : founding_.plan.nodes) {
+  for (const NodeId id : frame_.nodes()) {
     const ServerNode* const node = FindServerNode(universe_.node(id));
     absl::StrAppend(&text, node == nullptr ? " down;" : node->PendingWork());
   }
@@ -113,6 +132,43 @@ void ServerCluster::DemandRest() {
                          SnapshotMax(node_options_.host, frame_.distance());
   frame_.Demand([this] { return PendingWork().empty(); }, limit,
                 "locks, prepared transactions or outcomes stay when nothing goes on");
+}
+
+void ServerCluster::ReplaceDisk(NodeId old) {
+  if (!frame_.Settle()) return;
+  const NodeId next(static_cast<uint32_t>(nodes()) + 1);
+  frame_.LoseNode(old);
+  simulated::NodeWorld& witness = universe_.node(frame_.nodes().front());
+  FindServerNode(witness)->Spawn(ExpectNoAnswer(&universe_, &witness.network(), old));
+  founding_.replaces[next] = old;
+  universe_.wire().GiveAddress(old, next);
+  AddNode(next);
+  frame_.SetDistance(frame_.distance());
+}
+
+bool ServerCluster::AtFullStrength() const {
+  const auto votes = [this](const paxos::Member& member) {
+    return member.voter && std::ranges::count(frame_.nodes(), member.node) > 0;
+  };
+  const ServerNode* const node = FindServerNode(universe_.node(frame_.nodes().front()));
+  if (node == nullptr || node->node() == nullptr) return false;
+  return std::ranges::all_of(node->node()->directory().known().shards(), [&votes](const auto& one) {
+    const std::vector<paxos::Member>& members = one.second.configuration.members();
+    return one.second.descriptor.range.empty() ||
+           (members.size() == kReplicas && std::ranges::all_of(members, votes));
+  });
+}
+
+void ServerCluster::DemandFullStrength() {
+  frame_.Demand([this] { return AtFullStrength(); }, kHealingMax,
+                "a shard does not get its replicas back");
+}
+
+void ServerCluster::LoseMajority() {
+  if (!universe_.violation().ok()) return;
+  while (frame_.nodes().size() > 1) frame_.LoseNode(frame_.nodes().back());
+  founding_.recovered = true;
+  universe_.node(frame_.nodes().front()).Restart();
 }
 
 }  // namespace simulation

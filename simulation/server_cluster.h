@@ -31,9 +31,14 @@ class ServerCluster {
     kUsual,
     kRestless,  // It looks often, and finds small shards too large.
   };
+  enum class Copies : uint8_t {
+    kDrawn,
+    kEverywhere,  // Every node has a replica of every shard, and keeps as much log as real nodes do.
+  };
   // Draws how many nodes and shards there are, how far apart, and with which settings. `universe` outlives it, and runs
   // no event after it.
-  explicit ServerCluster(simulated::Universe* universe, Master master = Master::kUsual);
+  explicit ServerCluster(simulated::Universe* universe, Master master = Master::kUsual,
+                         Copies copies = Copies::kDrawn);
   ServerCluster(const ServerCluster&) = delete;
   ServerCluster& operator=(const ServerCluster&) = delete;
 
@@ -52,7 +57,17 @@ class ServerCluster {
   // When the clients have stopped, all locks become free and nothing stays prepared.
   void DemandRest();
 
+  // Node `old` loses its disk, and a node with the next number starts at its address. That node
+  // must never answer for `old` (SH-ADDRESSEE). Once per run.
+  void ReplaceDisk(runtime::NodeId old);
+  // Every shard soon has all its voters on nodes that still exist.
+  void DemandFullStrength();
+  // All nodes crash. Only node 1 keeps its disk, and is recovered as a new cluster (SH-RECOVER).
+  void LoseMajority();
+
  private:
+  void AddNode(runtime::NodeId id);
+  bool AtFullStrength() const;
   void DrawOptions(Master master);
   runtime::Task<void> Judge(runtime::Task<absl::Status> work);
   std::string PendingWork() const;

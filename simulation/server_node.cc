@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/recovery.h"
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/experiments.h"
@@ -20,6 +21,7 @@ using runtime::operator""ms;
 namespace {
 
 constexpr char kData[] = "data";
+constexpr char kRecoveredData[] = "recovered";
 constexpr runtime::Duration kPause = 200ms;
 constexpr runtime::Duration kLookEvery = 100ms;
 
@@ -67,13 +69,23 @@ Task<absl::Status> ServerNode::Open() {
         }));
     founding_.begun.insert(world_.node());
   }
-  CO_ASSIGN_OR_RETURN(std::unique_ptr<cluster::DataDirectory> data,
-                      co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files()] {
-                        return cluster::DataDirectory::Open(files, kData);
-                      }));
+  const char* const path = founding_.recovered ? kRecoveredData : kData;
+  if (founding_.recovered) {
+    CO_ASSIGN_OR_RETURN(const cluster::RecoveryReport report,
+                        co_await cluster::Recover(&world_, {.from = {kData}, .to = path}));
+    if (report.cut) world_.experiments().Probe("simulation.recovered_to_earlier_time");
+    if (report.in_doubt > 0) world_.experiments().Probe("simulation.recovered_in_doubt");
+  }
+  CO_ASSIGN_OR_RETURN(
+      std::unique_ptr<cluster::DataDirectory> data,
+      co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files(), path] {
+        return cluster::DataDirectory::Open(files, path);
+      }));
+  const auto old = founding_.replaces.find(world_.node());
+  const runtime::NodeId machine = old == founding_.replaces.end() ? world_.node() : old->second;
   server::NodeOptions options = options_;
-  options.self.address = absl::StrCat("node ", world_.node().value());
-  options.self.zone = absl::StrCat("zone ", world_.node().value() % 3);
+  options.self.address = absl::StrCat("node ", machine.value());
+  options.self.zone = absl::StrCat("zone ", machine.value() % 3);
   node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),
                                          std::move(data), std::move(options));
   co_return co_await node_->Open();

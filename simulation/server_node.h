@@ -3,6 +3,7 @@
 #ifndef SIMULATION_SERVER_NODE_H_
 #define SIMULATION_SERVER_NODE_H_
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -20,6 +21,10 @@ namespace simulation {
 struct ServerFounding {
   cluster::Founding plan;
   std::set<runtime::NodeId> begun;
+  // For a node that replaces another: the node whose address and zone it has.
+  std::map<runtime::NodeId, runtime::NodeId> replaces;
+  // The majority is lost: the survivor recovers its data into a new cluster, and runs that.
+  bool recovered = false;
 };
 
 class ServerNode final : public HostProgram {

@@ -8,6 +8,12 @@
 //
 // sql-rebalance: the same while the shard master splits, merges and moves all the time, and is asked for more.
 //
+// sql-replace: a node loses its disk and rejoins at its address. Its replicas are rebuilt, and the
+// bank then survives the failure of another node.
+//
+// sql-recover: two of three nodes are lost while some replicas of the third lag. After recovery the
+// total is exact and the balances match the ledger. If the third had caught up, nothing is missing.
+//
 // sql-append: lists are appended to and read, in transactions of every form: strictly serializable.
 //
 // sql-schema: indexes and a column come and go while rows are written. In every snapshot rows and index agree, and no row
@@ -15,6 +21,7 @@
 #include <functional>
 #include <optional>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "simulation/drawn_options.h"
@@ -75,6 +82,21 @@ runtime::Task<absl::Status> OpenAndWork(workload::SqlSchema* schema) {
   co_return co_await schema->Work();
 }
 
+// Splits and merges the accounts, and leaves all replicas where they are. Refusals are expected.
+runtime::Task<absl::Status> SplitAndMerge(Random random, SessionConnector* connector,
+                                          const bool* stopped) {
+  while (!*stopped) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(100)));
+    const auto connection = co_await connector->Connect();
+    if (!connection.ok()) continue;
+    const char* const function = random.Chance(0.5) ? "split_at" : "merge_at";
+    const std::string order = absl::StrCat("SELECT isochron.", function, "('bank_accounts', '",
+                                           10 * random.Uniform(1, 3), "')");
+    (co_await (*connection)->Run(order)).IgnoreError();
+  }
+  co_return absl::OkStatus();
+}
+
 void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
   SessionConnector connector(universe);
   checker::HistoryRecorder history;
@@ -115,6 +137,65 @@ void RunSqlBankScenario(Universe* universe) {
 void RunSqlRebalanceScenario(Universe* universe) {
   ServerCluster cluster(universe, ServerCluster::Master::kRestless);
   RunBank(universe, &cluster, /*meddled_with=*/true);
+}
+
+void RunSqlReplaceScenario(Universe* universe) {
+  ServerCluster cluster(universe);
+  SessionConnector connector(universe);
+  Random& random = universe->random();
+  workload::SqlBank bank(
+      random.Fork(), &connector,
+      {.accounts = 10, .clients = 2, .auditors = 1, .shards = 2, .patience = kPatience});
+  const auto lost = static_cast<uint32_t>(random.Uniform(1, cluster.nodes()));
+  const runtime::NodeId other(lost % static_cast<uint32_t>(cluster.nodes()) + 1);
+  cluster.Open();
+  cluster.Begin(bank.Open());
+  cluster.DemandEnd("the tables cannot be made although nothing has happened");
+  cluster.Begin(bank.Work(kChaos));
+  universe->RunFor(random.Uniform(Duration(1s), kCalm));
+  cluster.ReplaceDisk(runtime::NodeId(lost));
+  cluster.Chaos(AllOf({NetworkHarms(universe), LeadHarms(universe)}), kCalm);
+  cluster.DemandFullStrength();
+  universe->node(other).Crash();
+  cluster.DemandEnd("a client waits although only one node is down");
+  cluster.Begin(bank.Close());
+  cluster.DemandEnd("what was written cannot be read while one node is down");
+  universe->Note(bank.figures().transfers);
+}
+
+void RunSqlRecoverScenario(Universe* universe) {
+  ServerCluster cluster(universe, ServerCluster::Master::kUsual,
+                        ServerCluster::Copies::kEverywhere);
+  SessionConnector connector(universe);
+  Random& random = universe->random();
+  const workload::SqlBankOptions options{
+      .accounts = 40, .clients = 4, .auditors = 0, .shards = 3, .patience = kPatience};
+  workload::SqlBank bank(random.Fork(), &connector, options);
+  // It audits like `bank`, but does not expect the acknowledged transfers.
+  workload::SqlBank newcomer(random.Fork(), &connector, options);
+  bool stopped = false;
+  cluster.Open();
+  cluster.Begin(bank.Open());
+  cluster.DemandEnd("the tables cannot be made although nothing has happened");
+  universe->RunFor(kCalm);
+  cluster.Begin(bank.Work(3600s));
+  if (random.Chance(0.5)) cluster.Begin(SplitAndMerge(random.Fork(), &connector, &stopped));
+  cluster.Chaos(AllOf({NetworkHarms(universe), LeadHarms(universe)}), kCalm);
+  const bool lags = random.Chance(0.8);
+  if (lags) universe->Clog(runtime::NodeId(2), runtime::NodeId(1), kCalm);
+  universe->RunFor(random.Uniform(Duration(0), Duration(1s)));
+  bank.Stop();
+  stopped = true;
+  if (!lags) {
+    cluster.DemandEnd("a client waits for an answer long after all has healed");
+    universe->RunFor(kChaos);
+  }
+  cluster.LoseMajority();
+  cluster.DemandEnd("a client waits for an answer from the recovered cluster");
+  cluster.Begin(lags ? newcomer.Close() : bank.Close());
+  cluster.DemandEnd("the recovered rows cannot be read");
+  cluster.DemandRest();
+  universe->Note(bank.figures().transfers);
 }
 
 void RunSqlAppendScenario(Universe* universe) {

@@ -1,0 +1,44 @@
+// RecoveryPlan: which surviving replica supplies each key, and as of which timestamp (SH-RECOVER).
+#ifndef CLUSTER_RECOVERY_PLAN_H_
+#define CLUSTER_RECOVERY_PLAN_H_
+
+#include <cstddef>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cluster/survivor.h"
+#include "runtime/task.h"
+
+namespace cluster {
+
+using Survivors = std::vector<std::unique_ptr<Survivor>>;
+
+struct RecoveryPlan {
+  struct Piece {
+    storage::KeyRange range;
+    const SurvivingReplica* replica = nullptr;  // Null: no survivor has these keys.
+    runtime::Timestamp through = runtime::Timestamp::Min();
+    size_t voters_left = 0;  // Voters of the replica's shard that are among the survivors.
+  };
+
+  // Ascending. Together they cover all keys.
+  std::vector<Piece> pieces;
+  // Prepared transactions whose outcome no survivor can tell. Their writes are left out.
+  std::set<txn::TransactionId> in_doubt;
+  // Committed transactions of which a lagging replica lacks its part.
+  std::set<txn::TransactionId> partial;
+  // The last timestamp before the first of those.
+  runtime::Timestamp whole_through = runtime::Timestamp::Max();
+  // The surviving logs all reach back to here. Older partial transactions may go unnoticed.
+  runtime::Timestamp checked_from = runtime::Timestamp::Min();
+};
+
+// Also adds the writes of prepared transactions that did commit to the survivors. The plan points
+// into the survivors.
+runtime::Task<absl::StatusOr<RecoveryPlan>> PlanRecovery(const Survivors* survivors);
+
+}  // namespace cluster
+
+#endif  // CLUSTER_RECOVERY_PLAN_H_

@@ -1,0 +1,156 @@
+"""Lost disks and damaged small files, handled step by step as docs/operations.md says."""
+
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+
+from node_process import LIMIT, Node, start_cluster, until
+
+ISOCHRON = sys.argv.pop(1)
+TABLE = "CREATE TABLE t (id int PRIMARY KEY, v text UNIQUE) WITH (split_at = '(1500)')"
+ROWS = "INSERT INTO t SELECT n, 'v' || n FROM generate_series(1, 3000) n"
+
+
+def readiness(node):
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        page = direct.open(f"http://{node.host}:{node.ports[2]}/readyz", timeout=LIMIT)
+    except urllib.error.HTTPError as error:
+        page = error
+    with page:
+        return page.status, page.read().decode()
+
+
+def lose_disk(node):
+    node.end()
+    shutil.rmtree(node.data)
+
+
+def wait_for_members(node, members):
+    def placed():
+        shards = node.sql("SELECT nodes FROM isochron.shards")
+        busy = node.sql("SELECT count(*) FROM isochron.operations WHERE state <> 'done'")
+        return busy == ["0"] and all(sorted(one.strip("{}").split(",")) == members for one in shards)
+
+    until(f"all shards on nodes {members}", placed, every=0.5)
+
+
+class LostDisks(unittest.TestCase):
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.nodes = [Node(ISOCHRON, folder, number) for number in (1, 2, 3)]
+        for node in self.nodes:
+            self.addCleanup(node.end)
+
+    def output(self, status, *command):
+        done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, check=False)
+        self.assertEqual(status, done.returncode, done.stderr)
+        return done.stdout + done.stderr
+
+    def recover(self, status, *flags):
+        return self.output(status, ISOCHRON, "recover", *flags)
+
+    def fill_cluster(self):
+        start_cluster(self.nodes, "--shards", "2")
+        self.nodes[0].sql(TABLE)
+        self.nodes[0].sql(ROWS)
+        wait_for_members(self.nodes[0], ["1", "2", "3"])
+
+    def test_a_replaced_disk_heals_the_cluster(self):
+        a, b, c = self.nodes
+        self.fill_cluster()
+        lose_disk(b)
+        b.start("--join", a.address)
+        wait_for_members(a, ["1", "3", "4"])
+        self.assertEqual(["f|0"], a.sql("SELECT live, replicas FROM isochron.nodes WHERE node = 2"))
+        a.sql("SELECT isochron.remove_node(2)")
+        c.end()
+        b.sql("INSERT INTO t VALUES (0, 'new')")
+        self.assertEqual(["3001"], a.sql("SELECT count(*) FROM t"))
+        until("ready with two of three nodes", lambda: readiness(a)[0] == 200)
+
+    def test_a_lost_majority_is_recovered(self):
+        a, b, c = self.nodes
+        self.fill_cluster()
+        c.sql("CREATE ROLE ada LOGIN")
+        c.sql("DELETE FROM t WHERE id % 3 = 0")
+        rows = c.sql("SELECT * FROM t ORDER BY id")
+        lose_disk(a)
+        c.sql("SELECT count(*) FROM t")
+        c.sql("UPDATE t SET v = v WHERE id IN (1, 2999)")  # Node 3 now has all earlier writes.
+        c.sql("CREATE ROLE bob")
+        lose_disk(b)
+        until("not ready", lambda: "nodes that do not answer: 1, 2" in readiness(c)[1])
+        self.assertEqual(503, readiness(c)[0])
+        self.assertIn("another process uses", self.recover(2, "--from", c.data))
+        c.stop()
+
+        old, c.data = c.data, c.data + "-new"
+        self.assertRegex(self.recover(0, "--from", old), r": t\n  1 of 3 replicas left; commits after")
+        self.assertIn("--accept-data-loss", self.recover(2, "--from", old, "--to", c.data))
+        flags = ["--from", old, "--to", c.data, "--accept-data-loss"]
+        self.recover(0, *flags)
+        self.assertIn("already holds data", self.recover(2, *flags))
+        start_cluster([c, a, b])
+        self.assertEqual(rows, a.sql("SELECT * FROM t ORDER BY id"))
+        self.assertEqual(["7"], b.sql("SELECT id FROM t WHERE v = 'v7'"))
+        self.assertEqual(["1"], b.sql("SELECT count(*) FROM pg_authid WHERE rolname = 'ada'"))
+        a.sql("CREATE TABLE u (id int PRIMARY KEY) WITH (split_at = '(5)')")
+        a.sql("INSERT INTO u SELECT id FROM t WHERE id < 9")
+        self.assertEqual(["6"], b.sql("SELECT count(*) FROM u"))
+
+    def test_survivors_are_combined_and_lost_rows_are_named(self):
+        a, b, _ = self.nodes
+        a.start("--shards", "1", "--replicas", "1")
+        b.start("--join", a.address, "--replicas", "1")
+        a.sql(TABLE)
+        a.sql(ROWS)
+        a.end()
+        b.end()
+        self.assertIn("LOST, no replica left: t: ", self.recover(0, "--from", a.data))
+        self.assertIn("system shard", self.recover(2, "--from", b.data))
+        old, a.data = a.data, a.data + "-new"
+        said = self.recover(0, "--from", old, "--from", b.data, "--to", a.data, "--accept-data-loss")
+        self.assertNotIn("LOST", said)
+        self.assertIn("different clusters", self.recover(2, "--from", old, "--from", a.data))
+        a.start()
+        self.assertEqual(["3000"], a.sql("SELECT count(*) FROM t"))
+
+    def test_small_files_have_checksums(self):
+        node = self.nodes[0]
+        node.start()
+        node.sql(TABLE)
+        node.stop()
+        identity, founded, cache = (
+            pathlib.Path(node.data, name) for name in ("identity", "founded", "directory"))
+        sound = {file: file.read_bytes() for file in (identity, founded, cache)}
+        for file, damaged in [(identity, sound[identity].replace(b"node: 1", b"node: 3")),
+                              (founded, sound[founded][:-1] + b"\0"), (founded, b"")]:
+            file.write_bytes(damaged)
+            self.assertIn(f"{file} is damaged", self.output(2, *node.command()))
+            file.write_bytes(sound[file])
+
+        # The form without checksums opens, and gets them.
+        identity.write_bytes(sound[identity].split(b"checksum")[0])
+        for file in (founded, cache):
+            file.write_bytes(sound[file][5:])
+        node.start()
+        node.stop()
+        self.assertEqual(sound[identity], identity.read_bytes())
+        self.assertEqual(sound[founded], founded.read_bytes())
+        self.assertNotIn("server.directory_ignored", pathlib.Path(node.log).read_text())
+
+        cache.write_bytes(sound[cache].replace(b"zone1", b"zone3"))
+        node.start()
+        node.sql(ROWS)
+        node.stop()
+        self.assertIn("server.directory_ignored", pathlib.Path(node.log).read_text())
+
+
+if __name__ == "__main__":
+    unittest.main()
