@@ -20,6 +20,7 @@ if(NOT ISOCHRON_SANITIZE)
   # pgbench begins with 100,000 rows.
   add_cluster_test(clients clients_test.py)
 endif()
+add_cluster_test(lost_disks lost_disks_test.py)
 add_cluster_test(troubles troubles_test.py)
 add_cluster_test(bank_while_nodes_are_killed chaos.py --harm kill --duration 15 --every 3)
 add_cluster_test(bank_while_nodes_are_cut chaos.py --harm cut --duration 20 --every 4)
