@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "sql/expression/function.h"
 #include "sql/expression/value_budget.h"
+#include "sql/types/calendar.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -163,6 +165,21 @@ class Evaluator {
     return result.is_null() ? Truth::kNull : TruthOf(result.boolean());
   }
 
+  // A date beyond the range of timestamps cannot be cast to one, but can be compared with one. It
+  // sorts between the finite timestamps and infinity.
+  const Datum* RunCompared(const Expression& side, Datum* place) {
+    if (const Datum* const value = Run(side, place)) return value;
+    const auto* const cast = std::get_if<Call>(&side.node);
+    if (cast == nullptr || !cast->function->is_cast || !HasState(error_, "22008") ||
+        cast->arguments[0]->type != Type{TypeId::kDate})
+      return nullptr;
+    const Datum* const date = Run(*cast->arguments[0], place);
+    if (date == nullptr || date->is_null()) return date;
+    const int64_t days = date->integer();
+    return Put(place,
+               Datum(days + (days > 0 ? kInfiniteFuture - INT32_MAX : kInfinitePast + INT32_MAX)));
+  }
+
   Truth DecideNode(const Call& comparison) {
     const Expression& left = *comparison.arguments[0];
     const Expression& right = *comparison.arguments[1];
@@ -172,9 +189,9 @@ class Evaluator {
       return Compare(*comparison.function, *standing_left, *standing_right);
     }
     Datum left_place, right_place;
-    const Datum* const left_value = Run(left, &left_place);
+    const Datum* const left_value = RunCompared(left, &left_place);
     if (left_value == nullptr) return Truth::kError;
-    const Datum* const right_value = Run(right, &right_place);
+    const Datum* const right_value = RunCompared(right, &right_place);
     if (right_value == nullptr) return Truth::kError;
     return Compare(*comparison.function, *left_value, *right_value);
   }
