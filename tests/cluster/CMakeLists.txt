@@ -16,6 +16,8 @@ endfunction()
 
 add_cluster_test(nodes nodes_test.py)
 add_cluster_test(access access_test.py)
+add_cluster_test(admission admission_test.py)
+add_cluster_test(connections connections_test.py)
 if(NOT ISOCHRON_SANITIZE)
   # pgbench begins with 100,000 rows.
   add_cluster_test(clients clients_test.py)

@@ -10,9 +10,9 @@ import resource
 import shutil
 import socket
 import struct
-import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 from node_process import LIMIT, Node
@@ -85,23 +85,15 @@ class Connections(unittest.TestCase):
         self.assertIn(b"server_version", self.log_in("\x1b[1m\x9b"))
         self.assertIn(r'database="\033[1m\302\233"', pathlib.Path(self.node.log).read_text())
 
-    def test_a_busy_client_is_told_of_the_shutdown(self):
+    def test_the_shutdown_error_waits_for_the_next_statement(self):
+        # If 57P01 arrives together with the previous result, libpq takes it for a notice.
         self.node.start()
-        self.node.sql("CREATE TABLE t (id int PRIMARY KEY)")
-        script = pathlib.Path(self.folder, "inserts.sql")
-        script.write_text("".join(f"INSERT INTO t VALUES ({i});\n" for i in range(50000)))
-        with subprocess.Popen(
-                ["psql", "-X", "-v", "VERBOSITY=verbose", "-f", script,
-                 f"postgresql://{self.node.sql_address}/isochron"],
-                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as psql:
-            said = psql.stdout.readline()
-            self.node.process.terminate()
-            said += psql.stdout.read()
-        self.node.stop()
-        self.node.start()
-        rows = int(self.node.sql("SELECT count(*) FROM t")[0])
-        # The error belongs to the first statement that did not run.
-        self.assertIn(f"inserts.sql:{rows + 1}: FATAL:  57P01", said)
+        client = self.connect(self.node.sql_port)
+        self.log_in(client=client)
+        stopped = time.monotonic()
+        self.node.process.terminate()
+        self.assertIn(b"C57P01", self.ask(client, b""))
+        self.assertGreaterEqual(time.monotonic() - stopped, 0.2)
 
 
 if __name__ == "__main__":
