@@ -113,10 +113,14 @@ absl::StatusOr<std::string> ReplaceFrom(const std::string& text, const std::stri
   const absl::string_view source = text;
   std::string result;
   size_t copied = 0;
+  // References to empty groups take time without adding to the result.
+  size_t expanded = 0;
   for (int64_t number = 1; count == 0 || number <= count; ++number) {
     ASSIGN_OR_RETURN(const bool found, matcher.Next());
     if (!found) break;
     if (number < count) continue;
+    expanded += replacement.size();
+    if (expanded > 2 * kValueBytesMax) return MatchingBudgetExceeded();
     RETURN_IF_ERROR(AppendLimited(&result, {source.substr(copied, matcher.begin() - copied)}));
     RETURN_IF_ERROR(AppendReplacement(&result, replacement, &matcher));
     copied = matcher.end();

@@ -11,24 +11,13 @@
 namespace sql {
 namespace {
 
+template <bool kBytes>
 void RemoveCharacter(absl::string_view* text) {
-  text->remove_prefix(std::min(text->size(), CharacterBytes((*text)[0])));
+  text->remove_prefix(kBytes ? 1 : std::min(text->size(), CharacterBytes((*text)[0])));
 }
 
-}  // namespace
-
-int64_t MatchingBudget(absl::string_view text) {
-  constexpr int64_t kBaseSteps = 50'000'000, kStepsPerByte = 16;
-  return kBaseSteps + kStepsPerByte * static_cast<int64_t>(text.size());
-}
-
-absl::Status MatchingBudgetExceeded() {
-  return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
-                   .message = "pattern is too expensive to match against this text",
-                   .hint = "Simplify the pattern, or apply it to a shorter text."});
-}
-
-absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern) {
+template <bool kBytes>
+absl::StatusOr<bool> MatchWildcards(absl::string_view text, absl::string_view pattern) {
   // Where to go on if what is behind the last % does not match here: there, one character later. Earlier
   // ones need no second try, so this ends after text times pattern steps.
   absl::string_view pattern_behind_any, text_behind_any;
@@ -47,7 +36,7 @@ absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view patte
     }
     if (!pattern.empty() && pattern[0] == '_') {
       pattern.remove_prefix(1);
-      RemoveCharacter(&text);
+      RemoveCharacter<kBytes>(&text);
       continue;
     }
     if (!pattern.empty()) {
@@ -62,7 +51,7 @@ absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view patte
       }
     }
     if (!has_any) return false;
-    RemoveCharacter(&text_behind_any);
+    RemoveCharacter<kBytes>(&text_behind_any);
     if (!absl::StrContains("%_\\", pattern_behind_any[0])) {
       // Nothing can match before the next such byte.
       const size_t next = text_behind_any.find(pattern_behind_any[0]);
@@ -73,6 +62,27 @@ absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view patte
     pattern = pattern_behind_any;
   }
   return MatchingBudgetExceeded();
+}
+
+}  // namespace
+
+int64_t MatchingBudget(absl::string_view text) {
+  constexpr int64_t kBaseSteps = 50'000'000, kStepsPerByte = 16;
+  return kBaseSteps + kStepsPerByte * static_cast<int64_t>(text.size());
+}
+
+absl::Status MatchingBudgetExceeded() {
+  return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
+                   .message = "pattern is too expensive to match against this text",
+                   .hint = "Simplify the pattern, or apply it to a shorter text."});
+}
+
+absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern) {
+  return MatchWildcards<false>(text, pattern);
+}
+
+absl::StatusOr<bool> MatchesLikeBytes(absl::string_view text, absl::string_view pattern) {
+  return MatchWildcards<true>(text, pattern);
 }
 
 absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_view escape) {

@@ -18,6 +18,8 @@ absl::Status MatchingBudgetExceeded();
 
 // 22025: the pattern ends in a backslash, and the text came as far as that.
 absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern);
+// The same for bytea, where _ matches one byte.
+absl::StatusOr<bool> MatchesLikeBytes(absl::string_view text, absl::string_view pattern);
 
 // `pattern` with another character in the place of the backslash, as LIKE ... ESCAPE has it; "" for none.
 // 22025: it is more than one character.

@@ -27,9 +27,9 @@ absl::StatusOr<std::string> ConcatenateToValue(const Function& self, const Evalu
   return Concatenate(TextOf(self.arguments[0], value, in), text);
 }
 
-template <bool kWanted>
+template <bool kWanted, auto kMatches = MatchesLike>
 absl::StatusOr<bool> Like(const std::string& text, const std::string& pattern) {
-  ASSIGN_OR_RETURN(const bool matches, MatchesLike(text, pattern));
+  ASSIGN_OR_RETURN(const bool matches, kMatches(text, pattern));
   return matches == kWanted;
 }
 template <bool kWanted>
@@ -57,8 +57,8 @@ constexpr FunctionEntry kTextOperators[] = {
     {"!~~(text, text) bool", Wrap<Like<false>>},
     {"~~(bpchar, text) bool", Wrap<Like<true>>},
     {"!~~(bpchar, text) bool", Wrap<Like<false>>},
-    {"~~(bytea, bytea) bool", Wrap<Like<true>>},
-    {"!~~(bytea, bytea) bool", Wrap<Like<false>>},
+    {"~~(bytea, bytea) bool", Wrap<Like<true, MatchesLikeBytes>>},
+    {"!~~(bytea, bytea) bool", Wrap<Like<false, MatchesLikeBytes>>},
     {"~~*(text, text) bool", Wrap<LikeInAnyCase<true>>},
     {"!~~*(text, text) bool", Wrap<LikeInAnyCase<false>>},
     {"~~*(bpchar, text) bool", Wrap<LikeInAnyCase<true>>},

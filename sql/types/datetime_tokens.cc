@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/types/calendar.h"
+#include "sql/types/time_field.h"
 
 namespace sql::datetime {
 namespace {
@@ -54,7 +55,8 @@ class Tokenizer {
     if (absl::ascii_isdigit(next())) return TakeNumeric();
     if (absl::ascii_isalpha(next())) {
       TakeAll(kWord, absl::ascii_isalpha);
-      const bool continues = Sees("-/.") || (Sees("+0123456789") && !FindKeyword(taken_));
+      const bool continues =
+          Sees("-/.") || (Sees("+0123456789") && !FindKeyword(taken_) && !FindTimeField(taken_));
       return continues ? TakeAll(kCompound, absl::ascii_isalnum, "+-/_.:") : kWord;
     }
     if (!Sees("+-.")) return BadSyntax();

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/types/optional.h"
 #include "runtime/check.h"
+#include "sql/types/utf8.h"
 
 namespace sql {
 namespace {
@@ -19,6 +20,13 @@ namespace {
 // text of SQL holds.
 constexpr char kPayload[] = "isochron.sql.Error";
 constexpr char kEnd = '\0';
+
+// A message may quote a huge value, and an error is copied several times on its way to the client.
+std::string Abridged(absl::string_view message) {
+  constexpr size_t kCharactersMax = 65536;
+  const size_t end = OffsetOf(message, kCharactersMax);
+  return absl::StrCat(message.substr(0, end), end < message.size() ? "..." : "");
+}
 
 std::string Encode(const ErrorReport& report) {
   std::string fields;
@@ -99,6 +107,7 @@ constexpr Meaning kMeanings[] = {
 }  // namespace
 
 absl::Status SqlError(ErrorReport report) {
+  report.message = Abridged(report.message);
   absl::Status status(CodeOf(report.sqlstate), report.message);
   const std::string fields = Encode(report);
   status.SetPayload(kPayload, absl::Cord(absl::string_view(fields)));
@@ -107,7 +116,7 @@ absl::Status SqlError(ErrorReport report) {
 
 absl::Status SqlError(absl::string_view sqlstate, absl::string_view message, int position) {
   return SqlError(ErrorReport{
-      .sqlstate = std::string(sqlstate), .message = std::string(message), .position = position});
+      .sqlstate = std::string(sqlstate), .message = Abridged(message), .position = position});
 }
 
 absl::Status NotSupported(absl::string_view feature, int position) {

@@ -64,6 +64,16 @@ TEST(CornerAnswers, Templates) {
             "22023: key value must be scalar, not array, composite, or json");
 }
 
+TEST(CornerAnswers, LikeCountsTheBytesOfBytea) {
+  EXPECT_EQ(Answer(R"('\xc3a9'::bytea like '__')"), "t");
+  EXPECT_EQ(Answer(R"('\xff61'::bytea like '%a')"), "t");
+}
+
+// PostgreSQL needs a blank here.
+TEST(CornerAnswers, ANumberMayDirectlyFollowAUnit) {
+  EXPECT_EQ(Answer("interval '1hr30min'"), "01:30:00");
+}
+
 TEST(CornerAnswers, Numbers) {
   EXPECT_EQ(Answer("width_bucket(1.9999999999999999999, 0, 10, 5)"), "1");
   EXPECT_EQ(Answer("md5((2::numeric ^ 10000)::text)"), "1443981defb32769f0dcc7a3d45c6175");

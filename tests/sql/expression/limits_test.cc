@@ -38,6 +38,12 @@ TEST(ValueLimit, RefusesLargerValues) {
   }
 }
 
+TEST(ValueLimit, AbridgesAnErrorThatQuotesAHugeValue) {
+  const std::string error = Answer("repeat('é', 1000000)::int");
+  EXPECT_LT(error.size(), 200000u);
+  EXPECT_TRUE(error.starts_with("22P02") && error.ends_with("é..."));
+}
+
 TEST(PatternLimit, NestedRepetitionsDoNotBacktrack) {
   EXPECT_EQ(Answer("repeat('a', 50000) ~ '^(a+)+b'"), "f");
   EXPECT_EQ(Answer("regexp_match(repeat('a', 20001), '(a|aa)*')"), "{a}");
