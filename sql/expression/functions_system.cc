@@ -8,7 +8,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
@@ -33,26 +32,14 @@ std::string ClientEncoding() { return "UTF8"; }
 
 // --- Schemas ---
 
-// Those of the search path that exist.
-std::vector<std::string> SearchPath(const Evaluation& in) {
-  std::vector<std::string> schemas;
-  const std::string path = in.session->Setting("search_path").value_or("public");
-  for (const absl::string_view part : absl::StrSplit(path, ',')) {
-    std::string schema(absl::StripAsciiWhitespace(part));
-    std::erase(schema, '"');
-    if (in.session->catalog().HasSchema(schema)) schemas.push_back(std::move(schema));
-  }
-  return schemas;
-}
-
 std::optional<std::string> CurrentSchema(const Evaluation& in) {
-  std::vector<std::string> schemas = SearchPath(in);
+  std::vector<std::string> schemas = in.session->catalog().search_path();
   if (schemas.empty()) return std::nullopt;
   return std::move(schemas.front());
 }
 
 Array CurrentSchemas(const Evaluation& in, bool implicit) {
-  std::vector<std::string> schemas = SearchPath(in);
+  std::vector<std::string> schemas = in.session->catalog().search_path();
   if (implicit && std::find(schemas.begin(), schemas.end(), "pg_catalog") == schemas.end()) {
     schemas.insert(schemas.begin(), "pg_catalog");
   }
@@ -74,6 +61,18 @@ absl::StatusOr<std::optional<std::string>> SettingOrNull(const Evaluation& in,
 }
 absl::StatusOr<std::optional<std::string>> Setting(const Evaluation& in, const std::string& name) {
   return SettingOrNull(in, name, false);
+}
+
+// A null value resets the setting.
+absl::StatusOr<std::string> SetConfig(const Evaluation& in, const Datum& name, const Datum& value,
+                                      const Datum& local) {
+  if (name.is_null()) return SqlError("22004", "SET requires parameter name");
+  const SessionFacts::SettingWriter* const write = in.session->setting_writer();
+  if (write == nullptr) return NotSupported("set_config() outside of a client's session");
+  const std::string setting = absl::AsciiStrToLower(name.text());
+  RETURN_IF_ERROR((*write)(setting, value.is_null() ? std::nullopt : std::optional(value.text()),
+                           !local.is_null() && local.boolean()));
+  return in.session->Setting(setting).value_or("");
 }
 
 // --- Others ---
@@ -125,6 +124,7 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"current_schemas(bool) name[]", Wrap<CurrentSchemas>, kStable},
     {"current_setting(text) text", Wrap<Setting>, kStable},
     {"current_setting(text, bool) text", Wrap<SettingOrNull>, kStable},
+    {"set_config(text, text, bool) text", Wrap<SetConfig>, kVolatile | kTakesNulls},
     {"pg_backend_pid() int4", Wrap<ProcessId>, kStable},
     {"pg_client_encoding() name", Wrap<ClientEncoding>, kStable},
     {"getdatabaseencoding() name", Wrap<ClientEncoding>, kStable},
