@@ -39,7 +39,7 @@ TEST(Settings, RefuseWhatMeansNothing) {
   EXPECT_EQ(Refused(&settings, "client_encoding", "latin1"), "0A000");
   EXPECT_EQ(Refused(&settings, "standard_conforming_strings", "off"), "0A000");
   EXPECT_EQ(Refused(&settings, "isochron.nonsense", "1"), "42704");
-  EXPECT_EQ(Refused(&settings, "isochron.read_timestamp", "yesterday?"), "22007");
+  EXPECT_EQ(Refused(&settings, "isochron.read_timestamp", "some day"), "22007");
 }
 
 TEST(Settings, MayBeMadeUp) {
