@@ -23,7 +23,7 @@ constexpr uint8_t kReply = 2;
 
 constexpr size_t kReplyHeaderBytes = 28;
 
-// A command, what its reply is called, and how long that is.
+// A command's request code, reply code and reply length.
 struct Command {
   uint16_t request;
   uint16_t reply;
@@ -61,7 +61,7 @@ class Writer {
   std::string bytes_;
 };
 
-// Reads what has been found long enough before.
+// Reads big-endian fields. The caller must have checked that the input is long enough.
 class Reader {
  public:
   explicit Reader(absl::string_view bytes) : bytes_(bytes) {}
@@ -92,7 +92,7 @@ std::string Encode(const Command& command, uint32_t sequence, std::optional<uint
   writer.U8(kRequest);
   writer.U16(0);
   writer.U16(command.request);
-  writer.U16(0);  // The first attempt: each of ours has a sequence number of its own.
+  writer.U16(0);  // The attempt number. Every request gets a new sequence number instead.
   writer.U32(sequence);
   writer.U32(0);
   writer.U32(0);
@@ -117,7 +117,7 @@ absl::Status StatusOf(uint16_t status) {
   }
 }
 
-// Checks all but the body; the reader stands at its beginning.
+// Validates a reply's header and length. Returns a reader positioned at the body.
 absl::StatusOr<Reader> Open(absl::string_view reply, const Command& command, uint32_t sequence) {
   if (reply.size() < kReplyHeaderBytes) {
     return absl::DataLossError(
@@ -149,7 +149,7 @@ absl::StatusOr<Reader> Open(absl::string_view reply, const Command& command, uin
   return reader;
 }
 
-// An address of 16 bytes, its family and 2 bytes of padding; empty for what is not one.
+// Reads a 16-byte address, its family and 2 bytes of padding. Returns "" unless it is IPv4 or IPv6.
 std::string ReadAddress(Reader& reader) {
   enum Family : uint16_t { kIpv4 = 1, kIpv6 = 2 };
   std::array<uint16_t, 8> words;
@@ -167,7 +167,7 @@ std::string ReadAddress(Reader& reader) {
   return "";
 }
 
-// Seconds in two halves, and nanoseconds. Saturates instead of overflowing.
+// Reads the seconds, as two 32-bit halves, and the nanoseconds. Saturates on overflow.
 runtime::Timestamp ReadTime(Reader& reader) {
   constexpr uint32_t kNoHighSeconds = 0x7FFFFFFF;
   const uint32_t high = reader.U32();
@@ -237,8 +237,8 @@ absl::StatusOr<ChronySourceReport> DecodeSourceReply(absl::string_view reply, ui
   source.poll = static_cast<int16_t>(reader.U16());
   source.stratum = reader.U16();
   source.state = reader.U16();
-  reader.U16();  // Client, peer or reference clock.
-  reader.U16();  // Flags.
+  reader.U16();  // Skips the mode: client, peer or reference clock.
+  reader.U16();  // Skips the flags.
   source.reachability = reader.U16();
   source.seconds_since_sample = reader.U32();
   return source;

@@ -1,17 +1,17 @@
-// chronyd's command protocol, version 6: requests as bytes, and replies from bytes.
+// Encodes requests and decodes replies of chronyd's command protocol, version 6. Does no I/O.
 //
-// The part that TrueTime asks with: tracking (how far off is the clock, how sure is that), and the
-// list of sources (is there still one). No input or output here. All integers are big-endian. A
-// request is padded with zeros to the length of its reply, so that nobody can use chronyd to
-// amplify traffic; chronyd refuses a shorter one.
+// Covers only the commands that TrueTime uses: tracking (the clock's offset and error bound) and
+// the list of sources. All integers are big-endian. A request is padded with zeros to the length of
+// its reply: chronyd refuses a shorter one, to prevent traffic amplification.
 //
-//   request  version type=1 0 0 | command:16 attempt:16 | sequence:32 | 0:32 0:32 | arguments |
-//   padding reply    version type=2 0 0 | command:16 reply:16 | status:16 0:16 0:16 0:16 |
-//   sequence:32 |
-//            0:32 0:32 | body
+//   request  version type=1 0 0 | command:16 attempt:16 | sequence:32 | 0:32 0:32 |
+//            arguments | padding
+//   reply    version type=2 0 0 | command:16 reply:16 | status:16 0:16 0:16 0:16 |
+//            sequence:32 | 0:32 0:32 | body
 //
-// Decoding takes any bytes. What is not a reply to that request gives DATA_LOSS; another version
-// UNIMPLEMENTED; a refusal by chronyd PERMISSION_DENIED or UNAVAILABLE.
+// The decoders accept arbitrary bytes. They return DATA_LOSS if the bytes are not a reply to the
+// request, UNIMPLEMENTED for another protocol version, and PERMISSION_DENIED or UNAVAILABLE if
+// chronyd refused the request.
 #ifndef TRUETIME_CHRONY_PROTOCOL_H_
 #define TRUETIME_CHRONY_PROTOCOL_H_
 
@@ -24,9 +24,8 @@
 
 namespace truetime {
 
-// chrony's 32-bit float: a signed exponent of 7 bits and a signed coefficient c of 25 bits,
-// standing for c * 2^(exponent - 25). What was rounded to it is less than one unit of the
-// coefficient away.
+// chrony's 32-bit float has a signed 7-bit exponent and a signed 25-bit coefficient c. Its value is
+// c * 2^(exponent - 25), with a rounding error of less than one unit of the coefficient.
 struct ChronyFloat {
   double value = 0;
   double rounding = 0;
@@ -40,17 +39,16 @@ enum class ChronyLeapStatus : uint16_t {
   kUnsynchronised = 3,
 };
 
-// The reply to `tracking`, as of the moment at which chronyd answers: the root dispersion has grown
-// until then.
+// The reply to `tracking`. The root dispersion includes its growth up to the time of the reply.
 struct ChronyTracking {
   static constexpr uint32_t kLocalReference = 0x7F7F0101;  // chronyd follows its own clock.
 
   uint32_t reference_id = 0;
-  std::string reference_address;  // Empty if the reference has none.
-  uint16_t stratum = 0;           // 0: not synchronised.
-  uint16_t leap_status = 0;       // A ChronyLeapStatus, or what a later version may send.
+  std::string reference_address;  // Empty if the reference has no IP address.
+  uint16_t stratum = 0;           // 0 if chronyd is not synchronised.
+  uint16_t leap_status = 0;       // A ChronyLeapStatus; a newer chronyd may send other values.
   runtime::Timestamp reference_time;
-  // In seconds. What is to be added to CLOCK_REALTIME to get chronyd's estimate of the time.
+  // In seconds. chronyd's estimate of the time is CLOCK_REALTIME plus `correction`.
   ChronyFloat correction;
   ChronyFloat last_offset;
   ChronyFloat rms_offset;
@@ -72,7 +70,7 @@ struct ChronySourceReport {
   std::string address;
   int16_t poll = 0;  // The interval between two polls is 2^poll seconds.
   uint16_t stratum = 0;
-  uint16_t state = 0;         // kSelected: the one that the clock follows.
+  uint16_t state = 0;         // kSelected for the source that the clock follows.
   uint16_t reachability = 0;  // A bit for each of the last eight polls, set if it was answered.
   uint32_t seconds_since_sample = 0;
 };
@@ -85,7 +83,8 @@ absl::StatusOr<ChronyTracking> DecodeTrackingReply(absl::string_view reply, uint
 absl::StatusOr<uint32_t> DecodeSourceCountReply(absl::string_view reply, uint32_t sequence);
 absl::StatusOr<ChronySourceReport> DecodeSourceReply(absl::string_view reply, uint32_t sequence);
 
-// "192.0.2.7", "[GPS]" for a reference clock, "7F7F0101" for what is not text.
+// Returns the reference's address ("192.0.2.7"), the name of a reference clock ("[GPS]"), or the id
+// in hexadecimal if it is not text ("7F7F0101").
 std::string ChronyReferenceName(const ChronyTracking& tracking);
 
 }  // namespace truetime

@@ -16,10 +16,10 @@ namespace truetime {
 
 namespace {
 
-// More sources than anybody configures.
+// The limit on the number of sources queried, above that of any realistic configuration.
 constexpr uint32_t kSourcesMax = 64;
 
-// A bound that is wider than this says nothing, and keeps sums of three far from an overflow.
+// The limit on chronyd's values. A wider bound is useless, and a sum of three cannot overflow.
 constexpr double kSecondsMax = 1e6;
 
 // Seconds to nanoseconds, for numbers within kSecondsMax.
@@ -111,7 +111,7 @@ absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
   }
   const Duration raw = exchange.raw_after - exchange.raw_before;
   const Duration realtime = exchange.realtime_after - exchange.realtime_before;
-  // Steering explains a tenth of it, scheduling between two reads of clocks the rest.
+  // Slewing can change the elapsed time by a tenth. The rest allows for scheduling delays.
   if (const Duration apart = realtime - raw, allowed = raw / 8 + Duration(1'000'000);
       apart > allowed || -apart > allowed) {
     return absl::UnavailableError("the realtime clock was stepped while chronyd was asked");
@@ -152,8 +152,8 @@ runtime::Task<absl::StatusOr<Reading>> ChronySource::Read() {
       failures.push_back(std::string(tracking.status().message()));
       continue;
     }
-    // The order matters for people: a chronyd without sources has lost them, whatever it still
-    // says.
+    // Check the sources first: their loss is the most useful error to show, whatever the tracking
+    // reply says.
     CO_ASSIGN_OR_RETURN(const ChronySources sources, co_await AskSources(address));
     co_return ReadingFromTracking(*tracking, exchange, sources);
   }
@@ -190,7 +190,7 @@ runtime::Task<absl::StatusOr<ChronySources>> ChronySource::AskSources(std::strin
                         co_await datagrams.Exchange(address, EncodeSourceRequest(sequence, index),
                                                     options_.answer_timeout));
     const absl::StatusOr<ChronySourceReport> source = DecodeSourceReply(answer, sequence);
-    if (absl::IsNotFound(source.status())) break;  // It has just been removed.
+    if (absl::IsNotFound(source.status())) break;  // The source has just been removed.
     CO_RETURN_IF_ERROR(source.status());
     if (source->state == ChronySourceReport::kSelected && source->reachability != 0) {
       selected = true;

@@ -1,16 +1,15 @@
 // ChronySource: readings from the chronyd of this host, over its command protocol.
 //
-// Bound (TT-BOUND): chronyd's estimate of the time is CLOCK_REALTIME plus the correction that it
-// has
-//              still to apply, and that estimate is off by at most root dispersion + root delay /
-//              2, both as of the answer. The interval lies around that estimate, with the roundings
-//              of the protocol and the time the reading took added. It is inside the interval
-//              "CLOCK_REALTIME +- (|correction| + root dispersion + root delay / 2)" that chrony's
-//              manual gives, by the triangle inequality, and does not cover up a source that has
-//              jumped, as that one does while chronyd slews after it.
-// No reading:  if chronyd is silent, not synchronised, follows only its own clock ("local"), or has
-//              no reachable source left, in which case what it says rests on an estimate of its
-//              drift and not on a bound of it: TT-STATES then calls for holdover.
+// Bound:       (TT-BOUND) chronyd's estimate of the time is CLOCK_REALTIME plus the correction that
+//              it has yet to apply. The estimate is off by at most root dispersion + root delay /
+//              2, both as of the reply. The interval is centred on the estimate, and widened by the
+//              protocol's rounding errors and the duration of the reading.
+// Comparison:  chrony's manual gives the bound CLOCK_REALTIME +- (|correction| + root dispersion +
+//              root delay / 2). By the triangle inequality it contains the bound above. It is not
+//              used because it hides a jump of the source while chronyd slews to catch up.
+// Errors:      there is no reading if chronyd does not reply, is not synchronised, follows only its
+//              own clock ("local"), or has no reachable source. Without a source, chronyd relies on
+//              an estimate of its drift instead of a bound, so TT-STATES requires holdover.
 #ifndef TRUETIME_CHRONY_SOURCE_H_
 #define TRUETIME_CHRONY_SOURCE_H_
 
@@ -24,14 +23,14 @@
 namespace truetime {
 
 struct ChronySourceOptions {
-  // Where chronyd listens; the first one that answers counts. The socket wants root or the group
-  // of chronyd, the port does not.
+  // chronyd's addresses, tried in order until one replies. The socket requires root or membership
+  // of chronyd's group; the port does not.
   std::vector<std::string> addresses = {"/run/chrony/chronyd.sock", "127.0.0.1:323"};
-  // For each single question. chronyd answers within 100 us, on an overloaded machine later.
+  // The timeout of each request. chronyd replies within 100 us unless the machine is overloaded.
   Duration answer_timeout = Duration(200'000'000);
 };
 
-// The clocks around one question to chronyd, in the order in which they were read.
+// The clock values before and after one request to chronyd, in the order they were read.
 struct ChronyExchange {
   MonotonicTime raw_before;
   Timestamp realtime_before;
@@ -41,14 +40,14 @@ struct ChronyExchange {
 
 // The sources behind chronyd's estimate.
 struct ChronySources {
-  // The selected source and the sources that are combined with it.
+  // The number of sources that chronyd averages, including the selected one.
   int combined = 1;
   // The age of the selected source's last sample beyond two polling intervals.
   Duration overdue{0};
 };
 
-// The reading that follows from chronyd's answer. Or why there is none: chronyd does not know the
-// time, the numbers make no sense, or a clock was stepped meanwhile.
+// Converts chronyd's reply to a reading. Fails if chronyd is not synchronised, its numbers are
+// implausible, or a clock was stepped during the request.
 absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
                                             const ChronyExchange& exchange,
                                             const ChronySources& sources = {});
@@ -60,15 +59,15 @@ class ChronySource final : public TimeSource {
 
   std::string name() const override { return "chrony"; }
   BaseClock base() const override { return BaseClock::kRaw; }
-  // NOT_FOUND: no chronyd answers.
+  // Returns NOT_FOUND if no chronyd replies.
   runtime::Task<absl::StatusOr<Reading>> Read() override;
 
  private:
-  // Asks for the tracking at `address`; `exchange`, which outlives the task, gets the clocks around
-  // it.
+  // Sends a tracking request to `address`. Stores the clock values before and after it in
+  // `exchange`, which must outlive the task.
   runtime::Task<absl::StatusOr<ChronyTracking>> AskTracking(std::string address,
                                                             ChronyExchange* exchange);
-  // UNAVAILABLE unless a reachable source is selected.
+  // Queries chronyd's sources. Returns UNAVAILABLE unless a reachable source is selected.
   runtime::Task<absl::StatusOr<ChronySources>> AskSources(std::string address);
 
   runtime::World* const world_;

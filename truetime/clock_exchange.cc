@@ -12,7 +12,7 @@ namespace {
 
 constexpr char kWhatTimeIsIt[] = "/isochron.truetime.Clock/WhatTimeIsIt";
 
-// The stamps of call and reply are all there is to say.
+// The reply is empty: only the clock stamps on the call and the reply matter.
 runtime::Task<absl::StatusOr<std::string>> Answer(runtime::NodeId, std::string) { co_return ""; }
 
 }  // namespace
@@ -37,7 +37,7 @@ runtime::Task<void> ClockExchange::AskInTurn() {
     if (!(co_await runtime::SleepFor(options_.each_within / turns)).ok()) co_return;
     if (peers_.empty()) continue;
     next_ = (next_ + 1) % peers_.size();
-    // Those that do not answer do not hold up the others.
+    // Each call is a separate task, so an unresponsive peer does not delay the others.
     scope_.Spawn(Ask(peers_[next_]));
   }
 }

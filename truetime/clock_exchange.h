@@ -1,13 +1,13 @@
-// ClockExchange: asks other nodes what time it is, so that clocks are compared also where nobody
-// else calls (TT-CONTRADICTION).
+// ClockExchange: calls the other nodes periodically, so that clocks are compared even when there
+// are no other calls (TT-CONTRADICTION).
 //
-// Why calls:   the answer's stamp bounds its sender's claim from both sides, since it is younger than
-//              the call; what comes by itself, as a heartbeat does, bounds it from one side. Only
-//              claims of both sides name a liar, or clear one: without calls of its own, a node that
-//              was found outside would hear no majority that takes it back.
-// Cost:        one small call to each peer in `each_within`, evenly spread.
-// Place:       one per node, beside its TrueTime, whose owner makes both; on the loop where it is
-//              made. The TrueTime is to be the network's ClockStamper.
+// Why calls:   a reply is stamped after the call began, so it bounds the sender's clock on both
+//              sides. A one-way message, such as a heartbeat, gives only a lower bound. A majority
+//              needs two-sided bounds to identify or clear a faulty clock. Without its own calls, a
+//              node found to be outside the majority could never trust its clock again.
+// Cost:        one small call to each peer per `each_within`, evenly spread.
+// Place:       one per node, created by the owner of the node's TrueTime, which must be the
+//              network's ClockStamper. It runs on the loop that created it.
 #ifndef TRUETIME_CLOCK_EXCHANGE_H_
 #define TRUETIME_CLOCK_EXCHANGE_H_
 
@@ -23,19 +23,20 @@
 namespace truetime {
 
 struct ClockExchangeOptions {
-  // Well below PeerClocksOptions::forget_after.
+  // The period in which every peer is called once. Keep it well below
+  // PeerClocksOptions::forget_after.
   runtime::Duration each_within{5'000'000'000};
   runtime::Duration call_timeout{1'000'000'000};
 };
 
 class ClockExchange {
  public:
-  // Begins to answer. `world` outlives it.
+  // Starts serving the peers' calls. `world` must outlive this object.
   ClockExchange(runtime::World* world, ClockExchangeOptions options);
 
-  // The nodes to ask, from now on; this node may be among them.
+  // Replaces the set of nodes to call. It may include this node.
   void SetPeers(std::vector<runtime::NodeId> peers);
-  // Begins to ask. Close() comes before the destructor, unless the node crashes.
+  // Starts calling the peers. Call Close() before the destructor, unless the node crashes.
   void Start();
   runtime::Task<void> Close();
 

@@ -1,12 +1,14 @@
 // ClockState: how far a node may trust its own interval (TT-STATES).
 //
+// The transitions:
+//                                             +---------good reading--------+
+//                                             v                             |
 //   waiting ----first reading----> synchronised <---> holdover ---> unbounded
-//                                       ^  |                            |
-//                                       |  v  (from any state)          |
-//                                     disrupted                         +--good reading-->
-//                                     synchronised
+//                                     ^  |
+//                                     |  v  (from any state)
+//                                   disrupted
 //
-// No clock state ever ends the process, and each is left by itself when readings are good again.
+// No state terminates the process. The clock recovers automatically once readings are good again.
 #ifndef TRUETIME_CLOCK_STATE_H_
 #define TRUETIME_CLOCK_STATE_H_
 
@@ -22,16 +24,16 @@ enum class ClockState {
   kWaiting,
   // Readings come in and agree.
   kSynchronised,
-  // The source is silent or has lost its own sources: the interval grows at the drift rate.
+  // The source does not reply or has lost its own sources. The interval grows at the drift rate.
   kHoldover,
-  // The interval or the holdover is past its maximum. Time-unsafe.
+  // The interval's width or the duration of the holdover exceeds its limit. Time-unsafe.
   kUnbounded,
-  // The bound itself was false: disjoint readings, a stepped clock, a suspended machine, or a
-  // majority of nodes says so. Time-unsafe.
+  // The error bound was violated: readings were disjoint, the clock was stepped, the machine was
+  // suspended, or a majority of nodes contradicts this clock. Time-unsafe.
   kDisrupted,
 };
 
-// "waiting", "synchronised", "holdover", "unbounded", "disrupted".
+// Returns "waiting", "synchronised", "holdover", "unbounded" or "disrupted".
 absl::string_view ClockStateName(ClockState state);
 
 // A time-unsafe node leads no group, votes for no lease, assigns no timestamp and refuses new
@@ -40,12 +42,12 @@ constexpr bool TimeSafe(ClockState state) {
   return state == ClockState::kSynchronised || state == ClockState::kHoldover;
 }
 
-// One entry of the history.
+// One entry in the history of state changes.
 struct ClockStateChange {
   ClockState state = ClockState::kWaiting;
-  runtime::MonotonicTime since_raw;  // By the raw oscillator.
-  runtime::Timestamp since;          // By the host's clock, for people.
-  std::string why;                   // A sentence without its full stop.
+  runtime::MonotonicTime since_raw;  // The time of the change on the raw oscillator.
+  runtime::Timestamp since;          // The same time on the host's clock, for display.
+  std::string why;                   // The reason, as a sentence without a full stop.
 };
 
 }  // namespace truetime

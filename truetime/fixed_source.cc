@@ -15,7 +15,7 @@ void FixedSource::SetEpsilon(Duration epsilon) {
 }
 
 runtime::Task<absl::StatusOr<Reading>> FixedSource::Read() {
-  // The base clock is the truth by declaration: a reading of no width, shown with epsilon around.
+  // The base clock is declared to be true time, so the reading is a point, widened by epsilon.
   const Timestamp now = world_->clocks().Realtime();
   const BaseTime base(now.nanoseconds());
   Reading reading;

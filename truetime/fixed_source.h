@@ -1,9 +1,9 @@
 // FixedSource: the host's clock is declared to be right within a given epsilon.
 //
-// For experiments and for machines without chrony: all processes of one host agree exactly, the
-// width is exactly 2 x epsilon and does not grow, since CLOCK_REALTIME itself is the base clock.
-// Nothing is checked: across hosts it is as true as somebody keeps it. Epsilon may be zero, and may
-// be changed at any time from any thread; the change shows with the next reading.
+// For experiments and for machines without chrony. CLOCK_REALTIME is the base clock, so all
+// processes of a host agree exactly and the width stays at 2 x epsilon. Nothing is checked: the
+// operator must keep different hosts within epsilon. Epsilon may be zero. Any thread may change it
+// at any time; the change takes effect with the next reading.
 #ifndef TRUETIME_FIXED_SOURCE_H_
 #define TRUETIME_FIXED_SOURCE_H_
 

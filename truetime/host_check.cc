@@ -17,20 +17,20 @@ namespace truetime {
 
 namespace {
 
-// What a bound needs.
+// The limits that a configuration must meet for the error bound to hold.
 constexpr double kClockErrorMinPpm = 50;
 constexpr double kSlewRateMaxPpm = 1000;
 constexpr double kStepUpdatesMax = 10;
 constexpr int kSourcesMin = 3;
-// chronyd's own values where the configuration says nothing.
+// chronyd's defaults.
 constexpr double kDefaultClockErrorPpm = 1;
 constexpr double kDefaultSlewRatePpm = 83333.333;
 constexpr int kDefaultPoolSources = 4;
 
-// chronyd allows ten, and an inclusion that includes itself must end.
+// chronyd's limit on nested includes. It also stops a file that includes itself.
 constexpr int kInclusionDepthMax = 10;
 
-// The directives that matter here. In chrony.conf the last one of a kind counts.
+// The directives that are checked. If chrony.conf repeats one, the last occurrence wins.
 struct Settings {
   std::optional<double> max_clock_error_ppm;
   std::optional<double> max_slew_rate_ppm;
@@ -38,7 +38,7 @@ struct Settings {
   bool leap_seconds_by_steps() const {
     return leap_second_mode == "system" || leap_second_mode == "step";
   }
-  std::optional<double> step_updates;  // Set if makestep is; negative: for ever.
+  std::optional<double> step_updates;  // The update limit of makestep; negative means unlimited.
   bool sync_rtc = false;
   bool local = false;
   bool combines = true;
@@ -89,7 +89,7 @@ void Apply(const Words& words, Settings* settings) {
   }
 }
 
-// The words of each line that is not a comment, in lower case but for paths.
+// Splits each non-comment line into words, and converts the directive's name to lower case.
 std::vector<Words> Lines(absl::string_view text) {
   std::vector<Words> lines;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
@@ -101,7 +101,7 @@ std::vector<Words> Lines(absl::string_view text) {
   return lines;
 }
 
-// Reads configuration files and what they include.
+// Reads configuration files, following their includes.
 class Inclusion {
  public:
   Inclusion(leveldb::Env* files, Settings* settings) : files_(files), settings_(settings) {}
@@ -127,7 +127,7 @@ class Inclusion {
   }
 
  private:
-  // All files of a folder with that suffix, in the order of their names. The folder need not exist.
+  // Reads the files in `folder` that end with `suffix`, in name order. Ignores a missing folder.
   void Folder(const std::string& folder, const std::string& suffix, int depth) {
     std::vector<std::string> names;
     if (!files_->GetChildren(folder, &names).ok()) return;
@@ -137,7 +137,7 @@ class Inclusion {
     }
   }
 
-  // A path whose last part may be "*" followed by a suffix, as is usual.
+  // Reads the files that match `pattern`, whose last component may be "*" plus a suffix.
   void Pattern(const std::string& pattern, int depth) {
     const size_t star = pattern.find('*');
     if (star == std::string::npos) return File(pattern, depth);

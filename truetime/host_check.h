@@ -1,8 +1,8 @@
-// HostCheck: what in this host's chrony set-up deviates from what a bound on the clock needs
-// (TT-BOUND). docs/truetime.md has the recommended chrony.conf, with the reasons.
+// Checks whether the host's chrony configuration supports a bound on the clock's error (TT-BOUND).
+// docs/truetime.md explains the recommended chrony.conf.
 //
-// Each warning is one sentence that says what is so and what to do. They are hints for people:
-// nothing depends on them, and a configuration that cannot be read is itself a warning.
+// Each warning is one sentence that states the problem and the fix. Warnings are only advice for
+// the operator. An unreadable configuration also produces a warning.
 #ifndef TRUETIME_HOST_CHECK_H_
 #define TRUETIME_HOST_CHECK_H_
 
@@ -20,14 +20,14 @@ namespace truetime {
 
 inline constexpr char kChronyConf[] = "/etc/chrony/chrony.conf";
 
-// Reads chronyd's configuration at `path` with all that it includes, and checks it. Blocks for the
-// files.
+// Returns the warnings for chronyd's configuration at `path` and the files that it includes. Does
+// blocking file I/O.
 std::vector<std::string> CheckHost(leveldb::Env* files, const std::string& path = kChronyConf);
 
-// The same for a configuration without inclusions.
+// Returns the warnings for the text of a configuration that includes no other files.
 std::vector<std::string> CheckChronyConf(absl::string_view text);
 
-// What a reading from chronyd itself gives away.
+// Returns warnings for the problems that are visible in a reading from chronyd.
 std::vector<std::string> CheckReading(const ReadingDetail& detail);
 
 }  // namespace truetime

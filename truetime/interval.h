@@ -1,4 +1,4 @@
-// Interval: a piece of true time, both ends included. What TrueTime gives instead of a point.
+// Interval: a range of time that includes both ends. TrueTime returns one instead of a point.
 #ifndef TRUETIME_INTERVAL_H_
 #define TRUETIME_INTERVAL_H_
 
@@ -22,7 +22,7 @@ struct Interval {
     return {middle - epsilon, middle + epsilon};
   }
 
-  // Invariant of every interval that leaves this folder.
+  // Holds for every interval that this library returns.
   constexpr bool valid() const { return earliest <= latest; }
   constexpr bool Contains(Timestamp time) const { return earliest <= time && time <= latest; }
   constexpr Duration width() const { return latest - earliest; }
@@ -36,7 +36,7 @@ struct Interval {
   }
 };
 
-// What both contain; nothing if they are disjoint.
+// Returns the intersection, or nullopt if the intervals are disjoint.
 constexpr std::optional<Interval> Intersect(Interval a, Interval b) {
   const Interval both = {std::max(a.earliest, b.earliest), std::min(a.latest, b.latest)};
   if (!both.valid()) return std::nullopt;

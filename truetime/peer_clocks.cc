@@ -35,7 +35,7 @@ PeerClocks::PeerClocks(runtime::World* world, PeerClocksOptions options, double 
 std::optional<Interval> PeerClocks::NotableClaim(runtime::NodeId peer, runtime::ClockStamp stamp,
                                                  std::optional<Duration> age_max, MonotonicTime at,
                                                  Interval own) {
-  // Who does not know the time claims nothing, and clients (node 0) have no say.
+  // Ignore clients (node 0) and peers that do not know the time yet.
   const bool claims = stamp.earliest != Timestamp::Min() || stamp.latest != Timestamp::Max();
   if (!comparing_ || !claims || peer == runtime::NodeId()) return std::nullopt;
   const Interval claim = ClaimOf(stamp, age_max, drift_.load(std::memory_order_relaxed));
@@ -76,8 +76,8 @@ ContradictionDetector::Verdict PeerClocks::Judge(MonotonicTime now, Interval own
 
 ContradictionDetector::Verdict PeerClocks::Act(ContradictionDetector::Verdict verdict,
                                                uint64_t mark) {
-  // What was stamped before `mark` came from an interval at or before the one that was proven, and
-  // intervals only move forward; but a proof by a clock that is not yet trusted again is none.
+  // Intervals only move forward, so the majority's confirmation covers all commits before `mark`.
+  // It does not count while this node has yet to regain trust in its clock.
   if (verdict.proven && !verdict.outside) taints_.Proven(mark);
   if (verdict.outside && !outside_) {
     taints_.Taint();

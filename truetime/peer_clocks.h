@@ -1,9 +1,9 @@
-// PeerClocks: what this node makes of the intervals that other nodes send (TT-CONTRADICTION).
+// PeerClocks: checks the intervals that other nodes send against this node's (TT-CONTRADICTION).
 //
-// Drives kernel/contradiction_detector.h: a cheap look at every stamp on whatever thread it
-// arrives, and of those what is worth it goes to the kernel on loop 0: a contradiction at once,
-// everything else from one peer once per compare_period, or more seldom if it bounds its sender's
-// clock from one side only. Keeps the taint list, counts and logs.
+// Drives kernel/contradiction_detector.h. Every stamp gets a cheap check on the thread that
+// receives it, and only some go on to the kernel on loop 0. A contradiction goes at once. A peer's
+// other stamps go once per compare_period, or less often if they give only a lower bound. This
+// class also keeps the taint list, updates metrics and logs.
 #ifndef TRUETIME_PEER_CLOCKS_H_
 #define TRUETIME_PEER_CLOCKS_H_
 
@@ -21,7 +21,7 @@ namespace truetime {
 
 struct PeerClocksOptions {
   Duration compare_period = Duration(1'000'000);
-  // Of claims of one side, which come with every message.
+  // The period for stamps that give only a lower bound. Every message carries one.
   Duration compare_one_sided_period = Duration(20'000'000);
   size_t peers_max = 1024;
   Duration forget_after = Duration(30'000'000'000);
@@ -34,13 +34,13 @@ class PeerClocks {
   // `world` outlives this.
   PeerClocks(runtime::World* world, PeerClocksOptions options, double drift_ppm);
 
-  // Any thread: what the stamp claims at the moment `at`, when this node's interval is `own`, if
-  // the kernel should hear of it. Counts contradictions.
+  // Returns the range of true time that the stamp implies at `at`, or nullopt if the kernel need
+  // not see it. `own` is this node's interval at `at`. Counts contradictions. Any thread.
   std::optional<Interval> NotableClaim(runtime::NodeId peer, runtime::ClockStamp stamp,
                                        std::optional<Duration> age_max, MonotonicTime at,
                                        Interval own);
 
-  // Loop 0.
+  // Call the following methods on loop 0 only.
   ContradictionDetector::Verdict Compare(runtime::NodeId peer, Interval claim, MonotonicTime at,
                                          Interval own);
   ContradictionDetector::Verdict Judge(MonotonicTime now, Interval own);
@@ -61,14 +61,14 @@ class PeerClocks {
 
   runtime::World* const world_;
   const PeerClocksOptions options_;
-  const bool comparing_;  // TT-CONTRADICTION is not switched off.
+  const bool comparing_;  // False if an experiment has switched off TT-CONTRADICTION.
   std::atomic<Drift> drift_;
   runtime::Counter& contradictions_metric_;
   runtime::Gauge& liars_metric_;
   runtime::Gauge& tainted_metric_;
 
-  // When a claim last went to the kernel, by peer, twice that, plus one if it was a contradiction.
-  // Peers that share a slot are only compared less often.
+  // For each peer, 2 * the time at which its last claim went to the kernel, plus 1 if that claim
+  // was a contradiction. Peers that share a slot are merely compared less often.
   std::array<std::atomic<int64_t>, 256> last_compared_;
   std::atomic<int64_t> contradictions_{0};
   TaintList taints_;

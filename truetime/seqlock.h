@@ -1,20 +1,16 @@
-// Seqlock: a small value, written now and then by one thread and read all the time by others.
+// Seqlock: a small value that one thread writes occasionally and others read constantly.
 //
-// What makes this one special is that a reader takes a clock reading together with the value, and
-// that the writer can rely on it: Store() calls its argument at a moment (of a clock that all
-// processors share) at or after every sample that any reader has returned, or will ever return,
-// with the old value. That is what TT-MONOTONE needs to hold across threads without a
-// read-modify-write per call.
-//
-// Why: the writer first makes the sequence odd, with a full barrier, and then reads its clock at
-// time W. A reader reads the clock at time R and then finds the sequence still at the old even
-// number. Had R been after W, the odd number, visible before W, would have been seen. Both need the
-// clock read to stay on its side of the memory access, which an ordinary fence does not promise for
-// a time-stamp counter: ClockBarrier does.
-//
-// Readers write nothing, so they do not slow each other down. They repeat only while a store is
-// under way (some 100 ns, a few times a second), or longer if the writer loses its processor just
-// then.
+// Guarantees:  a reader samples a clock together with the value. Store() runs its callback at or
+//              after every sample that any reader returns with the old value, on a clock shared by
+//              all processors. TT-MONOTONE thus holds across threads without a read-modify-write
+//              per call.
+// Proof:       the writer makes the sequence odd, with a full barrier, and then reads the clock at
+//              time W. A reader reads the clock at time R and then finds the old even sequence. If
+//              R were after W, the reader would have seen the odd one. This requires that clock
+//              reads are not reordered with memory accesses. An ordinary fence does not guarantee
+//              that for a time-stamp counter; ClockBarrier does.
+// Cost:        readers write nothing, so they do not slow each other down. They retry only during a
+//              store (about 100 ns, a few times a second; longer if the writer is preempted).
 #ifndef TRUETIME_SEQLOCK_H_
 #define TRUETIME_SEQLOCK_H_
 
@@ -38,7 +34,7 @@ class Seqlock {
   Seqlock(const Seqlock&) = delete;
   Seqlock& operator=(const Seqlock&) = delete;
 
-  // The value, and what `sample()` gave while it was in force. Any thread.
+  // Returns the value and a result of `sample()` taken while that value was current. Any thread.
   template <typename Sample>
   std::pair<T, std::invoke_result_t<Sample>> Load(Sample sample) const {
     while (true) {
@@ -74,7 +70,7 @@ class Seqlock {
  private:
   static constexpr size_t kWords = sizeof(T) / sizeof(uint64_t);
 
-  // Nothing after it, memory access or clock read, begins before what stands before it is done.
+  // Prevents later memory accesses and clock reads from starting before earlier ones finish.
   static void ClockBarrier() {
 #if defined(__x86_64__)
     __builtin_ia32_lfence();

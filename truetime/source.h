@@ -1,7 +1,7 @@
-// TimeSource: where TrueTime learns what time it is, and how sure that is.
+// TimeSource: the interface through which TrueTime gets the time and its error bound.
 //
-// A source is asked again and again for a Reading; what lies between two readings is TrueTime's
-// work (kernel/interval_clock.h). Sources: chrony_source.h, fixed_source.h, and the simulated one.
+// TrueTime polls a source for Readings and extrapolates between them (kernel/interval_clock.h). The
+// implementations are chrony_source.h, fixed_source.h and the simulator's source.
 #ifndef TRUETIME_SOURCE_H_
 #define TRUETIME_SOURCE_H_
 
@@ -20,8 +20,7 @@ namespace truetime {
 enum class BaseClock {
   // CLOCK_MONOTONIC_RAW: within the oscillator's drift of true time, so the interval grows.
   kRaw,
-  // CLOCK_REALTIME: by declaration the truth itself (fixed_source.h), so the interval does not
-  // grow.
+  // CLOCK_REALTIME: declared to be true time (fixed_source.h), so the interval does not grow.
   kRealtime,
 };
 
@@ -33,32 +32,31 @@ inline BaseTime ReadBase(runtime::Clocks& clocks, BaseClock base) {
                                           : clocks.Realtime().nanoseconds());
 }
 
-// What stands behind a reading, for people. Fields that a source does not know stay empty.
+// Details of a reading, for display. A source leaves unknown fields empty.
 struct ReadingDetail {
-  std::string reference;               // Whom the source follows: "192.0.2.7", "GPS".
-  std::optional<int> stratum;          // Distance from a reference clock.
-  std::optional<Duration> correction;  // What the host's clock still lacks; positive: it is slow.
-  std::optional<Duration> root_dispersion;  // Error bound of the path to the reference...
-  std::optional<Duration> root_delay;       // ...and its round trip.
-  std::optional<Duration> reference_age;    // Since the source last heard from its reference.
+  std::string reference;                    // The source's reference: "192.0.2.7", "GPS".
+  std::optional<int> stratum;               // Distance from a reference clock.
+  std::optional<Duration> correction;       // Pending adjustment; positive if the host is behind.
+  std::optional<Duration> root_dispersion;  // The error bound of the path to the reference.
+  std::optional<Duration> root_delay;       // The round-trip time to the reference.
+  std::optional<Duration> reference_age;    // The time since the reference was last sampled.
   std::string leap_status;                  // "normal", "insert second", "delete second".
 };
 
-// True time was inside `interval` at some moment that the base clock cannot tell more closely than
-// between `before` and `after` (TT-BOUND: read before asking and after the answer).
+// States that true time was inside `interval` at some moment between `before` and `after`. These
+// are the base clock's values before the request and after the reply (TT-BOUND).
 struct Reading {
   BaseTime before;
   BaseTime after;
   Interval interval;
-  // The interval is shown at least so wide on both sides (TT-INJECT); zero: as it is.
+  // The minimum half-width of the published interval (TT-INJECT). Zero means no widening.
   Duration epsilon_min{0};
-  // When the source last heard from its own reference, by its own clock. Readings that rest on the
-  // same update are no news: after a disruption they cannot vouch for each other. Unset: each
-  // reading is news.
+  // When the source last sampled its reference, on its own clock. A reading based on a sample from
+  // before a disruption does not count towards recovery. If unset, every reading counts.
   std::optional<Timestamp> updated;
   ReadingDetail detail;
-  // The drift that the source knows the base clock to need. It counts where it is above the
-  // configured drift (TT-BOUND).
+  // The source's bound on the drift of the base clock. Used if it exceeds the configured drift
+  // (TT-BOUND).
   double drift_ppm = 0;
   // How long the source's next measurement is overdue. The interval grows by the drift over it.
   Duration overdue{0};
@@ -70,12 +68,12 @@ class TimeSource {
  public:
   virtual ~TimeSource() = default;
 
-  // "chrony", "fixed", "simulated".
+  // Returns "chrony", "fixed" or "simulated".
   virtual std::string name() const = 0;
   virtual BaseClock base() const = 0;
 
-  // One reading. An error says in one sentence why there is none: the source is silent, or does not
-  // know the time itself. Ends when its caller is cancelled. One at a time.
+  // Takes one reading. Fails with a one-sentence message if the source does not reply or is not
+  // synchronised. Can be cancelled. Calls must not overlap.
   virtual runtime::Task<absl::StatusOr<Reading>> Read() = 0;
 };
 

@@ -1,11 +1,11 @@
-// TaintList: which commits were stamped since the clock was last proven (TT-CONTRADICTION).
+// TaintList: tracks the commits whose timestamps may come from a wrong clock (TT-CONTRADICTION).
 //
-// Every commit timestamp is noted as it is given. A proof (this node's interval is inside that of a
-// majority) clears those before it; if instead the clock turns out to have lied, all since the last
-// proof are tainted: their snapshot stays consistent, but their real-time order is not sure.
+// Every commit timestamp is recorded when it is assigned. A proof (this node's interval agrees with
+// a majority's) clears the earlier commits. If the clock turns out to be wrong, all commits since
+// the last proof are tainted: snapshots stay consistent, but real-time order is not guaranteed.
 //
-// Noting is wait-free, from any thread. The memory is bounded: of more than `capacity` commits
-// between two proofs, or tainted ones, only the last are known, and how many are not.
+// Recording is wait-free, from any thread. Only the last `capacity` unproven commits and the last
+// `capacity` tainted commits are kept; older ones are just counted.
 #ifndef TRUETIME_TAINT_LIST_H_
 #define TRUETIME_TAINT_LIST_H_
 
@@ -23,7 +23,7 @@ class TaintList {
  public:
   explicit TaintList(size_t capacity);
 
-  // A commit got this timestamp. Any thread.
+  // Records a commit timestamp. Any thread.
   void Stamped(runtime::Timestamp commit) {
     const uint64_t index = stamped_.fetch_add(1, std::memory_order_acq_rel);
     Entry& entry = ring_[index % capacity_];
@@ -31,11 +31,11 @@ class TaintList {
     entry.index.store(index + 1, std::memory_order_release);
   }
 
-  // The rest is for one thread. A proof holds for what was stamped before the moment `Mark()` that
-  // it rests on; what is stamped meanwhile waits for the next one.
+  // The remaining methods are single-threaded. Take Mark() before comparing clocks, and pass it to
+  // Proven() if they agree. Commits recorded after the mark need the next proof.
   uint64_t Mark() const { return stamped_.load(std::memory_order_acquire); }
   void Proven(uint64_t mark);
-  // The clock has lied: what was stamped since the last proof is tainted.
+  // Marks all commits since the last proof as tainted. Called when the clock is found to be wrong.
   void Taint();
 
   // Tainted commits, oldest first, and how many more there were that are not listed.
@@ -44,8 +44,8 @@ class TaintList {
   uint64_t since_proof() const { return Mark() - proven_; }
 
  private:
-  // `index` is one more than the number of the commit in it: one that is being noted just now, or
-  // has been overwritten meanwhile, shows by that.
+  // `index` is the commit's sequence number plus one. A mismatch reveals an entry that is still
+  // being written or has been overwritten.
   struct Entry {
     std::atomic<uint64_t> index{0};
     std::atomic<int64_t> commit{0};

@@ -53,10 +53,10 @@ class ClockWait final : public runtime::Waiter, private runtime::Timer {
 
 runtime::Task<absl::Status> WaitFor(runtime::Event* event) { co_return co_await event->Wait(); }
 
-// How long to sleep when `length` has to pass on the base clock. All but the last moment is slept
-// in parts that end early: the executor's clock is steered and may run at another rate, and from a
-// long sleep a processor wakes late (up to 200 us in a virtual machine, 40 us from a short one).
-// The last part is stretched by a usual rate error, since waking too early costs a further sleep.
+// Returns how long to sleep when `length` must pass on the base clock. Long sleeps end early on
+// purpose: the executor's clock is slewed and may run at another rate, and a processor wakes late
+// from a long sleep (up to 200 us in a virtual machine, against 40 us for a short one). The final
+// sleep is extended by a typical rate error, because waking too early costs another sleep.
 Duration SleepFor(Duration length) {
   constexpr Duration kLastPart(300'000);
   if (length == Duration::max()) return length;
@@ -104,8 +104,9 @@ struct TrueTime::Instruments {
   std::array<runtime::Gauge*, std::size(kAllStates)> states;
 };
 
-// What peers claim is carried on by the raw oscillator. A clock that is the truth by declaration may be slewed against
-// that, by up to a tenth (chronyd's maxslewrate, after a laptop has slept): then it is no lie that nodes of one host see.
+// Returns the drift for extrapolating peers' claims on the raw oscillator. The realtime clock of a
+// fixed source may be slewed by up to a tenth (chronyd's maxslewrate, as after a laptop's sleep).
+// Nodes on one host must not mistake that for a wrong clock.
 double ClaimDriftPpm(const TrueTimeOptions& options, BaseClock base) {
   constexpr double kSlewPpmMax = 100'000;
   const bool drifts = options.clock.drift_ppm > 0;
@@ -142,8 +143,8 @@ runtime::Task<void> TrueTime::Close() {
 }
 
 ClockMoment TrueTime::ReadClocks() const {
-  // A thread that is put aside between two of the reads would look like a step: of a few attempts
-  // the quickest counts.
+  // Preemption between two reads would look like a clock step, so use the fastest of a few
+  // attempts.
   constexpr int kAttempts = 5;
   constexpr Duration kQuick(20'000);
   runtime::Clocks& clocks = world_->clocks();
@@ -176,7 +177,7 @@ Interval TrueTime::Now() const {
 }
 
 TrueTime::Sight TrueTime::Look() const {
-  // The thread may be put aside between any two of these, for longer than the interval is wide.
+  // Read the ends before and after `at`: a preemption may last longer than the interval's width.
   const Timestamp earliest = Now().earliest;
   const MonotonicTime at = world_->clocks().Raw();
   return {at, {earliest, Now().latest}};
@@ -274,7 +275,7 @@ runtime::Task<void> TrueTime::PollLoop() {
   while (!cancel.cancelled()) {
     poll_now_.Reset();
     co_await PollOnce();
-    // Ends with the period, with PollSoon(), or with Close(), which the loop's condition finds.
+    // Waits for the poll period, PollSoon() or Close(). The loop's condition detects Close().
     (co_await runtime::WithTimeout(options_.poll_period, WaitFor(&poll_now_))).IgnoreError();
   }
 }
@@ -320,8 +321,8 @@ void TrueTime::Publish() {
   if (now.latest_floor > now.bounds.upper.Above(base, now.drift)) {
     world_->experiments().Probe("truetime.held_latest");
   }
-  // Who sleeps until the moment that the old function foretold looks again if the new one may bring
-  // it nearer. A microsecond is not worth the call.
+  // Waiters computed their sleep from the old function. Wake them if the new one may end their wait
+  // more than a microsecond sooner.
   constexpr Duration kWorthWaking(1'000);
   if (now.disrupted != before.disrupted || now.known != before.known ||
       now.At(base).earliest - before.At(base).earliest > kWorthWaking) {
@@ -342,7 +343,7 @@ void TrueTime::ReportState() {
   for (const ClockState state : kAllStates) {
     instruments_->states[static_cast<size_t>(state)]->Set(state == change.state ? 1 : 0);
   }
-  // Between two publications the state may have changed and come back: every entry is a log line.
+  // Log every new history entry: the state may have changed and changed back since the last call.
   const int64_t entered = clock_.states_entered();
   for (int64_t i = std::min<int64_t>(entered - states_reported_,
                                      static_cast<int64_t>(clock_.history().size()));

@@ -1,25 +1,24 @@
-// TrueTime: what time it is, as an interval that holds true time (TT-CONTAINS).
+// TrueTime: gives the current time as an interval that contains true time (TT-CONTAINS).
 //
 //   const Interval now = truetime.Now();
 //   Timestamp commit = now.latest;
 //   CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(commit));   // commit wait
 //
-// Place:       one per World, made, started and closed on loop 0, where its poll loop lives. The
-//              kernel (kernel/interval_clock.h) decides; this class asks the source, publishes what
-//              the kernel decides to all threads, and tells people.
-// Guarantees:  TT-CONTAINS while the bounds of source and oscillator are true; TT-MONOTONE always,
-//              across threads: if one call of Now() has returned before another one begins, neither
-//              end of the second is below the first's. It holds from the first reading on; before
-//              that (state `waiting`) the interval is all of time.
-//              Now() costs little more than reading the clock, and never waits for other readers.
-// Peers:       as the network's ClockStamper it stamps what this node sends and judges what others
-//              sent (TT-CONTRADICTION). Its owner installs it (Network::SetClockStamper) and takes
-//              it out again before it ends.
-// States:      see clock_state.h. A bad state is never an error of Now(): the interval is as wide
-//              as it must be. Who is about to promise something asks CheckSafe().
-// Suspension:  a machine that was suspended has lost true time, and Now() does not know it before
-//              the next poll. CheckSafe() does: so take the timestamp first and ask it after that
-//              (PX-STALL).
+// Place:       one per World. It is created, started and closed on loop 0, which runs its poll
+//              loop. It polls the source, publishes the results of the kernel
+//              (kernel/interval_clock.h) to all threads, and writes logs and metrics.
+// Guarantees:  TT-CONTAINS, while the source and the oscillator stay within their bounds.
+//              TT-MONOTONE, always and across threads: if one Now() returns before another begins,
+//              neither end of the second interval is below the first's. This holds from the first
+//              reading on; before that (state `waiting`) the interval is all of time. Now() costs
+//              little more than reading the clock, and never waits for other readers.
+// Peers:       as the network's ClockStamper, it stamps outgoing messages and checks the stamps of
+//              incoming ones (TT-CONTRADICTION). Its owner installs it with
+//              Network::SetClockStamper and removes it before destroying it.
+// States:      see clock_state.h. Now() never fails: in a bad state it returns a wider interval.
+//              Call CheckSafe() before relying on a timestamp or granting a lease.
+// Suspension:  after the machine is suspended, Now() is wrong until the next poll. CheckSafe()
+//              detects this at once, so take the timestamp first and then call it (PX-STALL).
 // Concurrency: as stated at each method.
 // Paper:       Corbett et al. 2012, section 3. Differences: time comes from chronyd instead of time
 //              masters, and 200 ppm is a setting.
@@ -52,9 +51,9 @@ namespace truetime {
 
 struct TrueTimeOptions {
   IntervalClockOptions clock;
-  // From the end of one reading to the beginning of the next.
+  // The delay between the end of one reading and the start of the next.
   Duration poll_period = Duration(1'000'000'000);
-  // A reading that takes longer counts as none.
+  // A reading that takes longer than this fails.
   Duration read_timeout = Duration(500'000'000);
   PeerClocksOptions peers;
 };
@@ -63,67 +62,67 @@ class TrueTime final : public runtime::ClockStamper {
  public:
   // `world` outlives this.
   TrueTime(runtime::World* world, std::unique_ptr<TimeSource> source, TrueTimeOptions options);
-  // On loop 0. Nobody waits any more, and Close() has ended if Start() was called; or the node has
-  // crashed.
+  // Runs on loop 0. Unless the node has crashed, no task may still be waiting, and Close() must
+  // have finished if Start() was called.
   ~TrueTime() override;
   TrueTime(const TrueTime&) = delete;
   TrueTime& operator=(const TrueTime&) = delete;
 
-  // Begins to poll, at once. Loop 0. A source that does not answer leaves the state `waiting`.
+  // Starts polling immediately. The state stays `waiting` until the source replies. Loop 0.
   void Start();
-  // Ends the polling. Loop 0. The interval goes on growing.
+  // Stops polling. The interval keeps growing afterwards. Loop 0.
   runtime::Task<void> Close();
 
   // --- Any thread ---
 
   Interval Now() const;
-  // True time is certainly past `time`; certainly not yet at it.
+  // After() is true if `time` has certainly passed, Before() if it has certainly not arrived.
   bool After(Timestamp time) const { return time < Now().earliest; }
   bool Before(Timestamp time) const { return time > Now().latest; }
 
   ClockState state() const { return state_.load(std::memory_order_relaxed); }
-  // Whether timestamps and leases may be given now, and one that was taken just before is good.
-  // Right also when the poll loop has stalled or the machine was suspended.
+  // Returns true if the node may assign timestamps and grant leases now, and a timestamp taken just
+  // before is valid. Correct even if the poll loop has stalled or the machine was suspended.
   bool TimeSafe() const;
-  // OK, or UNAVAILABLE with a sentence.
+  // Like TimeSafe(), but returns OK, or UNAVAILABLE with the reason.
   absl::Status CheckSafe() const;
 
-  // TT-CONTRADICTION: the interval as it is, and a look at another node's.
+  // TT-CONTRADICTION: Stamp() returns the current interval. Observe() checks a peer's against it.
   runtime::ClockStamp Stamp() override;
   void Observe(runtime::NodeId peer, runtime::ClockStamp stamp,
                std::optional<MonotonicTime> read_after) override;
-  // A commit got this timestamp: if this clock turns out to have lied, it is listed as tainted.
+  // Records a commit timestamp, to be listed as tainted if this clock turns out to be wrong.
   void Stamped(Timestamp commit) { peers_.taints().Stamped(commit); }
 
   // --- Any loop of the world ---
 
-  // Waits until After(time) and returns OK. It sleeps until the moment that the present interval
-  // foretells and then looks again, as often as it takes; while the clock is disrupted it waits on.
-  // Otherwise it ends with the reason why it was cancelled.
+  // Waits until After(time) is true. Sleeps for the time that the current interval predicts, checks
+  // again and repeats. Keeps waiting while the clock is disrupted. Returns OK, or the reason for
+  // its cancellation.
   runtime::Task<absl::Status> WaitUntilAfter(Timestamp time);
 
   // --- Loop 0 ---
 
-  // Waits until the state is time-safe (a start waits for synchronisation).
+  // Waits until the state is time-safe. A starting node uses this to wait for synchronisation.
   runtime::Task<absl::Status> WaitUntilSafe();
 
   // The last changes of state, oldest first; the back is the present one.
   const std::deque<ClockStateChange>& history() const { return clock_.history(); }
-  // The last good reading, and why the last attempt gave none (OK if it did).
+  // The last successful reading, and the error of the last poll (OK if it succeeded).
   const std::optional<Reading>& last_reading() const { return last_reading_; }
   const absl::Status& last_failure() const { return last_failure_; }
   TimeSource& source() { return *source_; }
   const TrueTimeOptions& options() const { return options_; }
 
-  // TT-INJECT: replaces what was injected before. It holds at once.
+  // TT-INJECT: replaces the injected clock errors, with immediate effect.
   void Inject(Injection injection);
   const Injection& injection() const { return injection_; }
 
-  // How many nodes the cluster has, this one included: what a majority is counted of. Until it is
-  // told, those that were heard from.
+  // Sets the cluster's size, including this node, for counting majorities. Until it is set, only
+  // this node and the peers that have sent stamps count.
   void SetClusterNodes(size_t nodes) { peers_.SetClusterNodes(nodes); }
 
-  // Contradictions with other nodes, who lies, and which commits are tainted.
+  // Gives access to the contradictions, the peers with wrong clocks and the tainted commits.
   const PeerClocks& peers() const { return peers_; }
 
   // Takes the next reading now.
@@ -131,9 +130,9 @@ class TrueTime final : public runtime::ClockStamper {
 
  private:
   struct Instruments;
-  // Those who wait on one loop; touched only there.
+  // The tasks waiting on one loop. Accessed only on that loop.
   struct LoopWaiters;
-  // This node's interval, and a moment of its raw oscillator when that held.
+  // This node's interval at one moment of its raw oscillator.
   struct Sight {
     MonotonicTime at;
     Interval own;
@@ -145,13 +144,13 @@ class TrueTime final : public runtime::ClockStamper {
   BaseTime ReadBaseClock() const;
   runtime::Task<void> PollLoop();
   runtime::Task<void> PollOnce();
-  // Makes the kernel's present decision visible to all.
+  // Publishes the kernel's current function and state to all threads.
   void Publish();
   void WakeWaiters();
   void Compare(runtime::NodeId peer, Interval claim, MonotonicTime at, Interval own);
   void ApplyVerdict(const ContradictionDetector::Verdict& verdict);
   void ReportState();
-  // Counts what happened in the kernel since `before`.
+  // Reports the increase in the kernel's counters since `before`.
   void Count(const IntervalClockCounters& before);
 
   runtime::World* const world_;
@@ -179,9 +178,9 @@ class TrueTime final : public runtime::ClockStamper {
   bool outside_ = false;  // The last verdict of peers_.
   runtime::Event poll_now_;
   runtime::Event state_changed_;
-  std::vector<std::shared_ptr<LoopWaiters>> waiters_;  // By loop.
+  std::vector<std::shared_ptr<LoopWaiters>> waiters_;  // Indexed by loop.
   std::optional<runtime::TaskScope> scope_;
-  // This, until it is destroyed; for what was posted to loop 0.
+  // Set to null by the destructor, so that callbacks posted to loop 0 can detect the destruction.
   const std::shared_ptr<TrueTime*> self_ = std::make_shared<TrueTime*>(this);
 };
 

@@ -1,5 +1,5 @@
-// Answers of chronyd 4.3, as they came from its command port, to requests with the sequence number
-// kSequence. `chronyc -c tracking` printed of the first one's follower, a moment later:
+// Replies captured from the command port of chronyd 4.3, for the sequence number kSequence. Just
+// after TrackingOfFollower() was captured, `chronyc -c tracking` printed:
 //   7F000001,127.0.0.1,2,1795171680.311968642,-0.000001045,0.000000004,0.000000306,0.008,-0.002,
 //   0.403,0.000004624,0.000040633,0.1,Normal
 #ifndef TESTS_TRUETIME_CHRONY_PACKETS_H_

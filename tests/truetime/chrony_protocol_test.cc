@@ -18,9 +18,9 @@ TEST(ChronyFloat, IsASignedCoefficientTimesAPowerOfTwo) {
   const uint32_t one = (uint32_t{2} << 25) | (1 << 23);  // 2^23 * 2^(2-25).
   EXPECT_EQ(DecodeChronyFloat(one).value, 1.0);
   EXPECT_EQ(DecodeChronyFloat(one).rounding, std::ldexp(1.0, -23));
-  // All bits: coefficient -1, exponent -1.
+  // With all bits set, the coefficient and the exponent are both -1.
   EXPECT_EQ(DecodeChronyFloat(0xFFFFFFFF).value, -std::ldexp(1.0, -26));
-  // The largest and the smallest there are.
+  // The largest and the smallest representable values.
   EXPECT_EQ(DecodeChronyFloat(0x7EFFFFFF).value, std::ldexp(16777215.0, 63 - 25));
   EXPECT_EQ(DecodeChronyFloat(0x7F000000).value, std::ldexp(-16777216.0, 63 - 25));
 }
@@ -53,15 +53,15 @@ TEST(ChronyReply, TrackingAsChronydSendsIt) {
   EXPECT_EQ(tracking->stratum, 2);
   EXPECT_EQ(tracking->leap_status, 0);
   EXPECT_EQ(tracking->reference_time, runtime::Timestamp(1795171680'311968642));
-  // What chronyc printed, to the digits that it prints.
+  // The expected values are chronyc's output, to its precision.
   EXPECT_NEAR(tracking->correction.value, -0.000001045, 1e-9);
   EXPECT_NEAR(tracking->last_offset.value, 0.000000004, 1e-9);
   EXPECT_NEAR(tracking->rms_offset.value, 0.000000306, 1e-9);
-  EXPECT_NEAR(tracking->frequency.value, 0.008, 1e-3);  // chronyc turns its sign.
+  EXPECT_NEAR(tracking->frequency.value, 0.008, 1e-3);  // chronyc inverts the sign.
   EXPECT_NEAR(tracking->residual_frequency.value, -0.002, 1e-3);
   EXPECT_NEAR(tracking->skew.value, 0.403, 1e-3);
   EXPECT_NEAR(tracking->root_delay.value, 0.000004624, 1e-9);
-  EXPECT_NEAR(tracking->root_dispersion.value, 0.000040633, 1e-6);  // It grows.
+  EXPECT_NEAR(tracking->root_dispersion.value, 0.000040633, 1e-6);  // It grows over time.
   EXPECT_NEAR(tracking->last_update_interval.value, 0.125, 0.01);
   EXPECT_EQ(ChronyReferenceName(*tracking), "127.0.0.1");
 }

@@ -37,12 +37,12 @@ ChronyExchange QuickExchange() {
 TEST(TtBound, AReadingLiesAroundTheSteeredClockPlusItsCorrection) {
   const auto reading = ReadingFromTracking(GoodTracking(), QuickExchange());
   ASSERT_TRUE(reading.ok()) << reading.status();
-  // 1 ms of dispersion, half of 4 ms of delay, 3 ns of roundings and one for our own.
+  // The bound is 1 ms of dispersion, half the 4 ms delay, and 4 ns of rounding (3 are chronyd's).
   EXPECT_EQ(reading->interval.earliest, kRealtime + 10ms - 3ms - 4ns);
   EXPECT_EQ(reading->interval.latest, kRealtime + 200us + 10ms + 3ms + 4ns);
   EXPECT_EQ(reading->before, BaseTime(1000));
   EXPECT_EQ(reading->after, BaseTime(201'000));
-  // The manual's bound contains it.
+  // The interval lies within the bound that chrony's manual gives.
   const Interval manual = {kRealtime - 13ms - 4ns, kRealtime + 200us + 13ms + 4ns};
   EXPECT_EQ(Intersect(manual, reading->interval), reading->interval);
   EXPECT_EQ(reading->detail.reference, "192.0.2.7");
@@ -177,7 +177,7 @@ TEST(TtLeap, AnAnnouncementExcusesNoStepAtAnotherTime) {
   EXPECT_EQ(host.clock.counters().realtime_steps, 1);
 }
 
-// chronyd's recorded answers, with the sequence number of the request.
+// Replays recorded chronyd replies, with the sequence number of each request.
 class ChronySourceTest : public testing::Test {
  protected:
   ChronySourceTest() {

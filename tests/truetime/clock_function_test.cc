@@ -76,7 +76,7 @@ TEST(ClockFunction, ForetellsWhenAMomentIsPast) {
       continue;
     }
     ASSERT_GT(function.At(now + until).earliest, time);
-    ASSERT_LE(function.At(now + (until - 5ns)).earliest, time);  // And not much too late.
+    ASSERT_LE(function.At(now + (until - 5ns)).earliest, time);  // At most 5 ns too late.
   }
 }
 

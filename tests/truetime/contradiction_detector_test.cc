@@ -104,13 +104,13 @@ TEST_F(ContradictionDetectorTest, GoingOutsideAgainBeginsTheWhileAnew) {
 }
 
 TEST_F(ContradictionDetectorTest, WhoTouchesSomeMajorityIsNotNamed) {
-  // The wide clock overlaps both narrow ones, which are disjoint: either may be the liar.
+  // The wide interval overlaps both narrow ones, which are disjoint, so either could be wrong.
   own_off_ = -2ms;
   Hear(kB, Claim(0ms, 5ms));
   Hear(kC, Claim(2ms));
   EXPECT_THAT(detector_.liars(), IsEmpty());
   EXPECT_FALSE(Judge().outside);
-  // A fourth node decides.
+  // A fourth node breaks the tie.
   EXPECT_TRUE(Hear(kD, Claim(2ms)).outside);
 }
 
@@ -118,7 +118,7 @@ TEST_F(ContradictionDetectorTest, ClaimsAreCarriedOnByTheDrift) {
   Hear(kB, Claim(0ms));
   Hear(kC, Claim(5ms));
   EXPECT_THAT(detector_.liars(), ElementsAre(kC));
-  now_ = now_ + 15s;  // 3 ms on each side: they could all be right.
+  now_ = now_ + 15s;  // Drift adds 3 ms on each side, so all claims now overlap.
   Judge();
   EXPECT_THAT(detector_.liars(), IsEmpty());
 }

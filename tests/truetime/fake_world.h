@@ -43,7 +43,7 @@ class FakeClocks final : public runtime::Clocks {
   // Time passes for all clocks, and the executor does not notice: its loop has stalled.
   void Stall(runtime::Duration length) { stalled_ += length; }
 
-  // The thread is put aside for so long before each reading.
+  // Simulates a preemption of this length before each clock read.
   runtime::Duration before_reading{0};
   runtime::Duration raw_offset{0};
   runtime::Duration realtime_offset{0};
@@ -75,7 +75,7 @@ class FakeExperiments final : public runtime::Experiments {
   std::set<std::string> probes;
 };
 
-// Answers each request with what the test put in `answer`.
+// Answers each request by calling the test's `answer` callback.
 class FakeDatagrams final : public runtime::Datagrams {
  public:
   runtime::Task<absl::StatusOr<std::string>> Exchange(std::string address, std::string request,

@@ -1,4 +1,4 @@
-// The kernel as stories: a host whose clocks and readings the test moves by hand.
+// Tests IntervalClock on a fake host whose clocks and readings each test controls.
 #include "truetime/kernel/interval_clock.h"
 
 #include <gmock/gmock.h>
@@ -19,7 +19,7 @@ constexpr ClockState kHoldover = ClockState::kHoldover;
 constexpr ClockState kUnbounded = ClockState::kUnbounded;
 constexpr ClockState kDisrupted = ClockState::kDisrupted;
 
-// One host: true time and its three clocks run together unless the story says otherwise.
+// A fake host. Its three clocks follow true time unless the test changes them.
 class Host {
  public:
   explicit Host(IntervalClockOptions options = {}, BaseClock base = BaseClock::kRaw)
@@ -61,7 +61,7 @@ class Host {
     return Show();
   }
   Interval Show() { return clock.Publish(Base()).At(Base()); }
-  // Without a publication in between.
+  // Returns the current interval without publishing a new function.
   Interval Now() const { return clock.published().At(Base()); }
 
   std::vector<ClockState> States() const {
@@ -117,7 +117,7 @@ TEST(TtBound, TheTimeAReadingTookIsAdded) {
   host.Pass(4ms);
   reading.after = host.Base();
   const Interval shown = host.Take(reading);
-  // It was taken at the beginning or at the end or between: both must be inside.
+  // The reading may have been taken at any time during the request. The interval covers them all.
   EXPECT_TRUE(shown.Contains(host.true_time));
   EXPECT_EQ(shown.earliest + 1ms, host.true_time - 4ms - 2ns);
   EXPECT_NEAR(static_cast<double>(shown.width().count()), 2e6 + 4e6, 1000);
@@ -138,7 +138,7 @@ TEST(TtIntersect, ANewReadingOnlyNarrowsWhatIsLeft) {
   host.Read(2ms, 1ms);  // [-1, 3] ms around true time.
   host.Pass(1ms);
   host.Read(2ms, -1ms);  // [-3, 1]
-  host.Pass(10ms);       // What was held is passed.
+  host.Pass(10ms);       // Let the bounds pass the held `latest`.
   const Interval now = host.Now();
   EXPECT_NEAR(static_cast<double>((now.earliest - host.true_time).count()), -1e6, 3000);
   EXPECT_NEAR(static_cast<double>((now.latest - host.true_time).count()), 1e6, 3000);
@@ -160,7 +160,7 @@ TEST(TtMonotone, LatestIsHeldUntilTheNarrowerIntervalHasPassedIt) {
   const Interval wide = host.Read(10ms);
   host.Pass(1ms);
   const Interval narrow = host.Read(1ms);
-  EXPECT_EQ(narrow.latest, wide.latest + 1ms + 200ns);  // What had been promised by then.
+  EXPECT_EQ(narrow.latest, wide.latest + 1ms + 200ns);  // The old upper bound is held.
   EXPECT_EQ(narrow.earliest, host.true_time - 1ms - 2ns);
   host.Pass(5ms);
   EXPECT_EQ(host.Now().latest, narrow.latest);
@@ -172,10 +172,10 @@ TEST(TtMonotone, LatestIsHeldUntilTheNarrowerIntervalHasPassedIt) {
 
 TEST(TtMonotone, ABackwardStepHoldsEarliestAndStaysDisruptedUntilTimeHasCaughtUp) {
   Host host;
-  host.Read(1ms, 5s);  // The source is 5 s ahead...
+  host.Read(1ms, 5s);  // The source is 5 s ahead.
   host.Pass(1s);
   const Interval promised = host.Now();
-  host.Read(1ms);  // ...and then right.
+  host.Read(1ms);  // The source is now correct.
   EXPECT_EQ(host.clock.state(), kDisrupted);
   EXPECT_THAT(host.Why(), HasSubstr("disjoint"));
   for (int i = 0; i < 4; ++i) {
@@ -188,7 +188,7 @@ TEST(TtMonotone, ABackwardStepHoldsEarliestAndStaysDisruptedUntilTimeHasCaughtUp
   const Interval now = host.Read(1ms);
   EXPECT_GT(now.earliest, promised.earliest);
   EXPECT_TRUE(now.Contains(host.true_time));
-  // Latest had been promised far ahead, so for a while the interval is right but wide.
+  // `latest` is still held far ahead, so for a while the interval is correct but wide.
   EXPECT_EQ(host.clock.state(), kUnbounded);
   for (int i = 0; i < 4; ++i) {
     host.Pass(1s);
@@ -204,7 +204,7 @@ TEST(TtMonotone, AForwardStepLetsEarliestGoOnlyWhenReadingsAgreeOnIt) {
   host.Pass(1s);
   const Interval promised = host.Now();
   const Interval hull = host.Read(1ms);
-  // The old and the new claim are both inside.
+  // The interval covers both the old and the new reading.
   EXPECT_GE(hull.earliest, promised.earliest);
   EXPECT_LT(hull.earliest, host.true_time - 4s);
   EXPECT_GT(hull.latest, host.true_time);
@@ -315,8 +315,8 @@ TEST(TtStates, ASuspensionWhileTheSourceIsSilentStaysDisrupted) {
   }
 }
 
-// No slewing hides it: a wide reading that overlaps what was believed would otherwise leave the
-// bounds behind true time.
+// A short suspension must not be mistaken for slewing. Otherwise a wide reading that overlaps the
+// old interval would leave the bounds behind true time.
 TEST(TtStates, ASuspensionIsSeenHoweverShortItIs) {
   Host host;
   host.Read(1ms);
@@ -347,13 +347,13 @@ TEST(TtStates, ReadingsWithoutNewsFromTheReferenceDoNotEndADisruption) {
   host.updated = Timestamp(1);
   host.Read(1ms);
   host.Pass(1s);
-  host.realtime = host.realtime + 2s;  // Somebody sets the clock, and chronyd has not noticed.
+  host.realtime = host.realtime + 2s;  // The clock is stepped, and chronyd has not noticed.
   for (int i = 0; i < 10; ++i) {
     host.Pass(1s);
     host.Read(1ms, 2s);
     EXPECT_EQ(host.clock.state(), kDisrupted);
   }
-  host.updated = Timestamp(2);  // Now it has. What was promised meanwhile is passed after 2 s.
+  host.updated = Timestamp(2);  // chronyd takes a new sample. The held interval takes 2 s to pass.
   for (int i = 0; i < 5; ++i) {
     host.Pass(1s);
     host.Read(1ms);
@@ -403,9 +403,9 @@ TEST(TtInject, WidensToAtLeastTheGivenEpsilon) {
   host.Pass(1s);
   host.clock.Inject({.epsilon = 8ms});
   host.Show();
-  host.Pass(8ms);  // What was promised is passed.
+  host.Pass(8ms);  // Let the bounds pass the previously published interval.
   EXPECT_EQ(host.Now(), Interval::Around(host.true_time, 8ms));
-  host.Pass(100s);  // 21 ms by itself: as it is.
+  host.Pass(100s);  // Drift alone now gives 21 ms, so the injection has no effect.
   EXPECT_NEAR(static_cast<double>(host.Now().epsilon().count()), 21.2e6, 1e5);
   EXPECT_EQ(host.clock.state(), kSynchronised);
 }
@@ -442,7 +442,7 @@ TEST(TtInject, TakingAnOffsetBackDisruptsUntilTimeHasCaughtUp) {
   EXPECT_EQ(host.clock.state(), kSynchronised);
 }
 
-// --- A base clock that is the truth by declaration ---
+// --- CLOCK_REALTIME as the base clock ---
 
 TEST(RealtimeBase, DoesNotGrowAndSurvivesAStepBack) {
   Host host({}, BaseClock::kRealtime);
@@ -451,7 +451,7 @@ TEST(RealtimeBase, DoesNotGrowAndSurvivesAStepBack) {
   EXPECT_EQ(host.Now().width(), 0ns);
   host.Read(0ns);
   host.true_time = host.realtime =
-      host.realtime + -3s;  // The host's clock is the truth, and set back.
+      host.realtime + -3s;  // Set back the host's clock, which defines true time here.
   const Interval before = host.Now();
   host.Read(0ns);
   EXPECT_EQ(host.clock.state(), kDisrupted);

@@ -1,5 +1,5 @@
-// Random walks of the kernel beside a model that knows true time. After every step: TT-CONTAINS as
-// long as every bound was true, and TT-MONOTONE always.
+// Random walks of IntervalClock against a model of true time. Every step checks TT-MONOTONE, and
+// also TT-CONTAINS unless a reading has violated its bound.
 #include <gtest/gtest.h>
 
 #include "runtime/random.h"
@@ -29,7 +29,7 @@ class Walk {
       Check(step);
       if (testing::Test::HasFatalFailure()) return;
     }
-    // In the end the source is right and the interval as well.
+    // Finish with correct readings. The clock must recover.
     for (int i = 0; i < 40; ++i) {
       Pass(1s);
       Poll(/*lie=*/0ns);
@@ -82,7 +82,7 @@ class Walk {
       true_ += asleep;
       realtime_ += asleep;
       suspended_ += slept;
-      clock_.Observe(Moment());  // Until here nobody could know.
+      clock_.Observe(Moment());  // The suspension is undetectable before this call.
     } else if (kind < 97) {
       clock_.Observe(Moment());
       clock_.Inject({.epsilon = random_.Uniform(0ns, 20ms)});
@@ -98,7 +98,7 @@ class Walk {
     clock_.Observe(Moment());
     reading.before = BaseTime(raw_);
     Pass(random_.Uniform(0ns, 2ms));
-    // As wrong as its bound allows, quite often by all of it.
+    // The error is random within the bound, and often exactly at it.
     const Duration bound = random_.Uniform(0ns, 5ms);
     const Duration error = random_.Chance(0.3) ? (random_.Chance(0.5) ? bound : -bound)
                                                : random_.Uniform(-bound, bound);
@@ -154,7 +154,7 @@ TEST(IntervalClockWalk, NeverGoesBackAndRecoversWhenTheSourceLies) {
     disjoint += walk.clock().counters().disjoint_readings;
     if (HasFailure()) return;
   }
-  EXPECT_GT(disjoint, kSeeds);  // The walk does reach what it is for.
+  EXPECT_GT(disjoint, kSeeds);  // Check that the walks did produce disjoint readings.
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ TEST(Marzullo, FindsWhereMostOverlap) {
   const Overlap overlap = LargestOverlap({Of(8, 12), Of(11, 13), Of(10, 12)});
   EXPECT_EQ(overlap.count, 3u);
   EXPECT_EQ(overlap.common, Of(11, 12));
-  // 8 to 12 agrees with none of the other two in one point: the earliest pair wins.
+  // Only the first two intervals overlap.
   const Overlap pairs = LargestOverlap({Of(8, 12), Of(11, 13), Of(14, 15)});
   EXPECT_EQ(pairs.count, 2u);
   EXPECT_EQ(pairs.common, Of(11, 12));

@@ -27,7 +27,7 @@ constexpr int kRounds = 100;
 constexpr int kRounds = 400;
 #endif
 
-// The host's clock, each time within another bound, so that every reading replaces the interval.
+// Reads the host's clock with a different bound each time, so every reading changes the interval.
 class RestlessSource final : public TimeSource {
  public:
   explicit RestlessSource(RealWorld* world) : world_(world) {}
@@ -71,7 +71,7 @@ Task<void> StartUntilSafe(TrueTime* truetime) {
   EXPECT_TRUE((co_await truetime->WaitUntilSafe()).ok());
 }
 
-// On its loop, where stamps of peers may still be waiting for it.
+// Destroys TrueTime on its own loop, where peers' stamps may still be queued.
 Task<void> Destroy(std::optional<TrueTime>* truetime) {
   truetime->reset();
   co_return;
@@ -85,7 +85,7 @@ void Raise(std::atomic<int64_t>& to, int64_t value) {
 
 class MonotoneInAllThreads : public testing::TestWithParam<bool> {};
 
-// TT-MONOTONE: no thread ever sees either end below what another had seen before it looked.
+// TT-MONOTONE: neither end is ever below a value that any thread saw before the call began.
 TEST_P(MonotoneInAllThreads, WhateverIsPublishedMeanwhile) {
   const std::unique_ptr<RealWorld> world = MakeWorld();
   std::unique_ptr<TimeSource> source;

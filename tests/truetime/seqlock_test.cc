@@ -40,11 +40,11 @@ TEST(Seqlock, AReaderSeesAllOfAValueOrNone) {
   for (std::thread& reader : readers) reader.join();
 }
 
-// TT-MONOTONE across threads: the writer replaces the function by wildly different ones, and still
-// no reader ever sees either end go back, nor below what any other had seen before it began.
+// TT-MONOTONE across threads: although the writer publishes very different functions, neither end
+// is ever below a value that any reader saw before the read began.
 TEST(Seqlock, AnIntervalThatIsReplacedAllTheTimeNeverGoesBackInAnyThread) {
   Seqlock<ClockFunction> published;
-  // A clock that all threads share, as the raw clock is: every look moves it on.
+  // A clock shared by all threads, like the raw clock. Every read advances it.
   std::atomic<int64_t> clock = 1;
   const auto read_clock = [&clock] { return BaseTime(clock.fetch_add(1)); };
   std::atomic<int64_t> earliest_seen = 0;

@@ -23,7 +23,7 @@ TEST(TaintList, ListsWhatWasStampedSinceTheLastProof) {
   EXPECT_EQ(taints.since_proof(), 2u);
   taints.Taint();
   EXPECT_THAT(taints.tainted(), ElementsAre(Timestamp(2), Timestamp(3)));
-  taints.Proven(mark);  // Too late, and nothing is tainted twice.
+  taints.Proven(mark);  // A late proof clears nothing, and no commit is tainted twice.
   taints.Taint();
   EXPECT_THAT(taints.tainted(), ElementsAre(Timestamp(2), Timestamp(3)));
   EXPECT_EQ(taints.dropped(), 0u);

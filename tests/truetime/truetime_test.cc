@@ -21,7 +21,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using namespace std::chrono_literals;
 
-// A source that says what the test wants, on the raw clock.
+// A source on the raw clock whose readings the test controls.
 class ScriptedSource final : public TimeSource {
  public:
   ScriptedSource(FakeWorld* world, absl::Status first_failure)
@@ -170,7 +170,7 @@ TEST_F(TrueTimeTest, IsUnsafeInTimeAlsoWhenThePollLoopHasStalled) {
   TrueTimeOptions options;
   options.clock.holdover_max = 5s;
   StartScripted(absl::OkStatus(), options);
-  world_.fake_clocks.Stall(7s);  // Nothing runs.
+  world_.fake_clocks.Stall(7s);  // The poll loop does not run during the stall.
   EXPECT_TRUE(truetime_->TimeSafe());
   world_.fake_clocks.Stall(2s);
   EXPECT_FALSE(truetime_->TimeSafe());
@@ -259,7 +259,7 @@ TEST_F(TrueTimeTest, CommitWaitForThePastEndsAtOnce) {
 TEST_F(TrueTimeTest, CommitWaitLooksAgainWhenAReadingMakesTheIntervalNarrower) {
   ScriptedSource* source = StartScripted();
   source->epsilon = 0ms;
-  // At 1 ms of epsilon this would take 2 ms more than it does after the next reading.
+  // The next reading narrows the interval, so the wait ends earlier than first predicted.
   std::optional<absl::Status> waited;
   const Timestamp commit = True() + 1s;
   Spawn(truetime_->WaitUntilAfter(commit), &waited);
@@ -276,7 +276,7 @@ TEST_F(TrueTimeTest, CommitWaitNeverTrustsItsSleep) {
   std::optional<absl::Status> waited;
   Spawn(truetime_->WaitUntilAfter(commit), &waited);
   world_.executor.Run();
-  world_.fake_clocks.realtime_offset = -4ms;  // Somebody slews the clock meanwhile.
+  world_.fake_clocks.realtime_offset = -4ms;  // The clock is slewed back during the sleep.
   world_.executor.RunFor(13ms);
   EXPECT_FALSE(waited.has_value());
   world_.executor.RunFor(2ms);
@@ -293,7 +293,7 @@ TEST_F(TrueTimeTest, CommitWaitGoesOnThroughADisruption) {
   EXPECT_EQ(truetime_->state(), ClockState::kDisrupted);
   source->offset = 0s;
   world_.executor.RunFor(1s);
-  // True time is past the commit, but nobody can be sure.
+  // True time is past the commit timestamp, but a disrupted clock cannot prove it.
   EXPECT_FALSE(waited.has_value());
   world_.executor.RunFor(20s);
   EXPECT_EQ(waited, absl::OkStatus());
@@ -316,7 +316,7 @@ TEST_F(TrueTimeTest, AnInjectionHoldsAtOnce) {
   StartScripted();
   world_.executor.Do([&] { truetime_->Inject({.epsilon = 50ms, .offset = 7ms}); });
   EXPECT_EQ(truetime_->Now().latest, True() + 57ms);
-  world_.executor.RunFor(100ms);  // What was promised is passed.
+  world_.executor.RunFor(100ms);  // Let the bounds pass the previously published interval.
   EXPECT_EQ(truetime_->Now(), Interval::Around(True() + 7ms, 50ms));
   EXPECT_EQ(truetime_->injection().offset, 7ms);
   EXPECT_EQ(truetime_->state(), ClockState::kSynchronised);
@@ -373,7 +373,7 @@ TEST_F(PeersTest, AContradictionIsCountedAndThePairKept) {
   Hear(kB, 10ms, std::nullopt);
   Hear(kB, 10ms, std::nullopt);
   EXPECT_EQ(truetime_->peers().contradiction_count(), 2);
-  // The second one within the same moment is counted, not compared.
+  // A second contradiction at the same moment is counted but not passed to the detector.
   EXPECT_EQ(detector().contradictions().size(), 1u);
   EXPECT_EQ(detector().contradictions().front().peer, kB);
   EXPECT_EQ(truetime_->state(), ClockState::kSynchronised);
@@ -395,7 +395,7 @@ TEST_F(PeersTest, OutsideTheMajorityThisNodeIsDisruptedAndItsCommitsAreTainted) 
   Hear(kB, 0ms);
   truetime_->Stamped(Timestamp(11));
   world_.executor.RunFor(2ms);
-  Hear(kC, 0ms);  // A proof.
+  Hear(kC, 0ms);  // A majority confirms the clock, which clears the commits so far.
   truetime_->Stamped(Timestamp(12));
   world_.executor.Do([&] { truetime_->Inject({.offset = 100ms}); });
   truetime_->Stamped(Timestamp(13));
@@ -403,7 +403,7 @@ TEST_F(PeersTest, OutsideTheMajorityThisNodeIsDisruptedAndItsCommitsAreTainted) 
   EXPECT_EQ(truetime_->state(), ClockState::kDisrupted);
   EXPECT_FALSE(truetime_->TimeSafe());
   EXPECT_THAT(truetime_->peers().taints().tainted(), ElementsAre(Timestamp(12), Timestamp(13)));
-  // It recovers when it has been inside again for a while.
+  // The node recovers after agreeing with the majority for a while.
   world_.executor.Do([&] { truetime_->Inject({}); });
   (void)source;
   for (int i = 0; i < 50; ++i) {
@@ -429,7 +429,7 @@ TEST_F(PeersTest, AThreadThatIsPutAsideBetweenTwoReadingsAccusesNobody) {
   EXPECT_THAT(detector().liars(), testing::IsEmpty());
 }
 
-// All read one clock, which is slewed by half a percent, as after a laptop has slept.
+// All nodes read one clock, which is slewed by half a percent, as after a laptop has slept.
 TEST_F(PeersTest, NodesOfOneHostAccuseNobodyWhileItsClockIsSlewed) {
   Start<FixedSource>({}, &world_, 100us);
   for (int i = 0; i < 200; ++i) {
@@ -464,7 +464,7 @@ TEST_F(PeersTest, WithoutTtContradictionLiesGoUnnoticed) {
 
 TEST_F(PeersTest, WhatWasPostedFromElsewhereFindsNoClockAfterItsEnd) {
   StartScripted();
-  // Outside the loop, as on a network's thread.
+  // Call Observe() outside the loop, as a network thread would.
   truetime_->Observe(kB, {True() + 10s, True() + 11s}, world_.clocks().Raw());
   world_.executor.Do([&] { scope_->Spawn(truetime_->Close()); });
   world_.executor.Run();

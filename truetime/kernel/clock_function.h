@@ -1,8 +1,10 @@
-// ClockFunction: the interval as a function of the base clock, between two publications.
+// ClockFunction: maps a value of the base clock to an interval, until TrueTime publishes the next
+// function.
 //
-// Two lines, the lower one running slow and the upper one fast by the worst drift of the base clock
-// (TT-BOUND), and over them what was promised before (TT-MONOTONE) and what an experiment asked for
-// (TT-INJECT). Plain numbers: the same function in every thread gives the same answer.
+// The bounds are two straight lines. The lower one runs slow and the upper one fast, by the worst
+// drift of the base clock (TT-BOUND). They are adjusted for injected errors (TT-INJECT) and never
+// fall below earlier results (TT-MONOTONE). The function is plain data, so every thread computes
+// the same result.
 #ifndef TRUETIME_KERNEL_CLOCK_FUNCTION_H_
 #define TRUETIME_KERNEL_CLOCK_FUNCTION_H_
 
@@ -19,25 +21,24 @@ namespace truetime {
 class Drift {
  public:
   constexpr Drift() = default;
-  // For an oscillator whose rate is within `ppm` of true time's, 0 <= ppm < 10^6. True time's rate
-  // is then within ppm / (1 - ppm / 10^6) of the oscillator's: for 200 ppm that is 40 ns more in a
-  // second.
+  // Returns the drift of an oscillator whose rate is within `ppm` of true time's, 0 <= ppm < 10^6.
+  // True time's rate is then within ppm / (1 - ppm / 10^6) of the oscillator's. For 200 ppm, that
+  // adds 40 ns per second.
   static constexpr Drift FromPpm(double ppm) {
     // Rounded up: a bound may be too wide, never too narrow.
     return Drift(static_cast<uint64_t>(ppm / (1 - ppm * 1e-6) * 4294.967296) + 1);
   }
   static constexpr Drift None() { return Drift(0); }
 
-  // How far two clocks can come apart over `length`, rounded up. One nanosecond more for the
-  // clocks' resolution: a length between two readings, each of which drops what is beyond the
-  // nanosecond, may be that much too short.
+  // Returns how far two clocks can diverge over `length`, rounded up. Adds one nanosecond because
+  // clock values are truncated, so a measured length may be that much too short.
   constexpr Duration Over(Duration length) const {
     if (units_ == 0) return Duration(0);
     const unsigned __int128 magnitude =
         length.count() < 0 ? -static_cast<__int128>(length.count()) : length.count();
     return Duration(static_cast<int64_t>((magnitude * units_) >> 32) + 2);
   }
-  // How long it takes two clocks to come apart by `length`, rounded down.
+  // Returns the time in which two clocks can diverge by `length`, rounded down.
   constexpr Duration Reaches(Duration length) const {
     if (length <= Duration(0)) return Duration(0);
     if (units_ == 0) return Duration::max();
@@ -55,9 +56,9 @@ class Drift {
   uint64_t units_ = 0;
 };
 
-// One bound of true time: at `anchor` it was `value`. A lower bound runs slow from there, an upper
-// one fast. Bounds are chosen among, never computed anew at another anchor: each rounding would
-// lose a nanosecond.
+// A bound on true time that had `value` at the base time `anchor`. From there a lower bound runs
+// slow and an upper bound runs fast. Combining two bounds selects one of them, because moving the
+// anchor would lose a nanosecond to rounding each time.
 struct Bound {
   BaseTime anchor;
   Timestamp value;
@@ -72,7 +73,7 @@ struct Bound {
   }
 };
 
-// True time lies between the two.
+// A lower and an upper bound on true time.
 struct Bounds {
   Bound lower;
   Bound upper;
@@ -81,8 +82,8 @@ struct Bounds {
     return {lower.Below(base, drift), upper.Above(base, drift)};
   }
 
-  // The narrower, or the wider, of two bounds as of `base`. Their order does not change after that,
-  // since all run at the same two rates.
+  // These select the narrower or the wider bound on each side, as of `base`. The choice stays valid
+  // later, because all bounds of one side run at the same rate.
   static constexpr Bounds Narrower(const Bounds& a, const Bounds& b, BaseTime base, Drift drift) {
     return {a.lower.Below(base, drift) >= b.lower.Below(base, drift) ? a.lower : b.lower,
             a.upper.Above(base, drift) <= b.upper.Above(base, drift) ? a.upper : b.upper};
@@ -96,26 +97,26 @@ struct Bounds {
 struct ClockFunction {
   // False before the first reading: the interval is all of time.
   bool known = false;
-  // The state is kDisrupted: the bounds may be false, and waits for a moment to pass wait on.
+  // True in state kDisrupted. The bounds may be wrong, so waits for a timestamp do not finish.
   bool disrupted = false;
   Bounds bounds;
   Drift drift;
   // TT-INJECT: the bounds are moved by `offset` and kept at least `epsilon_min` from their middle.
   Duration offset{0};
   Duration epsilon_min{0};
-  // TT-MONOTONE: what had been promised when this function took over.
+  // TT-MONOTONE: the previous function's last interval. Results never fall below these floors.
   Timestamp earliest_floor = Timestamp::Min();
   Timestamp latest_floor = Timestamp::Min();
 
-  // What the bounds say, moved by the injected offset, before widening and floors.
+  // Returns the bounds plus the injected offset, without the widening and the floors.
   constexpr Interval Believed(BaseTime base) const {
     const Interval interval = bounds.At(base, drift);
     return {interval.earliest + offset, interval.latest + offset};
   }
 
-  // The interval. Neither end falls as `base` rises past the anchors: each line rises (the drift is
-  // far below 1), so does their middle, the width grows by at most 2 in a step so that widening
-  // ends without a jump, and a maximum of what rises does too.
+  // Returns the interval at `base`. Neither end decreases as `base` rises past the anchors: both
+  // lines and their middle rise, since the drift is far below 1. The width grows by at most 2 ns
+  // per step, so the widening ends without a jump. Applying the floors preserves this.
   constexpr Interval At(BaseTime base) const {
     if (!known) return Interval();
     Interval interval = Believed(base);
@@ -127,22 +128,22 @@ struct ClockFunction {
     return {std::max(interval.earliest, earliest_floor), std::max(interval.latest, latest_floor)};
   }
 
-  // How long the base clock has to run from `base` until earliest is past `time`, if this function
-  // stays in force. Zero if it is.
+  // Returns how long the base clock must run from `base` until `earliest` is past `time`, assuming
+  // that this function stays in force. Returns zero if it already is.
   constexpr Duration UntilPast(Timestamp time, BaseTime base) const {
     if (!known || disrupted) return Duration::max();
     if (At(base).earliest > time) return Duration(0);
-    // Without the floors: below them earliest stands still, and then it goes on with the bounds.
+    // Ignore the floor: `earliest` advances only once the lower bound has caught up with it.
     ClockFunction unheld = *this;
     unheld.earliest_floor = Timestamp::Min();
     const Duration missing = time - unheld.At(base).earliest;
     if (missing == Duration::max()) return missing;
     const Duration late = drift.Over(missing);
-    // The bound runs slow, and for a large drift also while it makes up for that.
+    // The lower bound runs slow, during the extra wait too, which matters for a large drift.
     return missing + late + drift.Over(late) + Duration(1);
   }
 
-  // Takes over from `before` at `base`: from here on neither end is below what it gave up to there.
+  // Sets the floors to the interval of `before` at `base`, so that neither end moves backwards.
   constexpr void HoldFloors(const ClockFunction& before, BaseTime base) {
     if (!before.known) return;
     const Interval promised = before.At(base);

@@ -10,7 +10,7 @@ namespace truetime {
 
 namespace {
 
-// Peers' claims are carried on by the raw oscillator.
+// Peers' claims are extrapolated on the raw oscillator.
 BaseTime OnRaw(MonotonicTime raw) { return BaseTime(raw.nanoseconds()); }
 
 bool Touches(Interval interval, const std::vector<Interval>& stretches) {
@@ -27,7 +27,7 @@ std::vector<Interval> MajorityPoints(const std::vector<Interval>& claims, size_t
 }  // namespace
 
 Interval ClaimOf(runtime::ClockStamp stamp, std::optional<Duration> age_max, Drift drift) {
-  // Time has only gone on since the stamp was read: its lower end holds as it is.
+  // Time has only advanced since the stamp was taken, so its lower bound still holds.
   if (!age_max.has_value()) return {stamp.earliest, Timestamp::Max()};
   return {stamp.earliest, stamp.latest + *age_max + drift.Over(*age_max)};
 }
@@ -44,7 +44,7 @@ Interval ContradictionDetector::ClaimAt(const Peer& peer, BaseTime base) const {
 ContradictionDetector::Verdict ContradictionDetector::Observe(runtime::NodeId peer, Interval claim,
                                                               MonotonicTime now, Interval own) {
   if (!claim.valid())
-    claim.latest = claim.earliest;  // Nonsense from outside: the lower end counts.
+    claim.latest = claim.earliest;  // The peer sent an inverted interval. Use its lower end.
   if (!Intersect(claim, own).has_value()) {
     contradictions_.push_back({peer, claim, own, now});
     if (contradictions_.size() > kContradictionsMax) contradictions_.pop_front();
@@ -61,7 +61,7 @@ ContradictionDetector::Verdict ContradictionDetector::Observe(runtime::NodeId pe
   if (claim.latest != Timestamp::Max()) {
     record.upper = Bound{base, claim.latest};
   } else if (record.upper.has_value() && record.upper->Above(base, drift_) < claim.earliest) {
-    // The peer has taken back what it said before.
+    // The new claim contradicts the peer's previous upper bound, so drop that bound.
     record.upper.reset();
   }
   return Judge(now, own);
@@ -71,10 +71,10 @@ ContradictionDetector::Verdict ContradictionDetector::Judge(MonotonicTime now, I
   std::erase_if(
       peers_, [&](const auto& entry) { return now - entry.second.heard > options_.forget_after; });
   const BaseTime base = OnRaw(now);
-  // Before the first reading this node has no clock that could be judged.
+  // Before the first reading, this node has no interval to compare.
   const bool judged = own != Interval();
-  // Only claims that are bounded on both sides make a majority: what is open above has a common
-  // point with every clock that is fast, however wrong that is.
+  // Only two-sided claims count towards a majority. A claim without an upper bound overlaps every
+  // clock that is ahead, however far.
   std::vector<Interval> bounded;
   if (judged) bounded.push_back(own);
   for (const auto& [id, peer] : peers_) {
@@ -97,7 +97,7 @@ ContradictionDetector::Verdict ContradictionDetector::Judge(MonotonicTime now, I
     if (!inside_since_.has_value()) inside_since_ = now;
     if (now - *inside_since_ >= options_.inside_for) outside_ = false;
   } else {
-    // To be trusted again takes a majority that agrees, not one that is not heard.
+    // Regaining trust requires a majority that agrees. The absence of a majority is not enough.
     inside_since_.reset();
   }
 

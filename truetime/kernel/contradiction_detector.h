@@ -2,20 +2,20 @@
 // (TT-CONTRADICTION).
 //
 // Place:       a kernel on loop 0; TrueTime feeds it and acts on its verdict.
-// Claims:      a stamp read at an unknown moment before now says that true time is past its
-//              `earliest`, and nothing more. If it is known to be young (a reply), also that true
-//              time is at most its `latest` plus its age. The last claim of each kind is kept per
-//              node and carried on by this node's raw oscillator with its worst drift, so claims of
-//              different moments can be compared.
-// Decides:     (1) a contradiction: two claims, this node's and a peer's, have no common point, so
-//              at least one clock lies. (2) Liars: where a strict majority of the cluster, this
-//              node included, makes claims that are bounded on both sides and have common points,
-//              whoever touches none of those is certainly wrong, as long as a majority is right.
-//              Without a majority nobody is named. (3) A proof: this node's interval touches the
-//              points of the majority. What it stamped until then was not a lie, or the majority
-//              lies.
-// Bounds:      at most peers_max peers; beyond that further ones are not judged. A peer that has
-//              been silent for forget_after is no longer a known node.
+// Claims:      a claim is the range of true time that a peer's clock stamp implies. A stamp of
+//              unknown age implies only that true time is past its `earliest`. If its age is
+//              bounded, as in a reply, true time is also at most its `latest` plus that age. Each
+//              peer's last lower and upper bounds are kept. They are extrapolated on this node's
+//              raw oscillator with its worst drift, so claims of different ages can be compared.
+// Decides:     (1) A contradiction: this node's interval and a peer's claim are disjoint, so at
+//              least one clock is wrong.
+//              (2) Liars: nodes whose claim contains no point shared by the two-sided claims of a
+//                  strict majority of the cluster, which includes this node. If a majority is
+//                  right, those clocks are wrong. Without a majority, there are no liars.
+//              (3) A proof: this node's interval contains a point shared by a majority. Its
+//                  timestamps so far were then correct, unless the majority is wrong.
+// Bounds:      tracks at most peers_max peers and does not classify further ones. Forgets a peer
+//              that has sent nothing for forget_after.
 #ifndef TRUETIME_KERNEL_CONTRADICTION_DETECTOR_H_
 #define TRUETIME_KERNEL_CONTRADICTION_DETECTOR_H_
 
@@ -36,50 +36,50 @@ struct ContradictionDetectorOptions {
   double drift_ppm = 200;
   size_t peers_max = 1024;
   Duration forget_after = Duration(30'000'000'000);
-  // This node must have touched the majority for so long before it trusts its clock again.
+  // How long this node must agree with the majority before it trusts its clock again.
   Duration inside_for = Duration(2'000'000'000);
 };
 
-// What a stamp claims about true time at the moment it arrives.
+// Returns the range of true time that a stamp implies at the moment it arrives.
 Interval ClaimOf(runtime::ClockStamp stamp, std::optional<Duration> age_max, Drift drift);
 
-// A claim that cannot be true if this node's interval is.
+// A peer's claim that is disjoint from this node's interval.
 struct Contradiction {
   runtime::NodeId peer;
-  Interval claim;    // The peer's, at `at`.
-  Interval own;      // This node's, at `at`.
-  MonotonicTime at;  // By this node's raw oscillator.
+  Interval claim;    // The peer's claim at time `at`.
+  Interval own;      // This node's interval at time `at`.
+  MonotonicTime at;  // Measured on this node's raw oscillator.
 };
 
 class ContradictionDetector {
  public:
   explicit ContradictionDetector(ContradictionDetectorOptions options);
 
-  // What is to be said about the clocks after a message or a turn of time.
+  // The result of comparing the clocks, after a message or a periodic check.
   struct Verdict {
-    // This node is outside the majority, or was until inside_for ago.
+    // This node disagrees with the majority, or has agreed again for less than inside_for.
     bool outside = false;
-    // This node is inside the majority now, and both-sided claims show it.
+    // This node's interval now overlaps the two-sided claims of a majority.
     bool proven = false;
-    // The set of liars is another one than before.
+    // liars() has changed since the previous verdict.
     bool liars_changed = false;
   };
 
-  // How many nodes the cluster has, this one included. A majority is one of at least so many: of a
-  // few that were heard from first, most may lie.
+  // Sets the cluster's size, including this node. A majority is counted over at least this many
+  // nodes, because most of the first few peers to report could be wrong.
   void SetClusterNodes(size_t nodes) { cluster_nodes_ = nodes; }
   // Replaces the drift by which claims are carried forward, for the claims already held too.
   void SetDrift(Drift drift) { drift_ = drift; }
 
-  // `peer` claims `claim` at the moment `now`, when this node's interval is `own`.
+  // Records a peer's claim and compares the clocks. `own` is this node's interval at `now`.
   Verdict Observe(runtime::NodeId peer, Interval claim, MonotonicTime now, Interval own);
-  // Time has passed.
+  // Compares the clocks again as of `now`, without a new claim.
   Verdict Judge(MonotonicTime now, Interval own);
 
-  // Who touches no majority; this node is not in it but in the verdict.
+  // The peers whose claims overlap no majority. For this node, see Verdict::outside.
   const std::set<runtime::NodeId>& liars() const { return liars_; }
   size_t known_nodes() const { return peers_.size() + 1; }
-  // The last ones, oldest first, at most kContradictionsMax.
+  // The most recent contradictions, oldest first, at most kContradictionsMax.
   const std::deque<Contradiction>& contradictions() const { return contradictions_; }
 
   static constexpr size_t kContradictionsMax = 64;
@@ -99,7 +99,7 @@ class ContradictionDetector {
   std::map<runtime::NodeId, Peer> peers_;
   std::set<runtime::NodeId> liars_;
   std::deque<Contradiction> contradictions_;
-  // Set while this node is taken to be outside: since when it has been inside, if it has.
+  // Whether this node counts as outside the majority, and since when it has agreed again.
   bool outside_ = false;
   std::optional<MonotonicTime> inside_since_;
 };

@@ -11,7 +11,7 @@ namespace truetime {
 
 namespace {
 
-// How much longer `other` ran than `raw` between two moments.
+// Returns by how much the time from `from` to `to` exceeds the raw clock's elapsed time `raw`.
 template <typename Tag>
 Duration Excess(runtime::TimePoint<Tag> from, runtime::TimePoint<Tag> to, Duration raw) {
   return (to - from) - raw;
@@ -53,7 +53,7 @@ BaseTime IntervalClock::Base() const {
 
 void IntervalClock::Observe(ClockMoment now) {
   const Duration raw = now.raw - now_.raw;
-  // What steering can explain, and what is only the time between two clock reads.
+  // The difference that slewing and the delay between two clock reads can explain.
   const Duration slack = Drift::FromPpm(options_.slew_max_ppm).Over(raw) + options_.step_min;
   const Duration stepped = Excess(now_.realtime, now.realtime, raw);
   const bool suspended = now.suspended.at_least > now_.suspended.at_most;
@@ -66,7 +66,7 @@ void IntervalClock::Observe(ClockMoment now) {
   if (suspended) {
     ++counters_.suspensions;
     awake_since_ = now.raw;
-    // The raw clock missed that much of true time.
+    // The raw clock did not advance during the suspension, but true time did.
     if (bounds_.has_value() && base_ == BaseClock::kRaw) {
       bounds_->upper.value = bounds_->upper.value + asleep;
     }
@@ -154,9 +154,9 @@ ClockFunction IntervalClock::Publish(BaseTime base) {
 }
 
 void IntervalClock::Disrupt(std::string why) {
-  // Before the first reading there is nothing to doubt.
+  // Before the first reading there are no bounds to invalidate.
   if (!bounds_.has_value()) return;
-  // The readings before this are no witnesses for what comes after it.
+  // Readings from before this disruption do not count towards recovery.
   recovering_ = true;
   disrupted_why_ = std::move(why);
   candidate_.reset();
@@ -165,7 +165,7 @@ void IntervalClock::Disrupt(std::string why) {
 }
 
 void IntervalClock::Recover(const Reading& reading, const Bounds& bounds) {
-  // A source that has heard nothing since may be as wrong as it was, and agree with itself.
+  // Without a new measurement since the disruption, the source may just be repeating its error.
   if (reading.updated.has_value() && reading.updated == updated_before_) return;
   const BaseTime base = reading.after;
   const bool agrees = candidate_.has_value() &&
@@ -199,7 +199,7 @@ Duration IntervalClock::Epsilon() const {
 
 Duration IntervalClock::PromiseAhead() const {
   if (!options_.hold_floors || !published_.known || !bounds_.has_value()) return Duration(0);
-  // The widening that was asked for is no doubt about the time: compare without it.
+  // Compare without the injected widening, which is not real uncertainty.
   return published_.At(Base()).earliest - Believed().Believed(Base()).earliest;
 }
 

@@ -1,22 +1,20 @@
-// IntervalClock: readings in, an interval of true time out. The kernel of TrueTime.
+// IntervalClock: the kernel of TrueTime. It computes the interval and the state from readings.
 //
-// Place:       decides, does no input or output and reads no clock. TrueTime (truetime.h) polls the
-//              source, tells this class what it saw, and publishes the function it gives.
-// Time:        true time runs within `drift` of the base clock; each reading holds true time at the
-//              moment it was taken. Where that is false, TT-STATES: the state says so as soon as
-//              the contradiction is visible, and the interval becomes the hull of all that was
-//              claimed, which holds true time if any one claim was right.
-// Invariants:  (1) TT-BOUND: between readings the interval grows from its anchor by the drift, and
-// a
-//                  new reading only narrows what the old ones left.
-//              (2) TT-MONOTONE: neither end of what was published ever goes back. `latest` is held
-//                  until the bounds pass it: wide, but true. `earliest` cannot be held truly, so
-//                  while what was promised is ahead of what is now believed the state is
-//                  `disrupted`, and time itself heals that.
+// Place:       does no I/O and reads no clock. TrueTime (truetime.h) polls the source, passes the
+//              results to this class, and publishes the ClockFunction that it returns.
+// Time:        assumes that true time runs within `drift` of the base clock, and that each reading
+//              contained true time when it was taken. The state reports a violation as soon as it
+//              is visible (TT-STATES). The interval then becomes the hull of the conflicting
+//              readings, which contains true time if any of them was right.
+// Invariants:  (1) TT-BOUND: between readings the interval grows from its anchor by the drift. A
+//                  new reading only narrows it.
+//              (2) TT-MONOTONE: neither end of the published interval ever moves backwards. Holding
+//                  `latest` until the bounds pass it is safe. A held `earliest` may exceed true
+//                  time, so the state is `disrupted` until the lower bound catches up with it.
 //              (3) `recovering_` implies a state of kDisrupted.
-// Recovery:    from a disruption when `recovery_readings` in a row agree with each other, rest on
-//              what the source has learnt since, and (2) holds. The readings before are then
-//              forgotten.
+// Recovery:    a disruption ends when `recovery_readings` consecutive readings agree, are based on
+//              measurements made after the disruption, and (2) allows it. Earlier readings are then
+//              discarded.
 // Concurrency: one thread.
 #ifndef TRUETIME_KERNEL_INTERVAL_CLOCK_H_
 #define TRUETIME_KERNEL_INTERVAL_CLOCK_H_
@@ -34,22 +32,22 @@ namespace truetime {
 struct IntervalClockOptions {
   // The worst rate error of the raw oscillator (TT-BOUND).
   double drift_ppm = 200;
-  // Without a reading for so long: holdover.
+  // The time without a reading after which the state becomes `holdover`.
   Duration holdover_after = Duration(3'000'000'000);
-  // In holdover for so long, or an epsilon so large: unbounded.
+  // The state becomes `unbounded` when the holdover or epsilon exceeds its limit here.
   Duration holdover_max = Duration(600'000'000'000);
   Duration epsilon_max = Duration(250'000'000);
-  // So many readings in a row must agree before a disruption is over.
+  // The number of consecutive readings that must agree to end a disruption.
   int recovery_readings = 3;
-  // How fast the steered clocks may run against the raw one without it being a step: the kernel
-  // allows 10 % tick adjustment and 500 ppm of frequency.
+  // The largest rate difference between the realtime and raw clocks that does not count as a step.
+  // Linux allows a tick adjustment of 10 % plus a frequency adjustment of 500 ppm.
   double slew_max_ppm = 100'500;
-  // Reading two clocks takes a moment, in which the thread may be put aside.
+  // The smallest jump that counts as a step. A thread may be preempted between two clock reads.
   Duration step_min = Duration(5'000'000);
 
-  // Rules switched off for experiments (World::experiments).
+  // Experiments can switch these rules off (World::experiments).
   bool hold_floors = true;         // TT-MONOTONE
-  bool intersect_readings = true;  // TT-INTERSECT: the newest reading is taken alone.
+  bool intersect_readings = true;  // TT-INTERSECT. If false, only the newest reading is used.
 };
 
 // The host's clocks, read one after the other.
@@ -59,15 +57,15 @@ struct ClockMoment {
   runtime::Suspensions suspended;
 };
 
-// What an experiment asked for (TT-INJECT).
+// The clock errors that an experiment injects (TT-INJECT).
 struct Injection {
-  // The interval is at least so wide on both sides.
+  // The minimum half-width of the interval.
   std::optional<Duration> epsilon = std::nullopt;
-  // Moves the interval: within what it holds this is harmless, beyond it is a lie.
+  // Shifts the interval. This is harmless only while the interval still contains true time.
   Duration offset{0};
 };
 
-// What happened, for the caller to count.
+// Event counts, for the caller's metrics.
 struct IntervalClockCounters {
   int64_t disjoint_readings = 0;
   int64_t realtime_steps = 0;
@@ -79,37 +77,38 @@ class IntervalClock {
  public:
   IntervalClock(IntervalClockOptions options, BaseClock base, ClockMoment start);
 
-  // The clocks at some moment, before and after each reading: finds steps and suspensions. Every
-  // other call comes after an Observe() of its moment.
+  // Records the current clock values and detects steps and suspensions. Call it before and after
+  // each reading. The other methods use the last observed moment as the current time.
   void Observe(ClockMoment now);
 
-  // A reading, the last thing that happened before the observed moment.
+  // Applies a reading that finished just before the last observed moment.
   void Accept(const Reading& reading);
 
-  // There was no reading, for a reason; time passes.
+  // Records that a poll gave no reading, and re-evaluates the state.
   void Miss(std::string why);
 
   void Inject(Injection injection);
 
-  // A majority of nodes has a common point outside this node's interval, for the given reason; or
-  // no longer has.
+  // Records that a majority of nodes agrees on a time outside this node's interval. `why` describes
+  // the conflict; nullopt clears it.
   void SetOutsideMajority(std::optional<std::string> why);
 
-  // The function that holds from now on, as of `base`: at or after every moment at which the
-  // function before it was used. Cheap enough for a critical section.
+  // Returns the function in force from `base` on. `base` must be at or after every use of the
+  // previous function. Cheap enough for a critical section.
   ClockFunction Publish(BaseTime base);
 
   ClockState state() const { return history_.back().state; }
   // The last changes, oldest first, at most kHistoryMax; the back is the current state.
   const std::deque<ClockStateChange>& history() const { return history_; }
-  // How many entries the history ever had.
+  // The total number of history entries, including discarded ones.
   int64_t states_entered() const { return states_entered_; }
   const ClockFunction& published() const { return published_; }
   const IntervalClockCounters& counters() const { return counters_; }
-  // The suspensions that the function in force knows of.
+  // An upper bound on the suspended time that the current function accounts for.
   Duration suspended_at_most() const { return now_.suspended.at_most; }
 
-  // The raw moment at which the state becomes unsafe if nothing more is heard; Min() if it is.
+  // Returns the raw time at which the clock becomes time-unsafe without further readings, or Min()
+  // if it already is.
   MonotonicTime unsafe_after() const;
 
   static constexpr size_t kHistoryMax = 64;
@@ -122,16 +121,17 @@ class IntervalClock {
   // Whether this step of the realtime clock is the announced leap second.
   bool IsLeapSecond(Duration stepped, Duration slack) const;
   void Disrupt(std::string why);
-  // Takes a reading, with its bounds, as a witness for the time after the disruption.
+  // Counts a reading towards recovery, and ends the recovery once enough readings agree.
   void Recover(const Reading& reading, const Bounds& bounds);
-  // Makes the state what the facts say.
+  // Recomputes the state.
   void Evaluate();
   void EnterState(ClockState state, std::string why);
-  // The next function, without floors.
+  // Returns the next function to publish, without the floors of TT-MONOTONE.
   ClockFunction Believed() const;
-  // Half the published width, floors included, what was injected left out.
+  // Returns half the published width, including the floors but excluding injected errors.
   Duration Epsilon() const;
-  // How far what was promised is ahead of what is believed; zero or less: not at all.
+  // Returns how far the published `earliest` is ahead of the current lower bound; <= 0 if it is
+  // not.
   Duration PromiseAhead() const;
 
   const IntervalClockOptions options_;
@@ -140,18 +140,19 @@ class IntervalClock {
   // An announced leap second whose step of the realtime clock has not been seen.
   std::optional<Timestamp> leap_at_;
 
-  // The last observed moment, with the suspensions as narrowly as all since the last one tell.
+  // The last observed moment. Its bounds on the suspended time are the intersection of all
+  // observations since the last suspension.
   ClockMoment now_;
-  // A reading begun before this had a suspension in its midst.
+  // A reading that began before this time was interrupted by a suspension.
   MonotonicTime awake_since_ = MonotonicTime::Min();
   // The moment of the last good reading. Invariant: set iff bounds_ is.
   std::optional<MonotonicTime> last_reading_;
-  // Hold true time, unless the state is kDisrupted.
+  // These bounds contain true time, unless the state is kDisrupted.
   std::optional<Bounds> bounds_;
-  Duration epsilon_min_{0};  // Of the last reading.
+  Duration epsilon_min_{0};  // Copied from the last reading.
   Injection injection_;
 
-  // After a disruption: what the readings since have in common, and how many they are.
+  // Recovery from a disruption. The candidate is the intersection of the readings that agree.
   bool recovering_ = false;
   std::string disrupted_why_;
   std::optional<Bounds> candidate_;

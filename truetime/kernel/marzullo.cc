@@ -8,7 +8,7 @@ namespace truetime {
 
 namespace {
 
-// An interval begins or ends. At the same point beginnings come first, since ends are included.
+// The start or end of an interval. Starts sort first on a tie, because intervals are closed.
 struct Edge {
   Timestamp at;
   bool end;
@@ -35,7 +35,7 @@ std::vector<Edge> SortedEdges(const std::vector<Interval>& intervals) {
 Overlap LargestOverlap(const std::vector<Interval>& intervals) {
   Overlap best;
   size_t open = 0;
-  bool extending = false;  // Nothing has ended since the best count was reached.
+  bool extending = false;  // True if no interval has ended since the best count was reached.
   for (const Edge& edge : SortedEdges(intervals)) {
     if (!edge.end) {
       if (++open > best.count) {
@@ -58,7 +58,7 @@ std::vector<Interval> PointsInAtLeast(const std::vector<Interval>& intervals, si
   for (const Edge& edge : SortedEdges(intervals)) {
     if (!edge.end) {
       if (++open != count) continue;
-      // Points are whole nanoseconds: what ends just before is continued.
+      // Times are whole nanoseconds, so extend a range that ends just before this point.
       if (!stretches.empty() && stretches.back().latest + Duration(1) >= edge.at) continue;
       stretches.push_back({edge.at, edge.at});
     } else if (open-- == count) {

@@ -1,9 +1,9 @@
-// Marzullo's algorithm: where do the most intervals overlap?
+// Marzullo's algorithm: finds the range in which the most intervals overlap.
 //
 // K. Marzullo, "Maintaining the time in a distributed system" (1984): if a majority of clocks is
-// right, true time lies where a majority of their intervals has a common point. Such points need
-// not lie together: of three intervals the first may overlap both others while those are disjoint.
-// So a clock is certainly wrong only if it touches no majority at all.
+// right, true time is a point shared by a majority of their intervals. Such points need not be
+// contiguous: of three intervals, one may overlap both others while those two are disjoint. So a
+// clock is certainly wrong only if its interval contains none of these points.
 #ifndef TRUETIME_KERNEL_MARZULLO_H_
 #define TRUETIME_KERNEL_MARZULLO_H_
 
@@ -15,15 +15,15 @@
 namespace truetime {
 
 struct Overlap {
-  size_t count = 0;  // How many intervals have the common points; 0 without any interval.
-  Interval common;   // The earliest stretch of points that lie in so many.
+  size_t count = 0;  // The number of overlapping intervals; 0 for an empty input.
+  Interval common;   // The earliest range that lies in `count` intervals.
 };
 
 // The largest number of intervals with a common point. O(n log n).
 Overlap LargestOverlap(const std::vector<Interval>& intervals);
 
-// All points that lie in at least `count` intervals, as disjoint stretches in order. `count` > 0.
-// Stretches with no gap between them come as one.
+// Returns the points that lie in at least `count` intervals, as sorted disjoint ranges. Adjacent
+// ranges are merged. Requires `count` > 0.
 std::vector<Interval> PointsInAtLeast(const std::vector<Interval>& intervals, size_t count);
 
 }  // namespace truetime
