@@ -33,7 +33,7 @@ void AppendWorkload::NewList(size_t slot) {
 }
 
 runtime::Task<absl::Status> AppendWorkload::Prepare(WorkloadClient*) {
-  // A list that nobody appended to is empty.
+  // No setup is needed: a missing row is an empty list.
   co_return absl::OkStatus();
 }
 

@@ -1,6 +1,6 @@
-// AppendWorkload: lists in rows, several in a transaction, read and appended to; its history has to
-// be strictly serializable. Lists show the order of their writes to every reader, so this finds the
-// most.
+// AppendWorkload: each row holds a list, and each transaction reads and appends to several lists.
+// The history must be strictly serializable. Every read reveals the order of a list's writes, so
+// this workload detects the most anomalies.
 #ifndef WORKLOAD_APPENDS_H_
 #define WORKLOAD_APPENDS_H_
 
@@ -20,7 +20,7 @@ class AppendWorkload final : public TransactionWorkload {
   runtime::Task<absl::Status> ReadAll(WorkloadClient* client) override;
 
  private:
-  // A list at a time: a full one is left, and a new one begun.
+  // Holds one active list. A full list is replaced by a new one.
   struct Slot {
     Key key;
     int appended = 0;
@@ -29,7 +29,7 @@ class AppendWorkload final : public TransactionWorkload {
   struct Step {
     Key key;
     bool append = false;
-    bool tells_read = false;  // The history hears what was there before.
+    bool tells_read = false;  // If true, an append also records the list that it read.
     txn::LockMode mode = txn::LockMode::kShared;
   };
 

@@ -35,7 +35,7 @@ runtime::Task<absl::Status> BankWorkload::Prepare(WorkloadClient* client) {
 runtime::Task<absl::Status> BankWorkload::Fill(RecordedTransaction* transaction) {
   CO_ASSIGN_OR_RETURN(const txn::Values values,
                       co_await transaction->Get(accounts_, LockMode::kExclusive));
-  // An attempt of which nobody knew what came of it.
+  // An earlier attempt with an unknown outcome may already have created the accounts.
   if (values.front().has_value()) co_return absl::OkStatus();
   for (const Key& account : accounts_) {
     const Tagged balance{.number = kFirstBalance, .tag = journal().NewValue()};
@@ -123,7 +123,7 @@ runtime::Task<absl::Status> BankWorkload::CountInSnapshot(WorkloadClient* client
     if (balance.number < 0) journal().Wrong("bank: an account is overdrawn");
   }
   snapshot.End();
-  // Before the accounts were opened there was none.
+  // A snapshot in the past may predate the accounts.
   const bool past = bound.kind != txn::ReadBound::Kind::kStrong || journal().clocks_lie();
   if (!past || sight.accounts > 0) {
     CheckSight(sight, absl::StrCat("in a snapshot at ", snapshot.timestamp().nanoseconds()));

@@ -1,8 +1,7 @@
-// BankWorkload: transfers between accounts in all shards. Whoever sees all accounts at once, by locks
-// or in a snapshot however old, sees the same total; and no account is invented, lost or overdrawn.
+// BankWorkload: transfers between accounts in all shards. Every read of all accounts, with locks or
+// in a snapshot of any age, must see the same total. No account may appear, vanish or be overdrawn.
 //
-// Each balance carries a tag, so the history of all transfers is one of registers and is judged as
-// such, too.
+// Each balance carries a unique tag, so the transfers are also checked as a history of registers.
 #ifndef WORKLOAD_BANK_H_
 #define WORKLOAD_BANK_H_
 
@@ -28,7 +27,7 @@ class BankWorkload final : public TransactionWorkload {
     int64_t amount = 0;
     txn::LockMode mode = txn::LockMode::kExclusive;
   };
-  // What a reader of all accounts saw.
+  // The result of reading all accounts.
   struct Sight {
     int accounts = 0;
     int64_t total = 0;

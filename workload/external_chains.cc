@@ -96,7 +96,7 @@ bool ExternalWorkload::Reaches(const Seen& seen, const Told& told) const {
   if (tag == told.tag) return true;
   const auto link = links_.find(tag);
   if (link == links_.end()) return false;
-  // Of one that was never acknowledged nobody knows when it was.
+  // An unacknowledged write has no known timestamp, so it may be the later one.
   return !link->second.timestamp.has_value() || *link->second.timestamp >= told.timestamp;
 }
 

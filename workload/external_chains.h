@@ -1,7 +1,7 @@
-// ExternalWorkload: chains of writes by different clients, each of which begins when the one before it
-// was told, outside of the database, that its write is acknowledged. So their timestamps ascend; who
-// sees a write, in whatever snapshot, sees the one before it; and who begins to read after a write was
-// acknowledged sees that one (TX-EXTERNAL).
+// ExternalWorkload: tests external consistency (TX-EXTERNAL) with chains of writes by different
+// clients. Each write starts after its client learns, outside the database, that the previous write
+// was acknowledged. The timestamps must ascend. Any snapshot that contains a write must contain the
+// previous one. A strong read that starts after a write was acknowledged must see it.
 #ifndef WORKLOAD_EXTERNAL_CHAINS_H_
 #define WORKLOAD_EXTERNAL_CHAINS_H_
 
@@ -24,7 +24,7 @@ class ExternalWorkload final : public TransactionWorkload {
   runtime::Task<absl::Status> ReadAll(WorkloadClient* client) override;
 
  private:
-  // A write that was acknowledged, as one client tells the other.
+  // An acknowledged write, which one client reports to the next.
   struct Told {
     Key key = {};
     int64_t tag = 0;
@@ -32,23 +32,23 @@ class ExternalWorkload final : public TransactionWorkload {
   };
   struct Link {
     std::optional<Told> after;
-    // None: it was never acknowledged, and may have been written all the same.
+    // Unset if the write was never acknowledged. It may still have committed.
     std::optional<runtime::Timestamp> timestamp;
   };
-  using Seen = std::map<Key, int64_t>;  // By tag; 0: nothing is there.
+  using Seen = std::map<Key, int64_t>;  // The tag read from each key; 0 for a missing row.
 
   Key SomeKey(runtime::Random* random) const;
   runtime::Task<void> Write(WorkloadClient* client);
   runtime::Task<absl::Status> Put(Key key, std::optional<Told> after, int64_t* tag,
                                   RecordedTransaction* transaction);
   runtime::Task<absl::Status> Look(WorkloadClient* client, txn::ReadBound bound);
-  // Whether what `seen` has of the key is that write, or a later one.
+  // Returns true if `seen` contains the write `told`, or a later write to the same key.
   bool Reaches(const Seen& seen, const Told& told) const;
   void CheckSeen(const Seen& seen, runtime::Timestamp at);
 
   std::vector<Key> keys_;
   std::optional<Told> last_;
-  std::map<int64_t, Link> links_;  // By tag.
+  std::map<int64_t, Link> links_;  // Keyed by the write's tag.
 };
 
 }  // namespace workload

@@ -1,5 +1,5 @@
-// KeySpace: keys that lie in the shard that one wants. Shard 0 has all keys below "s1", shard 1 those
-// from there to "s2", the last one all that are left.
+// KeySpace: builds keys that fall into a chosen shard. Shard 0 holds the keys below "s1", shard 1
+// those from "s1" to "s2", and so on. The last shard holds all remaining keys.
 #ifndef WORKLOAD_KEY_SPACE_H_
 #define WORKLOAD_KEY_SPACE_H_
 
@@ -27,7 +27,7 @@ class KeySpace {
   static Key At(int shard, absl::string_view name) {
     return absl::StrCat("s", shard, "/", std::string(name));
   }
-  // The keys of these numbers are spread evenly.
+  // Returns a key in shard `number % shards`, so that consecutive numbers spread evenly.
   Key Numbered(int64_t number, absl::string_view name) const {
     return At(static_cast<int>(number % shards_), name);
   }

@@ -14,16 +14,16 @@ namespace {
 
 using runtime::MonotonicTime;
 
-// Values by number.
+// The number of an interned register value.
 using ValueId = uint32_t;
 
 // An operation as the search sees it.
 struct Step {
   const RegisterOperation* operation;
-  bool reads = false;     // It needs the value `before`.
-  bool writes = false;    // It leaves the value `after`.
-  bool refuses = false;   // It needs a value that is not `refused`.
-  bool optional = false;  // It need not take effect.
+  bool reads = false;     // The register must hold `before`.
+  bool writes = false;    // The step sets the register to `after`.
+  bool refuses = false;   // The register must not hold `refused`.
+  bool optional = false;  // The outcome is unknown, so the step may be left out.
   ValueId before = 0;
   ValueId after = 0;
   ValueId refused = 0;
@@ -41,7 +41,7 @@ class Values {
   std::map<RegisterValue, ValueId> ids_;
 };
 
-// Makes steps of the operations of one key, with what is known about the unknown ones.
+// Converts one key's operations to steps, and resolves unknown outcomes where possible.
 class Preparation {
  public:
   explicit Preparation(const RegisterValue& initial) : initial_(values_.Of(initial)) {}
@@ -76,7 +76,8 @@ class Preparation {
     std::vector<Step> kept;
     std::vector<Step> open;
     for (const Step& step : steps_) (step.optional ? open : kept).push_back(step);
-    // Of the others, those whose value may have been found; what they expect may be found by them.
+    // Keep the optional steps whose value may have been read. Repeat, because a kept
+    // compare-and-set may itself have read another optional step's value.
     while (true) {
       const auto useful = std::partition(open.begin(), open.end(), [this](const Step& step) {
         return !found_.contains(step.after);
@@ -99,7 +100,7 @@ class Preparation {
     found->second = std::min(found->second, step.completed);
   }
 
-  // Finds open operations that did take effect. Whether there were any.
+  // Makes optional steps mandatory if a read proves that they took effect. Returns true if any did.
   bool Settle() {
     bool settled = false;
     for (Step& step : steps_) {
@@ -118,7 +119,7 @@ class Preparation {
   const ValueId initial_;
   std::vector<Step> steps_;
   std::map<ValueId, int> writers_;
-  // By value: when the first of those who certainly found it had ended.
+  // For each value, the earliest end of an operation that certainly read it.
   std::map<ValueId, MonotonicTime> found_;
 };
 
@@ -135,22 +136,22 @@ class Search {
  private:
   static constexpr size_t kNone = ~size_t{0};
 
-  // The beginnings and ends of all steps that are not in the order yet: a list in the order of
-  // time, behind events_[0].
+  // The start or end of a step that is not placed yet. Events form a linked list in time order,
+  // with events_[0] as its head.
   struct Event {
     size_t step = 0;
     bool begins = false;
     size_t previous = kNone;
     size_t next = kNone;
   };
-  // A step of the order, and how it was before it.
+  // A step placed in the order, with the register's previous value for backtracking.
   struct Placed {
     size_t step;
     ValueId value;
     bool forced;  // There is no other choice worth trying.
   };
-  // Of the set of placed steps: each has two random numbers, which are added up. Two sets that
-  // meet in 128 bits would make the search miss an order, once in the life of the universe.
+  // Identifies a search state: the register's value and the XOR of a 128-bit hash of each placed
+  // step. A collision could make the search miss a valid order, but is vanishingly unlikely.
   struct Fingerprint {
     uint64_t low = 0;
     uint64_t high = 0;
@@ -169,11 +170,12 @@ class Search {
   bool Fits(const Step& step) const {
     return !step.reads || (step.before == value_ && !(step.refuses && value_ == step.refused));
   }
-  // The first event from `event` on, before anything ends, whose step could be next; kNone.
+  // Scans from `event` to the first end event for a step that can come next. Returns its start
+  // event, or kNone.
   size_t FirstFitting(size_t event, bool writes) const;
   void Place(size_t event, bool forced);
-  // Takes back the last step that has an alternative, and gives the event to go on from; kNone if
-  // there is none.
+  // Backtracks to the last step that has an alternative. Returns the event to resume from, or
+  // kNone.
   size_t Back();
   void NoteDeadEnd();
   Fingerprint Present(ValueId value) const { return {low_, high_, value}; }
@@ -182,9 +184,9 @@ class Search {
 
   const std::vector<Step> steps_;
   std::vector<Event> events_;
-  std::vector<size_t> begin_of_;  // By step: its event.
-  std::vector<size_t> end_of_;    // kNone for optional ones.
-  size_t to_place_ = 0;           // Steps that are not optional.
+  std::vector<size_t> begin_of_;  // Each step's start event.
+  std::vector<size_t> end_of_;    // Each step's end event; kNone for optional steps.
+  size_t to_place_ = 0;           // The number of mandatory steps left to place.
   ValueId value_;
   std::vector<Placed> order_;
   uint64_t low_ = 0;
@@ -192,7 +194,7 @@ class Search {
   absl::flat_hash_set<Fingerprint> seen_;
   uint64_t steps_left_;
 
-  // The longest order that led nowhere, and the step whose end was next.
+  // The longest order that reached a dead end, and the step that could not be placed there.
   std::vector<size_t> longest_;
   size_t stuck_ = kNone;
 };
@@ -200,7 +202,7 @@ class Search {
 void Search::MakeEvents() {
   struct Moment {
     MonotonicTime time;
-    bool ends;  // What ends when another begins was under way together with it.
+    bool ends;  // Starts sort first on a tie, so operations that touch count as concurrent.
     size_t step;
     auto operator<=>(const Moment&) const = default;
   };
@@ -268,7 +270,7 @@ size_t Search::Back() {
   while (!order_.empty()) {
     const Placed last = order_.back();
     order_.pop_back();
-    // In the opposite order of Place(), or neighbours would not fit.
+    // Relink in the reverse order of Place(), so that the saved neighbour links are valid.
     if (end_of_[last.step] != kNone) Relink(end_of_[last.step]);
     Relink(begin_of_[last.step]);
     to_place_ += !steps_[last.step].optional;

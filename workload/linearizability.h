@@ -1,18 +1,14 @@
-// Linearizability of registers: whether there is an order of all operations that agrees with what
-// each found, and with the order in time of any two that were not under way together (Herlihy and
-// Wing, 1990).
+// Checks a history of registers for linearizability (Herlihy and Wing, 1990). It looks for a total
+// order that explains every result and respects the real-time order of non-overlapping operations.
 //
-// Keys are independent of each other (locality), so each is checked alone. The search is Wing and
-// Gong's, with Lowe's memory of the states that led nowhere ("Testing for linearizability", 2017),
-// and three shortcuts that are exact:
-//   - a read that could be next is next: no other order is lost by that;
-//   - an operation of unknown outcome whose value nobody found can be taken for one that had no
-//     effect: nothing tells them apart;
-//   - one whose value was found, and which no other operation writes, did take effect, and before
-//     that read ended.
-// So where every written value is another one, nothing is left open, and histories of many
-// thousands of operations on one key take moments. In general the problem is NP-complete: the
-// search is bounded.
+// Keys are independent (locality), so each is checked alone. The search is Wing and Gong's, with
+// Lowe's cache of dead-end states ("Testing for linearizability", 2017) and three exact shortcuts:
+//   - A read that can come next is placed next. This excludes no solution.
+//   - A write with an unknown outcome whose value was never read is treated as having no effect.
+//   - If its value was read and no other operation writes that value, it took effect before that
+//     read ended.
+// With unique values no outcome stays open, so many thousands of operations on one key are checked
+// quickly. The general problem is NP-complete, so the search has a step limit.
 #ifndef WORKLOAD_LINEARIZABILITY_H_
 #define WORKLOAD_LINEARIZABILITY_H_
 
@@ -25,14 +21,15 @@
 namespace workload {
 
 struct LinearizabilityOptions {
-  // Of every key, in the beginning.
+  // The initial value of every key.
   RegisterValue initial = std::nullopt;
-  // Of the search, for each key.
+  // The limit on search steps per key.
   uint64_t steps_max = 20'000'000;
 };
 
-// OK, or FAILED_PRECONDITION with the key, an operation that fits nowhere, and what came before it
-// in the longest order that was found. RESOURCE_EXHAUSTED if the search came to no end.
+// Returns OK if the history is linearizable. Otherwise returns FAILED_PRECONDITION with the key, an
+// operation that cannot be placed, and its predecessors in the longest order found. Returns
+// RESOURCE_EXHAUSTED if the search hits its step limit.
 absl::Status CheckLinearizable(const std::vector<RegisterOperation>& history,
                                const LinearizabilityOptions& options = {});
 

@@ -48,14 +48,14 @@ std::vector<ScannedRow> PhantomWorkload::OnlyRows(std::vector<ScannedRow> rows,
 }
 
 runtime::Task<absl::Status> PhantomWorkload::Prepare(WorkloadClient*) {
-  // There are no rows, and 0 of them.
+  // No setup is needed: there are no rows, and a missing counter reads as 0.
   co_return absl::OkStatus();
 }
 
 PhantomWorkload::Change PhantomWorkload::SomeChange(runtime::Random* random,
                                                     absl::string_view name) {
   const auto shard = static_cast<int>(random->Uniform(0, key_space().shards() - 1));
-  // Few names, so that a row comes where one was.
+  // Use few names, so that deleted keys are inserted again.
   const std::string row = absl::StrCat(std::string(name), random->Uniform(1, 9));
   return {.insert = random->Chance(0.6),
           .row = key_space().At(shard, row),
@@ -109,7 +109,7 @@ runtime::Task<absl::Status> PhantomWorkload::ChangeCounted(Change change, Sight*
   }
   CO_RETURN_IF_ERROR(transaction->Put(counter_, absl::StrCat(counter)));
   if (!random->Chance(0.3)) co_return absl::OkStatus();
-  // It sees its own writes among the others.
+  // Check that a second scan sees the transaction's own change.
   CO_ASSIGN_OR_RETURN(rows, co_await ScanAll(transaction, RangeOf(kCounted), change.mode, random));
   const auto seen = static_cast<int64_t>(OnlyRows(std::move(rows), kCounted).size());
   if (seen != sight->rows + (change.insert ? 1 : -1)) {

@@ -1,7 +1,9 @@
-// PhantomWorkload: rows that come and go in ranges over all shards, on conditions over the whole
-// range. In one range a counter, in a shard of its own, is written with every change: whoever sees
-// both sees them agree. In another nobody writes what others do, and there are never more rows than
-// each writer had made sure of before: what holds them apart are the locks on gaps.
+// PhantomWorkload: inserts and deletes rows based on scans of ranges that span all shards.
+//
+// In the "counted" range, every change also updates a counter, and every reader must find it equal
+// to the number of rows. In the "limited" range, a writer inserts only after checking that the
+// number of rows is below a limit. These writers share no counter, so only gap locks keep the limit
+// from being exceeded.
 #ifndef WORKLOAD_PHANTOMS_H_
 #define WORKLOAD_PHANTOMS_H_
 
@@ -23,15 +25,15 @@ class PhantomWorkload final : public TransactionWorkload {
   bool locks_ranges() const override { return true; }
 
  private:
-  // What somebody saw of the range with the counter.
+  // The number of rows and the counter value that one transaction saw.
   struct Sight {
     int64_t rows = 0;
     int64_t counter = 0;
   };
   struct Change {
     bool insert = true;
-    Key row = {};       // To be inserted.
-    int64_t which = 0;  // To be deleted.
+    Key row = {};       // The key to insert.
+    int64_t which = 0;  // Selects the row to delete.
     txn::LockMode mode = txn::LockMode::kShared;
   };
 
@@ -46,8 +48,7 @@ class PhantomWorkload final : public TransactionWorkload {
   void CheckCounted(const Sight& sight, absl::string_view where);
   void CheckLimited(int64_t rows, absl::string_view where);
 
-  // Of the rows with such names in all shards: from the first to the last one, and all others that
-  // happen to lie between.
+  // Returns a range that covers the rows named `name` in all shards. It may contain other rows too.
   KeyRange RangeOf(absl::string_view name) const;
   static bool IsRow(const Key& key, absl::string_view name);
   static std::vector<txn::ScannedRow> OnlyRows(std::vector<txn::ScannedRow> rows,

@@ -15,10 +15,10 @@ using runtime::operator""s;
 
 constexpr int kAttemptsMax = 6;
 constexpr Duration kPauseBetweenAttempts = 10ms;
-// Longer than a node that hears nothing keeps a transaction's locks, in some runs.
+// A client's long pause. In some runs it exceeds the timeout of an idle transaction's locks.
 constexpr Duration kLongThought = 3s;
 
-// Whether a commit that ended like this may have happened.
+// Returns true if a commit that returned `status` may still have taken effect.
 bool MayHaveCommitted(const absl::Status& status) {
   return absl::IsUnknown(status) || absl::IsCancelled(status);
 }
@@ -97,7 +97,7 @@ runtime::Task<absl::Status> RecordedTransaction::Commit() {
 
 runtime::Task<void> RecordedTransaction::GiveUp(absl::Status why) {
   journal_.Failed(entry_, why);
-  // Who vanishes says nothing.
+  // Sometimes skip the rollback, like a client that has disappeared.
   if (client_.random->Chance(0.7)) co_await transaction_->Rollback();
 }
 

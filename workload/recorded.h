@@ -1,12 +1,12 @@
-// RecordedTransaction and RecordedSnapshot: what a client does, with the journal kept.
+// RecordedTransaction and RecordedSnapshot: transactions that record their actions in the journal.
 //
 //   RecordedTransaction transaction(client, std::nullopt);
-//   CO_ASSIGN_OR_RETURN(txn::Values values, co_await transaction.Get(keys, txn::LockMode::kShared));
+//   CO_ASSIGN_OR_RETURN(auto values, co_await transaction.Get(keys, txn::LockMode::kShared));
 //   transaction.Saw(checker::Read(key, Number(values[0])));
 //   CO_RETURN_IF_ERROR(transaction.Put(key, "7", checker::Write(key, 7)));
 //   absl::Status ended = co_await transaction.Commit();
 //
-// What a read means only the workload knows, so it says that itself.
+// Only the workload can interpret the values that it reads, so it records them by calling Saw().
 #ifndef WORKLOAD_RECORDED_H_
 #define WORKLOAD_RECORDED_H_
 
@@ -28,25 +28,25 @@ namespace workload {
 
 class RecordedTransaction {
  public:
-  // `client` outlives it. `age`: of an earlier attempt.
+  // `client` must outlive this object. For a retry, pass the `age` of the earlier attempt.
   RecordedTransaction(WorkloadClient* client, std::optional<txn::Age> age);
 
-  // Clients think between two steps, some for longer than a node remembers them.
+  // Clients pause between steps, sometimes long enough for a node to expire the transaction.
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys, txn::LockMode mode);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, txn::LockMode mode);
   void Saw(checker::EventOperation read) { journal_.Did(entry_, std::move(read)); }
   absl::Status Put(Key key, std::string value, checker::EventOperation write);
-  // Of what the history does not tell.
+  // These writes are not recorded in the history.
   absl::Status Put(Key key, std::string value);
   absl::Status Delete(Key key);
 
-  // OK, or what the transaction ended with; the journal knows it.
+  // Commits, records the outcome in the journal, and returns it.
   runtime::Task<absl::Status> Commit();
-  // Of one that has not come to Commit(), for this reason.
+  // Abandons the transaction instead of committing, and records `why` as its failure.
   runtime::Task<void> GiveUp(absl::Status why);
 
   const txn::Age& age() const { return transaction_->age(); }
-  // After Commit() was OK.
+  // The commit timestamp. Valid after a successful Commit().
   runtime::Timestamp timestamp() const { return timestamp_; }
 
  private:
@@ -59,9 +59,9 @@ class RecordedTransaction {
   runtime::Timestamp timestamp_ = runtime::Timestamp::Min();
 };
 
-// Runs `body` as a transaction, again while it is aborted, a few times. Now and then the client
-// vanishes in the middle: CANCELLED. `body` may be run more than once, and what it learned counts
-// only if this is OK. The commit timestamp.
+// RunRecorded() runs `body` as a transaction and returns the commit timestamp. It retries a few
+// times after aborts, so the reads of `body` count only if the result is OK. It sometimes simulates
+// a client that disappears midway, and then returns CANCELLED.
 using RecordedBody = std::function<runtime::Task<absl::Status>(RecordedTransaction*)>;
 runtime::Task<absl::StatusOr<runtime::Timestamp>> RunRecorded(WorkloadClient* client,
                                                               RecordedBody body);
@@ -74,7 +74,7 @@ class RecordedSnapshot {
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query);
   void Saw(checker::EventOperation read) { journal_.Did(entry_, std::move(read)); }
-  // All its reads have succeeded, or it is given up.
+  // Call End() if all reads succeeded, and GiveUp() otherwise.
   void End();
   void GiveUp(const absl::Status& why);
 
@@ -88,10 +88,10 @@ class RecordedSnapshot {
   const TransactionJournal::EntryId entry_;
 };
 
-// How new a read is to be, drawn: of all kinds. `single`: there will be one read only.
+// Returns a random read bound of any kind. Set `single` if the snapshot will do only one read.
 txn::ReadBound SomeBound(WorkloadClient* client, bool single);
 
-// All rows of a range, page by page of a drawn size, from a drawn end.
+// Returns all rows of a range, scanning with a random page size and direction.
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAll(
     RecordedTransaction* transaction, KeyRange range, txn::LockMode mode, runtime::Random* random);
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAll(RecordedSnapshot* snapshot,

@@ -1,7 +1,7 @@
-// A history of registers: what clients asked of some keys, and what they were told.
+// A history of register operations: the clients' requests and their results.
 //
-// An operation takes effect at one moment between `invoked` and `completed`, or it does not. Times
-// are of one clock that all clients share: virtual time in the simulator.
+// An operation takes effect atomically between `invoked` and `completed`, or not at all. All
+// clients share one clock, which in the simulator is virtual time.
 #ifndef WORKLOAD_REGISTER_HISTORY_H_
 #define WORKLOAD_REGISTER_HISTORY_H_
 
@@ -15,20 +15,20 @@
 
 namespace workload {
 
-// None: the key is not there.
+// nullopt means that the key does not exist.
 using RegisterValue = std::optional<std::string>;
 
 enum class RegisterAction : uint8_t {
-  kRead,           // Finds `found`.
-  kWrite,          // Leaves `written`.
-  kCompareAndSet,  // Leaves `written` if it finds `expected`.
+  kRead,           // Returns the value in `found`.
+  kWrite,          // Stores `written`.
+  kCompareAndSet,  // Stores `written` if the register holds `expected`.
 };
 
 enum class Outcome : uint8_t {
-  kUnknown,   // It may have taken effect, may still do so at any later time, or never.
-  kFailed,    // It certainly had no effect, and never will.
-  kOk,        // It took effect.
-  kMismatch,  // Of a compare-and-set: it found `found`, which is not `expected`, and left it.
+  kUnknown,   // The operation may have taken effect, or may do so at any later time, or never.
+  kFailed,    // The operation had no effect, and never will.
+  kOk,        // The operation took effect.
+  kMismatch,  // A compare-and-set read `found` instead of `expected`, and changed nothing.
 };
 
 struct RegisterOperation {
@@ -37,21 +37,21 @@ struct RegisterOperation {
   RegisterAction action = RegisterAction::kRead;
   RegisterValue written = {};
   RegisterValue expected = {};
-  RegisterValue found = {};  // Known with kOk of a read and with kMismatch.
+  RegisterValue found = {};  // The value read. Set for a successful read and for kMismatch.
   runtime::MonotonicTime invoked = {};
   runtime::MonotonicTime completed = runtime::MonotonicTime::Max();
   Outcome outcome = Outcome::kUnknown;
 };
 
-// "client 3 set k1 to 17 where 16 (1.204000s to 1.210000s, ok)".
+// Formats an operation: "client 3 set k1 to 17 where 16 (1.204000s to 1.210000s, ok)".
 std::string Describe(const RegisterOperation& operation);
 
 // Records operations as they begin and end. One that never ends stays kUnknown.
 class RegisterHistory {
  public:
-  // Its place in operations().
+  // Records the start of an operation. Returns its index in operations().
   size_t Invoked(RegisterOperation operation);
-  // A read that found `found`, or a write or compare-and-set that took effect.
+  // Records that a read returned `found`, or that a write or compare-and-set took effect.
   void Succeeded(size_t operation, RegisterValue found, runtime::MonotonicTime completed);
   void Mismatched(size_t operation, RegisterValue found, runtime::MonotonicTime completed);
   void Failed(size_t operation, runtime::MonotonicTime completed);

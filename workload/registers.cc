@@ -19,7 +19,7 @@ RegisterWorkload::RegisterWorkload(TransactionJournal* journal, int shards, Mix 
 }
 
 runtime::Task<absl::Status> RegisterWorkload::Prepare(WorkloadClient*) {
-  // A register that nobody wrote is nil.
+  // No setup is needed: a missing row is a nil register.
   co_return absl::OkStatus();
 }
 

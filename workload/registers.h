@@ -1,8 +1,8 @@
-// RegisterWorkload: reads and writes of registers, several in a transaction, each value once; its
-// history has to be strictly serializable.
+// RegisterWorkload: each transaction reads and writes several registers, with unique values. The
+// history must be strictly serializable.
 //
-// LongForkWorkload: the same with blind writes of one register each and with snapshots of all of
-// them: no two may see two writes in different orders.
+// LongForkWorkload: a variant with blind writes of one register and snapshots of all registers. No
+// two snapshots may see two writes in opposite orders.
 #ifndef WORKLOAD_REGISTERS_H_
 #define WORKLOAD_REGISTERS_H_
 
@@ -26,7 +26,7 @@ class RegisterWorkload : public TransactionWorkload {
   struct Mix {
     int keys_per_shard = 2;
     double snapshots = 0.3;
-    // Of the others: a single write, of what was not read.
+    // The fraction of read-write transactions that make a single write without reading.
     double blind_writes = 0.2;
     int steps_max = 4;
     bool snapshots_of_all = false;
@@ -34,7 +34,7 @@ class RegisterWorkload : public TransactionWorkload {
   RegisterWorkload(TransactionJournal* journal, int shards, Mix mix);
 
  private:
-  // What is done with some keys at once.
+  // One action on a batch of keys.
   struct Step {
     enum class Kind : uint8_t { kRead, kWrite, kReadThenWrite };
     Kind kind = Kind::kRead;

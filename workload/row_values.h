@@ -1,4 +1,4 @@
-// The values of rows in workloads: numbers as text, and what the history says of them.
+// Encodes the workloads' row values as text, and converts values read to history operations.
 #ifndef WORKLOAD_ROW_VALUES_H_
 #define WORKLOAD_ROW_VALUES_H_
 
@@ -14,7 +14,7 @@
 
 namespace workload {
 
-// A number whose write is known by its tag: "100:17". No two writes have one tag.
+// A number with a unique tag that identifies its write. Stored as "number:tag", such as "100:17".
 struct Tagged {
   int64_t number = 0;
   int64_t tag = 0;
@@ -22,12 +22,13 @@ struct Tagged {
 
 std::string ToText(const Tagged& value);
 std::optional<Tagged> ParseTagged(absl::string_view text);
-// "1 2 3".
+// A list is stored as numbers separated by spaces: "1 2 3".
 std::string ToText(const std::vector<int64_t>& list);
 std::optional<std::vector<int64_t>> ParseList(absl::string_view text);
 
-// What was read of a register, for the history: its tag, or nil. Tells the journal of what no client
-// wrote; 0 and nothing then.
+// These parse a row's value and return the read to record in the history: the tag or nil for a
+// register, the elements for a list. A malformed value is reported to the journal and treated as a
+// missing row.
 checker::EventOperation SawTagged(TransactionJournal* journal, const storage::Key& key,
                                   const std::optional<std::string>& text, Tagged* value);
 checker::EventOperation SawList(TransactionJournal* journal, const storage::Key& key,

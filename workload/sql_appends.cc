@@ -23,7 +23,7 @@ namespace {
 
 constexpr runtime::Duration kAppendPause = std::chrono::milliseconds(20);
 
-// "3 17 4"; no row: nobody has appended anything.
+// Parses a list stored as "3 17 4". A missing row is an empty list.
 std::vector<int64_t> ListOf(const SqlResult& result) {
   std::vector<int64_t> values;
   if (result.rows.empty()) return values;
@@ -115,7 +115,7 @@ Task<absl::Status> SqlAppends::Transact(SqlConnection* connection, Steps steps) 
     ++committed_;
     co_return absl::OkStatus();
   }
-  // What is certain is that nothing was done when another transaction won.
+  // Only a serialization failure proves that the transaction had no effect.
   if (sql::HasState(results.status(), sql::sqlstate::kSerializationFailure)) {
     history_.Fail(process);
   } else {

@@ -1,7 +1,8 @@
-// SqlAppends: lists that are appended to and read through SQL, in transactions of every form that clients have:
-// statements alone, several in one text, blocks at once and step by step, with locks and without.
+// SqlAppends: appends to lists and reads them through SQL. It uses every form of transaction:
+// single statements, multi-statement queries, and transaction blocks sent whole or statement by
+// statement, with and without locks.
 //
-// What the clients were told is a history for checker/, which finds whether it is strictly serializable.
+// The results are recorded as a history, which checker/ tests for strict serializability.
 //
 // Place:       on one loop. The connector and the history outlive it.
 #ifndef WORKLOAD_SQL_APPENDS_H_
@@ -24,9 +25,9 @@ namespace workload {
 struct SqlAppendsOptions {
   int lists = 10;
   int clients = 4;
-  // Into so many shards the table is split.
+  // The number of shards that the table is split into.
   int shards = 1;
-  // How long a statement that must succeed is tried: of Open() and Close().
+  // How long Open() and Close() retry a statement.
   runtime::Duration patience = std::chrono::seconds(60);
 };
 
@@ -35,9 +36,9 @@ class SqlAppends {
   SqlAppends(runtime::Random random, SqlConnector* connector, checker::HistoryRecorder* history,
              SqlAppendsOptions options);
 
-  // Makes the table.
+  // Creates the table.
   runtime::Task<absl::Status> Open();
-  // All clients are at work until Stop(). An error that no transaction should meet ends them.
+  // Runs the clients until Stop() or an unexpected error.
   runtime::Task<absl::Status> Work();
   void Stop() { stopped_ = true; }
   // Reads all lists.
@@ -48,7 +49,7 @@ class SqlAppends {
  private:
   struct Step {
     std::string list;
-    int64_t appended = 0;  // 0: the list is read.
+    int64_t appended = 0;  // The value to append, or 0 to read the list.
   };
   using Steps = std::vector<Step>;
   enum class Form : uint8_t { kOneText, kBlock, kStepByStep };
@@ -57,9 +58,9 @@ class SqlAppends {
   Steps SomeSteps();
   std::string StatementOf(const Step& step, bool may_lock);
   runtime::Task<void> Client();
-  // Does it once, and records what came of it.
+  // Runs the steps as one transaction, without retries, and records the outcome in the history.
   runtime::Task<absl::Status> Transact(SqlConnection* connection, Steps steps);
-  // The results of the steps.
+  // Executes the steps and returns their results.
   runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(SqlConnection* connection, Steps steps);
 
   runtime::Random random_;
@@ -68,7 +69,7 @@ class SqlAppends {
   const SqlAppendsOptions options_;
   bool stopped_ = false;
   absl::Status failure_;
-  int64_t processes_ = 0;  // Of the history: one for each transaction.
+  int64_t processes_ = 0;  // Numbers the history's processes. Each transaction gets its own.
   int64_t appended_ = 0;
   uint64_t committed_ = 0;
 };

@@ -34,7 +34,7 @@ constexpr Duration kStaleness = 2s;
 
 using runtime::Now;
 
-// Of a column that holds numbers. Sums may come as numeric.
+// Parses an integer column, or a sum of type numeric. Returns -1 for NULL or invalid text.
 int64_t Number(const std::optional<std::string>& text) {
   int64_t number = 0;
   if (!text || !absl::SimpleAtoi(*text, &number)) return -1;
@@ -52,7 +52,7 @@ void SqlBank::Fail(const absl::Status& why) {
   if (failure_.ok()) failure_ = why;
 }
 
-// --- Trouble ---
+// --- Retries ---
 
 Task<absl::Status> SqlBank::Recover(Connection* connection, absl::Status error, MonotonicTime end) {
   const bool broken = IsBroken(error);
@@ -82,7 +82,7 @@ Task<absl::Status> SqlBank::Insist(Connection* connection, Errand errand) {
   while (true) {
     if (*connection != nullptr) done = co_await (this->*errand)(connection->get());
     if (done.ok()) co_return done;
-    // A block that failed.
+    // End the failed transaction block before retrying.
     if (*connection != nullptr && !IsBroken(done)) {
       (co_await (*connection)->Run("ROLLBACK")).status().IgnoreError();
     }
@@ -123,7 +123,7 @@ Task<absl::Status> SqlBank::Complete(Connection* connection, Transfer transfer) 
     if (*connection != nullptr) done = co_await Try(connection->get(), transfer);
     if (done.ok()) co_return done;
     if (sql::HasState(done, sql::sqlstate::kUniqueViolation)) {
-      // An earlier attempt, of which no answer came.
+      // An earlier attempt committed, but its reply was lost.
       ++figures_.found_done;
       co_return absl::OkStatus();
     }
@@ -137,7 +137,7 @@ Task<absl::Status> SqlBank::Try(SqlConnection* connection, Transfer transfer) {
   const absl::Status done = co_await Pay(connection, transfer, process);
   if (done.ok()) co_return done;
   if (options_.history != nullptr) {
-    // What is certain is that nothing was done when another transaction won.
+    // Only a serialization failure proves that the transaction had no effect.
     if (sql::HasState(done, sql::sqlstate::kSerializationFailure)) {
       options_.history->Fail(process);
     } else {
@@ -198,7 +198,7 @@ Task<void> SqlBank::Auditor() {
     const Errand audit = stale ? &SqlBank::AuditThePast : &SqlBank::AuditNow;
     const absl::Status right = co_await Insist(&connection, audit);
     if (!right.ok()) co_return Fail(right);
-    // The tables have to be as old as that.
+    // Audit the past only once the tables are older than the staleness.
     stale = is_isochron_ && !stale && Now() > opened_ + 2 * kStaleness;
     if (!(co_await runtime::SleepFor(kBetweenAudits)).ok()) co_return;
   }
@@ -230,7 +230,7 @@ Task<absl::Status> SqlBank::Count(SqlConnection* connection, bool stale) {
   co_return absl::OkStatus();
 }
 
-// --- The whole ---
+// --- Setup, run and final check ---
 
 Task<absl::Status> SqlBank::Open() {
   Connection connection;
@@ -287,7 +287,7 @@ Task<absl::Status> SqlBank::Close() {
 }
 
 Task<absl::Status> SqlBank::CheckLedger(SqlConnection* connection) {
-  // In one snapshot: an attempt whose answer was lost may still commit.
+  // Read both tables in one snapshot, because an attempt whose reply was lost may still commit.
   CO_ASSIGN_OR_RETURN(const Results seen,
                       co_await connection->Run(
                           "BEGIN READ ONLY; SELECT id, balance FROM bank_accounts; "

@@ -1,17 +1,17 @@
-// SqlBank: transfers between accounts through SQL, and the proof that no money was ever lost.
+// SqlBank: transfers money between accounts through SQL, and checks that none is lost.
 //
 //   SqlBank bank(random.Fork(), &connector, {.accounts = 1000, .clients = 32});
 //   CO_RETURN_IF_ERROR(co_await bank.Open());
 //   CO_RETURN_IF_ERROR(co_await bank.Work(60s));
 //   CO_RETURN_IF_ERROR(co_await bank.Close());
 //
-// Each transfer has a number of its own and leaves a row in a ledger, in the same transaction. A client
-// whose connection breaks does not know what came of its transfer: it connects anew and does the same
-// again, with the same number. If that is in the ledger already it was done before, and is not done twice.
+// Each transfer inserts its unique number into a ledger, in the same transaction. If a connection
+// breaks, the outcome is unknown, so the client reconnects and retries with the same number. If the
+// number is already in the ledger, the transfer is not repeated.
 //
-// What is proved: every snapshot of all accounts, taken while transfers go on, be it of now or of the
-// past, has the exact total; and at the end each balance is what the ledger makes of it, with every transfer
-// that was acknowledged in the ledger, once.
+// Checks:      while transfers run, every current or past snapshot of all accounts has the exact
+//              total. At the end, each balance matches the ledger, and the ledger contains every
+//              acknowledged transfer exactly once.
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_BANK_H_
@@ -32,29 +32,29 @@ namespace workload {
 
 struct SqlBankOptions {
   int accounts = 1000;
-  int64_t balance = 1000;  // Of each, at first.
+  int64_t balance = 1000;  // The initial balance of each account.
   int clients = 8;
   int auditors = 2;
-  // Into so many shards the accounts are split at first, where the server can do that.
+  // The initial number of shards for the accounts, if the server supports splitting.
   int shards = 6;
   // How long one transfer is tried before that counts as a failure of the cluster.
   runtime::Duration patience = std::chrono::seconds(60);
-  // Hears of each transfer and audit, as reads and writes of registers; null: nobody does. Audits read all
-  // accounts, so there should be few.
+  // If set, records each transfer and audit as reads and writes of registers. Use few accounts
+  // then, because every audit reads all of them.
   checker::HistoryRecorder* history = nullptr;
 };
 
 struct SqlBankFigures {
-  uint64_t transfers = 0;  // Acknowledged.
-  uint64_t retries = 0;    // Since another transaction won.
+  uint64_t transfers = 0;  // Acknowledged transfers.
+  uint64_t retries = 0;    // Retries after a conflict or another transient error.
   uint64_t reconnects = 0;
-  uint64_t found_done = 0;  // After a broken connection: it had been done.
+  uint64_t found_done = 0;  // Retries that found their transfer already committed.
   uint64_t audits = 0;
   uint64_t stale_audits = 0;
-  // Each transfer, as it was acknowledged.
+  // The timing of one acknowledged transfer.
   struct Done {
-    uint32_t at_ms;       // Since Work() began.
-    uint32_t latency_us;  // Since its first attempt.
+    uint32_t at_ms;       // The time of the acknowledgement, since Work() began.
+    uint32_t latency_us;  // Measured from the first attempt.
   };
   std::vector<Done> done = {};
 };
@@ -63,14 +63,14 @@ class SqlBank {
  public:
   SqlBank(runtime::Random random, SqlConnector* connector, SqlBankOptions options);
 
-  // Makes the tables anew.
+  // Creates the tables, replacing existing ones.
   runtime::Task<absl::Status> Open();
-  // All clients and auditors work for so long. DATA_LOSS: a total was wrong; the sentence is the
-  // evidence. UNAVAILABLE: somebody ran out of patience.
+  // Runs the clients and auditors for `length`. Returns DATA_LOSS, with the evidence, if a total
+  // was wrong, or UNAVAILABLE if retries exceeded `patience`.
   runtime::Task<absl::Status> Work(runtime::Duration length);
-  // They stop after what they are doing.
+  // Makes the clients and auditors stop after their current operation.
   void Stop() { stopped_ = true; }
-  // The last audit, account by account. Errors as of Work().
+  // Checks every account against the ledger. Returns the same errors as Work().
   runtime::Task<absl::Status> Close();
 
   const SqlBankFigures& figures() const { return figures_; }
@@ -83,9 +83,9 @@ class SqlBank {
     int to = 0;
     int64_t amount = 0;
   };
-  // Null while it is broken.
+  // Null while disconnected.
   using Connection = std::unique_ptr<SqlConnection>;
-  // Something that is done on a connection, and can be done again on another one.
+  // An operation on a connection that can safely be retried on another connection.
   using Errand = runtime::Task<absl::Status> (SqlBank::*)(SqlConnection* connection);
 
   bool working() const;
@@ -93,7 +93,7 @@ class SqlBank {
   void Fail(const absl::Status& why);
 
   runtime::Task<void> Client();
-  // Tries until it is done, or patience ends.
+  // Retries the transfer until it commits or `patience` expires.
   runtime::Task<absl::Status> Complete(Connection* connection, Transfer transfer);
   runtime::Task<absl::Status> Try(SqlConnection* connection, Transfer transfer);
   runtime::Task<absl::Status> Pay(SqlConnection* connection, Transfer transfer, int64_t process);
@@ -105,9 +105,10 @@ class SqlBank {
 
   runtime::Task<absl::Status> MakeTables(SqlConnection* connection);
   runtime::Task<absl::Status> CheckLedger(SqlConnection* connection);
-  // Runs an errand until a connection lasts through it, or patience ends.
+  // Runs `errand`, retrying and reconnecting until it succeeds or `patience` expires.
   runtime::Task<absl::Status> Insist(Connection* connection, Errand errand);
-  // After `error`: whether to try again, with a connection that works.
+  // Prepares a retry after `error`, reconnecting if needed. Fails if the error is permanent or
+  // `end` has passed.
   runtime::Task<absl::Status> Recover(Connection* connection, absl::Status error,
                                       runtime::MonotonicTime end);
 
@@ -118,11 +119,11 @@ class SqlBank {
   runtime::MonotonicTime end_;
   runtime::MonotonicTime opened_;
   bool stopped_ = false;
-  bool is_isochron_ = false;  // Otherwise a server that cannot look back.
+  bool is_isochron_ = false;  // Other servers cannot read at past timestamps.
   absl::Status failure_;
   SqlBankFigures figures_;
-  std::vector<int64_t> acknowledged_;  // Numbers of transfers.
-  int64_t processes_ = 0;              // Of the history.
+  std::vector<int64_t> acknowledged_;  // The ledger numbers of the acknowledged transfers.
+  int64_t processes_ = 0;              // Numbers the history's processes.
   int64_t tags_ = 0;
 };
 

@@ -1,5 +1,5 @@
-// SqlConnection: how a workload speaks SQL, be it to real nodes (or to any other server that speaks
-// PostgreSQL's protocol) or to sessions in the simulated world.
+// SqlConnection: a workload's interface to a SQL server. It connects to a real node, any other
+// server with PostgreSQL's protocol, or a simulated session.
 #ifndef WORKLOAD_SQL_CONNECTION_H_
 #define WORKLOAD_SQL_CONNECTION_H_
 
@@ -14,7 +14,7 @@
 
 namespace workload {
 
-// What one statement gave. Values are text; none is null.
+// The result of one statement. Values are text, and nullopt is NULL.
 struct SqlResult {
   std::vector<std::vector<std::optional<std::string>>> rows = {};
   // Rows that were inserted, updated or deleted.
@@ -25,13 +25,13 @@ class SqlConnection {
  public:
   virtual ~SqlConnection() = default;
 
-  // One result for each statement of `text`. Errors of the server carry their SQLSTATE
-  // (sql/types/error.h). UNAVAILABLE without one: the connection is broken, for good, and what was
-  // under way may have been done.
+  // Returns one result per statement in `text`. Server errors carry a SQLSTATE (sql/types/error.h).
+  // UNAVAILABLE without a SQLSTATE means that the connection is permanently broken, and the
+  // statements may or may not have run.
   virtual runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) = 0;
 };
 
-// Makes connections; to one node after the other where there are several.
+// Opens connections, in round-robin order if there are several nodes.
 class SqlConnector {
  public:
   virtual ~SqlConnector() = default;

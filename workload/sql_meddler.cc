@@ -17,7 +17,7 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kPatience = std::chrono::seconds(60);
-// Shards that there may be, or not.
+// Requests name shards from 1 to this number, whether or not they exist.
 constexpr int kShards = 12;
 
 std::string Ask(const std::string& function) { return absl::StrCat("SELECT isochron.", function); }
@@ -62,7 +62,7 @@ Task<absl::Status> SqlMeddler::Work() {
     }
     const absl::Status asked = (co_await connection->Run(Draw())).status();
     if (asked.ok()) ++done_;
-    // The node has gone; the next one is asked.
+    // The node is unavailable, so reconnect to the next one.
     if (absl::IsUnavailable(asked)) connection.reset();
   }
   co_return co_await SetRight();
@@ -77,7 +77,7 @@ Task<absl::Status> SqlMeddler::SetRight() {
   wishes.push_back(Ask("set_replicas(3)"));
   for (const std::string& wish : wishes) {
     const absl::Status done = (co_await client.Run(wish)).status();
-    // It was not drained.
+    // Ignore the error from undraining a node that was not drained.
     if (!done.ok() && !sql::HasState(done, sql::sqlstate::kInvalidParameter)) co_return done;
   }
   co_return absl::OkStatus();

@@ -1,5 +1,5 @@
-// SqlMeddler: asks a cluster for all that its shard master can be asked for, while others work: splits, merges, moves,
-// hand-overs, drained nodes, more replicas and fewer. What is refused is as good as what is done.
+// SqlMeddler: sends random requests to the shard master while other workloads run: splits, merges,
+// moves, hand-overs, drains and changes of the replica count. A refused request is not an error.
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_MEDDLER_H_
@@ -17,7 +17,7 @@
 namespace workload {
 
 struct SqlMeddlerOptions {
-  // Whose shards are cut and joined, at primary keys from 1 to this.
+  // The table whose shards are split and merged, at primary keys from 1 to `keys`.
   std::string table;
   int keys = 40;
   int nodes = 3;
@@ -29,11 +29,12 @@ class SqlMeddler {
   SqlMeddler(runtime::Random random, SqlConnector* connector, SqlMeddlerOptions options)
       : random_(random), connector_(*connector), options_(std::move(options)) {}
 
-  // Until Stop(). Then no node is drained, and shards have as many replicas as before; UNAVAILABLE: nobody took that.
+  // Runs until Stop(), then undrains all nodes and resets the replica count to 3. Returns
+  // UNAVAILABLE if that cleanup times out.
   runtime::Task<absl::Status> Work();
   void Stop() { stopped_ = true; }
 
-  // What was asked for and not refused.
+  // The number of requests that were accepted.
   uint64_t done() const { return done_; }
 
  private:

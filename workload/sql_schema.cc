@@ -31,23 +31,23 @@ constexpr Duration kBetweenChanges = 300ms;
 
 constexpr char kMakeIndex[] = "CREATE INDEX IF NOT EXISTS items_value ON items (value)";
 
-// Each can be said twice: after a connection broke, nobody knows whether it was done.
+// Each statement is idempotent, because it is retried if the connection breaks.
 constexpr std::array<const char*, 8> kChanges = {
     kMakeIndex, "DROP INDEX IF EXISTS items_value",
     "CREATE UNIQUE INDEX IF NOT EXISTS items_pair ON items (value, id)",
     "DROP INDEX IF EXISTS items_pair",
-    // Seldom possible, and then in the way of most writes.
+    // This index can rarely be built, and then it rejects most writes.
     "CREATE UNIQUE INDEX IF NOT EXISTS items_once ON items (value)",
     "DROP INDEX IF EXISTS items_once",
     "ALTER TABLE items ADD COLUMN IF NOT EXISTS extra integer NOT NULL DEFAULT 7",
     "ALTER TABLE items DROP COLUMN IF EXISTS extra"};
 
-// By a unique index.
+// Returns true if a unique index rejected the statement.
 bool IsTaken(const absl::Status& status) {
   return sql::HasState(status, sql::sqlstate::kUniqueViolation);
 }
 
-// By its value, each row as "value:id".
+// A set of rows, each formatted as "value:id".
 using Found = std::set<std::string>;
 
 }  // namespace
@@ -116,7 +116,7 @@ Task<void> SqlSchema::Auditor() {
   }
 }
 
-// In one snapshot: the table, and then what is found by each value, with the index if there is one.
+// In one snapshot, compares a full scan with lookups by value, which use the index if it exists.
 Task<absl::Status> SqlSchema::Audit(PatientClient* client) {
   std::string text = "BEGIN READ ONLY; SELECT * FROM items ORDER BY id; ";
   for (int value = 0; value < kValues; ++value) {

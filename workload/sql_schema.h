@@ -1,7 +1,8 @@
-// SqlSchema: rows are written while the schema of their table changes, and what every snapshot shows fits together.
+// SqlSchema: writes rows while their table's schema changes, and checks that snapshots stay
+// consistent.
 //
-// Indexes come and go, and so does a column with a default. In every snapshot an index finds exactly the rows that
-// the table has, and either all rows have the column, with its default, or none.
+// It creates and drops indexes and a column with a default. In every snapshot, an index must return
+// exactly the table's rows. Either all rows have the column, with its default, or none does.
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_SCHEMA_H_
@@ -22,9 +23,9 @@ struct SqlSchemaOptions {
   int rows = 30;
   int writers = 4;
   int auditors = 2;
-  // Those who change the schema.
+  // The number of clients that change the schema.
   int changers = 1;
-  // Into so many shards the table is split.
+  // The number of shards that the table is split into.
   int shards = 1;
   // How long one statement is tried before that counts as a failure of the cluster.
   runtime::Duration patience = std::chrono::seconds(60);
@@ -32,7 +33,7 @@ struct SqlSchemaOptions {
 
 struct SqlSchemaFigures {
   uint64_t writes = 0;
-  uint64_t changes = 0;  // Of the schema.
+  uint64_t changes = 0;  // Schema changes.
   uint64_t audits = 0;
 };
 
@@ -40,12 +41,13 @@ class SqlSchema {
  public:
   SqlSchema(runtime::Random random, SqlConnector* connector, SqlSchemaOptions options);
 
-  // Makes the table, if it is not there.
+  // Creates the table if it does not exist.
   runtime::Task<absl::Status> Open();
-  // All are at work until Stop(). DATA_LOSS: index and rows did not agree, or the column was there by half.
+  // Runs all clients until Stop(). Returns DATA_LOSS if an index disagreed with the table, or only
+  // some rows had the added column.
   runtime::Task<absl::Status> Work();
   void Stop() { stopped_ = true; }
-  // The same once more, of what is there at the end.
+  // Audits the table's final state.
   runtime::Task<absl::Status> Close();
 
   const SqlSchemaFigures& figures() const { return figures_; }

@@ -39,7 +39,7 @@ Task<absl::StatusOr<std::vector<SqlResult>>> PatientClient::Run(std::string text
       absl::StatusOr<std::vector<SqlResult>> results = co_await connection_->Run(text);
       if (results.ok()) co_return results;
       error = results.status();
-      // A block that failed.
+      // End the failed transaction block before retrying.
       if (!IsBroken(error)) (co_await connection_->Run("ROLLBACK")).status().IgnoreError();
     }
     if (!IsBroken(error) && !IsPassing(error)) co_return error;

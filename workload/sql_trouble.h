@@ -1,4 +1,4 @@
-// What an error means to a client that wants to go on.
+// Error classification and retries for SQL clients.
 #ifndef WORKLOAD_SQL_TROUBLE_H_
 #define WORKLOAD_SQL_TROUBLE_H_
 
@@ -14,19 +14,19 @@
 
 namespace workload {
 
-// The connection is of no use any more.
+// Returns true if the error means that the connection is unusable.
 bool IsBroken(const absl::Status& error);
-// It may go better next time: lost against another transaction, or a leader or clock is not there now.
+// Returns true for a transient error: a conflict, or an unavailable leader or clock.
 bool IsPassing(const absl::Status& error);
 
-// A client that says the same again, elsewhere if it has to, until it is done. So what it says must do no harm when it is
-// done twice. The connector outlives it.
+// A client that retries statements until they succeed, on another node if necessary. The statements
+// must be idempotent. The connector must outlive the client.
 class PatientClient {
  public:
   PatientClient(SqlConnector* connector, runtime::Duration patience)
       : connector_(*connector), patience_(patience) {}
 
-  // Errors that will not pass, and UNAVAILABLE when patience has ended.
+  // Returns the results, a permanent error, or UNAVAILABLE once `patience` has expired.
   runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text);
 
  private:

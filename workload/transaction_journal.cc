@@ -143,7 +143,7 @@ checker::History TransactionJournal::History() const {
   for (const Event& event : events_) {
     const Entry& entry = entries_[event.entry];
     if (entry.operations.empty()) continue;
-    // Its machine crashed before it came to a commit.
+    // An open attempt that never requested its commit (the client crashed) counts as failed.
     const bool dropped = entry.end == End::kOpen && !entry.commits;
     if (event.begins) {
       recorder.Invoke(entry.process, entry.operations, entry.begun_at.nanoseconds());

@@ -1,10 +1,10 @@
-// TransactionJournal: what clients asked of a database and what they were told, one entry for each
-// attempt of a transaction; the history that the checker reads is made of it.
+// TransactionJournal: records the operations and outcome of every transaction attempt, and builds
+// the checker's history from them.
 //
-// It is one for all clients, so it knows the real order of what they saw. It does not ask when a
-// transaction begins what it is going to do, since most find out by reading. Where there is someone
-// who knows the true time it holds each timestamp against that at once (TX-COMMIT-TS,
-// TX-COMMIT-WAIT). What is wrong goes to `wrong`, the first time.
+// All clients share one journal, so it has the real order of their events. Operations are added as
+// they happen, because most depend on earlier reads. If true time is available, each timestamp is
+// checked against it immediately (TX-COMMIT-TS, TX-COMMIT-WAIT). Violations go to the `wrong`
+// callback.
 //
 // Concurrency: one thread.
 #ifndef WORKLOAD_TRANSACTION_JOURNAL_H_
@@ -31,13 +31,13 @@
 namespace workload {
 
 struct JournalOptions {
-  // What time it truly is. Empty: nobody knows.
+  // Returns true time. Empty if true time is unavailable.
   std::function<runtime::Timestamp()> true_time;
-  // Hears in a sentence that something cannot be.
+  // Called with a description of each violation.
   std::function<void(absl::string_view)> wrong;
-  // Hears how each attempt ended, for people. May be empty.
+  // Called with a readable description of each attempt's outcome. May be empty.
   std::function<void(absl::string_view)> trace = {};
-  // Clocks are beyond their bounds: nothing that rests on real time is demanded.
+  // Set if clocks may exceed their error bounds. Disables the checks that depend on real time.
   bool clocks_lie = false;
 };
 
@@ -45,7 +45,7 @@ class TransactionJournal {
  public:
   using EntryId = size_t;
 
-  // A commit of which nobody knows what came of it, and who can be asked.
+  // A commit with an unknown outcome, and the coordinator's group to ask for it.
   struct Doubt {
     EntryId entry;
     txn::TransactionId id;
@@ -56,32 +56,31 @@ class TransactionJournal {
   TransactionJournal(const TransactionJournal&) = delete;
   TransactionJournal& operator=(const TransactionJournal&) = delete;
 
-  // A number that it never gave before.
+  // Returns a unique value to write.
   int64_t NewValue() { return ++last_value_; }
-  // A client that does one thing at a time. One whose machine crashed is another one after that.
+  // Returns a new id for a sequential client. A client needs a new one after its machine crashes.
   int64_t NewProcess() { return ++last_process_; }
 
-  // An attempt begins, of which nothing is written yet. What is open in this process stays so for
-  // ever.
+  // Records the start of an attempt. An unfinished attempt of the same process stays open forever.
   EntryId Begin(int64_t process);
   void Did(EntryId entry, checker::EventOperation operation);
-  // From here on it may commit.
+  // Records that the attempt has requested its commit, and so may take effect from now on.
   void Commits(EntryId entry);
 
-  // How it ended. Of one that ends in no way nobody knows what came of it; it did nothing if it did
-  // not come to Commits().
+  // These record an attempt's outcome. An attempt that never ends counts as unknown if it reached
+  // Commits(), and as failed otherwise.
   void Committed(EntryId entry, runtime::Timestamp timestamp);
   void Failed(EntryId entry, const absl::Status& why);
   void Unknown(EntryId entry, std::optional<Doubt> doubt, const absl::Status& why);
-  // It read at `timestamp` as `bound` wants it.
+  // Ends a read-only attempt that requested `bound` and read at `timestamp`.
   void Read(EntryId entry, runtime::Timestamp timestamp, const txn::ReadBound& bound);
 
-  // Those of Unknown(), to be asked about, and what was answered: whoever is asked has to say the
-  // same (TX-ONCE).
+  // doubts() lists the commits passed to Unknown(). Concluded() records an outcome obtained for one
+  // of them later. All outcomes obtained for one commit must agree (TX-ONCE).
   const std::vector<Doubt>& doubts() const { return doubts_; }
   void Concluded(const Doubt& doubt, const txn::Outcome& outcome);
 
-  // A timestamp of some commit that is known, for reads in the past; none while there is none.
+  // Returns the highest known commit timestamp, for reads in the past, or nullopt if there is none.
   std::optional<runtime::Timestamp> LastCommit() const;
 
   void Wrong(absl::string_view sentence) { options_.wrong(sentence); }
@@ -90,9 +89,9 @@ class TransactionJournal {
   uint64_t read_only() const { return read_only_; }
 
   checker::History History() const;
-  // Holds the history against the model, by what was read and by the timestamps.
+  // Runs the checker on the history, using both the values read and the timestamps.
   absl::Status Judge() const;
-  // Whether it is strictly serializable by what was read, although clocks lie.
+  // Checks for strict serializability from the values read, even if `clocks_lie` is set.
   absl::Status JudgeRealTime() const;
 
  private:
@@ -105,8 +104,8 @@ class TransactionJournal {
     bool stale = false;
     End end = End::kOpen;
     runtime::Timestamp timestamp = runtime::Timestamp::Min();
-    runtime::Timestamp begun_at = runtime::Timestamp::Min();    // In true time.
-    runtime::Timestamp commits_at = runtime::Timestamp::Min();  // The same.
+    runtime::Timestamp begun_at = runtime::Timestamp::Min();    // True time at Begin().
+    runtime::Timestamp commits_at = runtime::Timestamp::Min();  // True time at Commits().
   };
   struct Event {
     EntryId entry;
@@ -128,7 +127,7 @@ class TransactionJournal {
   uint64_t read_only_ = 0;
   runtime::Timestamp last_commit_ = runtime::Timestamp::Min();
   std::vector<Entry> entries_;
-  std::vector<Event> events_;  // As they came.
+  std::vector<Event> events_;  // In the order of occurrence.
   std::vector<Doubt> doubts_;
   std::map<EntryId, txn::Outcome> concluded_;
 };

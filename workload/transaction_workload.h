@@ -1,14 +1,15 @@
-// TransactionWorkload: something that many clients do to a database at once, and what must be true of
-// what they are told.
+// TransactionWorkload: the transactions that concurrent clients run, and the invariants that their
+// results must satisfy.
 //
 //   while (!(co_await workload->Prepare(client)).ok()) ...   // once
-//   co_await workload->Act(client);                          // each client, again and again
-//   co_await workload->ReadAll(client);                      // when all has come to rest
+//   co_await workload->Act(client);                          // each client, repeatedly
+//   co_await workload->ReadAll(client);                      // once the cluster is quiet
 //   absl::Status judged = workload->Judge();
 //
-// Place:       above a Gateway, beneath whatever makes clusters and trouble; it knows neither
-//              nodes nor the simulator.
-// Wrong:       what can be seen at once goes to the journal's `wrong`, the rest comes from Judge().
+// Place:       uses a Gateway. The caller creates the cluster and injects faults; a workload
+//              depends on neither nodes nor the simulator.
+// Errors:      violations that are visible immediately go to the journal's `wrong` callback.
+//              Judge() returns the rest.
 // Concurrency: one thread for all clients, although each has a gateway of its own.
 #ifndef WORKLOAD_TRANSACTION_WORKLOAD_H_
 #define WORKLOAD_TRANSACTION_WORKLOAD_H_
@@ -26,7 +27,7 @@
 
 namespace workload {
 
-// Who does it. A client does one thing at a time. What it points to outlives it.
+// A client that runs one transaction at a time. The objects that it points to must outlive it.
 struct WorkloadClient {
   txn::Gateway* gateway = nullptr;
   runtime::Random* random = nullptr;
@@ -40,12 +41,12 @@ class TransactionWorkload {
   TransactionWorkload(const TransactionWorkload&) = delete;
   TransactionWorkload& operator=(const TransactionWorkload&) = delete;
 
-  // Writes what there has to be in the beginning. Can be repeated until it is OK.
+  // Writes the initial data. Safe to retry until it succeeds.
   virtual runtime::Task<absl::Status> Prepare(WorkloadClient* client) = 0;
   virtual runtime::Task<void> Act(WorkloadClient* client) = 0;
-  // Reads all that there is. Not OK: it could not be read now.
+  // Reads all of the workload's data. An error means only that the read failed this time.
   virtual runtime::Task<absl::Status> ReadAll(WorkloadClient* client) = 0;
-  // Whether its clients hold locks on rows that are not theirs.
+  // Returns true if the clients lock whole ranges, and so block each other.
   virtual bool locks_ranges() const { return false; }
   virtual absl::Status Judge() { return journal_->Judge(); }
 
@@ -62,7 +63,8 @@ class TransactionWorkload {
   const KeySpace key_space_;
 };
 
-// By name: bank, append, register, write-skew, long-fork, phantom, external. `journal` outlives it.
+// Creates the named workload: bank, append, register, write-skew, long-fork, phantom or external.
+// `journal` must outlive it.
 std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
                                                   TransactionJournal* journal, int shards);
 

@@ -96,7 +96,7 @@ runtime::Task<absl::Status> WriteSkewWorkload::Look(WorkloadClient* client, txn:
     on += doctor.number;
   }
   snapshot.End();
-  // Long ago there may have been nobody.
+  // A snapshot in the past may predate both rows.
   const bool nobody = !(*values)[0].has_value() && !(*values)[1].has_value();
   const bool past = bound.kind != txn::ReadBound::Kind::kStrong || journal().clocks_lie();
   if (on == 0 && !(nobody && past)) {

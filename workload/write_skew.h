@@ -1,6 +1,6 @@
-// WriteSkewWorkload: pairs of doctors in different shards. Whoever goes off call has read that the
-// other one is on; so one of each pair always is. Two who do that at once, each on what the other
-// changes, would both be off: write skew.
+// WriteSkewWorkload: pairs of on-call doctors, stored in different shards. A doctor goes off call
+// only after reading that the other is on call, so one of each pair must always be on call. Write
+// skew would let both go off call concurrently.
 #ifndef WORKLOAD_WRITE_SKEW_H_
 #define WORKLOAD_WRITE_SKEW_H_
 
@@ -24,7 +24,7 @@ class WriteSkewWorkload final : public TransactionWorkload {
   using Pair = std::array<Key, 2>;
 
   runtime::Task<absl::Status> Fill(RecordedTransaction* transaction);
-  // The one of `which` goes off if it is on and the other one is, and on if it is off.
+  // Toggles doctor `which` of the pair, but goes off call only if the other doctor is on call.
   runtime::Task<absl::Status> Change(Pair pair, size_t which, bool one_by_one,
                                      RecordedTransaction* transaction);
   runtime::Task<absl::Status> Look(WorkloadClient* client, txn::ReadBound bound, Pair pair);

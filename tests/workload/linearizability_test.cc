@@ -1,4 +1,4 @@
-// The checker of registers: histories that can have been, and each way in which one cannot.
+// Tests the linearizability checker with valid histories and with each kind of violation.
 #include "workload/linearizability.h"
 
 #include <gmock/gmock.h>
@@ -25,8 +25,8 @@ RegisterValue ParseValue(const std::string& text) {
   return text;
 }
 
-// One operation a line: "client begin end action", with one of these actions; an end of "?" is
-// never, and the outcome unknown. "-" is no value.
+// Parses one operation per line: "client begin end action". An end of "?" means that the outcome is
+// unknown. "-" is a missing value. The actions are:
 //   read V | write V | cas EXPECTED V | mismatch EXPECTED V FOUND | failed-write V
 std::vector<RegisterOperation> Parse(const std::string& text) {
   std::vector<RegisterOperation> history;
@@ -108,7 +108,7 @@ INSTANTIATE_TEST_SUITE_P(
 struct BadCase {
   const char* name;
   const char* history;
-  const char* unplaced;  // What the explanation names.
+  const char* unplaced;  // The operation that the error message must name.
 };
 
 class BadHistory : public ::testing::TestWithParam<BadCase> {};
@@ -164,14 +164,14 @@ TEST(LinearizabilityTest, ASearchHasAnEnd) {
             absl::StatusCode::kResourceExhausted);
 }
 
-// --- Histories of a real register, and what a search without shortcuts says ---
+// --- Random histories, compared with a brute-force search ---
 
 struct MadeHistory {
   std::vector<RegisterOperation> operations;
 };
 
-// `clients` work on one register for `count` operations in all. Of those whose outcome is unknown
-// some took effect. Each value is written once, or else is one of three.
+// Generates `count` operations by `clients` clients on one register. Some operations with unknown
+// outcomes take effect. Written values are all different if `unique`, and otherwise from 1 to 3.
 MadeHistory Make(runtime::Random* random, int clients, int count, bool unique) {
   struct Under {
     RegisterOperation operation;
@@ -190,7 +190,7 @@ MadeHistory Make(runtime::Random* random, int clients, int count, bool unique) {
     const int64_t begin = free_at[client] + random->Uniform(1, 100);
     under.operation.invoked = MonotonicTime(begin);
     under.operation.written = absl::StrCat(unique ? i + 1 : random->Uniform(1, 3));
-    // Moments are all different.
+    // Adding `i` gives every operation a distinct moment of effect.
     under.takes_effect = (begin + random->Uniform(0, 200)) * 100'000 + i;
     under.ends = under.takes_effect / 100'000 + random->Uniform(1, 200);
     free_at[client] = under.ends;
@@ -217,7 +217,7 @@ MadeHistory Make(runtime::Random* random, int clients, int count, bool unique) {
   return made;
 }
 
-// All orders, one after the other.
+// Decides linearizability by trying every order.
 bool BruteForce(const std::vector<RegisterOperation>& left, const RegisterValue& value) {
   MonotonicTime first_end = MonotonicTime::Max();
   for (const RegisterOperation& operation : left) {
@@ -250,7 +250,7 @@ TEST(LinearizabilityTest, AgreesWithASearchOfAllOrders) {
   int bad = 0;
   for (int i = 0; i < 3000; ++i) {
     MadeHistory made = Make(&random, 3, static_cast<int>(random.Uniform(1, 7)), random.Chance(0.5));
-    // Something else than what was found, or sooner over than it was.
+    // Corrupt one operation at random: change the value that it read, or make it end earlier.
     const auto victim =
         static_cast<size_t>(random.Uniform(0, static_cast<int64_t>(made.operations.size()) - 1));
     RegisterOperation& changed = made.operations[victim];
@@ -274,7 +274,7 @@ TEST(LinearizabilityTest, ThousandsOfOperationsOnOneKeyTakeMoments) {
 TEST(LinearizabilityTest, OneStaleReadAmongThousandsIsFound) {
   runtime::Random random(3);
   MadeHistory made = Make(&random, 10, 5'000, true);
-  // The value of a long time ago.
+  // Make one late read return a much older value.
   const RegisterOperation* old = nullptr;
   for (RegisterOperation& operation : made.operations) {
     if (operation.action != RegisterAction::kRead || operation.outcome != Outcome::kOk) continue;

@@ -1,4 +1,4 @@
-// What the bank makes of a server's answers.
+// Tests how SqlBank handles a server's replies.
 #include "workload/sql_bank.h"
 
 #include <gtest/gtest.h>
@@ -17,10 +17,10 @@ namespace {
 using runtime::Task;
 using runtime::operator""s;
 
-// A bank with two accounts that nobody touches. The first time that its ledger is read, that is cancelled.
+// A fake server with two unchanging accounts. It cancels the first read of the ledger.
 struct Teller {
   bool cancelled = false;
-  bool failed = false;  // The block is to be ended before anything else.
+  bool failed = false;  // True in a failed transaction block, until ROLLBACK.
 
   absl::StatusOr<std::vector<SqlResult>> Answer(const std::string& text) {
     if (text == "ROLLBACK") failed = false;

@@ -1,4 +1,4 @@
-// The journal of transactions: what it takes, what it refuses to believe, and the history it makes.
+// Tests the violations that TransactionJournal detects and the history that it builds.
 #include "workload/transaction_journal.h"
 
 #include <gmock/gmock.h>
@@ -27,7 +27,7 @@ class TransactionJournalTest : public ::testing::Test {
             .wrong = [this](absl::string_view sentence) { wrong_.emplace_back(sentence); },
             .clocks_lie = clocks_lie};
   }
-  // A committed write of `value`; what it wrote before was acknowledged when it begins.
+  // Records a complete transaction that writes `value` and commits at `timestamp`.
   void CommitWrite(int64_t value, int64_t timestamp) {
     const auto entry = journal_.Begin(1);
     journal_.Did(entry, Write("x", value));

@@ -1,5 +1,5 @@
-// Anomaly: something that the database did and should not have done, with its evidence.
-// AnomalyLog: all that were found, of which the first of each name are kept whole.
+// Anomaly: a violation of the consistency model, with its evidence.
+// AnomalyLog: counts anomalies by name, and keeps the first few of each name as examples.
 #ifndef WORKLOAD_CHECKER_ANOMALY_H_
 #define WORKLOAD_CHECKER_ANOMALY_H_
 
@@ -14,7 +14,7 @@
 
 namespace checker {
 
-// An edge of a cycle, in words.
+// One edge of a dependency cycle, with its explanation.
 struct AnomalyStep {
   TxnId from;
   TxnId to;
@@ -23,18 +23,18 @@ struct AnomalyStep {
 };
 
 struct Anomaly {
-  std::string name = {};      // "G1a", "lost-update", "G-single-realtime".
-  std::string sentence = {};  // What happened.
+  std::string name = {};      // For example "G1a", "lost-update" or "G-single-realtime".
+  std::string sentence = {};  // A description of the violation.
   std::vector<TxnId> transactions = {};
-  std::vector<AnomalyStep> cycle = {};  // Each step begins where the one before ends. Or none.
-  bool shortest = true;                 // Of a cycle.
+  std::vector<AnomalyStep> cycle = {};  // The cycle's edges in order; empty if it is not a cycle.
+  bool shortest = true;                 // False if a shorter cycle may exist.
 };
 
 class AnomalyLog {
  public:
   explicit AnomalyLog(size_t examples_max) : examples_max_(examples_max) {}
 
-  // Counts one; asks for it whole only if it is kept.
+  // Counts an anomaly. Calls `describe` only if the anomaly is kept as an example.
   void Add(absl::string_view name, absl::FunctionRef<Anomaly()> describe) {
     Found& found = by_name_[std::string(name)];
     if (found.count++ >= examples_max_) return;

@@ -13,7 +13,7 @@ bool IsPrefix(absl::Span<const int64_t> prefix, absl::Span<const int64_t> list) 
   return prefix.size() <= list.size() && std::equal(prefix.begin(), prefix.end(), list.begin());
 }
 
-// The elements that stand in the list before.
+// Returns the elements that occur more than once.
 std::vector<int64_t> Duplicates(absl::Span<const int64_t> list) {
   std::vector<int64_t> sorted(list.begin(), list.end());
   std::sort(sorted.begin(), sorted.end());
@@ -25,7 +25,7 @@ std::vector<int64_t> Duplicates(absl::Span<const int64_t> list) {
   return twice;
 }
 
-// The last list that was read of a key, with what the transaction had appended itself.
+// Returns the last list that a transaction read from a key, including its own appends.
 std::optional<absl::Span<const int64_t>> LastRead(const History& history,
                                                   KeyOperations operations) {
   for (size_t i = operations.size(); i-- > 0;) {
@@ -125,8 +125,8 @@ void AppendAnalysis::AddWriteEdges(KeyId key) {
   }
 }
 
-// Whoever appended what is not in the longest list comes after all who read that list. That it comes
-// after the writers, too, follows; ww edges for it would call a lost append a dirty write.
+// An append missing from the longest list comes after all readers of that list, and hence after its
+// writers. No ww edges are added for that: they would report a lost append as a dirty write.
 void AppendAnalysis::AddUnseenAppends() {
   for (KeyOrder& order : orders_) order.unseen_waypoint = graph_->AddWaypoint();
   for (TxnId id = 0; id < history_.transactions().size(); ++id) {
@@ -184,7 +184,7 @@ void AppendAnalysis::CheckElements(TxnId reader, KeyId key, List list, bool is_p
   const auto said = [&](absl::string_view rest) {
     return absl::StrCat(TxnName(reader), " read ", Name(key), " = ", DescribeList(list), rest);
   };
-  // Of a prefix of the order it is known where its first bad element stands.
+  // For a prefix of the longest list, the position of the first invalid element is already known.
   for (size_t i = is_prefix ? orders_[key].first_bad : 0; i < list.size(); ++i) {
     const WriteIndex::Write* const write = writes_->Find(key, list[i]);
     if (write == nullptr) {
@@ -242,7 +242,8 @@ void AppendAnalysis::AddReadEdges(TxnId reader, KeyId key, List list, bool is_pr
   if (next != kNoTxn) graph_->Add(reader, next, EdgeKind::kReadWrite, Level::kPlain, key);
 }
 
-// Here what it appended itself counts: no append is missing from that read but the unseen ones.
+// Adds rw edges from a reader of the longest list to the appends that no transaction saw. Uses the
+// reader's last read, which includes its own appends.
 void AppendAnalysis::AddUnseenEdges(TxnId reader, KeyId key, KeyOperations operations) {
   const KeyOrder& order = orders_[key];
   const std::optional<List> list = LastRead(history_, operations);
@@ -279,7 +280,7 @@ std::string AppendAnalysis::Explain(const CycleEdge& edge) const {
     return absl::StrCat(to, " read ", key, " = ", DescribeList(read), ", whose last element ", from,
                         " appended");
   }
-  // Of several appends, the one that follows what `from` wrote or read.
+  // If `to` appended several elements, pick the one after the version that `from` wrote or read.
   int64_t appended = 0;
   int64_t before = 0;
   for (const Operation& operation : history_.operations(edge.to)) {

@@ -1,13 +1,13 @@
-// AppendAnalysis: what lists that are only appended to tell of the order of transactions.
+// AppendAnalysis: infers dependencies between transactions from append-only lists.
 //
-// Place:    black-box mode, histories of lists. Elle, section 4: a read of a list tells not only its
-//           last version but all versions before it, in their order.
-// Order:    the versions of a key are the prefixes of the longest list that was read of it. Appends
-//           that are not in it come after it, in an order that nobody saw.
-// Edges:    ww from the writer of an element to that of the next, wr from the writer of the last
-//           element of a list to its reader, rw from the reader of a list to the writer of the next
-//           element, or to all who appended what the longest list has not.
-// Cost:     linear in the size of the history.
+// Place:       black-box mode, for histories of lists. Elle, section 4: reading a list reveals all
+//              of its earlier versions, in order.
+// Order:       a key's versions are the prefixes of the longest list read from it. Appends that are
+//              missing from that list follow it, in an unknown order.
+// Edges:       ww from the writer of an element to the writer of the next. wr from the writer of a
+//              list's last element to its reader. rw from a reader to the writer of the next
+//              element, or to the writers of all elements missing from the longest list.
+// Cost:        linear in the size of the history.
 #ifndef WORKLOAD_CHECKER_APPEND_ANALYSIS_H_
 #define WORKLOAD_CHECKER_APPEND_ANALYSIS_H_
 
@@ -27,26 +27,25 @@ namespace checker {
 
 class AppendAnalysis {
  public:
-  // All outlive it. Positions of elements are written into `writes`.
+  // The arguments must outlive this object. It stores the elements' positions in `writes`.
   AppendAnalysis(const History& history, WriteIndex* writes, AnomalyLog* log);
 
-  // Logs the anomalies that are no cycles, and adds the dependencies to `graph`.
+  // Logs the anomalies that are not cycles, and adds the dependencies to `graph`.
   void Run(DependencyGraph* graph);
 
-  // Why an edge that Run() added holds.
+  // Explains an edge that Run() added.
   std::string Explain(const CycleEdge& edge) const;
 
  private:
   using List = absl::Span<const int64_t>;
 
   struct KeyOrder {
-    std::vector<int64_t>
-        without_duplicates;  // The order, if the longest list has an element twice.
+    std::vector<int64_t> without_duplicates;  // Backs `order` if the longest list has duplicates.
     List order;
-    TxnId reader = kNoTxn;  // Of the longest list.
+    TxnId reader = kNoTxn;  // The transaction that read the longest list.
     // In `order`, the first element that no committed transaction can have written.
     size_t first_bad = 0;
-    NodeId unseen_waypoint = kNoTxn;  // Leads to all who appended what is not in `order`.
+    NodeId unseen_waypoint = kNoTxn;  // Leads to the writers of elements missing from `order`.
   };
 
   void FindOrder(KeyId key);
@@ -61,7 +60,7 @@ class AppendAnalysis {
   void AddReadEdges(TxnId reader, KeyId key, List list, bool is_prefix);
   // The first committed writer in the order from `position` on.
   TxnId WriterFrom(KeyId key, size_t position) const;
-  // The committed element before `position`, if it is of this writer.
+  // Returns the last committed element before `position`, if `writer` appended it.
   std::optional<int64_t> AppendBefore(KeyId key, uint32_t position, TxnId writer) const;
   bool MayHaveCommitted(TxnId id) const {
     return history_.transaction(id).outcome != Outcome::kFail;
@@ -72,8 +71,8 @@ class AppendAnalysis {
   WriteIndex* const writes_;
   AnomalyLog* const log_;
   DependencyGraph* graph_ = nullptr;
-  std::vector<KeyOrder> orders_;  // By key.
-  // Who read a list, named by key and length, and appended to it.
+  std::vector<KeyOrder> orders_;  // Indexed by key.
+  // Maps (key, list length) to the transaction that read that version and appended to it.
   absl::flat_hash_map<std::pair<KeyId, size_t>, TxnId> updaters_;
 };
 

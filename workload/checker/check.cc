@@ -74,7 +74,7 @@ Anomaly MakeAnomaly(const History& history, const Cycle& cycle, Explainer explai
   return anomaly;
 }
 
-// The cycles of what an analysis finds: its Run() and Explain() are used.
+// Builds the dependency graph and logs its cycles. `Analysis` provides Run() and Explain().
 template <typename Analysis>
 void CheckCycles(const History& history, const CheckOptions& options, Analysis* analysis,
                  AnomalyLog* log, Verdict* verdict) {

@@ -1,4 +1,4 @@
-// Check: whether a history keeps what a database promises, and if not, how one can see it.
+// Check: tests a history against a consistency model, and returns evidence of any violation.
 //
 //   absl::StatusOr<Verdict> verdict = Check(history, {});   // strict serializability, black box
 //   if (verdict.ok() && !verdict->valid()) std::cout << FormatVerdict(history, *verdict);
@@ -20,14 +20,14 @@ namespace checker {
 
 struct CheckOptions {
   Model model = StrictSerializable();
-  // White box: the history's timestamps are taken as the order, which is quick and exact. Without,
-  // the order is inferred from what was read.
+  // If true (white-box mode), the history's timestamps define the order, which is fast and exact.
+  // Otherwise (black-box mode), the order is inferred from the values read.
   bool timestamps = false;
-  // The order that each register keeps by itself, even if the model promises none.
+  // Assume that each register alone obeys this order, even if the model guarantees none.
   std::optional<Level> registers_ordered_by = {};
-  // Anomalies of each name that are kept whole.
+  // The number of examples to keep for each anomaly name.
   size_t examples_max = 3;
-  // See CycleQuery.
+  // The work limit of the cycle search. See CycleQuery::steps_max.
   uint64_t steps_max = 20'000'000;
 };
 
@@ -36,11 +36,11 @@ struct Verdict {
   bool timestamps = false;
   // The anomalies that break the model, by name.
   std::map<std::string, AnomalyLog::Found> anomalies;
-  // Groups of transactions in a circle of which it was too costly to tell whether the model allows
-  // it. Only with models weaker than serializable.
+  // The number of cyclic components for which the search hit its limit before deciding whether the
+  // model allows them. Nonzero only for models weaker than serializable.
   uint64_t undecided = 0;
 
-  // What was looked at.
+  // The size of the checked history.
   uint64_t transactions_ok = 0;
   uint64_t transactions_failed = 0;
   uint64_t transactions_unknown = 0;
@@ -49,8 +49,8 @@ struct Verdict {
   bool valid() const { return anomalies.empty() && undecided == 0; }
 };
 
-// InvalidArgument if the history cannot be checked like that: a value was written to a key twice, or
-// a timestamp is missing.
+// Returns InvalidArgument if the history does not suit the chosen mode: a value was written to a
+// key twice, or a timestamp is missing.
 absl::StatusOr<Verdict> Check(const History& history, const CheckOptions& options);
 
 }  // namespace checker

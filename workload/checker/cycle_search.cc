@@ -7,16 +7,16 @@
 namespace checker {
 namespace {
 
-constexpr uint32_t kRoot = kNoTxn;  // The parent of what is reached from the beginning.
-// States of the automaton of G-nonadjacent: bits, besides the number of rw edges, 0 to 2.
+constexpr uint32_t kRoot = kNoTxn;  // The parent of pairs reached directly from the start.
+// A state of the G-nonadjacent automaton holds the number of rw edges (0 to 2) and these flags.
 constexpr uint8_t kCountMask = 3;
 constexpr uint8_t kLastWasRw = 4;
 constexpr uint8_t kFirstWasRw = 8;
 constexpr uint8_t kHasBegun = 16;
 constexpr size_t kNonadjacentStates = 32;
-// With two edges of order that are no neighbours, a cycle has at least so many.
+// The minimum length of a cycle with two non-adjacent order edges.
 constexpr size_t kEdgesWithTwoOrders = 4;
-// More pairs of a node and a state would take more than half a gigabyte.
+// The limit on (node, state) pairs. More would take over half a gigabyte.
 constexpr size_t kPairsMax = size_t{1} << 25;
 
 }  // namespace
@@ -112,7 +112,7 @@ CycleSearch::Result CycleSearch::FindShortest(CycleClass phenomenon, Level level
 }
 
 std::vector<CycleEdge> CycleSearch::FindAny(EdgeFilter filter) {
-  automaton_.emplace(CycleClass::kG0);  // For its single state; no edge is put to it.
+  automaton_.emplace(CycleClass::kG0);  // A one-state placeholder; it consumes no edges.
   states_ = 1;
   steps_left_ = std::numeric_limits<uint64_t>::max();
   best_.reset();
@@ -151,7 +151,7 @@ void CycleSearch::Walk(const Plan& plan, TxnId start) {
   next_layer_.clear();
   Begin(plan, start);
   for (size_t length = 1; !next_layer_.empty() && steps_left_ > 0; ++length) {
-    // Closing it takes another edge.
+    // Closing the cycle takes one more edge.
     if (length >= limit_) {
       truncated_ = true;
       return;
@@ -171,9 +171,9 @@ bool CycleSearch::MayBegin(const Plan& plan, const Edge& edge) const {
   return automaton_->CanBegin(edge.kind);
 }
 
-// The waypoints right behind the beginning are visited under a stamp of their own, so that the walk
-// may come by them again: from the beginning they lead to it, which is nothing, but from another
-// transaction that is the end of a cycle.
+// Visits the waypoints next to `start` under a separate stamp, so that the search can revisit them.
+// A path back to `start` through waypoints alone is not a cycle, but a path through another
+// transaction and the same waypoints is.
 void CycleSearch::Begin(const Plan& plan, TxnId start) {
   struct Seed {
     NodeId node;
@@ -222,7 +222,7 @@ void CycleSearch::Expand(const Plan& plan, TxnId start, uint32_t pair, size_t le
       const Waypoint waypoint = waypoints_.back();
       waypoints_.pop_back();
       for (const Edge& onward : graph_.edges(waypoint.node)) {
-        // Back to where the edge came from is no step.
+        // Skip a path that returns to the same transaction through waypoints alone.
         if (onward.to != node) {
           Visit(plan, start, onward.to, waypoint.state, waypoint.arrival, length);
         }
@@ -257,7 +257,7 @@ void CycleSearch::Visit(const Plan& plan, TxnId start, NodeId to, CycleAutomaton
   Close(start, {pair, {}}, CycleEdge{to, start, EdgeKind::kOrder, plan.level, 0});
 }
 
-// Keeps the cycle unless it passes a transaction twice: that one is two smaller ones.
+// Records the cycle, unless it visits a transaction twice and so consists of two shorter cycles.
 void CycleSearch::Close(TxnId start, const Arrival& last, std::optional<CycleEdge> closing) {
   std::vector<CycleEdge> edges;
   if (closing.has_value()) edges.push_back(*closing);

@@ -1,15 +1,15 @@
-// CycleSearch: the shortest cycle of a kind within one strongly connected component.
+// CycleSearch: finds the shortest cycle of a given class in one strongly connected component.
 //
-// A kind of cycle is a small automaton over the edges (CycleAutomaton), and the search goes
-// breadth-first over pairs of a node and a state, from each transaction in turn, with a growing
-// bound on the length: short cycles, which nearly all are, cost little in large components too.
+// A small automaton over edges (CycleAutomaton) defines each class. A breadth-first search over
+// (node, state) pairs starts from each transaction in turn, with a growing limit on the length.
+// Nearly all cycles are short, so they are cheap to find even in large components.
 //
-// A cycle can be begun at any of its edges, so the search begins at one that the cycle must have:
-// an rw edge for G-single, and so on. One that needs real-time order is closed by it: a path is
-// sought from a transaction to any other that ended before it began, so that the search need not
-// follow real-time edges, which lead nearly everywhere. Two of those cannot be neighbours in a
-// shortest cycle; one with two has four edges at least, and only if nothing so short was found are
-// paths sought that follow them.
+// A cycle can start at any of its edges, so the search starts at an edge that the class requires,
+// such as rw for G-single. Real-time edges lead nearly everywhere, so the search avoids following
+// them. Instead it looks for a path to any transaction that ended before the first one began, and
+// closes the cycle with that real-time edge. Two real-time edges are never adjacent in a shortest
+// cycle, so a cycle with two has at least four edges. The search follows real-time edges only if it
+// has found no cycle that short.
 #ifndef WORKLOAD_CHECKER_CYCLE_SEARCH_H_
 #define WORKLOAD_CHECKER_CYCLE_SEARCH_H_
 
@@ -22,7 +22,7 @@
 
 namespace checker {
 
-// Reads the edges of a path and tells whether they make a cycle of its class.
+// Consumes the edges of a path and recognizes the cycles of one class.
 class CycleAutomaton {
  public:
   using State = uint8_t;
@@ -34,7 +34,7 @@ class CycleAutomaton {
   State Next(State state, EdgeKind kind) const;
   // Whether a path that came back to where it began is a cycle of the class.
   bool Accepts(State state) const;
-  // Whether the cycle can be taken to begin with this edge, if none of order is in it.
+  // Whether the search for a cycle without order edges may start with this kind of edge.
   bool CanBegin(EdgeKind kind) const;
   size_t state_count() const;
 
@@ -47,34 +47,34 @@ class CycleSearch {
  public:
   CycleSearch(const History& history, const DependencyGraph& graph);
 
-  // Until the next Enter(), searches go on within this component.
+  // Restricts searches to this component, until Leave().
   void Enter(const std::vector<NodeId>* component);
   void Leave();
 
   struct Result {
     std::optional<std::vector<CycleEdge>> cycle;
-    bool exhausted = false;  // Steps ran out: there may be a shorter one, or one at all.
+    bool exhausted = false;  // The step limit was hit, so a cycle or a shorter one may be missed.
   };
-  // The shortest cycle of the class that has an edge of exactly `level` and none above it.
-  // `ordered`: transactions that precede each other by the order of `level` do so in the cycle, too.
+  // Finds the shortest cycle of the class that has an edge of exactly `level` and none above it. If
+  // `ordered`, the cycle may use the process or real-time order that `level` names.
   Result FindShortest(CycleClass phenomenon, Level level, bool ordered, uint64_t steps_max);
-  // Any cycle through the component's first transaction. Every component has one.
+  // Returns any cycle through the component's first transaction. One always exists.
   std::vector<CycleEdge> FindAny(EdgeFilter filter);
 
  private:
-  // Where a walk begins, what it follows, and when it is a cycle.
+  // Specifies how a search starts, which edges it follows, and how it closes a cycle.
   struct Plan {
     EdgeFilter follow;
     bool follow_order = false;
-    // Closed by order of the level: else by an edge back to the beginning.
+    // If true, the process or real-time order closes the cycle, instead of an edge to the start.
     bool closed_by_order = false;
-    // The first edge must be one of `level` (which is above kPlain), or begin the class.
+    // If true, any edge may come first. Otherwise MayBegin() restricts it by level or cycle class.
     bool any_first = false;
     Level level = Level::kPlain;
   };
   struct Arrival {
-    uint32_t parent;  // The pair from which it was reached.
-    Edge via;         // The edge that says what it means; its `to` is the first node on the way.
+    uint32_t parent;  // The previous (node, state) pair on the path.
+    Edge via;         // The edge that left the parent. Its `to` may be a waypoint.
   };
   struct Waypoint {
     NodeId node;
@@ -83,7 +83,7 @@ class CycleSearch {
   };
 
   void Search(const Plan& plan);
-  // Breadth-first from `start`, at most limit_ edges; lowers limit_ for each cycle it finds.
+  // Searches breadth-first from `start`, up to limit_ edges. Each cycle found lowers limit_.
   void Walk(const Plan& plan, TxnId start);
   void Begin(const Plan& plan, TxnId start);
   void Expand(const Plan& plan, TxnId start, uint32_t pair, size_t length);
@@ -100,17 +100,17 @@ class CycleSearch {
   const History& history_;
   const DependencyGraph& graph_;
   const std::vector<NodeId>* component_ = nullptr;
-  std::vector<uint32_t> local_;  // Of each node its place in the component, or kNoTxn.
+  std::vector<uint32_t> local_;  // Each node's index in the component, or kNoTxn.
 
-  // One search.
+  // The state of the current search.
   std::optional<CycleAutomaton> automaton_;
   size_t states_ = 1;
   uint64_t steps_left_ = 0;
-  size_t limit_ = 0;        // Cycles of more edges are of no interest.
-  bool truncated_ = false;  // A walk ended at the limit.
+  size_t limit_ = 0;        // The maximum length of a cycle still worth finding.
+  bool truncated_ = false;  // True if a Walk() stopped at limit_.
   std::optional<std::vector<CycleEdge>> best_;
 
-  // One walk. A pair was visited by it if its stamp is stamp_.
+  // The state of the current Walk(). It has visited a pair if the pair's stamp equals stamp_.
   uint32_t stamp_ = 0;
   std::vector<uint32_t> stamps_;
   std::vector<Arrival> arrivals_;

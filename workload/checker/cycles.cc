@@ -57,7 +57,7 @@ class Finder {
 
  private:
   void SearchComponent(const std::vector<NodeId>& component, EdgeFilter filter) {
-    // What a part of it is known for is not found again with the help of order.
+    // Look only for classes worse than those already found in this component at a lower level.
     size_t known = kCycleClasses;
     for (const NodeId node : component) {
       if (graph_.IsTransaction(node)) known = std::min<size_t>(known, worst_[node]);
@@ -98,7 +98,7 @@ class Finder {
   const DependencyGraph& graph_;
   const CycleQuery query_;
   CycleSearch search_;
-  std::vector<uint8_t> worst_;  // Of each transaction: the class found in a component with it.
+  std::vector<uint8_t> worst_;  // For each transaction, the worst class found in its components.
   CycleFindings findings_;
 };
 

@@ -1,9 +1,9 @@
-// Cycles of dependencies, each by the name of the phenomenon that it is.
+// Finds dependency cycles and names the phenomenon that each one shows.
 //
 // The names are Adya's ("Weak Consistency", 1999) as Elle uses them (Kingsbury and Alvaro, VLDB
-// 2020). Of each strongly connected component the worst phenomenon is reported, and of that the
-// shortest cycle: what is wrong is easiest to see in it. Cycles that need the order of processes or
-// real time are reported only where no cycle without it is as bad.
+// 2020). For each strongly connected component, the worst phenomenon is reported with its shortest
+// cycle, which is the easiest to understand. A cycle that needs process or real-time order is
+// reported only if it is worse than every cycle that does not.
 #ifndef WORKLOAD_CHECKER_CYCLES_H_
 #define WORKLOAD_CHECKER_CYCLES_H_
 
@@ -20,8 +20,8 @@ enum class CycleClass : uint8_t {
   kG0,            // ww edges alone: writes are interleaved (dirty write).
   kG1c,           // ww and wr edges: information flows in a circle.
   kGSingle,       // Just one rw edge (read skew).
-  kGNonadjacent,  // More, but no two in a row (long fork).
-  kG2Item,        // Any (write skew).
+  kGNonadjacent,  // Several rw edges, no two adjacent (long fork).
+  kG2Item,        // Any other cycle (write skew).
 };
 inline constexpr size_t kCycleClasses = 5;
 
@@ -37,33 +37,32 @@ struct Cycle {
   CycleClass phenomenon;
   Level level;
   std::vector<CycleEdge> edges;
-  // Whether no shorter one was possible. False where the component is so large that the search for
-  // the shortest was given up.
+  // False if the search hit its limit in a large component, so a shorter cycle may exist.
   bool shortest = true;
 };
 
-// "G-single", "G-single-process", "G-single-realtime".
+// Returns a name such as "G-single", "G-single-process" or "G-single-realtime".
 std::string CycleName(CycleClass phenomenon, Level level);
 
 struct CycleQuery {
-  CycleClass mildest = CycleClass::kG2Item;  // What is milder is no offence.
+  CycleClass mildest = CycleClass::kG2Item;  // Milder cycles are allowed.
   Level level_max = Level::kRealTime;
-  Level order = Level::kRealTime;  // What transactions were promised, by edges of kOrder.
-  // How many edges the search for a shortest cycle may visit before it takes any: for each
-  // component, phenomenon and level.
+  Level order = Level::kRealTime;  // The guaranteed order of transactions (kOrder edges).
+  // The number of edges that the search for a shortest cycle may visit before it accepts any cycle.
+  // The limit applies per component, phenomenon and level.
   uint64_t steps_max = 20'000'000;
 };
 
 struct CycleFindings {
   std::vector<Cycle> cycles;
-  // Components that are offences or not: the search gave up. Only if `mildest` is milder than
-  // nothing, never for kG2Item.
+  // The number of components in which the search hit its limit without finding or ruling out a
+  // violation. Always 0 if `mildest` is kG2Item, since every cycle is then a violation.
   size_t undecided = 0;
 };
 
 CycleFindings FindCycles(const History& history, const DependencyGraph& graph, CycleQuery query);
 
-// What a cycle is, by its edges.
+// Returns the class of the cycle with these edges.
 CycleClass Classify(const std::vector<CycleEdge>& edges);
 
 }  // namespace checker

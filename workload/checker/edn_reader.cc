@@ -15,7 +15,7 @@ constexpr int kDepthMax = 64;
 
 bool IsSpace(char c) { return c == ',' || absl::ascii_isspace(static_cast<unsigned char>(c)); }
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
-// Ends a word or a number.
+// Returns true if `c` ends a word or a number.
 bool IsDelimiter(char c) {
   return IsSpace(c) || absl::string_view("()[]{}\";").find(c) != absl::string_view::npos;
 }
@@ -54,7 +54,7 @@ class EdnReader {
     }
   }
 
-  // Over spaces, comments, and what #_ discards.
+  // Skips whitespace, comments and forms discarded by #_.
   absl::Status SkipToForm(int depth = 0) {
     while (!AtEnd()) {
       if (IsSpace(text_[at_])) {
@@ -81,7 +81,7 @@ class EdnReader {
     return ErrorAt(text_, at_, absl::StrCat("nested deeper than ", kDepthMax, " levels"));
   }
 
-  // The one at at_, where a form begins.
+  // Parses the form that starts at at_.
   absl::Status ReadForm(int depth) {
     if (depth > kDepthMax) return TooDeep();
     const char c = text_[at_];
@@ -123,7 +123,7 @@ class EdnReader {
     return absl::OkStatus();
   }
 
-  // #tag form: only the form counts.
+  // Parses "#tag form", ignoring the tag.
   absl::Status ReadTagged(int depth) {
     const size_t begin = at_++;
     while (!AtEnd() && !IsDelimiter(text_[at_])) ++at_;

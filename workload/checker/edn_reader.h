@@ -1,7 +1,7 @@
-// Reads EDN, the data notation of Clojure: strictly, and no deeper than 64 levels.
+// A strict parser of EDN, Clojure's data notation. Nesting is limited to 64 levels.
 //
-// A text holds values one after the other, or a single vector or list of them, which is how
-// Jepsen's histories come. Tags (#jepsen.history.Op) are read over, comments and #_ skipped.
+// As in Jepsen's histories, the input is a series of values, or one vector or list of them. Tags
+// (#jepsen.history.Op), comments and forms after #_ are skipped.
 #ifndef WORKLOAD_CHECKER_EDN_READER_H_
 #define WORKLOAD_CHECKER_EDN_READER_H_
 

@@ -25,7 +25,7 @@ struct EventDecoder::Fields {
   const Form* commit_timestamp = nullptr;
   const Form* read_timestamp = nullptr;
   const Form* stale = nullptr;
-  size_t value = 0;  // On the tape; 0 is the event itself, so: none.
+  size_t value = 0;  // The index of :value on the tape, or 0 if it is missing.
 };
 
 absl::StatusOr<EventDecoder::Fields> EventDecoder::FindFields(const FormTape& tape) const {

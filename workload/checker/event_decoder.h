@@ -1,10 +1,9 @@
-// Makes events of what Jepsen writes into a history:
+// EventDecoder: converts the entries of a Jepsen history to Events. An entry in EDN:
 //
 //   {:type :ok, :f :txn, :value [[:append x 1] [:r y [1 2]]], :process 0, :time 123, :index 5}
 //
-// and the same in JSON, where keywords are strings. What :process is no number of, the nemesis for
-// example, is no client and is passed over. Isochron adds :commit-timestamp, :read-timestamp and
-// :stale.
+// JSON is the same, with strings for keywords. Entries whose :process is not a number, such as the
+// nemesis's, are skipped. Isochron adds :commit-timestamp, :read-timestamp and :stale.
 #ifndef WORKLOAD_CHECKER_EVENT_DECODER_H_
 #define WORKLOAD_CHECKER_EVENT_DECODER_H_
 
@@ -19,12 +18,12 @@
 
 namespace checker {
 
-// Decodes one event after the other out of `text`, of which its errors give the position.
+// Decodes events one at a time. Error messages give positions in `text`.
 class EventDecoder {
  public:
   explicit EventDecoder(absl::string_view text) : text_(text) {}
 
-  // The event on the tape; null if it is not one of a client. It is overwritten by the next.
+  // Returns the tape's event, valid until the next call, or null if it is not a client's event.
   absl::StatusOr<const Event*> Decode(const FormTape& tape);
 
  private:

@@ -19,7 +19,7 @@ void DependencyGraph::Finish() {
 
 namespace {
 
-// Tarjan's algorithm with a stack of its own: a history's paths are longer than a thread's stack.
+// Tarjan's algorithm with an explicit stack: recursion would overflow on a history's long paths.
 class Tarjan {
  public:
   Tarjan(const DependencyGraph& graph, EdgeFilter filter)
@@ -38,7 +38,7 @@ class Tarjan {
     NodeId node;
     size_t next_edge;
   };
-  // The number of a node whose component is complete.
+  // Marks a node in number_ once its component is complete.
   static constexpr uint32_t kDone = kNoTxn;
 
   void Enter(NodeId node) {
@@ -76,7 +76,7 @@ class Tarjan {
     if (low_[node] == number_[node]) Close(node);
   }
 
-  // All that were opened since `root`, and it, are one component.
+  // Pops `root` and all nodes above it off the stack. They form one component.
   void Close(NodeId root) {
     const auto begin = std::find(open_.rbegin(), open_.rend(), root).base() - 1;
     const auto transactions =
@@ -91,8 +91,8 @@ class Tarjan {
 
   const DependencyGraph& graph_;
   const EdgeFilter filter_;
-  std::vector<uint32_t> number_;  // In the order of first visits, from 1; 0 is unseen.
-  std::vector<uint32_t> low_;     // The smallest number that is known to be reachable.
+  std::vector<uint32_t> number_;  // Each node's visit number, from 1; 0 if unvisited.
+  std::vector<uint32_t> low_;     // The smallest visit number known to be reachable from each node.
   uint32_t last_number_ = 0;
   std::vector<NodeId> open_;
   std::vector<Frame> frames_;

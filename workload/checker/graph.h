@@ -1,12 +1,12 @@
 // DependencyGraph: which transaction must come before which, and why.
 //
-// Nodes are the transactions of a history and, besides, waypoints. A waypoint stands for many edges
-// at once: if each of m transactions precedes each of n others, m edges lead to a waypoint and n
-// lead on from it. The edge into a waypoint says what it means, those that lead on say nothing. So
-// the real-time order of n transactions is 3n edges, not n squared. A path may leave a transaction
-// and come back to it over waypoints alone: that is nothing, and who walks the graph skips it.
+// The nodes are a history's transactions, plus auxiliary nodes called waypoints. If each of m
+// transactions precedes each of n others, m edges lead to a waypoint and n leave it, instead of m *
+// n direct edges. The real-time order of n transactions thus takes 3n edges, not n squared. Only
+// the edge into a waypoint carries the kind of dependency. A path that returns to a transaction
+// through waypoints alone is not a cycle, and traversals must skip it.
 //
-// Edges are added first; Finish() packs them, and from then on they can be walked.
+// Add all edges, then call Finish() to pack them for traversal.
 #ifndef WORKLOAD_CHECKER_GRAPH_H_
 #define WORKLOAD_CHECKER_GRAPH_H_
 
@@ -18,28 +18,28 @@
 
 namespace checker {
 
-// A transaction, if it is below the number of those; else a waypoint.
+// Ids below the number of transactions are transactions. The rest are waypoints.
 using NodeId = uint32_t;
 
-// Adya's direct dependencies, and order that the database promised.
+// Adya's direct dependencies from a first transaction to a second, plus the guaranteed order.
 enum class EdgeKind : uint8_t {
   kWriteWrite,  // ww: the second overwrote what the first wrote.
   kWriteRead,   // wr: the second read what the first wrote.
   kReadWrite,   // rw: the second overwrote what the first read.
   kOrder,       // The first ended before the second began.
-  kOnward,      // From a waypoint.
+  kOnward,      // An edge that leaves a waypoint.
 };
 
-// What an edge rests on: each level holds only if the database promises the order that it names.
+// The ordering guarantee that an edge assumes. The edge holds only if the database gives it.
 enum class Level : uint8_t {
-  kPlain,     // What was read and written alone.
-  kProcess,   // The order of the transactions of one process, too.
-  kRealTime,  // The order of all transactions in real time, too.
+  kPlain,     // Assumes nothing beyond the values read and written.
+  kProcess,   // Also assumes the order of each process's transactions.
+  kRealTime,  // Also assumes the real-time order of all transactions.
 };
 
 struct Edge {
   NodeId to;
-  KeyId key;  // Of kOrder, 0.
+  KeyId key;  // 0 for kOrder edges.
   EdgeKind kind;
   Level level;
 };
@@ -81,26 +81,26 @@ class DependencyGraph {
   std::vector<uint64_t> first_edge_;
 };
 
-// Which edges of a graph count.
+// Selects the edges that a traversal follows.
 struct EdgeFilter {
   Level level_max = Level::kRealTime;
-  bool reads_overwritten = true;  // rw edges, too.
+  bool reads_overwritten = true;  // Whether to include rw edges.
 
   bool Allows(const Edge& edge) const {
     return edge.level <= level_max && (reads_overwritten || edge.kind != EdgeKind::kReadWrite);
   }
 };
 
-// The strongly connected components of at least two transactions, by Tarjan's algorithm, with the
-// waypoints in them; each sorted, and sorted by their first transaction.
+// Returns the strongly connected components with at least two transactions (Tarjan's algorithm).
+// Each is sorted and includes its waypoints. They are ordered by their first transaction.
 std::vector<std::vector<NodeId>> CyclicComponents(const DependencyGraph& graph, EdgeFilter filter);
 
-// Adds what a database promises whose sessions are in order: between transactions of one process.
+// Adds edges for the order of each process's transactions (session order).
 void AddProcessOrder(const History& history, DependencyGraph* graph);
-// Adds what a database promises that is externally consistent. O(n) edges, by waypoints in a row.
+// Adds edges for real-time order (external consistency). A chain of waypoints keeps them O(n).
 void AddRealTimeOrder(const History& history, DependencyGraph* graph);
 
-// Whether `first` ended before `second` began, and the order of `level` says so.
+// Returns true if `first` ended before `second` began and `level` guarantees their order.
 bool Precedes(const Transaction& first, const Transaction& second, Level level);
 
 }  // namespace checker

@@ -5,7 +5,7 @@
 namespace checker {
 namespace {
 
-// A longer list shows so many of its first and of its last elements.
+// The number of elements shown at each end of a long list.
 constexpr size_t kShownOfLongList = 8;
 
 }  // namespace

@@ -1,12 +1,12 @@
-// History: what clients asked of a database and what it answered, as the checker reads it.
+// History: the requests and results of a database's clients, as input for the checker.
 //
-// A history is a list of transactions over keys, each of reads and of either appends to lists or
-// writes to registers. It is packed into three arrays, so that a million transactions fit into some
-// hundred megabytes. It is made by a HistoryBuilder, which refuses what could not have happened.
+// A history is a list of transactions. They read keys, and either append to lists or write to
+// registers. It is packed into three arrays, so a million transactions take a few hundred
+// megabytes. HistoryBuilder builds it and rejects impossible sequences of events.
 //
-// Real time is the order of events: an event is the beginning or the end of a transaction, and
-// events are numbered from 0 in the order in which they were seen. One transaction precedes another
-// in real time if it ended before the other began. The times in nanoseconds are for people.
+// An event is the start or end of a transaction. Events are numbered from 0 in the order observed,
+// and that order defines real time: a transaction precedes another if it ended before the other
+// began. The times in nanoseconds are only for display.
 #ifndef WORKLOAD_CHECKER_HISTORY_H_
 #define WORKLOAD_CHECKER_HISTORY_H_
 
@@ -28,9 +28,9 @@ using EventId = uint32_t;
 
 inline constexpr TxnId kNoTxn = std::numeric_limits<TxnId>::max();
 inline constexpr EventId kNever = std::numeric_limits<EventId>::max();
-// What a register holds before its first write. No write may carry it.
+// The initial value of a register. It must not be written.
 inline constexpr int64_t kNil = std::numeric_limits<int64_t>::min();
-// A time or a timestamp that the history does not tell.
+// Marks a time or timestamp that is missing from the history.
 inline constexpr int64_t kUntold = std::numeric_limits<int64_t>::min();
 
 // The name of a key: a number or a word.
@@ -40,36 +40,34 @@ enum class OperationKind : uint8_t { kRead, kAppend, kWrite };
 
 struct Operation {
   OperationKind kind;
-  bool known;  // Of a read: whether its result is. True of appends and writes.
+  bool known;  // False for a read whose result is unknown. Always true for appends and writes.
   KeyId key;
-  uint32_t list_size;  // Of a read of a list.
-  int64_t value;       // Appended, written, or read from a register; of a list, History::list().
+  uint32_t list_size;  // The length of the result, for a read of a list.
+  int64_t value;       // The value appended, written or read. For a list read, use History::list().
 };
 
 enum class Outcome : uint8_t {
-  kOk,    // It committed.
-  kFail,  // It certainly did not.
-  kInfo,  // Nobody knows, and it may yet.
+  kOk,    // The transaction committed.
+  kFail,  // The transaction certainly did not commit.
+  kInfo,  // The outcome is unknown, and the transaction may still commit.
 };
 
 struct Transaction {
   uint64_t first_operation;
   uint32_t operation_count;
   Outcome outcome;
-  // A read at a timestamp of the client's own choice in the past, of which real time promises
-  // nothing.
+  // True for a read at a past timestamp that the client chose. It is exempt from real-time order.
   bool stale;
   EventId begun;
-  EventId ended;  // kNever unless it is known to have ended; events without an end last for ever.
+  EventId ended;  // kNever if the transaction is not known to have ended.
   int64_t process;
-  int64_t begin_time;  // Nanoseconds, or kUntold; so is end_time.
+  int64_t begin_time;  // Both times are in nanoseconds, or kUntold.
   int64_t end_time;
-  int64_t commit_timestamp;  // Or kUntold; so is read_timestamp.
+  int64_t commit_timestamp;  // Either timestamp may be kUntold.
   int64_t read_timestamp;
 };
 
-// What the transactions of a history do besides reading. One that only reads is of lists if a read
-// returned one.
+// The type of a history's values. A history without writes is kLists if any read returned a list.
 enum class Datatype : uint8_t { kLists, kRegisters };
 
 class History {
@@ -81,7 +79,7 @@ class History {
                                transaction.operation_count);
   }
   absl::Span<const Operation> operations(TxnId id) const { return operations(transactions_[id]); }
-  // What a read of a list returned, if it is known.
+  // Returns the result of a list read. Requires `read.known`.
   absl::Span<const int64_t> list(const Operation& read) const {
     return absl::MakeConstSpan(list_elements_.data() + read.value, read.list_size);
   }
@@ -101,19 +99,19 @@ class History {
   Datatype datatype_ = Datatype::kRegisters;
 };
 
-// "x", or "3".
+// Formats a key, such as "x" or "3".
 std::string KeyName(const Key& key);
-// "T7".
+// Formats a transaction id, such as "T7".
 std::string TxnName(TxnId id);
-// "r x [1 2], append y 3, w z 4, r z nil, r w ?": as a person writes them.
+// These format operations for display: "r x [1 2], append y 3, w z 4, r z nil, r w ?".
 std::string DescribeOperation(const History& history, const Operation& operation);
 std::string DescribeOperations(const History& history, TxnId id);
-// "[1 2 3]"; of a long list the ends.
+// Formats a list as "[1 2 3]". Omits the middle of a long list.
 std::string DescribeList(absl::Span<const int64_t> list);
-// "nil", or the number.
+// Formats a register's value as "nil" or a number.
 std::string DescribeValue(int64_t value);
 
-// Whether `first` ended before `second` began, and the second was promised to see it.
+// Returns true if `first` committed before `second` began, and `second` is not a stale read.
 inline bool PrecedesInRealTime(const Transaction& first, const Transaction& second) {
   return first.outcome == Outcome::kOk && !second.stale && first.ended < second.begun;
 }

@@ -1,13 +1,13 @@
-// HistoryBuilder: makes a History of events, one after the other, and refuses those that cannot be.
-// HistoryRecorder: the same for a workload that runs in this process.
+// HistoryBuilder: builds a History event by event, and rejects impossible sequences.
+// HistoryRecorder: a wrapper for workloads that run in this program.
 //
 //   HistoryRecorder recorder;
 //   recorder.Invoke(process, {Append("x", 1), Read("y")}, now);
 //   recorder.Ok(process, {Append("x", 1), ReadList("y", {3, 4})}, now, {.commit_timestamp = s});
 //   absl::StatusOr<Verdict> verdict = Check(recorder.Take(), {});
 //
-// A process is a client that does one thing at a time. One whose outcome stays unknown is ended
-// with Info(); what never ends at all counts as that.
+// A process is a client that runs one transaction at a time. End a transaction with Info() if its
+// outcome is unknown. A transaction that never ends also counts as unknown.
 #ifndef WORKLOAD_CHECKER_HISTORY_BUILDER_H_
 #define WORKLOAD_CHECKER_HISTORY_BUILDER_H_
 
@@ -23,22 +23,22 @@ namespace checker {
 
 enum class EventType : uint8_t { kInvoke, kOk, kFail, kInfo };
 
-// An operation as it is asked for or answered.
+// An operation in a request or in its result.
 struct EventOperation {
   OperationKind kind = OperationKind::kRead;
   Key key;
-  int64_t value = kNil;                           // Appended, written, or read from a register.
-  std::optional<std::vector<int64_t>> list = {};  // What a read of a list returned.
+  int64_t value = kNil;                           // The value appended, written or read.
+  std::optional<std::vector<int64_t>> list = {};  // The result of a list read.
 };
 
 EventOperation Append(Key key, int64_t value);
 EventOperation Write(Key key, int64_t value);
-// Before its result is known, or a register that nobody wrote, or an empty list.
+// A read without a value: its result is not known yet, or is nil or an empty list.
 EventOperation Read(Key key);
 EventOperation Read(Key key, int64_t value);
 EventOperation ReadList(Key key, std::vector<int64_t> list);
 
-// What a database that tells its timestamps says at the end of a transaction.
+// The timestamps that the database reports at the end of a transaction, if any.
 struct Timestamps {
   int64_t commit_timestamp = kUntold;
   int64_t read_timestamp = kUntold;
@@ -48,7 +48,7 @@ struct Timestamps {
 struct Event {
   EventType type = EventType::kInvoke;
   int64_t process = 0;
-  // Of kInvoke and kOk; what a kFail or kInfo says of its operations is not believed.
+  // Used for kInvoke and kOk events. Ignored for kFail and kInfo.
   std::vector<EventOperation> operations;
   int64_t time = kUntold;
   Timestamps timestamps;
@@ -56,12 +56,12 @@ struct Event {
 
 class HistoryBuilder {
  public:
-  // InvalidArgument, in one sentence, if the event cannot follow the ones before it; it then
-  // changed nothing that matters, but the history is not to be used.
+  // Returns InvalidArgument if the event cannot follow the earlier ones. The history must not be
+  // used after an error.
   absl::Status Add(const Event& event);
 
-  // The history of all events. InvalidArgument if it has no transaction, or both lists and
-  // registers. The builder is then empty.
+  // Returns the history and resets the builder. Returns InvalidArgument if there are no
+  // transactions, or both lists and registers.
   absl::StatusOr<History> Take();
 
  private:
@@ -73,14 +73,14 @@ class HistoryBuilder {
 
   History history_;
   absl::flat_hash_map<Key, KeyId> key_ids_;
-  absl::flat_hash_map<int64_t, TxnId> open_;  // By process.
+  absl::flat_hash_map<int64_t, TxnId> open_;  // The running transaction of each process.
   bool has_appends_ = false;
   bool has_writes_ = false;
   bool has_lists_ = false;
   bool has_values_ = false;
 };
 
-// One executor; what it is told wrongly is a mistake of ours and CHECKed.
+// Use it from one executor. An invalid event is a programming error and fails a CHECK.
 class HistoryRecorder {
  public:
   void Invoke(int64_t process, std::vector<EventOperation> operations, int64_t time = kUntold);
@@ -89,7 +89,7 @@ class HistoryRecorder {
   void Fail(int64_t process, int64_t time = kUntold);
   void Info(int64_t process, int64_t time = kUntold, Timestamps timestamps = {});
 
-  // All that was recorded; at least one transaction. The recorder is then empty.
+  // Returns the history and resets the recorder. Requires at least one transaction.
   History Take();
 
  private:

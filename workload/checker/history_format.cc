@@ -22,7 +22,7 @@ HistoryFormat Guess(absl::string_view text) {
   return !rest.empty() && rest[0] == '"' ? HistoryFormat::kJson : HistoryFormat::kEdn;
 }
 
-// An event of a history, which keeps transactions.
+// Identifies an event as the start or end of a transaction. History stores only transactions.
 struct EventOf {
   TxnId id = kNoTxn;
   bool is_end = false;
@@ -55,7 +55,7 @@ absl::string_view KindName(OperationKind kind) {
   return kind == OperationKind::kRead ? "r" : kind == OperationKind::kAppend ? "append" : "w";
 }
 
-// A keyword if it can be one, else a string.
+// Formats a key for EDN. A word becomes a keyword if its characters allow that, otherwise a string.
 std::string EdnKey(const Key& key) {
   if (const int64_t* number = std::get_if<int64_t>(&key)) return absl::StrCat(*number);
   const std::string& word = std::get<std::string>(key);

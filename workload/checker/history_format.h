@@ -1,4 +1,4 @@
-// Histories as text: read and written as Jepsen and Elle do.
+// Reads and writes histories in the text formats of Jepsen and Elle.
 #ifndef WORKLOAD_CHECKER_HISTORY_FORMAT_H_
 #define WORKLOAD_CHECKER_HISTORY_FORMAT_H_
 
@@ -11,15 +11,15 @@
 namespace checker {
 
 enum class HistoryFormat : uint8_t {
-  kAuto,  // By the first event: its first name is a string in JSON, a keyword in EDN.
+  kAuto,  // Detected from the first field name: a string means JSON, a keyword EDN.
   kEdn,
   kJson,
 };
 
-// InvalidArgument if the text is no history: one sentence, with the line and column.
+// Parses a history. Returns InvalidArgument, with the line and column, if the text is invalid.
 absl::StatusOr<History> ReadHistory(absl::string_view text, HistoryFormat format);
 
-// An event on each line; ReadHistory() gives the same history again. kAuto writes EDN.
+// Writes one event per line, in a form that ReadHistory() reads back unchanged. kAuto writes EDN.
 std::string WriteHistory(const History& history, HistoryFormat format);
 
 }  // namespace checker

@@ -18,7 +18,7 @@ bool CheckListsInternally(const History& history, TxnId id, KeyOperations operat
                           AnomalyLog* log) {
   if (operations.size() == 1) return true;
   std::vector<int64_t> own;
-  bool known = false;  // Whether `own` is the whole list, or what was appended to an unknown one.
+  bool known = false;  // True if `own` is the whole list, false if only this transaction's appends.
   for (const Operation* operation : operations) {
     if (operation->kind == OperationKind::kAppend) {
       own.push_back(operation->value);

@@ -1,5 +1,5 @@
-// Whether a transaction agrees with itself: what it reads of a key after it read or wrote there is
-// what it then left. Elle's anomaly `internal`.
+// Checks that each read agrees with the transaction's own earlier reads and writes of that key.
+// Elle calls a violation `internal`.
 #ifndef WORKLOAD_CHECKER_INTERNAL_CONSISTENCY_H_
 #define WORKLOAD_CHECKER_INTERNAL_CONSISTENCY_H_
 
@@ -11,14 +11,14 @@
 
 namespace checker {
 
-// The operations of `id` on one key; an anomaly goes to the log. Whether there was none.
+// These check the operations of `id` on one key. On a violation they log it and return false.
 bool CheckListsInternally(const History& history, TxnId id, KeyOperations operations,
                           AnomalyLog* log);
 bool CheckRegisterInternally(const History& history, TxnId id, KeyOperations operations,
                              AnomalyLog* log);
 
-// What a transaction read of a list that others left it: the first list it read of a key, without
-// what it had appended itself. Nothing if it read none, or something else than it had appended.
+// Returns the first list that a transaction read from a key, without its own appends. Returns
+// nullopt if it read none, or if the list does not end with its own appends.
 std::optional<absl::Span<const int64_t>> ListFromOthers(const History& history,
                                                         KeyOperations operations);
 

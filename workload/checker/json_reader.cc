@@ -16,7 +16,7 @@ using nlohmann::json;
 
 constexpr size_t kDepthMax = 64;
 
-// Walks over the text and tells how far the parser, which copies it, has come.
+// An iterator that records its position externally, because the parser advances a copy of it.
 class CountingIterator {
  public:
   using iterator_category = std::input_iterator_tag;
@@ -45,7 +45,7 @@ class CountingIterator {
   const char** reached_;
 };
 
-// What nlohmann's parser calls. Values at the depth `event_depth` go to the sink, one by one.
+// A SAX handler for nlohmann's parser. Passes each value at depth `event_depth` to the sink.
 class TapeWriter final : public nlohmann::json_sax<json> {
  public:
   TapeWriter(absl::string_view text, const char* const* reached, size_t event_depth, FormSink sink)
@@ -79,7 +79,7 @@ class TapeWriter final : public nlohmann::json_sax<json> {
   bool start_array(size_t) override { return Open(Form::Kind::kSequence); }
   bool end_array() override { return Close(); }
   bool parse_error(size_t, const std::string&, const nlohmann::detail::exception& error) override {
-    // What the library says begins with its own name and position.
+    // Strip the library's own error name and position from its message.
     absl::string_view sentence = error.what();
     const size_t colon = sentence.find(": ");
     if (colon != absl::string_view::npos) sentence.remove_prefix(colon + 2);
@@ -87,7 +87,7 @@ class TapeWriter final : public nlohmann::json_sax<json> {
   }
 
  private:
-  // Where the parser is: at the last character of what it hands over.
+  // Returns the offset of the last character that the parser has read.
   size_t Offset() const {
     const size_t read = static_cast<size_t>(*reached_ - text_.data());
     return read == 0 ? 0 : read - 1;
@@ -116,7 +116,7 @@ class TapeWriter final : public nlohmann::json_sax<json> {
   bool Close() {
     const size_t form = open_.back();
     open_.pop_back();
-    if (open_.size() < event_depth_) return true;  // The list of events itself.
+    if (open_.size() < event_depth_) return true;  // This closes the outer array of events.
     tape_.Close(form);
     return open_.size() != event_depth_ || Give();
   }
@@ -131,7 +131,7 @@ class TapeWriter final : public nlohmann::json_sax<json> {
   const size_t event_depth_;
   const FormSink sink_;
   FormTape tape_;
-  std::vector<size_t> open_;  // Indexes into the tape; of what is outside events, 0.
+  std::vector<size_t> open_;  // The tape indexes of the open collections; 0 for the outer array.
   absl::Status status_;
 };
 

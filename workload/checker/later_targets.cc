@@ -19,7 +19,7 @@ void LaterTargets::Connect(NodeId waypoint, size_t begin, size_t end) {
     return;
   }
   if (tree_.empty()) MakeTree();
-  // The usual walk upwards from both ends of a range in a tree whose leaves are the row.
+  // A bottom-up range query on the segment tree.
   size_t left = begin + row_.size();
   size_t right = end + row_.size();
   for (; left < right; left /= 2, right /= 2) {

@@ -1,7 +1,7 @@
-// LaterTargets: edges from a waypoint to many nodes of a row at once.
+// LaterTargets: connects a waypoint to a range of a fixed sequence of nodes, using few edges.
 //
-// The row is fixed; a target may be missing. All from a place on to the end are reached over a chain
-// of waypoints, made once; few in the middle by an edge each, many over a tree of waypoints.
+// A range that reaches the end of the sequence uses a shared chain of waypoints. Other ranges use
+// one edge per node if they are short, or else a segment tree of waypoints.
 #ifndef WORKLOAD_CHECKER_LATER_TARGETS_H_
 #define WORKLOAD_CHECKER_LATER_TARGETS_H_
 
@@ -13,11 +13,11 @@ namespace checker {
 
 class LaterTargets {
  public:
-  // kNoTxn where there is no target.
+  // `row` is the sequence of target nodes. kNoTxn marks a position without one.
   LaterTargets(std::vector<NodeId> row, DependencyGraph* graph)
       : row_(std::move(row)), graph_(graph) {}
 
-  // From `waypoint` to those at [begin, end).
+  // Connects `waypoint` to the targets at positions [begin, end).
   void Connect(NodeId waypoint, size_t begin, size_t end);
 
  private:
@@ -30,7 +30,7 @@ class LaterTargets {
   const std::vector<NodeId> row_;
   DependencyGraph* const graph_;
   std::vector<NodeId> chain_;  // Waypoint i leads to the target i and to waypoint i + 1.
-  std::vector<NodeId> tree_;   // Node i leads to 2i and 2i + 1; the row begins at its size.
+  std::vector<NodeId> tree_;   // Node i leads to 2i and 2i + 1. The leaves start at row_.size().
 };
 
 }  // namespace checker

@@ -1,4 +1,4 @@
-// Model: what a database promises, and so which anomalies break its promise.
+// Model: a consistency model, defined by the anomalies that it forbids.
 #ifndef WORKLOAD_CHECKER_MODEL_H_
 #define WORKLOAD_CHECKER_MODEL_H_
 
@@ -11,21 +11,21 @@ namespace checker {
 
 struct Model {
   const char* name;
-  const char* promise;  // In words.
-  CycleClass mildest;   // The mildest cycle that breaks it.
-  Level order;          // The order that it keeps.
+  const char* promise;  // A description of the guarantee, for reports.
+  CycleClass mildest;   // The mildest class of cycle that the model forbids.
+  Level order;          // The order of transactions that the model guarantees.
   bool forbids_lost_update;
-  bool forbids_dirty_reads;  // G1a and G1b.
+  bool forbids_dirty_reads;  // Dirty reads are the anomalies G1a and G1b.
 
-  // Whether an anomaly of this name, one that is no cycle, breaks it.
+  // Returns true if the model forbids the named anomaly. Not for cycles.
   bool Forbids(absl::string_view anomaly) const;
 };
 
-// The strictest first.
+// Returns all models, strictest first.
 absl::Span<const Model> Models();
-// Null if there is none of the name.
+// Returns null if no model has this name.
 const Model* FindModel(absl::string_view name);
-// What Isochron promises: external consistency.
+// The model that Isochron guarantees, also called external consistency.
 const Model& StrictSerializable();
 
 }  // namespace checker

@@ -9,7 +9,7 @@ namespace checker {
 void OperationsByKey::ForEach(TxnId id, absl::FunctionRef<void(KeyId, KeyOperations)> visit) {
   sorted_.clear();
   for (const Operation& operation : history_.operations(id)) sorted_.push_back(&operation);
-  // Within a key in their order, which is that of their places in one array.
+  // Break ties by address. The operations are in one array, so this preserves their order.
   std::sort(sorted_.begin(), sorted_.end(), [](const Operation* a, const Operation* b) {
     return a->key != b->key ? a->key < b->key : a < b;
   });
@@ -37,7 +37,7 @@ absl::StatusOr<WriteIndex> WriteIndex::Build(const History& history) {
       Write* last = nullptr;
       for (const Operation* operation : on_key) {
         if (operation->kind == OperationKind::kRead) continue;
-        // No pointer outlives the next insertion but for the reservation above.
+        // `last` stays valid across insertions only because the map's capacity is reserved above.
         if (last != nullptr) last->last = false;
         const auto [write, is_new] =
             index.writes_.try_emplace({key, operation->value}, Write{id, true});

@@ -1,5 +1,4 @@
-// Two views of the operations of a history: those of one transaction key by key, and who wrote a
-// value.
+// Two views of a history: a transaction's operations grouped by key, and the writer of each value.
 #ifndef WORKLOAD_CHECKER_OPERATIONS_H_
 #define WORKLOAD_CHECKER_OPERATIONS_H_
 
@@ -22,7 +21,7 @@ class OperationsByKey {
  public:
   explicit OperationsByKey(const History& history) : history_(history) {}
 
-  // Keys in the order of their ids.
+  // Calls `visit` for each key that the transaction uses, in order of key id.
   void ForEach(TxnId id, absl::FunctionRef<void(KeyId, KeyOperations)> visit);
 
  private:
@@ -30,22 +29,22 @@ class OperationsByKey {
   std::vector<const Operation*> sorted_;
 };
 
-// Who wrote each value of each key. A key gets a value once in a history, else nobody could tell
-// from a read whose write it saw.
+// Maps (key, value) to the transaction that wrote it. Values must be unique per key, so that each
+// read identifies the write that it saw.
 class WriteIndex {
  public:
   static constexpr uint32_t kNowhere = kNoTxn;
 
   struct Write {
     TxnId writer;
-    bool last;                     // Of its transaction on the key.
-    uint32_t position = kNowhere;  // In the order of versions, as far as it is known.
+    bool last;                     // True for the transaction's last write to the key.
+    uint32_t position = kNowhere;  // The position in the order of versions, if known.
   };
 
-  // InvalidArgument if a value was written to a key twice.
+  // Returns InvalidArgument if a value was written to a key twice.
   static absl::StatusOr<WriteIndex> Build(const History& history);
 
-  // Null if nobody wrote it.
+  // Returns null if no transaction wrote `value` to `key`.
   const Write* Find(KeyId key, int64_t value) const {
     const auto found = writes_.find({key, value});
     return found == writes_.end() ? nullptr : &found->second;

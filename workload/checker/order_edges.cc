@@ -1,4 +1,4 @@
-// The order that a database promises: of the transactions of a process, and of all in real time.
+// Adds the edges for process order and real-time order to a dependency graph.
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -12,7 +12,7 @@ bool Precedes(const Transaction& first, const Transaction& second, Level level) 
 }
 
 void AddProcessOrder(const History& history, DependencyGraph* graph) {
-  // Of each process, the last transactions that precede its next one: one, and stale reads since.
+  // The predecessors of each process's next transaction: its last commit and any later stale reads.
   absl::flat_hash_map<int64_t, std::vector<TxnId>> last;
   for (TxnId id = 0; id < history.transactions().size(); ++id) {
     const Transaction& transaction = history.transaction(id);
@@ -22,7 +22,7 @@ void AddProcessOrder(const History& history, DependencyGraph* graph) {
       for (const TxnId earlier : before) {
         graph->Add(earlier, id, EdgeKind::kOrder, Level::kProcess, 0);
       }
-      // What has no known end precedes nothing, so what precedes it still precedes the next.
+      // A transaction with an unknown outcome precedes nothing, so keep its predecessors.
       if (transaction.outcome == Outcome::kOk) before.clear();
     }
     if (transaction.outcome == Outcome::kOk) before.push_back(id);
@@ -41,7 +41,7 @@ void AddRealTimeOrder(const History& history, DependencyGraph* graph) {
     events[transaction.begun] = {id, false};
     if (transaction.outcome == Outcome::kOk) events[transaction.ended] = {id, true};
   }
-  // The waypoint that all lead to which have ended, and from which all begin that begin now.
+  // All finished transactions lead to this waypoint, and it leads to those that begin now.
   NodeId now = kNoTxn;
   bool begun_since = true;
   for (const Event& event : events) {

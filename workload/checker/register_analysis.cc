@@ -58,7 +58,7 @@ void RegisterAnalysis::CheckTransaction(TxnId id, KeyId key, KeyOperations opera
   for (const Operation* operation : operations) {
     VersionId version = kNoVersion;
     if (operation->kind == OperationKind::kRead) {
-      // Only the first thing that it does to a key can tell it what others wrote.
+      // Only a transaction's first operation on a key can reveal another transaction's write.
       if (!operation->known || touch.last != kNoVersion) continue;
       version = CheckRead(id, *operation);
       if (version == kNoVersion) continue;
@@ -169,7 +169,7 @@ void RegisterAnalysis::AddReadFrom() {
   }
 }
 
-// By reads and writes alone.
+// Adds the ww and rw edges that follow from reads and writes alone, without ordering guarantees.
 void RegisterAnalysis::AddFollowing() {
   for (const Following& pair : following_) {
     Version& before = versions_[pair.before];
@@ -205,7 +205,7 @@ void RegisterAnalysis::AddFromNil() {
   }
 }
 
-// What a process saw of a key is before the next other version that it sees there.
+// A version that a process saw precedes the next different version that it sees of that key.
 void RegisterAnalysis::AddProcessFollowing() {
   std::vector<const Touch*> by_process;
   for (const Touch& touch : touches_) {
@@ -250,7 +250,8 @@ void RegisterAnalysis::AddRealTimeFollowing() {
   }
 }
 
-// Whoever begins after a version was seen sees it or a later one, or writes a later one.
+// A transaction that begins after a version was seen must read that version or a later one, or
+// write a later one.
 void RegisterAnalysis::AddRealTimeOfKey(absl::Span<const Touch> touches) {
   std::vector<NodeId> row;
   std::vector<const Touch*> touched;
@@ -259,7 +260,7 @@ void RegisterAnalysis::AddRealTimeOfKey(absl::Span<const Touch> touches) {
     touched.push_back(&touch);
     row.push_back(versions_[touch.first].writer);
   }
-  // The places of each version in the row, for the versions that were read.
+  // The positions in `row` at which each version occurs.
   std::vector<std::pair<VersionId, size_t>> places;
   for (size_t i = 0; i < touched.size(); ++i) places.push_back({touched[i]->first, i});
   std::sort(places.begin(), places.end());
@@ -278,7 +279,7 @@ void RegisterAnalysis::AddRealTimeOfKey(absl::Span<const Touch> touches) {
               touched.begin(), touched.end(),
               [&](const Touch* touch) { return history_.transaction(touch->id).begun <= seen; }) -
           touched.begin());
-      // All but those that saw this version themselves.
+      // Connect to all later accesses, except those that saw this same version.
       for (size_t i = first; i < last; ++i) {
         if (places[i].second < from) continue;
         targets.Connect(waypoint, from, places[i].second);

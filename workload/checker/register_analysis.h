@@ -1,19 +1,18 @@
-// RegisterAnalysis: what reads and writes of registers tell of the order of transactions.
+// RegisterAnalysis: infers dependencies between transactions from reads and writes of registers.
 //
-// Place:    black-box mode, histories of registers. Elle, section 5: a read of a register tells one
-//           version only, so the order of versions is known in part.
-// Order:    nil is before all versions (initial state); what a transaction read is before what it
-//           then wrote there (writes follow reads), and each of its writes before the next. If the
-//           database promises the order of processes or real time, then for each key: what was seen
-//           is before what is seen, or first written, by whoever begins later.
-// Edges:    wr from the writer of a version to its readers, ww from the writer of a version to that
-//           of a later one, rw from the readers of a version to the writers of later ones. Those
-//           that rest on a promised order have its level.
-// Cost:     O(n log n) for a history that is right; more only where many stale versions of one key
-//           are read between newer ones.
+// Place:       black-box mode, for histories of registers. Elle, section 5: a read reveals only one
+//              version, so the order of versions is only partly known.
+// Order:       nil precedes all versions (initial state). The version that a transaction read
+//              precedes its writes to that key (writes follow reads), and those are in program
+//              order. If the database guarantees process or real-time order, an observed version
+//              also precedes any other that a later transaction reads or first writes.
+// Edges:       wr from the writer of a version to its readers. ww from its writer to the writer of
+//              a later version. rw from its readers to the writers of later versions. An edge that
+//              assumes process or real-time order has that level.
+// Cost:        O(n log n) for a valid history. It is higher only if many stale versions of one key
+//              are read between newer ones.
 //
-// A key whose versions are in a circle is an anomaly of its own (cyclic-versions) and gives wr edges
-// alone.
+// A key whose version order has a cycle is reported as cyclic-versions and yields only wr edges.
 #ifndef WORKLOAD_CHECKER_REGISTER_ANALYSIS_H_
 #define WORKLOAD_CHECKER_REGISTER_ANALYSIS_H_
 
@@ -30,36 +29,36 @@ namespace checker {
 
 class RegisterAnalysis {
  public:
-  // All outlive it. `keys_ordered_by` is what each key promises by itself.
+  // The arguments must outlive this object. `keys_ordered_by` is the order guaranteed per key.
   RegisterAnalysis(const History& history, WriteIndex* writes, Level keys_ordered_by,
                    AnomalyLog* log);
 
-  // Logs the anomalies that are no cycles, and adds the dependencies to `graph`.
+  // Logs the anomalies that are not cycles, and adds the dependencies to `graph`.
   void Run(DependencyGraph* graph);
 
-  // Why an edge that Run() added holds.
+  // Explains an edge that Run() added.
   std::string Explain(const CycleEdge& edge) const;
 
  private:
-  // Nil of each key first, by the id of the key; then what was written.
+  // A key's nil version has the key's id. The written versions are numbered after those.
   using VersionId = uint32_t;
   static constexpr VersionId kNoVersion = kNoTxn;
 
   struct Version {
     KeyId key;
     int64_t value;
-    TxnId writer;           // kNoTxn of nil, and of what was aborted.
-    EventId seen = kNever;  // The first end of a transaction that read or wrote it.
-    NodeId later = kNoTxn;  // Leads to the writers of versions that follow it by reads and writes.
+    TxnId writer;           // kNoTxn for nil and for aborted writes.
+    EventId seen = kNever;  // The earliest end of a transaction that read or wrote this version.
+    NodeId later = kNoTxn;  // A waypoint to the writers of its successors in following_.
     uint32_t readers = 0;
   };
-  // What a transaction saw of a key, or wrote there if it saw nothing.
+  // One transaction's access to one key. `first` is the first version that it read or wrote.
   struct Touch {
     KeyId key;
     TxnId id;
     VersionId first;
-    VersionId last;  // What it left there.
-    bool reads;      // `first` was read.
+    VersionId last;  // The key's version at the end of the transaction.
+    bool reads;      // True if `first` was read rather than written.
   };
   struct Following {
     VersionId before;
@@ -87,9 +86,9 @@ class RegisterAnalysis {
   AnomalyLog* const log_;
   DependencyGraph* graph_ = nullptr;
   std::vector<Version> versions_;
-  std::vector<Touch> touches_;        // By key, then in the order of beginnings.
-  std::vector<Following> following_;  // By reads and writes alone; nil is left out.
-  std::vector<bool> cyclic_;          // By key.
+  std::vector<Touch> touches_;        // Sorted by key, then by the transaction's start.
+  std::vector<Following> following_;  // The version order implied by reads and writes, without nil.
+  std::vector<bool> cyclic_;          // For each key, whether its version order has a cycle.
 };
 
 }  // namespace checker

@@ -50,7 +50,7 @@ std::string Conclusion(const Verdict& verdict) {
   return absl::StrCat("NOT ", model, ": ", anomalies, anomalies == 1 ? " anomaly" : " anomalies");
 }
 
-// "  T7  process 2, events 14 to 17, ok: r x [1 2], append y 3"
+// Formats a transaction: "  T7  process 2, events 14 to 17, ok: r x [1 2], append y 3".
 std::string TransactionLine(const History& history, TxnId id) {
   const Transaction& transaction = history.transaction(id);
   std::string line = absl::StrFormat("    %-5s process %d, events %d to ", TxnName(id),

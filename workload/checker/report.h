@@ -1,4 +1,4 @@
-// A verdict as a person reads it, and as a program does.
+// Formats a verdict as text or as JSON.
 #ifndef WORKLOAD_CHECKER_REPORT_H_
 #define WORKLOAD_CHECKER_REPORT_H_
 
@@ -11,14 +11,15 @@
 
 namespace checker {
 
-// Some lines: what was checked, the verdict, and each anomaly with its transactions and, for a
-// cycle, why each of its steps holds.
+// Returns a summary of the history, the verdict, and each anomaly with its transactions. For a
+// cycle, it also explains each edge.
 std::string FormatVerdict(const History& history, const Verdict& verdict);
 
-// The same as one JSON object, on one line.
+// Like FormatVerdict(), but returns a JSON object on one line.
 std::string FormatVerdictJson(const History& history, const Verdict& verdict);
 
-// Check(), where anything but valid is a failure: INTERNAL with `rule`, the names of the anomalies, and FormatVerdict().
+// Runs Check() and turns an invalid history into an INTERNAL error. The message contains `rule`,
+// the names of the anomalies and FormatVerdict().
 absl::Status Judge(absl::string_view rule, const History& history, const CheckOptions& options);
 
 }  // namespace checker

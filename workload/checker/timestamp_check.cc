@@ -64,7 +64,7 @@ absl::Status TimestampCheck::Collect() {
   return absl::OkStatus();
 }
 
-// Those at one place read what was there before, and then write.
+// Replays the serial order. Transactions at the same place all read before any of them writes.
 void TimestampCheck::Replay() {
   for (size_t begin = 0; begin < serial_.size();) {
     size_t end = begin + 1;
@@ -74,7 +74,7 @@ void TimestampCheck::Replay() {
       if (history_.transaction(id).outcome == Outcome::kOk) CheckReads(id);
     }
     for (const TxnId id : group) Apply(id);
-    // Who only reads is behind those that wrote at the same timestamp, and has none beside it.
+    // Read-only transactions may share a timestamp, so only writers are checked for ties.
     if (group.size() > 1 && !PlaceOf(group.front()).reads_only) CheckTies(group);
     begin = end;
   }
@@ -112,7 +112,7 @@ void TimestampCheck::CheckList(TxnId id, KeyId key, absl::Span<const int64_t> li
   }
   const std::string read =
       absl::StrCat(Describe(id), " read ", Name(key), " = ", DescribeList(list));
-  // Either it lacks an element of its time, or it has one that is not.
+  // The list either lacks an element committed by its timestamp, or has one that was not.
   const bool lacks =
       at < versions.size() && std::find(list.begin(), list.end(), versions[at].value) == list.end();
   const bool in_time = at == list.size() ||
@@ -152,7 +152,7 @@ void TimestampCheck::CheckRegister(TxnId id, const Operation& read) {
   });
 }
 
-// `seen` has no place where it was read: why, depends on who wrote it.
+// Logs a read that should not have returned `seen`. The anomaly's name depends on the writer.
 void TimestampCheck::LogRead(TxnId reader, KeyId key, int64_t seen, const std::string& sentence) {
   const TxnId writer = FindWriter(key, seen);
   if (writer == kNoTxn) {
@@ -201,7 +201,7 @@ void TimestampCheck::Apply(TxnId id) {
     bool wrote = false;
     for (const Operation* operation : on_key) {
       if (operation->kind == OperationKind::kRead) continue;
-      // Of a register only the last write of a transaction is a version.
+      // For a register, only a transaction's last write is a version.
       if (wrote && operation->kind == OperationKind::kWrite) versions.pop_back();
       versions.push_back({operation->value, timestamps_[id], id});
       wrote = true;
@@ -214,7 +214,7 @@ void TimestampCheck::CheckTies(absl::Span<const TxnId> group) {
     operations_.ForEach(id, [&](KeyId key, KeyOperations) {
       const std::vector<Version>& versions = keys_[key].versions;
       for (size_t i = versions.size(); i-- > 0 && versions[i].timestamp == timestamps_[id];) {
-        // Of two writers each finds the other.
+        // Skip this transaction's own write. Two tied writers each report the other.
         if (versions[i].writer == id) continue;
         log_->Add("timestamp-tie", [&, other = versions[i].writer] {
           return Anomaly{
@@ -234,14 +234,14 @@ bool TimestampCheck::Adopt(TxnId reader, KeyId key, int64_t value, size_t positi
   if (found == unknown_writes_.end()) return false;
   KeyState& state = keys_[key];
   const bool at_end = position == state.versions.size();
-  // Somebody read what follows, and did not see this before it.
+  // An earlier read saw the next version without this value, so the value cannot go here.
   if (!at_end && state.last_read >= state.versions[position].timestamp) return false;
   const int64_t high = !at_end          ? state.versions[position].timestamp - 1
                        : Writes(reader) ? timestamps_[reader] - 1
                                         : timestamps_[reader];
   int64_t low = state.last_read;
   if (position > 0) {
-    // Of another one whose outcome is unknown, the timestamp is a bound from above.
+    // If the previous writer's outcome is also unknown, its timestamp is only an upper bound.
     const Version& before = state.versions[position - 1];
     const auto unknown = unknown_.find(before.writer);
     low = std::max(low, unknown == unknown_.end() ? before.timestamp : unknown->second.low);
@@ -290,9 +290,9 @@ void TimestampCheck::CheckOrder() {
     if (!transaction.stale) events[transaction.begun] = {id, false};
     if (transaction.outcome == Outcome::kOk) events[transaction.ended] = {id, true};
   }
-  // Of all processes together in real time, else of each by itself.
+  // Real-time order uses one frontier for all processes. Process order uses one per process.
   absl::flat_hash_map<int64_t, Frontier> frontiers;
-  std::vector<Place> passed(timestamps_.size());  // Where each that began is at the earliest.
+  std::vector<Place> passed(timestamps_.size());  // Each started transaction's earliest place.
   for (const auto& [id, is_end] : events) {
     if (id == kNoTxn) continue;
     Frontier& frontier =
@@ -306,7 +306,7 @@ void TimestampCheck::CheckOrder() {
   }
 }
 
-// A reader is put behind all that ended before it began, a writer is where it is.
+// Places a reader after all transactions that ended before it began. A writer keeps its timestamp.
 TimestampCheck::Frontier TimestampCheck::Pass(TxnId id, const Frontier& frontier) const {
   if (timestamps_[id] == kUntold || Writes(id)) return {{timestamps_[id], false}, id};
   return {std::max(Shown(id), frontier.place), id};

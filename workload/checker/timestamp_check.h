@@ -1,19 +1,19 @@
-// TimestampCheck: whether a history agrees with the timestamps that the database gave it.
+// TimestampCheck: checks a history against the timestamps that the database assigned.
 //
-// Place:   white-box mode. The timestamps are a witness: they name the one serial order, so nothing
-//          is inferred and nothing searched for.
-// Rules:   a transaction that writes is at its commit timestamp, one that only reads at its read
-//          timestamp (or its commit timestamp, if it has no other), behind what was written there.
-//          (1) Every read returns the newest version at or below that place.
-//          (2) No two of those that write use the same key, one writing it, at the same timestamp.
-//          (3) Who ended before another began has the smaller timestamp, if the second writes. If it
-//              only reads, nothing that it read was overwritten since then: a read timestamp may be
-//              an old one when nothing happened in the meantime. If the first only reads, what counts
-//              is the newest that it saw: a read timestamp may be one that has not passed yet, as long
-//              as nothing is written at or below it to what was read.
-// Unknown: a transaction of unknown outcome and without a timestamp counts from where it is first
-//          seen; all of it must fit one place.
-// Cost:    O(n log n). Values need not be unique, except to name whose write a wrong read saw.
+// Place:       white-box mode. The timestamps define the serial order, so no inference or search is
+//              needed.
+// Order:       a writer is placed at its commit timestamp. A read-only transaction is placed at its
+//              read timestamp (or else its commit timestamp), after the writers at that timestamp.
+// Rules:       (1) Every read returns the newest version at or below the transaction's place.
+//              (2) Two writers with equal timestamps do not share a key that either writes.
+//              (3) If A ended before B began and B writes, A has the smaller timestamp. If B is
+//                  read-only, its timestamp may be older, provided that the keys it read did not
+//                  change in between. If A is read-only, the newest version that it saw counts
+//                  instead of its timestamp. That timestamp may lie in the future, provided that no
+//                  later write to those keys commits at or below it.
+// Unknown:     a transaction with an unknown outcome and no timestamp takes effect where it is
+//              first observed. All of its writes must fit one place in the order.
+// Cost:        O(n log n). Values need to be unique only to name the writer that a wrong read saw.
 #ifndef WORKLOAD_CHECKER_TIMESTAMP_CHECK_H_
 #define WORKLOAD_CHECKER_TIMESTAMP_CHECK_H_
 
@@ -32,14 +32,14 @@ namespace checker {
 
 class TimestampCheck {
  public:
-  // `order` is what the database promises besides.
+  // `order` is the process or real-time order that the database also guarantees.
   TimestampCheck(const History& history, Level order, AnomalyLog* log);
 
-  // InvalidArgument if a committed transaction has no timestamp.
+  // Logs the anomalies. Returns InvalidArgument if a committed transaction has no timestamp.
   absl::Status Run();
 
  private:
-  // A point of the serial order: readers are behind the writers of the same timestamp.
+  // A position in the serial order. Readers come after writers with the same timestamp.
   struct Place {
     int64_t timestamp = kUntold;
     bool reads_only = false;
@@ -51,15 +51,15 @@ class TimestampCheck {
     TxnId writer;
   };
   struct KeyState {
-    std::vector<Version> versions;  // Of a list its elements; in the order of timestamps.
-    int64_t last_read = kUntold;    // The highest timestamp at which it was read.
+    std::vector<Version> versions;  // In timestamp order. For a list, these are its elements.
+    int64_t last_read = kUntold;    // The highest timestamp at which the key was read.
   };
-  // Where a transaction of unknown outcome can be: above `low`, at or below `high`.
+  // The possible timestamps of a transaction with an unknown outcome: (low, high].
   struct Window {
     int64_t low = kUntold;
     int64_t high = std::numeric_limits<int64_t>::max();
   };
-  // Who ended last, by the serial order.
+  // The finished transaction that is latest in the serial order.
   struct Frontier {
     Place place;
     TxnId id = kNoTxn;
@@ -72,7 +72,7 @@ class TimestampCheck {
   void CheckRegister(TxnId id, const Operation& read);
   void Apply(TxnId id);
   void CheckTies(absl::Span<const TxnId> group);
-  // Makes room for what only transactions of unknown outcome can have written.
+  // These insert versions for observed values that transactions with unknown outcomes wrote.
   void AdoptList(TxnId reader, KeyId key, absl::Span<const int64_t> list);
   bool AdoptRegister(TxnId reader, KeyId key, int64_t value);
   bool Adopt(TxnId reader, KeyId key, int64_t value, size_t position);
@@ -80,7 +80,8 @@ class TimestampCheck {
   void CheckOrder();
   void CheckBegin(TxnId id, const Frontier& frontier);
   Frontier Pass(TxnId id, const Frontier& frontier) const;
-  // What whoever begins after its end has to see: of one that only reads, the newest that it saw.
+  // Returns the place that transactions starting after `id` ends must see. For a read-only
+  // transaction, that is the newest version it saw.
   Place Shown(TxnId id) const;
   static std::vector<Version>::const_iterator FirstAfter(const std::vector<Version>& versions,
                                                          int64_t timestamp);
@@ -90,18 +91,18 @@ class TimestampCheck {
   bool Writes(TxnId id) const;
   Place PlaceOf(TxnId id) const { return {timestamps_[id], !Writes(id)}; }
   std::string Name(KeyId key) const { return KeyName(history_.keys()[key]); }
-  std::string Describe(TxnId id) const;  // "T7 (timestamp 30)".
+  std::string Describe(TxnId id) const;  // Returns text like "T7 (timestamp 30)".
 
   const History& history_;
   const Level order_;
   AnomalyLog* const log_;
   OperationsByKey operations_;
-  std::vector<int64_t> timestamps_;  // Of each transaction; kUntold if it has no place.
-  std::vector<TxnId> serial_;        // Those that have, in their order.
+  std::vector<int64_t> timestamps_;  // Indexed by transaction; kUntold if it is not in serial_.
+  std::vector<TxnId> serial_;        // The transactions that have timestamps, in serial order.
   std::vector<KeyState> keys_;
   absl::btree_map<TxnId, Window> unknown_;
   absl::flat_hash_map<std::pair<KeyId, int64_t>, TxnId> unknown_writes_;
-  // All writes, the first of each value; filled when a read is wrong.
+  // The first writer of each (key, value). Built only once a wrong read is found.
   absl::flat_hash_map<std::pair<KeyId, int64_t>, TxnId> writers_;
 };
 

@@ -9,7 +9,7 @@ bool IsCharacter(uint32_t code) { return code <= kCodeMax && (code < 0xD800 || c
 
 struct Length {
   size_t bytes;
-  uint32_t code_min;  // A smaller code has a shorter form, and must use it.
+  uint32_t code_min;  // A smaller code point would be an overlong encoding.
   uint32_t first_bits;
 };
 

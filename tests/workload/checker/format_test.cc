@@ -1,4 +1,4 @@
-// What is read as a history, and what is said of what is none.
+// Tests the parsing of histories, and the error messages for invalid input.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -84,7 +84,7 @@ std::vector<GeneratedTransaction> Generate(const GenerateOptions& options,
 History MakeHistory(const std::vector<GeneratedTransaction>& transactions) {
   struct Moment {
     int64_t time;
-    bool is_begin;  // At the same time ends come first: false before true.
+    bool is_begin;  // On a tie, ends (false) sort before starts.
     size_t index;
   };
   std::vector<Moment> moments;
@@ -114,7 +114,7 @@ History MakeHistory(const std::vector<GeneratedTransaction>& transactions) {
         transaction.timestamp;
     if (transaction.outcome == Outcome::kInfo) {
       recorder.Info(process, moment.time);
-      continue;  // A client that does not know goes away.
+      continue;  // A process is not reused after an unknown outcome.
     }
     free_processes.push_back(process);
     if (transaction.outcome == Outcome::kFail) {

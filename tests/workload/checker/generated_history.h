@@ -1,5 +1,5 @@
-// Histories out of a seed: what clients would see of a database that runs their transactions one at
-// a time, each at one moment between its beginning and its end.
+// Generates random histories of a serial database, in which each transaction takes effect at one
+// moment between its start and its end.
 #ifndef TESTS_WORKLOAD_CHECKER_GENERATED_HISTORY_H_
 #define TESTS_WORKLOAD_CHECKER_GENERATED_HISTORY_H_
 
@@ -17,7 +17,9 @@ struct GenerateOptions {
   size_t transactions = 60;
   int64_t keys = 4;
   int64_t operations_max = 4;
-  int64_t window_max = 80;  // How long before and after its moment one begins and ends; 10 per one.
+  // The maximum distance of a transaction's start and end from its timestamp. Timestamps are 10
+  // apart.
+  int64_t window_max = 80;
   double fails = 0.05;
   double unknown = 0.05;
 };
@@ -29,13 +31,14 @@ struct GeneratedTransaction {
   bool writes = false;
   int64_t begin = 0;
   int64_t end = 0;
-  int64_t timestamp = 0;  // Where it is in the serial order.
+  int64_t timestamp = 0;  // The position in the serial order.
 };
 
-// Strictly serializable, in the serial order.
+// Returns strictly serializable transactions, in their serial order.
 std::vector<GeneratedTransaction> Generate(const GenerateOptions& options, runtime::Random* random);
 
-// With timestamps on all that are ok. Transactions get processes of which none has two at once.
+// Builds a history with timestamps on all committed transactions. Assigns processes so that none
+// runs two transactions at once.
 History MakeHistory(const std::vector<GeneratedTransaction>& transactions);
 
 }  // namespace checker

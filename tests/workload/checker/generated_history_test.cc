@@ -1,4 +1,4 @@
-// Histories that are right by construction pass in every mode; each way to spoil them is noticed.
+// Checks that generated valid histories pass in every mode, and that each mutation is detected.
 #include "tests/workload/checker/generated_history.h"
 
 #include <gmock/gmock.h>
@@ -21,7 +21,7 @@ namespace {
 constexpr uint64_t kSeeds = 300;
 using Transactions = std::vector<GeneratedTransaction>;
 
-// The list of the first read of a key, if it was asked of the database and not of itself.
+// Returns the first read of a committed read-only transaction, or null for other transactions.
 const EventOperation* ReadOfOthers(const GeneratedTransaction& transaction) {
   if (transaction.outcome != Outcome::kOk || transaction.writes) return nullptr;
   return &transaction.answered[0];
@@ -49,7 +49,7 @@ void Answer(GeneratedTransaction* transaction, const EventOperation& answer) {
   }
 }
 
-// Somebody reads the list without its last element, which was acknowledged before.
+// Makes a read miss a list's last element, whose append was acknowledged before the read began.
 bool StaleList(Transactions* all, runtime::Random*) {
   for (GeneratedTransaction& reader : *all) {
     const EventOperation* const read = ReadOfOthers(reader);
@@ -64,7 +64,7 @@ bool StaleList(Transactions* all, runtime::Random*) {
   return false;
 }
 
-// An acknowledged append is in no list.
+// Removes an acknowledged append from every list read.
 bool LostAppend(Transactions* all, runtime::Random*) {
   for (const GeneratedTransaction& reader : *all) {
     const EventOperation* const read = ReadOfOthers(reader);
@@ -83,7 +83,7 @@ bool LostAppend(Transactions* all, runtime::Random*) {
   return false;
 }
 
-// Two elements are the other way round, in one of two reads that have both.
+// Swaps two elements in one of two reads that contain both.
 bool SwappedElements(Transactions* all, runtime::Random*) {
   for (GeneratedTransaction& reader : *all) {
     const EventOperation* const read = ReadOfOthers(reader);
@@ -103,7 +103,7 @@ bool SwappedElements(Transactions* all, runtime::Random*) {
   return false;
 }
 
-// Somebody reads a value that was overwritten, and both writes were acknowledged one by one.
+// Makes a read return the older of two writes that were acknowledged in sequence before it began.
 bool StaleRegister(Transactions* all, runtime::Random*) {
   for (GeneratedTransaction& reader : *all) {
     const EventOperation* const read = ReadOfOthers(reader);
@@ -137,7 +137,7 @@ std::optional<std::pair<size_t, size_t>> WriterAndReader(Transactions* all) {
   return std::nullopt;
 }
 
-// Somebody read what was written only after it had ended.
+// Makes a reader end before the writer of its value begins.
 bool ReadBeforeWrite(Transactions* all, runtime::Random*) {
   const auto pair = WriterAndReader(all);
   if (!pair.has_value()) return false;
@@ -146,7 +146,7 @@ bool ReadBeforeWrite(Transactions* all, runtime::Random*) {
   return true;
 }
 
-// Somebody read what was then said to be aborted.
+// Marks a transaction as aborted although its write was read.
 bool AbortedRead(Transactions* all, runtime::Random*) {
   const auto pair = WriterAndReader(all);
   if (!pair.has_value()) return false;
@@ -158,7 +158,7 @@ struct Mutation {
   const char* name;
   Datatype datatype;
   bool (*apply)(Transactions*, runtime::Random*);
-  // One of these must be among the anomalies.
+  // In each mode, the checker must report at least one of these anomalies.
   std::set<std::string> black_box;
   std::set<std::string> white_box;
 };
@@ -201,7 +201,7 @@ const Mutation kMutations[] = {
 };
 
 GenerateOptions OptionsOf(uint64_t seed, Datatype datatype) {
-  // Few and many keys, much and little at once.
+  // The seed varies the number of keys and the concurrency.
   return {.datatype = datatype,
           .keys = static_cast<int64_t>(1 + seed % 5),
           .window_max = static_cast<int64_t>(seed % 3 == 0   ? 9

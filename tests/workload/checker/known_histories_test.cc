@@ -1,5 +1,5 @@
-// The histories of tests/workload/histories, each with a comment of what it shows, and exactly the
-// anomalies that the checker must name in it.
+// Checks that each history in tests/workload/histories yields exactly the expected anomalies. A
+// comment in each file explains it.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -165,12 +165,12 @@ TEST(Registers, CanBeOrderedWhereTheModelPromisesNoOrder) {
   CheckOptions options{.model = *FindModel("serializable"),
                        .registers_ordered_by = Level::kRealTime};
   EXPECT_EQ(Anomalies("register-good-blind", options), std::set<std::string>());
-  // Each key by itself keeps real time, transactions do not: nothing is wrong across keys.
+  // Real-time order is assumed per key only, so it adds no anomaly across keys.
   EXPECT_EQ(Anomalies("register-g-nonadjacent", options), std::set<std::string>{"G-nonadjacent"});
 }
 
 TEST(Registers, ThatAreOrderedDoNotOrderTransactions) {
-  // One after the other in real time, which only strict serializability minds.
+  // The transactions do not overlap in real time, which matters only for strict serializability.
   const absl::StatusOr<History> history = ReadHistory(
       "{:process 0 :type :invoke :value [[:r x nil] [:r y nil] [:w x 1]]}\n"
       "{:process 0 :type :ok :value [[:r x nil] [:r y nil] [:w x 1]]}\n"

@@ -1,4 +1,4 @@
-// A history as a workload in this process records it.
+// Tests HistoryRecorder, which in-process workloads use to record histories.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
