@@ -1,4 +1,4 @@
-// The main() of every benchmark: reads the flags, has the figures measured, says how they turned out.
+// The shared main() of the benchmarks: parses the flags, measures and reports the results.
 #ifndef BENCH_BENCH_MAIN_H_
 #define BENCH_BENCH_MAIN_H_
 
@@ -9,8 +9,8 @@
 
 namespace bench {
 
-// `measure` fills the report; its own status is 0, or 2 if nothing could be measured. The exit
-// status of the process: that, or 1 if a target was missed.
+// `measure` fills the report and returns 0, or 2 if nothing could be measured. Main() returns that
+// as the exit status, or 1 if a target was missed.
 int Main(int argc, char** argv, const std::string& description,
          const std::function<int(Report*)>& measure);
 

@@ -39,7 +39,7 @@ void Report::Compare(const Comparison& comparison) {
   std::vector<double> theirs;
   std::vector<double> ratios;
   comparison.theirs();
-  comparison.ours();  // Both warm.
+  comparison.ours();  // Warm up both sides.
   for (int round = 0; round < comparison.rounds; ++round) {
     const bool ours_first = round % 2 == 1;
     if (ours_first) ours.push_back(comparison.ours());

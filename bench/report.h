@@ -1,8 +1,8 @@
 // Report: measures figures against references, side by side, and prints them as one table.
 //
-// The machine is shared and small, so what counts is the ratio of two things measured in the same
-// run: each round measures the reference and ours right after one another (in turns first), and the
-// figure shown is the median over the rounds, of the ratio too.
+// Absolute figures are noisy on a shared machine, so targets use the ratio of two measurements from
+// the same run. Each round measures Isochron and the reference back to back, alternating which goes
+// first. Both values and their ratio are reported as medians over the rounds.
 #ifndef BENCH_REPORT_H_
 #define BENCH_REPORT_H_
 
@@ -29,38 +29,38 @@ class Report {
     std::string figure;
     std::string reference;
     std::string unit;
-    // Each gives one sample in that unit.
+    // Each callback takes one sample, in `unit`.
     std::function<double()> ours;
     std::function<double()> theirs;
     Target target;
-    double ratio;  // Of ours to theirs.
+    double ratio;  // The target for ours / theirs.
     int rounds = 15;
   };
   // Measures and prints a line.
   void Compare(const Comparison& comparison);
 
-  // A figure with a target of its own: the median of `rounds` samples.
+  // Reports the median of `rounds` samples against the absolute target `bound`.
   void Measure(const std::string& figure, const std::string& unit,
                const std::function<double()>& sample, Target target, double bound, int rounds = 15);
 
-  // A line that was measured elsewhere.
+  // One line of the report. Pass it to Record() for a figure that the caller has measured.
   struct Line {
     std::string figure;
     std::string unit;
     double value = 0;
-    std::string reference = {};  // Empty: there is none, and the target is for the value itself.
+    std::string reference = {};  // If empty, the target applies to `value` itself.
     double reference_value = 0;
-    double ratio = 0;  // Of the value to the reference; 0: from the two values.
+    double ratio = 0;  // value / reference_value. If 0, Record() computes it.
     Target target = Target::kAtMost;
     double bound = 0;
-    bool bound_is_ratio = true;  // Otherwise it is for the value itself.
+    bool bound_is_ratio = true;  // If false, `bound` applies to `value` itself.
     bool met = false;            // Filled in by Record().
   };
   void Record(Line line);
 
-  // All lines.
+  // Returns all recorded lines as JSON.
   std::string ToJson() const;
-  // Writes them to a file. False if it cannot be written.
+  // Writes ToJson() to a file. Returns false on failure.
   bool WriteJson(const std::string& path) const;
   bool all_met() const;
 

@@ -95,7 +95,7 @@ struct MessagePingPong::Nodes {
   std::unique_ptr<real::RealWorld> there;
   runtime::Network::Registration answered;
   runtime::Network::Registration came_back;
-  runtime::Event back;  // Of here's loop.
+  runtime::Event back;  // Signals a reply. Used only on the loop of `here`.
 };
 
 MessagePingPong::MessagePingPong() : nodes_(std::make_unique<Nodes>()) {}

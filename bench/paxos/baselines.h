@@ -1,4 +1,4 @@
-// What Paxos stands on, alone: a synced write, a round trip of messages, LevelDB with synced
+// Baselines for the Paxos benchmark: a synced write, a message round trip, and LevelDB with synced
 // writes.
 #ifndef BENCH_PAXOS_BASELINES_H_
 #define BENCH_PAXOS_BASELINES_H_
@@ -14,8 +14,8 @@ class DB;
 
 namespace bench {
 
-// Writes one record after the other, each followed by fdatasync, into a file that has its size
-// already: the least that a disk asks for, since no metadata changes.
+// Writes records sequentially to a preallocated file, with an fdatasync after each. This is the
+// cheapest durable write, because no metadata changes.
 class SyncedFile {
  public:
   explicit SyncedFile(const std::string& directory);
@@ -23,13 +23,12 @@ class SyncedFile {
   SyncedFile(const SyncedFile&) = delete;
   SyncedFile& operator=(const SyncedFile&) = delete;
 
-  // The mean of `count` records of `bytes`.
-  // The median of `count`.
+  // Returns the median latency of `count` writes of `bytes` each.
   double Microseconds(int count, size_t bytes);
 
  private:
   int file_;
-  off_t end_ = 0;  // Of the last record.
+  off_t end_ = 0;  // The offset just past the last record.
 };
 
 // Two nodes that exchange one-way messages over the stream between them.
@@ -38,8 +37,7 @@ class MessagePingPong {
   MessagePingPong();
   ~MessagePingPong();
 
-  // The mean of `count` round trips, one after the other, of messages of `bytes`.
-  // The median of `count`.
+  // Returns the median latency of `count` sequential round trips with messages of `bytes`.
   double Microseconds(int count, size_t bytes);
 
  private:
@@ -47,13 +45,13 @@ class MessagePingPong {
   const std::unique_ptr<Nodes> nodes_;
 };
 
-// LevelDB by itself, with options as our store has them.
+// Plain LevelDB, with the same options as the store.
 class SyncedLevelDb {
  public:
   explicit SyncedLevelDb(const std::string& directory);
   ~SyncedLevelDb();
 
-  // Writes a second, of `value_bytes` each to random keys, by `threads` threads for `seconds`.
+  // Measures writes of `value_bytes` to random keys, from `threads` threads for `seconds`.
   double WritesPerSecond(int threads, size_t value_bytes, double seconds);
 
  private:

@@ -19,7 +19,7 @@ using runtime::Task;
 using storage::GroupId;
 
 constexpr double kLeaderSeconds = 10;
-// Groups that are made at the same time, so that their writes share an fsync.
+// The number of groups created concurrently, so that their writes share an fsync.
 constexpr uint64_t kTogether = 200;
 
 paxos::Configuration AllNodes() {
@@ -66,7 +66,7 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Start(const std::string& paren
   return cluster;
 }
 
-// All hosts are closed while the worlds of all can still be talked to.
+// Closes all hosts first, while every node's network is still running.
 Cluster::~Cluster() {
   for (const std::unique_ptr<Node>& node : nodes_) node->Close();
 }

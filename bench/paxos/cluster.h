@@ -1,4 +1,4 @@
-// Cluster: three nodes in this process, and what is done to their groups from outside.
+// Cluster: three nodes in this process, with helpers to create groups and find their leaders.
 #ifndef BENCH_PAXOS_CLUSTER_H_
 #define BENCH_PAXOS_CLUSTER_H_
 
@@ -14,22 +14,22 @@
 
 namespace bench {
 
-// Where one group is enough to measure.
+// The group used by measurements that need only one.
 inline constexpr storage::GroupId kGroup(1);
 
 class Cluster {
  public:
   static constexpr int kNodes = 3;
 
-  // Their files are in a folder of its own, in `parent`.
+  // Starts the nodes, with their files in a new directory under `parent`.
   static absl::StatusOr<std::unique_ptr<Cluster>> Start(const std::string& parent,
                                                         TenantFactory make_tenant = nullptr);
   ~Cluster();
 
-  // The groups `first` to `last`, with a voter on each node; waits until each has a leader that
-  // serves.
+  // Creates the groups `first` to `last`, with a voter on each node. Waits until each has a serving
+  // leader.
   absl::Status CreateGroups(uint64_t first, uint64_t last);
-  // The node whose replica leads and serves. UNAVAILABLE if there is none for ten seconds.
+  // Returns the node of the serving leader, or UNAVAILABLE if there is none within ten seconds.
   absl::StatusOr<Node*> FindLeader(storage::GroupId group);
   // A node whose replica does not lead.
   absl::StatusOr<Node*> FindFollower(storage::GroupId group);
@@ -45,8 +45,7 @@ class Cluster {
   std::vector<std::unique_ptr<Node>> nodes_;
 };
 
-// On the loop of `node`:
-// The replica of `group`, which there is.
+// Call these on the loop of `node`, which must have a replica of `group`.
 std::shared_ptr<paxos::Group> FindGroup(Node* node, storage::GroupId group);
 runtime::Task<bool> Leads(Node* node, storage::GroupId group);
 runtime::Task<paxos::GroupStatus> StatusOf(Node* node, storage::GroupId group);

@@ -1,4 +1,5 @@
-// What a lot of data costs: a restart with it, and sending all of it to a replica that lost it.
+// Measures a group with much data: a restart, and a range snapshot to a replica that lost its
+// store.
 #include <chrono>
 #include <memory>
 #include <thread>
@@ -21,7 +22,7 @@ using namespace std::chrono_literals;
 using runtime::Task;
 
 constexpr size_t kRowBytes = 16 << 10;
-constexpr int kFilling = 64;  // Proposals at a time.
+constexpr int kFilling = 64;  // Concurrent proposals while loading the data.
 constexpr double kInstallSecondsMax = 600;
 constexpr double kCutSecondsMax = 60;
 
@@ -29,7 +30,7 @@ uint64_t Rows(const Bench& bench) {
   return static_cast<uint64_t>(bench.flags.megabytes) * (size_t{1} << 20) / kRowBytes;
 }
 
-// The cluster with all the rows, made by the first part that needs it.
+// Returns the cluster with all rows loaded, creating it on first use.
 absl::StatusOr<Cluster*> Loaded(Bench* bench) {
   if (bench->loaded != nullptr) return bench->loaded.get();
   ASSIGN_OR_RETURN(std::unique_ptr<Cluster> cluster, Cluster::Start(bench->directory));
@@ -51,7 +52,7 @@ Task<absl::Status> WaitUntilApplied(Node* node, storage::Slot slot) {
   co_return co_await runtime::WithTimeout(60s, group->WaitUntilApplied(slot));
 }
 
-// Whether the row that was written last can be read here.
+// Checks that `node` can read the last row written.
 Task<absl::Status> ReadLastRow(Node* node, uint64_t rows) {
   storage::Store* const store = node->host()->store();
   if (store == nullptr) co_return absl::UnavailableError("the store is not open");
@@ -88,7 +89,7 @@ bool Has(const paxos::GroupStatus& status, storage::Slot slot) {
   return status.installed && status.applied >= slot;
 }
 
-// Until a replica without its state cannot be brought up from the logs alone.
+// Waits until the logs are truncated, so that a replica without its store needs a range snapshot.
 absl::Status WaitUntilLogsAreCut(Cluster* cluster, const Bench& bench) {
   const double give_up = Now() + kCutSecondsMax;
   const uint64_t whole = static_cast<uint64_t>(bench.flags.megabytes) << 20;
@@ -122,7 +123,7 @@ absl::Status MeasureSnapshot(Bench* bench) {
                    ProposalsPerSecond(leader, *bench, 2 * bench->flags.seconds));
   RETURN_IF_ERROR(WaitUntilLogsAreCut(cluster, *bench));
   const storage::Slot last = leader->world().RunUntilDone(StatusOf(leader, kGroup)).applied;
-  // The store is lost; the votes are not.
+  // Delete the node's store, but keep its log store with the Paxos promises.
   node->Close();
   cluster->folder().Remove(node->store_directory().substr(cluster->folder().path().size() + 1));
   const double begin = Now();

@@ -147,7 +147,7 @@ double Etcd::PutsPerSecond(int clients, size_t value_bytes, double seconds) {
     FillPut(&values, values.Key(), value_bytes, &put);
     return put.SerializeAsString();
   });
-  // Each client asks for its next one when one is answered.
+  // Every request except each client's first follows a completed put.
   return static_cast<double>(asked - static_cast<uint64_t>(clients)) / seconds;
 }
 
@@ -175,7 +175,7 @@ void Etcd::Run(const std::string& path, int clients, double seconds, const Next&
   for (int i = 0; i < count; ++i) connections[static_cast<size_t>(i)]->Flush();
   for (int under_way = clients; under_way > 0;) {
     ::poll(polled.data(), polled.size(), -1);
-    // What is answered after the end only empties the pipeline.
+    // After the deadline, drain the outstanding replies without sending new requests.
     const bool goes_on = Now() < end;
     for (size_t i = 0; i < polled.size(); ++i) {
       if (polled[i].revents == 0) continue;

@@ -1,4 +1,4 @@
-// Etcd: a cluster of three etcd members on this machine, and the load that its leader bears.
+// Etcd: runs a three-member etcd cluster on this machine and measures its leader's throughput.
 #ifndef BENCH_PAXOS_ETCD_H_
 #define BENCH_PAXOS_ETCD_H_
 
@@ -21,20 +21,22 @@ class Etcd {
  public:
   // Whether Debian's package etcd-server is installed.
   static bool Available();
-  // Three members, their data in `directory`, synced as they come. UNAVAILABLE with a sentence if
-  // they do not come up.
+  // Starts three members, which sync their writes to `directory`. Returns UNAVAILABLE if they do
+  // not start.
   static absl::StatusOr<std::unique_ptr<Etcd>> Start(const std::string& directory);
 
-  // Puts a second at the leader, where they cost the least: of random keys, `clients` at a time on
-  // at most 32 connections, for `seconds`.
+  // Measures puts of random keys for `seconds`, from `clients` concurrent clients on at most 32
+  // connections. They go to the leader, where they are cheapest.
   double PutsPerSecond(int clients, size_t value_bytes, double seconds);
-  // Transfers a second between two of `rows` rows (EtcdTransfers), by `clients` at a time for `seconds`.
+  // Measures transfers among `rows` rows (EtcdTransfers) for `seconds`, from `clients` concurrent
+  // clients.
   double TransfersPerSecond(int clients, uint64_t rows, double seconds);
 
  private:
-  // What a client asks for next. `answer`: to what it asked last; empty at the beginning.
+  // Returns a client's next request. `answer` is its previous reply, or empty for the first
+  // request.
   using Next = std::function<std::string(int client, absl::string_view answer)>;
-  // Lets `clients` call `path` for `seconds`, each as soon as it is answered.
+  // Runs `clients` closed-loop clients that call the method `path` for `seconds`.
   void Run(const std::string& path, int clients, double seconds, const Next& next);
   struct Member {
     processes::ChildProcess process;
@@ -47,7 +49,7 @@ class Etcd {
 
   std::vector<Member> members_;
   int leader_port_ = 0;
-  std::map<std::string, std::vector<std::unique_ptr<Http2Calls>>> connections_;  // By path.
+  std::map<std::string, std::vector<std::unique_ptr<Http2Calls>>> connections_;  // Keyed by method.
 };
 
 }  // namespace bench

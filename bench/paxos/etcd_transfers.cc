@@ -16,7 +16,7 @@ std::string EncodeReads(const Keys& keys) {
   return txn.SerializeAsString();
 }
 
-// Takes from one row and gives to the other.
+// Encodes a request that moves 1 between the rows, provided that neither changed since `read`.
 std::string EncodeWrites(const Keys& keys, const etcdserverpb::TxnResponse& read) {
   etcdserverpb::TxnRequest txn;
   for (int i = 0; i < 2; ++i) {
@@ -26,7 +26,7 @@ std::string EncodeWrites(const Keys& keys, const etcdserverpb::TxnResponse& read
     etcdserverpb::Compare& compare = *txn.add_compare();
     compare.set_target(etcdserverpb::Compare::MOD);
     compare.set_key(keys[static_cast<size_t>(i)]);
-    // What is not there was last changed at 0.
+    // In etcd, a missing key has mod_revision 0.
     compare.set_mod_revision(found.kvs_size() == 1 ? found.kvs(0).mod_revision() : 0);
     etcdserverpb::PutRequest& put = *txn.add_success()->mutable_request_put();
     put.set_key(keys[static_cast<size_t>(i)]);

@@ -1,6 +1,6 @@
-// EtcdTransfers: what clients of etcd ask it for who move money between two rows, and lose none: they
-// read both in one transaction, and write both in the next if neither has changed, as etcd's own
-// library for transactions does. Who comes too late begins again.
+// EtcdTransfers: generates etcd requests that atomically move money between two rows. As in etcd's
+// own transaction library, a client reads both rows in one request, and writes both in the next if
+// neither has changed. After a conflict it retries.
 #ifndef BENCH_PAXOS_ETCD_TRANSFERS_H_
 #define BENCH_PAXOS_ETCD_TRANSFERS_H_
 
@@ -16,7 +16,7 @@ namespace bench {
 
 class EtcdTransfers {
  public:
-  // `rows`: at least two.
+  // Requires `rows` >= 2.
   EtcdTransfers(int clients, uint64_t rows);
 
   // The next TxnRequest of `client`, encoded. `answer`: the TxnResponse to the one before; empty if
@@ -34,7 +34,7 @@ class EtcdTransfers {
 
   const uint64_t rows_;
   runtime::Random random_{1};
-  std::vector<Transfer> transfers_;  // By client.
+  std::vector<Transfer> transfers_;  // Each client's current transfer.
   uint64_t committed_ = 0;
 };
 

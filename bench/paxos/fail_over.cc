@@ -1,4 +1,4 @@
-// How long nobody can write after the leader's process was killed.
+// Measures how long writes are unavailable after the leader's process is killed.
 #include <algorithm>
 #include <chrono>
 #include <memory>

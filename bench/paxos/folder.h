@@ -1,4 +1,4 @@
-// Folder: a directory of the benchmark's own, which goes with all that is in it.
+// Folder: a temporary directory. The destructor deletes it with its contents.
 #ifndef BENCH_PAXOS_FOLDER_H_
 #define BENCH_PAXOS_FOLDER_H_
 
@@ -11,23 +11,23 @@ namespace bench {
 
 class Folder {
  public:
-  // A new one in `parent`, which must be there; empty: in the system's temporary directory.
-  // UNAVAILABLE with a sentence.
+  // Creates a directory in the existing `parent`, or in the system's temporary directory if
+  // `parent` is empty. Returns UNAVAILABLE on failure.
   static absl::StatusOr<Folder> Make(const std::string& parent);
   Folder(Folder&& other) noexcept;
   Folder& operator=(Folder&&) = delete;
   ~Folder();
 
   const std::string& path() const { return path_; }
-  // A new directory in it.
+  // Creates a subdirectory and returns its path.
   std::string Sub(absl::string_view name) const;
-  // Takes one away again, with all that is in it.
+  // Deletes a subdirectory with its contents.
   void Remove(absl::string_view name) const;
 
  private:
   explicit Folder(std::string path) : path_(std::move(path)) {}
 
-  std::string path_;  // Empty: it was moved from.
+  std::string path_;  // Empty after a move.
 };
 
 }  // namespace bench

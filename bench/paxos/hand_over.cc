@@ -1,4 +1,4 @@
-// What a client notices of a planned hand-over.
+// Measures how a planned change of leader affects a client.
 #include <algorithm>
 #include <memory>
 
@@ -29,7 +29,7 @@ constexpr runtime::Duration kTimeout = 5s;
 // A client of all three nodes, on a loop of its own.
 struct Client {
   Cluster* cluster;
-  Node* at;  // Where it proposes.
+  Node* at;  // The node that receives the next proposal.
   Values values{1, 200};
   bool stop = false;
   MonotonicTime last_commit{};
@@ -44,7 +44,7 @@ Task<absl::Status> ProposeOne(Node* node, std::string put) {
   co_return (co_await group->Propose(std::move(put), runtime::Timestamp::Min())).status();
 }
 
-// Follows a redirect; all else is an error.
+// Follows a redirect to the leader. Records any other status as an error.
 void Follow(Client* client, const absl::Status& refused) {
   if (paxos::RetryOf(refused) != paxos::Retry::kElsewhere) {
     client->error.Update(refused);
@@ -73,7 +73,7 @@ Task<void> RunClient(Client* client) {
   }
 }
 
-// The next voter gets the lead.
+// Hands leadership over to the next voter.
 Task<absl::Status> Abdicate(Node* leader) {
   const auto group = FindGroup(leader, kGroup);
   const uint32_t next = group->status().self.value() % Cluster::kNodes + 1;

@@ -30,9 +30,9 @@ constexpr uint8_t kAck = 0x1;
 constexpr uint8_t kEndStream = 0x1;
 constexpr uint8_t kEndHeaders = 0x4;
 constexpr size_t kFrameHead = 9;
-// gRPC's frame in the data: whether it is compressed, and the length.
+// The size of gRPC's message prefix: a compression flag and the length.
 constexpr size_t kMessageHead = 5;
-// So much may the server send us before we would have to speak of it again.
+// The increment that raises the receive window to its maximum, to avoid further window updates.
 constexpr uint32_t kOurWindow = 0x7fff'ffff - 65'535;
 
 void AppendBigEndian(uint64_t value, int bytes, std::string* out) {
@@ -47,7 +47,7 @@ uint32_t BigEndian(absl::string_view bytes) {
   return value;
 }
 
-// A string literal of HPACK, shorter than 127 bytes.
+// Appends an HPACK string literal, which must be shorter than 127 bytes.
 void AppendShort(absl::string_view text, std::string* out) {
   CHECK_LT(text.size(), 127u);
   out->push_back(static_cast<char>(text.size()));
@@ -87,11 +87,11 @@ void Http2Calls::AppendFrame(uint8_t type, uint8_t flags, uint32_t stream,
 }
 
 // RFC 7541: ":method POST" and ":scheme http" are in the static table (3 and 6). The first request
-// brings the others into the dynamic one, where later ones name them; the newest has number 62.
+// adds the other headers to the dynamic table. Later requests use their indexes; the newest is 62.
 void Http2Calls::AppendRequestHeaders() {
   std::string block("\x83\x86");
   if (next_stream_ == 1) {
-    block.push_back(0x44);  // With indexing, :path.
+    block.push_back(0x44);  // A literal with indexing, for the name :path.
     AppendShort(path_, &block);
     block.push_back(0x41);  // :authority.
     AppendShort(authority_, &block);

@@ -1,10 +1,10 @@
-// Http2Calls: makes calls of one gRPC method over and over on a connection, with next to no work: what
-// loads a server whose clients share its two cores must not need more of them than it does.
+// Http2Calls: a minimal client that calls one gRPC method repeatedly on one connection. It shares
+// the processors with the server under test, so it must use very little CPU.
 //
-// Place:     made and used by one thread. It writes HTTP/2 by hand: as much of RFC 9113 and RFC 7541
-//            as a client needs that sends small requests and reads no headers.
-// Counts:    a call is answered when its stream has ended after some data; a gRPC error comes
-//            without data, and is fatal here.
+// Place:       single-threaded. It implements just enough HTTP/2 (RFC 9113, RFC 7541) to send small
+//              requests, and does not parse response headers.
+// Errors:      a call succeeds when its stream ends after some data. A gRPC error has no data, and
+//              is fatal.
 #ifndef BENCH_PAXOS_HTTP2_CALLS_H_
 #define BENCH_PAXOS_HTTP2_CALLS_H_
 
@@ -20,8 +20,8 @@ namespace bench {
 
 class Http2Calls {
  public:
-  // Connects to 127.0.0.1:`port`, for calls of `path` ("/package.Service/Method"). CHECKs that it
-  // can.
+  // Connects to 127.0.0.1:`port` to call `path` ("/package.Service/Method"). Fails a CHECK if it
+  // cannot connect.
   Http2Calls(int port, const std::string& path);
   ~Http2Calls();
   Http2Calls(const Http2Calls&) = delete;
@@ -35,7 +35,7 @@ class Http2Calls {
   // Starts a call; it is written with the next Flush(). Its answer names `caller`.
   void Start(int caller, absl::string_view request);
   void Flush();
-  // Takes what has arrived without waiting, and gives the answers that are whole by it.
+  // Reads the available bytes without blocking, and returns the replies that are now complete.
   std::vector<Answer> Read();
 
   int socket() const { return socket_; }
@@ -62,13 +62,13 @@ class Http2Calls {
   std::string in_;
   std::string out_;
   uint32_t next_stream_ = 1;
-  int64_t window_ = 65'535;  // What may be sent on the connection.
+  int64_t window_ = 65'535;  // The connection's remaining send window, in bytes.
   struct Waiting {
     int caller;
     std::string data;
   };
-  std::deque<Waiting> waiting_;      // Requests that did not fit.
-  std::map<uint32_t, Answer> open_;  // By stream; with gRPC's frame around the message.
+  std::deque<Waiting> waiting_;      // Requests that wait for room in the send window.
+  std::map<uint32_t, Answer> open_;  // Partial replies by stream id, with gRPC's message prefix.
 };
 
 }  // namespace bench

@@ -1,4 +1,4 @@
-// What groups cost while nobody asks anything of them.
+// Measures the CPU and memory use of idle groups, and memory growth under load.
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -18,7 +18,7 @@ constexpr double kMegabytesMax = 600;
 constexpr double kCpuPercentMax = 10;
 // The first tenth of the proposals fills caches and buffers.
 constexpr uint64_t kTenths = 10;
-// Looks at the memory in a tenth, which goes up and down with the store's buffers.
+// Memory samples per tenth of the proposals. Usage fluctuates with the store's buffers.
 constexpr uint64_t kLooks = 20;
 constexpr double kGrowthMax = 1.1;
 
@@ -32,7 +32,7 @@ absl::Status MeasureIdleGroups(Bench* bench) {
   const auto groups = static_cast<uint64_t>(bench->flags.groups);
   RETURN_IF_ERROR(cluster->CreateGroups(1, groups));
   const double quiet = std::max(3.0, 5 * bench->flags.seconds);
-  Sleep(quiet / 2);  // What making them left to be done.
+  Sleep(quiet / 2);  // Let the background work from creating the groups finish.
   const double cpu = CpuSeconds();
   const double begin = Now();
   Sleep(quiet);
@@ -72,7 +72,7 @@ absl::Status MeasureIdleMemory(Bench* bench) {
         .status();
   };
   const uint64_t tenth = static_cast<uint64_t>(bench->flags.proposals) / kTenths;
-  // The median of a tenth.
+  // Runs a tenth of the proposals and returns the median memory use.
   const auto look = [&]() -> absl::StatusOr<double> {
     std::vector<double> megabytes;
     for (uint64_t i = 0; i < kLooks; ++i) {

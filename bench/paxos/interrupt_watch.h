@@ -1,4 +1,4 @@
-// InterruptWatch: takes a benchmark's folder away when a person has had enough.
+// InterruptWatch: deletes a benchmark's directory and exits when the user interrupts the process.
 #ifndef BENCH_PAXOS_INTERRUPT_WATCH_H_
 #define BENCH_PAXOS_INTERRUPT_WATCH_H_
 
@@ -26,7 +26,7 @@ class InterruptWatch {
   void Watch(const Folder* folder) {
     while (!stop_) {
       if (cli::Interrupted()) {
-        // The nodes go on making files until the process ends, but not in a folder that is gone.
+        // Retry, because the nodes keep creating files until the directory is gone.
         for (int i = 0; i < kRemovals; ++i) folder->Remove("");
         std::_Exit(kInterrupted);
       }

@@ -1,4 +1,4 @@
-// Latencies: how long each of many took, and the median of it.
+// Latencies: collects latency samples and returns their median.
 #ifndef BENCH_PAXOS_LATENCIES_H_
 #define BENCH_PAXOS_LATENCIES_H_
 

@@ -20,7 +20,7 @@ using runtime::Executor;
 using runtime::MonotonicTime;
 using runtime::Task;
 
-// What the clients of one load share.
+// The state shared by the clients of one load.
 struct Run {
   LoadOptions options;
   std::shared_ptr<paxos::Group> group;

@@ -1,4 +1,4 @@
-// Load: clients that propose puts at a leader, each its next one as soon as the one before is
+// A closed-loop load on a leader: each client proposes its next put when its last one has
 // committed.
 #ifndef BENCH_PAXOS_LOAD_H_
 #define BENCH_PAXOS_LOAD_H_
@@ -18,12 +18,12 @@ struct LoadOptions {
   storage::GroupId group;
   int outstanding = 1;
   size_t value_bytes = 200;
-  // It ends after so many proposals, or so many seconds, whatever is given.
+  // The load stops at whichever of these limits is set.
   std::optional<uint64_t> proposals = std::nullopt;
   std::optional<double> seconds = std::nullopt;
-  // How long each commit takes is added to it, if it is given; it outlives the load.
+  // If set, receives the latency of each commit. Must outlive the load.
   Latencies* latencies = nullptr;
-  // Each row is a new one, instead of one of ten thousand.
+  // If true, every put writes a new key instead of one of 10,000 fixed keys.
   bool new_rows = false;
 };
 
@@ -34,8 +34,7 @@ struct LoadResult {
   double per_second() const { return static_cast<double>(committed) / seconds; }
 };
 
-// On the loop of `leader`. What is refused for the moment is tried again; the first other error
-// ends it.
+// Runs the load on the loop of `leader`. Retries temporary refusals and stops at any other error.
 runtime::Task<absl::StatusOr<LoadResult>> RunLoad(Node* leader, LoadOptions options);
 
 }  // namespace bench

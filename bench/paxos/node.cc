@@ -15,8 +15,7 @@ using namespace std::chrono_literals;
 using runtime::NodeId;
 using runtime::Task;
 
-// All nodes are on one host and read the same clock. The width is of no matter here, since nothing
-// waits for a commit.
+// All nodes read the same host clock. The value hardly matters: Paxos alone has no commit wait.
 constexpr runtime::Duration kEpsilon = 100us;
 
 }  // namespace

@@ -1,7 +1,7 @@
-// Node: one node of a benchmark: a real world with one loop, a clock that is declared right, a host
-// of groups, and whatever they are for: by default they keep rows (put_machine.h).
+// Node: a benchmark node. It has a real World with one loop, a fixed time source, a Paxos host, and
+// the groups' state machines, which by default store rows (put_machine.h).
 //
-// Made and ended by a thread that runs no loop; in between, tasks run on its loop by
+// Create and destroy it on a thread that runs no loop. Run tasks on its loop with
 // world().RunUntilDone().
 #ifndef BENCH_PAXOS_NODE_H_
 #define BENCH_PAXOS_NODE_H_
@@ -21,29 +21,29 @@ namespace bench {
 
 class Node {
  public:
-  // Listens on `port`; 0: a free one. Its files are in `directory`, which is there.
+  // Listens on `port`, or on a free port if that is 0. Keeps its files in the existing `directory`.
   static absl::StatusOr<std::unique_ptr<Node>> Make(runtime::NodeId id, int port,
                                                     std::string directory,
                                                     TenantFactory make_tenant = nullptr);
-  ~Node();  // Closes it.
+  ~Node();  // Calls Close().
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  // Where its peers are: node and port.
+  // Sets the port of each peer.
   void Connect(const std::map<runtime::NodeId, int>& ports);
-  // Opens the host on what is in the directory.
+  // Opens the Paxos host from the files in the directory.
   absl::Status Open();
-  // Closes it again; the world goes on.
+  // Closes the host. The World keeps running.
   void Close();
 
   runtime::NodeId id() const { return world_->node(); }
   real::RealWorld& world() { return *world_; }
-  // Null while it is closed. Of the node's loop.
+  // Returns null while the host is closed. Use it only on the node's loop.
   paxos::Host* host() { return host_.get(); }
   Tenant* tenant() { return tenant_.get(); }
-  // The width of its clock's interval is twice that, from the next reading on. Any thread.
+  // Sets the clock's uncertainty, effective from the next reading. Any thread.
   void SetEpsilon(runtime::Duration epsilon);
-  // Whether it has taken effect. Any thread.
+  // Returns true once SetEpsilon(epsilon) has taken effect. Any thread.
   bool HasEpsilon(runtime::Duration epsilon) const;
   std::string store_directory() const;
 
@@ -56,7 +56,7 @@ class Node {
   const std::unique_ptr<real::RealWorld> world_;
   const std::string directory_;
   const TenantFactory make_tenant_;
-  truetime::FixedSource* source_ = nullptr;  // Of truetime_.
+  truetime::FixedSource* source_ = nullptr;  // Owned by truetime_.
   std::unique_ptr<truetime::TrueTime> truetime_;
   std::unique_ptr<Tenant> tenant_;
   std::unique_ptr<paxos::Host> host_;

@@ -146,7 +146,7 @@ Task<absl::StatusOr<NodeId>> NodeProcesses::PutWithin(NodeProcesses* self,
 Task<absl::StatusOr<NodeId>> NodeProcesses::PutSomewhere(NodeProcesses* self) {
   const std::string put = EncodePut("key", std::string(200, 'x'));
   while (true) {
-    // The answer is empty, or names who may know better.
+    // An empty reply means success. Otherwise the reply names the node to try next.
     const absl::StatusOr<std::string> answer =
         co_await self->world_->network().Call(self->leader_, kPut, put, kPutTimeout);
     if (answer.ok() && answer->empty()) co_return self->leader_;
@@ -159,7 +159,7 @@ Task<absl::StatusOr<NodeId>> NodeProcesses::PutSomewhere(NodeProcesses* self) {
 
 namespace {
 
-// The child's side.
+// The following functions run in the child process.
 
 Task<absl::StatusOr<std::string>> ServePut(Node* node, std::string put) {
   if (node->host() == nullptr) co_return absl::UnavailableError("the node is starting");

@@ -1,8 +1,8 @@
-// NodeProcesses: three nodes with a process each, and a client of theirs in this one. Here a node
-// can be killed as the kernel would: between any two instructions.
+// NodeProcesses: runs three nodes as child processes, with their client in this process. A node can
+// thus be killed between any two instructions.
 //
-// A child says where it listens by a call to its parent, which answers with all ports once it has
-// heard from each. It is this very program, started as `isochron bench paxos-node`.
+// Each child is this program, started as `isochron bench paxos-node`. It reports its port in a call
+// to the parent, which replies with all ports once every child has called.
 #ifndef BENCH_PAXOS_NODE_PROCESS_H_
 #define BENCH_PAXOS_NODE_PROCESS_H_
 
@@ -24,14 +24,14 @@ class NodeProcesses {
  public:
   static constexpr int kNodes = 3;
 
-  // Their files go below `parent`. They have one group, each a voter of it.
+  // Starts the nodes as the voters of one group, with their files under `parent`.
   static absl::StatusOr<std::unique_ptr<NodeProcesses>> Start(const std::string& parent);
   ~NodeProcesses();
 
-  // Proposes a put until some node says that it is committed. The node that did.
+  // Retries a put until a node reports it committed. Returns that node.
   absl::StatusOr<runtime::NodeId> Put(runtime::Duration timeout);
   void Kill(runtime::NodeId node);
-  // Starts a node that was killed again, on what it left; it listens where it did before.
+  // Restarts a killed node with its old files and port.
   absl::Status Restart(runtime::NodeId node);
 
  private:
@@ -51,10 +51,10 @@ class NodeProcesses {
   std::unique_ptr<real::RealWorld> world_;
   std::map<runtime::NodeId, processes::ChildProcess> children_;
 
-  // Of the world's loop:
+  // Used only on the World's loop.
   std::map<runtime::NodeId, int> ports_;
   runtime::Event all_joined_;
-  runtime::NodeId leader_{1};  // Who is asked first.
+  runtime::NodeId leader_{1};  // The presumed leader, which Put() tries first.
   std::optional<runtime::Network::Registration> serving_;
 };
 

@@ -1,4 +1,4 @@
-// The figures of `isochron bench paxos`, each measured by itself.
+// The separate measurements of `isochron bench paxos`, and their shared state.
 #ifndef BENCH_PAXOS_PARTS_H_
 #define BENCH_PAXOS_PARTS_H_
 
@@ -17,11 +17,11 @@ namespace bench {
 
 class Bench {
  public:
-  // Files go below `directory`. All outlive it.
+  // Keeps files under `directory`. `flags` and `report` must outlive this object.
   Bench(const cli::PaxosBenchFlags* flags, std::string directory, Report* report)
       : flags(*flags), directory(std::move(directory)), report(*report) {}
 
-  // The value, for a sample; without one the part has failed.
+  // Unwraps a sample. If it failed, records the error and returns NaN.
   double Take(const absl::StatusOr<double>& sample) {
     if (sample.ok()) return *sample;
     error.Update(sample.status());
@@ -31,8 +31,8 @@ class Bench {
   const cli::PaxosBenchFlags& flags;
   const std::string directory;
   Report& report;
-  absl::Status error;  // Of the first sample that failed.
-  // The nodes with a lot of data, which two parts use.
+  absl::Status error;  // The error of the first failed sample.
+  // The cluster loaded with data, shared by the restart and snapshot measurements.
   std::unique_ptr<Cluster> loaded;
 };
 

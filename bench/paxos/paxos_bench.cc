@@ -1,4 +1,4 @@
-// RunPaxosBench: runs the parts that were asked for, and says how they turned out.
+// RunPaxosBench: runs the selected measurements and reports the results.
 #include <algorithm>
 #include <cstdio>
 #include <string>
@@ -16,8 +16,8 @@
 namespace bench {
 namespace {
 
-// What one client waits for comes first: a disk is slower for a while after much was written. Then what is
-// measured of memory, while little else has left its traces there.
+// Commit latency runs first, because a disk is slower for a while after heavy writes. Memory runs
+// next, before other measurements have grown the heap.
 constexpr Part kParts[] = {
     {"commit", MeasureCommit},         {"idle", MeasureIdleGroups},  {"memory", MeasureIdleMemory},
     {"throughput", MeasureThroughput}, {"etcd", MeasureAgainstEtcd}, {"hand-over", MeasureHandOver},

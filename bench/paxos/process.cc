@@ -13,7 +13,7 @@
 namespace bench {
 namespace {
 
-// A line of proc(5)'s status, such as "VmRSS:     1234 kB".
+// Returns a field of /proc/self/status, such as "VmRSS:     1234 kB", in megabytes.
 double StatusMegabytes(absl::string_view name) {
   std::ifstream status("/proc/self/status");
   for (std::string line; std::getline(status, line);) {

@@ -1,13 +1,13 @@
-// What this process has taken of the machine.
+// The CPU and memory use of this process.
 #ifndef BENCH_PAXOS_PROCESS_H_
 #define BENCH_PAXOS_PROCESS_H_
 
 namespace bench {
 
-// Of all its threads.
+// Returns the CPU time of all threads.
 double CpuSeconds();
 
-// In memory now; files that are mapped, as LevelDB maps its tables, count in the first only.
+// Current memory use. Only ResidentMegabytes() includes mapped files, such as LevelDB's tables.
 double ResidentMegabytes();
 double AnonymousMegabytes();
 

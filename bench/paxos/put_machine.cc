@@ -6,7 +6,7 @@
 namespace bench {
 namespace {
 
-// Of fixed length, so that the ranges of groups are in the order of the groups.
+// A group's key prefix. It has a fixed length, so key ranges sort in the order of the groups.
 std::string Prefix(uint64_t group) {
   std::string prefix;
   for (int shift = 56; shift >= 0; shift -= 8) {
@@ -17,7 +17,7 @@ std::string Prefix(uint64_t group) {
 
 }  // namespace
 
-// The length of the key in one byte, the key, the value.
+// The format is the key's length in one byte, then the key, then the value.
 std::string EncodePut(absl::string_view key, absl::string_view value) {
   CHECK_LT(key.size(), 256u);
   return absl::StrCat(std::string(1, static_cast<char>(key.size())), key, value);

@@ -1,4 +1,4 @@
-// PutMachine: the least that a group can replicate: rows that are put, and nothing is asked.
+// PutMachine: a minimal replicated state machine, whose only command writes a row.
 #ifndef BENCH_PAXOS_PUT_MACHINE_H_
 #define BENCH_PAXOS_PUT_MACHINE_H_
 
@@ -24,7 +24,7 @@ class PutMachine final : public paxos::StateMachine {
                                        runtime::Timestamp timestamp) override;
   runtime::Task<absl::Status> Apply(std::vector<paxos::Command> commands,
                                     storage::ApplyBatch* batch) override;
-  // What was overwritten a second ago is thrown away.
+  // Versions that were overwritten more than a second ago may be garbage-collected.
   runtime::Timestamp horizon() const override { return newest_ - std::chrono::seconds(1); }
   void Applied(storage::Slot, runtime::Timestamp timestamp) override { newest_ = timestamp; }
   void StateLost() override {}

@@ -1,4 +1,4 @@
-// How fast one group commits: one client alone, and many at a time.
+// Measures one group's commit latency with one client, and its throughput with many.
 #include <memory>
 #include <string>
 
@@ -14,7 +14,7 @@ namespace bench {
 namespace {
 
 constexpr int kWriters = 128;
-constexpr int kCommits = 400;  // Of one client, for a sample.
+constexpr int kCommits = 400;  // Sequential commits per latency sample.
 constexpr int kCommitRounds = 15;
 constexpr int kRounds = 5;
 

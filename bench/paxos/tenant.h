@@ -1,6 +1,6 @@
-// Tenant: what runs on a node of a benchmark besides its clock and its host.
+// Tenant: the application that runs on a benchmark node, above its clock and Paxos host.
 //
-// Made, used and ended on the node's loop.
+// It is created, used and destroyed on the node's loop.
 #ifndef BENCH_PAXOS_TENANT_H_
 #define BENCH_PAXOS_TENANT_H_
 
@@ -26,7 +26,7 @@ class Tenant {
  public:
   virtual ~Tenant() = default;
 
-  // The state machines of the host that is to be opened.
+  // Returns the state machine factory with which the host is opened.
   virtual paxos::StateMachineFactory Factory() = 0;
   virtual void HostOpened(paxos::Host* host) = 0;
   virtual runtime::Task<void> BeforeHostCloses() = 0;

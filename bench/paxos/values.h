@@ -1,5 +1,4 @@
-// The keys and values of all loads here: random keys out of ten thousand, values that do not
-// compress.
+// Values: generates benchmark data: random keys from a set of 10,000, and incompressible values.
 #ifndef BENCH_PAXOS_VALUES_H_
 #define BENCH_PAXOS_VALUES_H_
 
@@ -14,7 +13,7 @@ namespace bench {
 
 class Values {
  public:
-  // `bytes_max`: of a value.
+  // `bytes_max` is the largest value size that will be requested.
   Values(uint64_t seed, size_t bytes_max) : random_(seed) {
     pool_.reserve(bytes_max + kPool);
     while (pool_.size() < bytes_max + kPool) {
@@ -25,7 +24,7 @@ class Values {
   static constexpr uint64_t kKeys = 10'000;
 
   std::string Key() { return absl::StrFormat("key-%08d", random_.Next() % kKeys); }
-  // Good until the next call.
+  // The result is valid until the next call.
   absl::string_view Value(size_t bytes) {
     return absl::string_view(pool_).substr(random_.Next() % kPool, bytes);
   }

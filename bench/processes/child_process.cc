@@ -28,7 +28,7 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(std::vector<std::string> argume
   const pid_t parent = getpid();
   const pid_t pid = fork();
   if (pid == 0) {
-    // Only what is safe between fork and exec.
+    // Use only calls that are safe between fork and exec.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(126);
     dup2(output, STDOUT_FILENO);

@@ -19,7 +19,7 @@ namespace processes {
 
 namespace {
 
-// A UDP port of loopback that nobody has now.
+// Returns a loopback UDP port that is currently free.
 int FreePort() {
   const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
@@ -95,7 +95,7 @@ absl::Status ChronyPair::StartFollower() {
 
 absl::Status ChronyPair::StepUpstream() {
   using std::chrono::system_clock;
-  // From the beginning of a second, five whole ones are five.
+  // settime takes whole seconds, so wait for the start of a second to get a step of 5 s.
   std::this_thread::sleep_until(std::chrono::ceil<std::chrono::seconds>(system_clock::now()));
   const std::time_t then = system_clock::to_time_t(system_clock::now() + std::chrono::seconds(5));
   std::tm parts{};

@@ -15,7 +15,7 @@ namespace processes {
 
 class ChronyPair {
  public:
-  // A reason for a test to be skipped; empty if chronyd and chronyc are installed.
+  // Returns the reason to skip a test, or "" if chronyd and chronyc are installed.
   static std::string WhyNot();
 
   static absl::StatusOr<ChronyPair> Create();
@@ -30,7 +30,7 @@ class ChronyPair {
   // Steps the upstream's time by some 5 s, to a whole second.
   absl::Status StepUpstream();
 
-  std::string upstream_address() const;  // Of the command port.
+  std::string upstream_address() const;  // The address of the upstream's command port.
   std::string follower_socket() const { return folder_ + "/follower.sock"; }
   std::string follower_address() const;
   const std::string& folder() const { return folder_; }

@@ -25,7 +25,7 @@ grpc::ByteBuffer ToByteBuffer(const std::string& bytes) {
 
 }  // namespace
 
-// What the generated code of a service with one unary callback method comes to.
+// Equivalent to the generated code for a service with one unary callback method.
 class RawGrpc::EchoService final : public grpc::Service {
  public:
   EchoService() {

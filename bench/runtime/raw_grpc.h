@@ -1,5 +1,5 @@
-// RawGrpc: a client and a server that use gRPC's callback API and nothing else, as generated code
-// for a unary method would: what our network layer is measured against.
+// RawGrpc: the baseline for the network layer. Its client and server use gRPC's callback API
+// directly, like the generated code for a unary method.
 #ifndef BENCH_RUNTIME_RAW_GRPC_H_
 #define BENCH_RUNTIME_RAW_GRPC_H_
 
@@ -20,8 +20,8 @@ class RawGrpc {
   RawGrpc(const RawGrpc&) = delete;
   RawGrpc& operator=(const RawGrpc&) = delete;
 
-  // Makes `count` calls with `payload`, `outstanding` at a time, each next one from the callback of
-  // the one before; returns when all are answered.
+  // Makes `count` calls with `payload`, `outstanding` at a time. Each call's callback starts the
+  // next call. Returns when all replies have arrived.
   void Call(int count, int outstanding, const std::string& payload);
 
  private:

@@ -1,5 +1,5 @@
-// What the ground floor costs: calls, messages, tasks, posts and timers of the real world, each
-// against what it stands on, measured in the same run.
+// Measures the real runtime's calls, messages, tasks, posts and timers. Each is compared with its
+// underlying primitive in the same run.
 #include <algorithm>
 #include <condition_variable>
 #include <cstdio>
@@ -54,7 +54,7 @@ std::unique_ptr<RealWorld> MakeWorld(uint32_t node, bool listens, int loops) {
 
 Task<absl::StatusOr<std::string>> Echo(NodeId, std::string request) { co_return request; }
 
-// Two nodes of ours, and raw gRPC, in one process.
+// Two Isochron nodes and a raw gRPC pair in one process.
 class Nodes {
  public:
   Nodes() : server_(MakeWorld(2, true, 1)), client_(MakeWorld(1, false, 1)) {
@@ -138,7 +138,7 @@ void BenchNetwork(Report* report) {
   const auto shared_calls = [&] {
     return kManyShared / Seconds([&] { nodes.CallOurs(kManyShared, 64, Lane::kShared); });
   };
-  // What nodes ask each other all the time goes on the shared lane.
+  // Frequent calls between nodes use the shared lane.
   report->Compare({"call, one outstanding", "raw gRPC callback", "us",
                    [&] { return call(Lane::kShared); }, raw_call, Report::Target::kAtMost, 1.25,
                    31});
@@ -171,8 +171,7 @@ Task<void> SpawnMany(int count) {
   co_await scope.Join();
 }
 
-// What an await cannot do without: memory for a frame, and a call that the compiler cannot see
-// through.
+// The baseline for an await: allocating a frame, and a call that the compiler cannot inline.
 __attribute__((noinline)) int CallThroughPointer(int value) { return value; }
 void AllocateAndCall(int count) {
   int (*volatile call)(int) = CallThroughPointer;
@@ -200,7 +199,7 @@ void BenchTasks(Report* report) {
       Report::Target::kAtMost, 300);
 }
 
-// A message to and fro between two loops, by Post.
+// Passes a message back and forth between two loops with Post().
 class PostPingPong {
  public:
   PostPingPong() : world_(MakeWorld(1, false, 2)) {}
@@ -224,7 +223,7 @@ class PostPingPong {
   const std::unique_ptr<RealWorld> world_;
 };
 
-// The same between two threads, by mutex and condition variable.
+// The baseline for Post(): ping-pong between two threads with a mutex and a condition variable.
 double CondvarMicroseconds(int round_trips) {
   std::mutex mutex;
   std::condition_variable changed;

@@ -1,4 +1,5 @@
-// How long the shard master thinks about a large cluster, and what it costs a shard to count its requests.
+// Measures the shard master's decision time for a large cluster, and the cost of counting a shard's
+// requests.
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -20,7 +21,8 @@ constexpr uint32_t kNodes = 1000;
 constexpr uint64_t kShards = 100'000;
 constexpr int kRequests = 1'000'000;
 
-// Three replicas of each shard on nodes that are drawn from the first `used`, with a load that is drawn, too.
+// Builds a cluster in which each shard has a random load and three replicas on random nodes among
+// the first `used`.
 Picture Draw(uint32_t used) {
   runtime::Random random(1);
   Picture picture;
@@ -58,7 +60,7 @@ double NanosecondsToCount() {
   const std::string key = "a key that is as long as keys are";
   const double seconds = bench::Seconds([&] {
     for (int i = 0; i < kRequests; ++i) {
-      // As if there were 100,000 a second.
+      // Simulate 100,000 requests per second.
       if (i % 100'000 == 0) meter.Look(now = now + std::chrono::seconds(1));
       meter.Count(key);
       asm volatile("" : : "r"(&meter) : "memory");

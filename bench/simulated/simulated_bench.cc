@@ -1,4 +1,4 @@
-// How many events a second one core simulates.
+// Measures how many events per second the simulator runs on one core.
 #include <memory>
 #include <queue>
 #include <string>
@@ -42,7 +42,7 @@ UniverseOptions Endless() {
   return options;
 }
 
-// A turn of the loop, on ten executors: the trivial event.
+// Measures the cheapest event, an empty turn of a loop, with ten yielding tasks.
 double Turns() {
   Universe universe(kSeed, Endless());
   for (uint32_t id = 1; id <= 10; ++id) {
@@ -52,7 +52,7 @@ double Turns() {
   return EventsPerSecond(&universe);
 }
 
-// A timer that fires and the turn that it makes, alternately.
+// Measures sleeps. Each is two events: a timer firing, and the loop turn that follows.
 double Sleeps() {
   Universe universe(kSeed, Endless());
   for (int i = 0; i < 10; ++i) universe.Spawn(SleepForEver(Duration(1000 + i)));
@@ -64,7 +64,7 @@ struct Repost {
   void operator()() const { executor->Post(Repost{executor}); }
 };
 
-// Work posted from one loop to itself, on three nodes.
+// Measures callbacks that a loop posts to itself, on three nodes.
 double Posts() {
   Universe universe(kSeed, Endless());
   for (uint32_t id = 1; id <= 3; ++id) {
@@ -103,7 +103,7 @@ double Messages() {
   return EventsPerSecond(&universe);
 }
 
-// What the simplest simulator would do: take the next number from a heap and put another one in.
+// The baseline is a minimal event queue: pop a number from a heap and push another.
 double HeapSteps() {
   std::priority_queue<uint64_t> heap;
   for (uint64_t i = 0; i < 10; ++i) heap.push(i * i);

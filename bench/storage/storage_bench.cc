@@ -1,4 +1,4 @@
-// What the store costs, each figure beside LevelDB alone in the same run.
+// Measures the store against plain LevelDB in the same run.
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
@@ -38,7 +38,7 @@ constexpr size_t kSnapshotRow = 1000;
 
 std::string KeyOf(int number) { return absl::StrFormat("row%010d", number); }
 
-// A folder that goes with it.
+// A temporary directory that the destructor deletes.
 class Folder {
  public:
   Folder() {
@@ -55,7 +55,7 @@ class Folder {
   std::string path_;
 };
 
-// LevelDB as the store sets it up, without the store.
+// Opens plain LevelDB with the store's options.
 std::unique_ptr<leveldb::DB> OpenPlain(RealWorld* world, const std::string& path) {
   leveldb::Options options;
   options.env = &world->files();
@@ -165,7 +165,7 @@ absl::Status MeasureScan(Store* store, leveldb::DB* plain, Report* report) {
       }
     });
     RETURN_IF_ERROR(failed);
-    // The store passes every version, about seven to a row.
+    // The store's scan steps over every version, about seven per row.
     report->Record({.figure = order == storage::ScanOrder::kForward ? "rows scanned, newest version"
                                                                     : "rows scanned, in reverse",
                     .unit = "rows/s",
@@ -193,7 +193,7 @@ Task<absl::Status> FillForSnapshot(Store* store) {
   co_return absl::OkStatus();
 }
 
-// Reads and installs in turns, as a peer that is asked for chunk after chunk.
+// Copies a range snapshot by alternately reading and installing chunks, as two replicas would.
 Task<absl::Status> CopySnapshot(RealWorld* world, Store* from, Store* to) {
   CO_ASSIGN_OR_RETURN(storage::View view, from->NewView(kGroup));
   CO_ASSIGN_OR_RETURN(storage::SnapshotReader reader,

@@ -1,4 +1,4 @@
-// What TrueTime costs, each figure beside something measured in the same run.
+// Measures TrueTime's operations against baselines from the same run.
 #include <time.h>
 
 #include <algorithm>
@@ -47,14 +47,14 @@ int64_t ReadClock(clockid_t clock) {
   return now.tv_sec * 1'000'000'000 + now.tv_nsec;
 }
 
-// Keeps a value that nobody uses.
+// Prevents the compiler from optimizing away an unused value.
 template <typename T>
 void Keep(const T& value) {
   asm volatile("" : : "r,m"(value) : "memory");
 }
 
-// Nanoseconds of one call of each, measured in turns. Of many short rounds the quick ones count:
-// those that nothing else on the machine got between.
+// Returns the nanoseconds per call of both functions, measured alternately in many short rounds.
+// Uses the fast rounds, which other activity on the machine did not disturb.
 template <typename First, typename Second>
 std::pair<double, double> TimesOf(RealWorld* world, First first, Second second) {
   const auto round = [world](auto& call) {
@@ -121,7 +121,7 @@ Task<void> MeasureNow(RealWorld* world, Report* report) {
   }
 }
 
-// By how much a plain thread oversleeps, which is what the machine allows.
+// Returns how late a plain thread wakes from a sleep: the baseline for this machine.
 Duration PlainOversleep(Duration length) {
   std::vector<Duration> samples;
   for (int i = 0; i < kWaits / 2; ++i) {
@@ -142,7 +142,7 @@ Task<void> MeasureCommitWait(RealWorld* world, Report* report) {
     for (int i = 0; i < kWaits; ++i) {
       const Timestamp commit = truetime.Now().latest;
       (co_await truetime.WaitUntilAfter(commit)).IgnoreError();
-      // The first moment was when earliest had just passed the commit.
+      // The wait could have ended when `earliest` was 1 ns past the commit timestamp.
       oversleeps.push_back(truetime.Now().earliest - commit - 1ns);
     }
     report->Record(
@@ -176,7 +176,7 @@ Task<absl::Status> MeasureReadings(RealWorld* world, std::string address, Report
     exchanges.push_back(middle - begin);
     readings.push_back(world->clocks().Raw() - middle);
   }
-  // A reading asks three questions: tracking, how many sources, and the selected one.
+  // A reading takes three requests: tracking, the number of sources, and the selected source.
   report->Record({.figure = "a reading from chronyd",
                   .unit = "us",
                   .value = Microseconds(Median(readings)),

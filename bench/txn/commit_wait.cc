@@ -1,4 +1,4 @@
-// RunCommitWaitBench: what commit-wait costs as the clocks' uncertainty grows, beside the model of
+// RunCommitWaitBench: measures commit latency as epsilon grows, and compares it with the model in
 // docs/transactions.md.
 #include <algorithm>
 #include <cmath>
@@ -21,18 +21,18 @@ namespace {
 
 using runtime::Duration;
 
-// Shard 1 is led by the node that asks, shard 2 by another one.
+// The gateway's node leads shard 1, and another node leads shard 2.
 constexpr int kTwoShards = 2;
-// How far the model may be off: the larger of both.
+// The model's tolerance is the larger of this fraction and this absolute time.
 constexpr double kShare = 0.05;
 constexpr double kMicroseconds = 150;
-// Processors that had nothing to do for so long are asleep, as during a commit wait.
+// The idle time after which processors are asleep, as they are during a commit wait.
 constexpr Duration kAsleep = std::chrono::milliseconds(2);
 
 // Medians, in microseconds.
 struct Medians {
   double replication = 0;
-  double prepares = 0;  // Of two groups, side by side.
+  double prepares = 0;  // The time for two groups to prepare in parallel.
   double one_group = 0;
   double two_groups = 0;
   double strong_read = 0;
@@ -47,7 +47,7 @@ struct Line {
 
 using Workload = runtime::Task<absl::Status> (*)(Node* node, OneByOne how);
 
-// `pause`: before each transaction.
+// Measures each workload `count` times, sleeping for `pause` before each transaction.
 absl::StatusOr<Medians> MeasureOnce(Node* node, int count, Duration pause = {}) {
   const auto median = [&](Workload workload) -> absl::StatusOr<double> {
     Latencies latencies;
@@ -65,8 +65,8 @@ absl::StatusOr<Medians> MeasureOnce(Node* node, int count, Duration pause = {}) 
   return medians;
 }
 
-// What a commit takes when it has to wait until its timestamp, `wait` after it was taken, has
-// passed: all but its replication, and the longer of the two.
+// Predicts the latency of a commit with a commit wait of `wait`. The wait overlaps replication, so
+// only the longer of the two counts.
 double Model(double without_wait, double replication, double wait) {
   return without_wait - replication + std::max(wait, replication);
 }
@@ -108,7 +108,7 @@ absl::StatusOr<std::vector<Line>> Measure(const cli::CommitWaitBenchFlags& flags
   ASSIGN_OR_RETURN(const std::unique_ptr<Cluster> cluster, StartShards(folder.path(), kTwoShards));
   Node* const node = &cluster->node(0);
   SetEpsilon(cluster.get(), Duration(0));
-  RETURN_IF_ERROR(MeasureOnce(node, flags.commits).status());  // Warm.
+  RETURN_IF_ERROR(MeasureOnce(node, flags.commits).status());  // Warm up.
   ASSIGN_OR_RETURN(const Medians awake, MeasureOnce(node, flags.commits));
   ASSIGN_OR_RETURN(const Medians asleep, MeasureOnce(node, flags.commits, kAsleep));
   std::vector<Line> lines;

@@ -36,7 +36,7 @@ uint32_t LeaderOf(int shard) { return static_cast<uint32_t>((shard - 1) % Cluste
 
 Task<void> Prefer(Node* node, int shards) {
   for (int shard = 1; shard <= shards; ++shard) {
-    // The members of a founding configuration are numbered like its nodes.
+    // In a group's initial configuration, replica ids equal node ids.
     FindGroup(node, GroupId(static_cast<uint64_t>(shard)))
         ->SetPreferredLeader(paxos::ReplicaId(LeaderOf(shard)));
   }

@@ -1,4 +1,5 @@
-// ShardTenant: the shards of a benchmark's node, and its gateway; and the cluster that they make.
+// ShardTenant: runs shards and a gateway on a benchmark node. StartShards() builds a cluster of
+// them.
 #ifndef BENCH_TXN_SHARD_TENANT_H_
 #define BENCH_TXN_SHARD_TENANT_H_
 
@@ -33,15 +34,15 @@ class ShardTenant final : public Tenant {
   txn::Gateway gateway_;
 };
 
-// The so-many-th key of a shard.
+// Returns the key with index `number` in a shard.
 txn::Key KeyIn(int shard, uint64_t number);
 
-// Three nodes with `shards` shards; shard s is led by node (s - 1) % 3 + 1.
+// Starts three nodes with `shards` shards. Shard s is led by node (s - 1) % 3 + 1.
 absl::StatusOr<std::unique_ptr<Cluster>> StartShards(const std::string& directory, int shards);
 inline txn::Gateway& GatewayOf(Node* node) {
   return static_cast<ShardTenant*>(node->tenant())->gateway();
 }
-// Widens the clocks of all nodes, and waits until that has taken effect.
+// Sets the clock uncertainty of all nodes, and waits until it has taken effect.
 void SetEpsilon(Cluster* cluster, runtime::Duration epsilon);
 
 }  // namespace bench

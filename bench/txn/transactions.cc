@@ -1,4 +1,4 @@
-// RunTransactionsBench: what transactions cost beside what they are made of.
+// RunTransactionsBench: measures transactions against the operations that they are built on.
 #include <algorithm>
 #include <cstdio>
 #include <limits>
@@ -49,7 +49,7 @@ class TransactionsBench {
     return std::numeric_limits<double>::quiet_NaN();
   }
   absl::StatusOr<double> MedianOf(Workload workload);
-  // By clients of all nodes.
+  // Returns the throughput of `run`, with clients on all nodes.
   absl::StatusOr<double> PerSecond(Everywhere run);
   absl::StatusOr<double> ProposalsPerSecond();
   absl::StatusOr<double> ReadMicroseconds();

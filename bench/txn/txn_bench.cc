@@ -1,4 +1,4 @@
-// What the lock table costs, each figure beside something measured in the same run.
+// Measures the lock table against baselines from the same run.
 #include <cstdlib>
 #include <map>
 #include <string>
@@ -22,11 +22,11 @@ using txn::RequestId;
 using txn::TransactionId;
 
 constexpr int kRounds = 20'000;
-constexpr int kOthers = 1000;  // Locks of others that are there all the time.
+constexpr int kOthers = 1000;  // Locks that other transactions hold throughout.
 constexpr int kBatch = 10;
 constexpr runtime::MonotonicTime kNow{1};
 
-// As a row's key is: longer than what a string holds in place.
+// Like a real row key, this is too long for the small-string optimization.
 std::string KeyOf(int number) { return absl::StrFormat("accounts/row/%010d", number); }
 
 TransactionId IdOf(uint64_t sequence) {
@@ -38,7 +38,7 @@ void Demand(bool condition) {
   if (!condition) std::abort();
 }
 
-// A table in which others hold locks, and the transactions that come to it one after another.
+// A lock table preloaded with other transactions' locks, on which transactions run one at a time.
 class Floor {
  public:
   explicit Floor(LockMode others) {
@@ -57,7 +57,7 @@ class Floor {
   void End() { table_.Release(id_, kNow); }
 
   const TransactionId& id() const { return id_; }
-  // Where nobody has a lock.
+  // Returns a key that is not locked.
   const std::string& FreeKey(int number) const {
     return free_[static_cast<size_t>(number % kOthers)];
   }
@@ -72,7 +72,7 @@ class Floor {
   uint64_t requests_ = 0;
 };
 
-// Nanoseconds of each.
+// Runs `work`, which does `count` operations, and returns the nanoseconds per operation.
 double Each(int count, const std::function<void()>& work) {
   return bench::Seconds(work) * 1e9 / count;
 }
@@ -88,7 +88,7 @@ double PointLocks(Floor* floor) {
   });
 }
 
-// The least that an ordered table of locks has to do: an entry of its own, put in and taken out.
+// The baseline for a lock: inserting and erasing one entry of an ordered map.
 double MapEntries(std::map<std::string, std::vector<TransactionId>>* map, const Floor& floor) {
   return Each(kRounds, [&] {
     for (int i = 0; i < kRounds; ++i) {
@@ -126,7 +126,7 @@ double RangeLocks(Floor* floor) {
   });
 }
 
-// A thousand wait for one key, and get it one after another.
+// A thousand transactions wait for one key and acquire it in turn.
 double HotKey() {
   Floor floor(LockMode::kShared);
   std::vector<TransactionId> line;

@@ -38,14 +38,14 @@ Key DrawKey(Node* node, int shard, uint64_t keys) {
                           node->world().random().Uniform(0, static_cast<int64_t>(keys) - 1)));
 }
 
-// Two that differ.
+// Returns two different random shards.
 std::pair<int, int> DrawShards(Node* node, int shards) {
   const auto from = static_cast<int>(node->world().random().Uniform(1, shards));
   const auto to = static_cast<int>(node->world().random().Uniform(1, shards - 1));
   return {from, to >= from ? to + 1 : to};
 }
 
-// Takes from one row and gives to the other.
+// Moves 1 from one row's balance to the other's.
 Task<absl::Status> Transfer(txn::Transaction* transaction, Key from, Key to) {
   std::vector<Key> keys;
   keys.push_back(from);
@@ -140,7 +140,8 @@ Task<absl::Status> RunClient(Node* node, const ManyClients* how, Body body, Many
   co_return absl::OkStatus();
 }
 
-// A proposal of 200 bytes, as `isochron bench paxos` makes them, by whom there is nothing to wait for. The shard's leader calls it.
+// Proposes a 200-byte filler entry, the size that `isochron bench paxos` uses, without a commit
+// wait. Call it on the shard's leader.
 Task<absl::Status> ProposeFiller(Node* node, int shard, uint64_t number) {
   const std::shared_ptr<paxos::Group> group =
       FindGroup(node, storage::GroupId(static_cast<uint64_t>(shard)));
@@ -162,7 +163,7 @@ Task<absl::Status> RunProposer(Node* node, const ManyClients* how, ManyResult* r
   co_return absl::OkStatus();
 }
 
-// An entry in each of two shards' logs.
+// Replicates one entry in each of two shards, in parallel.
 Task<absl::Status> LogInBoth(Cluster* cluster, std::pair<int, int> shards, uint64_t number) {
   std::vector<Task<absl::Status>> entries;
   for (const int shard : {shards.first, shards.second}) {
@@ -180,7 +181,8 @@ Task<void> LogOutcome(Cluster* cluster, std::pair<int, int> shards, uint64_t num
   (co_await LogInBoth(cluster, shards, number)).IgnoreError();
 }
 
-// The entries of a transfer's prepares, and then, if they are wanted, those of its outcome, which nobody waits for.
+// Repeatedly replicates a transfer's prepare entries. If `with_outcome`, also replicates its
+// outcome entries in the background.
 Task<absl::Status> RunLogger(Cluster* cluster, Node* node, const ManyClients* how,
                              ManyResult* result, bool with_outcome) {
   runtime::TaskScope outcomes(runtime::Executor::Current());
@@ -206,7 +208,7 @@ Task<absl::Status> HotKeyBody(Node*, txn::Transaction* transaction, const ManyCl
   return Increment(transaction, KeyIn(1, 0));
 }
 
-// Runs as many of the tasks that `client` makes as there are clients.
+// Runs `how.clients` tasks concurrently, each created by `client`.
 template <typename Client>
 Task<absl::StatusOr<ManyResult>> RunMany(ManyClients how, Client client) {
   ManyResult result;
@@ -226,7 +228,7 @@ Task<absl::StatusOr<ManyResult>> RunMany(Node* node, ManyClients how, Body body)
   });
 }
 
-// On all nodes, each with its part of the clients.
+// Runs `run` on every node, dividing the clients among the nodes.
 template <typename Run>
 Task<absl::StatusOr<ManyResult>> RunEverywhere(Cluster* cluster, ManyClients how, Run run) {
   std::vector<Task<absl::StatusOr<ManyResult>>> parts;
@@ -279,7 +281,7 @@ Task<absl::Status> PrepareInBothShards(Node* node, OneByOne how) {
     runtime::Duration length{};
     for (const txn::TimelineStep& step : transaction->timeline()->steps()) {
       if (step.kind == Kind::kReplication || step.kind == Kind::kPrepare) length += step.length;
-      // With clocks that are right, this is how much later the last timestamp was taken than the first.
+      // With exact clocks, the commit wait equals the time between the first and last timestamps.
       if (step.kind == Kind::kWholeCommitWait) length -= step.length;
     }
     how.latencies->Add(std::chrono::duration<double, std::micro>(length).count());

@@ -1,4 +1,4 @@
-// What the benchmarks of transactions do over and over, on the loop of a node.
+// The workloads of the transaction benchmarks. They run on a node's loop.
 #ifndef BENCH_TXN_WORKLOADS_H_
 #define BENCH_TXN_WORKLOADS_H_
 
@@ -16,14 +16,14 @@ namespace bench {
 
 class Cluster;
 
-// One client: each its next one as soon as the last has ended. How long each took goes to
-// `latencies`, which outlives the task.
+// Options for one client that runs operations sequentially. Each latency is added to `latencies`,
+// which must outlive the task.
 struct OneByOne {
   int count = 200;
-  // What is written and read is one of so many keys.
+  // The number of distinct keys to read and write.
   uint64_t keys = 1000;
   Latencies* latencies = nullptr;
-  // Between two of them nothing happens for so long. It is not counted.
+  // The idle time between operations. It is not part of the latency.
   runtime::Duration pause = {};
 };
 
@@ -35,13 +35,13 @@ runtime::Task<absl::Status> TransferBetweenShards(Node* node, OneByOne how);
 runtime::Task<absl::Status> ReadNewest(Node* node, OneByOne how);
 // Reads a row of shard 2, which another node leads, as it was a second ago.
 runtime::Task<absl::Status> ReadStale(Node* node, OneByOne how);
-// The same transfers, with clocks that are right. What is noted is how long it takes from when the last
-// timestamp was taken until both shards have prepared and the coordinator knows.
+// Runs the transfers of TransferBetweenShards(), assuming exact clocks. Records the time from
+// taking the last timestamp until the coordinator knows that both shards have prepared.
 runtime::Task<absl::Status> PrepareInBothShards(Node* node, OneByOne how);
-// An entry of shard 1's log that nobody waits for a commit of.
+// Replicates one entry in shard 1's log, without a commit wait.
 runtime::Task<absl::Status> Replicate(Node* node, OneByOne how);
 
-// Many clients.
+// Options for workloads with concurrent clients.
 struct ManyClients {
   int clients = 64;
   int shards = 6;
@@ -59,15 +59,15 @@ struct ManyResult {
   double per_second() const { return static_cast<double>(committed) / seconds; }
 };
 
-// Transfers between rows of different shards, by clients of all nodes. Neither latencies nor attempts are kept.
+// Runs transfers between shards, with clients on all nodes. Records neither latencies nor attempts.
 runtime::Task<absl::StatusOr<ManyResult>> RunTransfers(Cluster* cluster, ManyClients how);
-// Only what those write in the shards' logs, four entries each: nobody locks or reads, or asks a shard over the network.
+// Replicates only the four log entries of each transfer, without locks, reads or calls to shards.
 runtime::Task<absl::StatusOr<ManyResult>> RunEntriesOfTransfers(Cluster* cluster, ManyClients how);
-// The first two of these entries: those that a client waits for.
+// Replicates only the two prepare entries of each transfer, which a client waits for.
 runtime::Task<absl::StatusOr<ManyResult>> RunPreparesOfTransfers(Cluster* cluster, ManyClients how);
-// Writes in shard 1's log of what a transfer writes, without any transaction.
+// Proposes entries of a transfer's size to shard 1's log, without any transaction.
 runtime::Task<absl::StatusOr<ManyResult>> RunProposals(Node* node, ManyClients how);
-// Increments of one row of shard 1.
+// All clients increment the same row of shard 1.
 runtime::Task<absl::StatusOr<ManyResult>> RunHotKey(Node* node, ManyClients how);
 
 }  // namespace bench
