@@ -19,7 +19,7 @@ using runtime::Task;
 namespace {
 
 constexpr char kReservedName[] = "42939";  // SQLSTATE
-constexpr uint32_t kFirstOid = 16384;      // PostgreSQL's: what is below is the system's.
+constexpr uint32_t kFirstOid = 16384;      // As in PostgreSQL, lower OIDs are reserved.
 
 storage::Key KeyOf(absl::string_view name) {
   storage::Key key = SystemPrefix(SystemRows::kRoles);
@@ -50,10 +50,10 @@ absl::Status CheckName(const std::string& name) {
   return SqlError(kReservedName, absl::StrCat("role name \"", name, "\" is reserved"));
 }
 
-// What CREATE ROLE begins with.
+// Returns a role with default attributes and an unused OID, for CREATE ROLE.
 Task<absl::StatusOr<Role>> NewRole(RowAccess* rows, std::string name) {
   CO_RETURN_IF_ERROR(CheckName(name));
-  // With all of them locked, nobody else takes the same number.
+  // Locking all roles prevents another transaction from choosing the same OID.
   CO_ASSIGN_OR_RETURN(const std::vector<Role> roles, co_await ReadRoles(rows, RowLock::kExclusive));
   Role role{.name = std::move(name), .oid = kFirstOid};
   for (const Role& other : roles) {

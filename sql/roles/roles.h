@@ -1,8 +1,8 @@
-// Roles: who there is. A role is a row of the system's like any other, so CREATE ROLE is a part of the
-// transaction it stands in, and in force with its commit.
+// Roles: the database's user accounts. A role is an ordinary system row, so CREATE ROLE is
+// transactional and takes effect at commit.
 //
-// Each may do everything: there are no privileges yet. Attributes that would take something from a role are
-// refused.
+// There are no privileges: every role may do everything. Attributes that would restrict a role's
+// privileges are rejected.
 #ifndef SQL_ROLES_ROLES_H_
 #define SQL_ROLES_ROLES_H_
 
@@ -23,25 +23,27 @@ struct Role {
   std::string name;
   uint32_t oid = 0;
   bool can_login = false;
-  // Of its password, in the form of ParseScramVerifier(); empty: it has none.
+  // The password's verifier, in the format of ParseScramVerifier(). Empty if there is no password.
   std::string verifier = {};
 };
 
-// None: there is no such role.
+// Returns nullopt if there is no such role.
 runtime::Task<absl::StatusOr<std::optional<Role>>> FindRole(RowAccess* rows, std::string name,
                                                             RowLock lock);
-// Ascending by name.
+// Returns all roles, sorted by name.
 runtime::Task<absl::StatusOr<std::vector<Role>>> ReadRoles(RowAccess* rows, RowLock lock);
 
-// What a password that was written in a statement is kept as: of an empty one, nothing; a verifier stays as it
-// is. 0A000: it is one of MD5. Takes milliseconds, on purpose. `salt`: see MakeScramVerifier().
+// Returns the verifier to store for a statement's password. An empty password gives "", and a SCRAM
+// verifier is kept unchanged. Fails with 0A000 for an MD5 hash. Hashing deliberately takes
+// milliseconds. For `salt`, see MakeScramVerifier().
 absl::StatusOr<std::string> VerifierOf(const std::string& password, std::string salt);
 
-// Carries it out. `verifier`: of the password, if the statement has one. The arguments outlive the call.
-// 42710, 42704: it is there already, or not at all. 42939: the name is the system's.
+// Executes CREATE ROLE or ALTER ROLE. `verifier` is used if the statement sets a password. The
+// arguments must outlive the call. Fails with 42710 if the role already exists, 42704 if it does
+// not exist, and 42939 if the name is reserved.
 runtime::Task<absl::Status> ChangeRole(RowAccess* rows, const syntax::ChangeRole* change,
                                        const std::string* verifier);
-// False: there is none.
+// Returns false if there is no such role.
 runtime::Task<absl::StatusOr<bool>> DropRole(RowAccess* rows, std::string name);
 
 }  // namespace sql

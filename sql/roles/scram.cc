@@ -35,12 +35,13 @@ std::string Xor(std::string a, absl::string_view b) {
   return a;
 }
 
-// Takes as long whether they differ at the beginning or at the end.
+// Compares in constant time, so that timing does not reveal where the strings differ.
 bool Same(absl::string_view a, absl::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-// Takes "<name>=<value>" from the front of a message, up to its next comma. Empty: it is not there.
+// Consumes "<name>=<value>" and its comma from the front of `message`. Returns the value, or "" if
+// the attribute is missing.
 absl::string_view TakeAttribute(char name, absl::string_view* message) {
   const absl::string_view attribute = message->substr(0, message->find(','));
   if (attribute.size() < 3 || attribute[0] != name || attribute[1] != '=') return {};
@@ -143,7 +144,7 @@ absl::StatusOr<std::string> ScramExchange::First(absl::string_view message,
   absl::string_view bare = message;
   RETURN_IF_ERROR(TakeHeader(mechanism, &bare));
   absl::string_view rest = bare;
-  // The user's name is that of the startup packet, so this one may be empty.
+  // The user name comes from the startup packet, so this attribute may be empty.
   if (!absl::StartsWith(rest, "n=")) return Malformed("The user name is missing.");
   rest.remove_prefix(std::min(rest.find(','), rest.size() - 1) + 1);
   const absl::string_view client_nonce = TakeAttribute('r', &rest);

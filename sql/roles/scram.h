@@ -1,7 +1,7 @@
-// SCRAM-SHA-256 (RFC 5802, RFC 7677), the server's side: a client proves that it knows a password, and the
-// server that it knows its verifier, and neither tells the other.
+// The server side of SCRAM-SHA-256 (RFC 5802, RFC 7677). The client proves that it knows the
+// password, and the server that it knows the verifier. Neither secret is sent.
 //
-// What is kept is a verifier, in PostgreSQL's own form, so one can be taken from pg_authid:
+// The server stores a verifier in PostgreSQL's format, so verifiers can be copied from pg_authid:
 //   SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>     (all but the number in base64)
 #ifndef SQL_ROLES_SCRAM_H_
 #define SQL_ROLES_SCRAM_H_
@@ -24,7 +24,7 @@ struct ScramVerifier {
   std::string server_key;
 };
 
-// INVALID_ARGUMENT: not a verifier.
+// Returns INVALID_ARGUMENT if `text` is not a verifier.
 absl::StatusOr<ScramVerifier> ParseScramVerifier(absl::string_view text);
 std::string FormatScramVerifier(const ScramVerifier& verifier);
 // Takes milliseconds, on purpose. `salt`: 16 unique bytes. The password is normalized by SASLprep.
@@ -34,7 +34,7 @@ ScramVerifier MakeScramVerifier(absl::string_view password, std::string salt,
 std::string Sha256(absl::string_view text);
 std::string HmacSha256(absl::string_view key, absl::string_view text);
 
-// One authentication: First(), then Final(). Errors are SQL's, fit for the client.
+// One authentication: call First(), then Final(). Errors are SQL errors to send to the client.
 class ScramExchange {
  public:
   // `nonce`: printable, without a comma, and never used before.
@@ -46,7 +46,7 @@ class ScramExchange {
                                     absl::string_view mechanism = kScramMechanism);
 
   struct Verdict {
-    bool proven = false;  // Or else it is the wrong password.
+    bool proven = false;  // False if the password is wrong.
     std::string answer = {};
   };
   absl::StatusOr<Verdict> Final(absl::string_view message);
@@ -57,9 +57,9 @@ class ScramExchange {
 
   const ScramVerifier verifier_;
   const std::string end_point_;
-  std::string nonce_;  // The client's, then ours.
+  std::string nonce_;  // After First(), the client's nonce followed by the server's.
   std::string channel_binding_;
-  std::string first_messages_;  // What both have to sign.
+  std::string first_messages_;  // The first message of each side. Both signatures cover them.
 };
 
 }  // namespace sql
