@@ -6,6 +6,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
+#include "sql/expression/value_budget.h"
 
 namespace sql {
 
@@ -22,9 +23,11 @@ RowOrder::RowOrder(const std::vector<SortKey>* keys, size_t width, const Executi
 
 absl::Status RowOrder::AddKeys(Row* row) const {
   if (computed_.empty()) return absl::OkStatus();
+  ValueBudget budget;
   row->reserve(width_ + computed_.size());
   for (const Expression* const expression : computed_) {
     ASSIGN_OR_RETURN(Datum value, Evaluate(*expression, On(&context_, row)));
+    if (!budget.Add(value)) return ValueBudget::Exceeded();
     row->push_back(std::move(value));
   }
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sql/expression/function.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/expression/value_budget.h"
 #include "sql/types/calendar.h"
 #include "sql/types/error.h"
@@ -108,6 +109,11 @@ class Evaluator {
 
   const Datum* RunCall(const Call& call, Datum* place) {
     if (call.function->comparison != Comparison::kNone) return Put(place, DecideNode(call));
+    if (call.function == &kWithOperands) return RunWithOperands(call, place);
+    if (call.function == &kSharedOperand) {
+      const auto index = static_cast<size_t>(As<Constant>(call.arguments[0])->value.integer());
+      return Put(place, *ValueAt(operands_, index));
+    }
     const size_t count = call.arguments.size();
     std::array<const Datum*, 3> few;
     if (count > few.size()) {
@@ -125,6 +131,19 @@ class Evaluator {
       return RunCall(call, place, std::array<Datum, 2>(), std::array<const Datum*, 2>());
     }
     return RunCall(call, place, std::array<Datum, 3>(), std::array<const Datum*, 3>());
+  }
+
+  const Datum* RunWithOperands(const Call& call, Datum* place) {
+    Row operands(call.arguments.size() - 1);
+    for (size_t i = 0; i < operands.size(); ++i) {
+      const Datum* const value = Run(*call.arguments[i], &operands[i]);
+      if (value == nullptr) return nullptr;
+      if (value != &operands[i]) operands[i] = *value;
+    }
+    const Row* const outer = std::exchange(operands_, &operands);
+    const Datum* const result = Run(*call.arguments.back(), place);
+    operands_ = outer;
+    return result;
   }
 
   template <typename Places, typename Values>
@@ -310,7 +329,8 @@ class Evaluator {
   }
 
   const Evaluation& in_;
-  ValueBudget held_;  // Results that wait for the rest of their expression.
+  ValueBudget held_;               // Results that wait for the rest of their expression.
+  const Row* operands_ = nullptr;  // Of the innermost with_operands().
   absl::Status error_;
 };
 

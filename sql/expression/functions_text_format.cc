@@ -13,7 +13,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/identifier.h"
@@ -22,6 +21,7 @@
 #include "sql/expression/wrap.h"
 #include "sql/types/bytes_text.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/number_text.h"
 #include "sql/types/utf8.h"
 #include "sql/types/value_limit.h"
@@ -250,9 +250,9 @@ absl::StatusOr<std::string> Decode(const std::string& text, const std::string& e
 std::string Digest(const EVP_MD* method, absl::string_view bytes) {
   std::string digest(EVP_MAX_MD_SIZE, '\0');
   unsigned size = 0;
-  CHECK(EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()),
-                   &size, method, nullptr) == 1)
-      << "OpenSSL refuses to compute a digest";
+  if (EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()), &size,
+                 method, nullptr) != 1)
+    BrokenInvariant("OpenSSL refuses to compute a digest");
   digest.resize(size);
   return digest;
 }

@@ -45,31 +45,25 @@ absl::Status NotAllowed(const char* what, const char* where, int position) {
                   position);
 }
 
-bool SameCall(const AggregateCallPlan& a, const AggregateCallPlan& b) {
-  const auto same = [](const ExpressionPtr& x, const ExpressionPtr& y) {
-    return x == y || (x != nullptr && y != nullptr && Alike(*x, *y));
-  };
-  return a.aggregate == b.aggregate && a.distinct == b.distinct && same(a.filter, b.filter) &&
-         std::equal(a.arguments.begin(), a.arguments.end(), b.arguments.begin(), b.arguments.end(),
-                    same) &&
-         std::equal(a.order.begin(), a.order.end(), b.order.begin(), b.order.end(),
-                    [&](const SortKey& x, const SortKey& y) {
-                      return x.order == y.order && same(x.expression, y.expression);
-                    });
+bool Same(const ExpressionPtr& a, const ExpressionPtr& b) {
+  return a == b || (a != nullptr && b != nullptr && Alike(*a, *b));
+}
+bool Same(const SortKey& a, const SortKey& b) {
+  return a.order == b.order && Same(a.expression, b.expression);
+}
+template <typename T>
+bool Same(const std::vector<T>& a, const std::vector<T>& b) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
+                    [](const T& x, const T& y) { return Same(x, y); });
 }
 
-// Refuses what only the call of an aggregate may have.
-absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position) {
-  if (!node.star && !node.distinct && node.order_by.empty() && node.filter == nullptr)
-    return absl::OkStatus();
-  const char* const what = node.star       ? "(*)"
-                           : node.distinct ? "DISTINCT"
-                           : node.filter   ? "FILTER"
-                                           : "ORDER BY";
-  return SqlError(
-      sqlstate::kWrongObjectType,
-      absl::StrCat(what, " specified, but ", node.name.back(), " is not an aggregate function"),
-      position);
+bool SameCall(const AggregateCallPlan& a, const AggregateCallPlan& b) {
+  return a.aggregate == b.aggregate && a.distinct == b.distinct && Same(a.filter, b.filter) &&
+         Same(a.arguments, b.arguments) && Same(a.order, b.order);
+}
+bool SameCall(const WindowCallPlan& a, const WindowCallPlan& b) {
+  return a.function == b.function && Same(a.arguments, b.arguments) &&
+         Same(a.partition_by, b.partition_by) && Same(a.order_by, b.order_by);
 }
 
 absl::Status NestedAggregate(int position) {
@@ -146,6 +140,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
   Found inside{.share_subqueries = node.distinct};
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
+  if (name == "array_agg" && arguments.size() == 1 && arguments[0]->type.array)
+    return NotSupported("an array of more than one dimension", position);
   if (!node.star && arguments.empty()) {
     return SqlError(
         sqlstate::kWrongObjectType,
@@ -232,6 +228,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
   RETURN_IF_ERROR(binder.BindWindowFunction(node, position, &plan, &type));
   ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
   ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
+  for (const logical::Window::Call& other : found_.windows) {
+    if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
+  }
   const Attribute result = binding_.Add(node.name.back(), type);
   found_.windows.push_back({.result = result, .plan = std::move(plan)});
   return binding_.Ref(result);

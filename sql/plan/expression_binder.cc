@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/plan/type_name.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -24,6 +25,11 @@ bool IsRow(const syntax::Expression& expression) {
   return std::holds_alternative<syntax::RowOf>(expression.node);
 }
 ExpressionPtr Boolean(bool value) { return MakeConstant(kBooleanType, Datum(value)); }
+
+// `operand` in a form that an expression may repeat.
+ExpressionPtr Repeatable(const ExpressionPtr& operand, SharedOperands* shared) {
+  return VolatilityOf(*operand) == Volatility::kVolatile ? shared->Share(operand) : operand;
+}
 
 }  // namespace
 
@@ -265,10 +271,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctF
   if (left.size() != right.size())
     return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
                     position);
+  SharedOperands shared;
   std::vector<ExpressionPtr> same;
   for (size_t i = 0; i < left.size(); ++i) {
-    ASSIGN_OR_RETURN(ExpressionPtr equal,
-                     binding_.resolver().MakeOperator("=", {left[i], right[i]}, position));
+    ASSIGN_OR_RETURN(
+        ExpressionPtr equal,
+        binding_.resolver().MakeOperator(
+            "=", {Repeatable(left[i], &shared), Repeatable(right[i], &shared)}, position));
     // Resolving may have decided the types of literals and parameters.
     const Call* const call = As<Call>(equal);
     const ExpressionPtr a = call != nullptr ? call->arguments[0] : left[i];
@@ -277,14 +286,16 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctF
         kBooleanType,
         CaseExpression{{{IsNull(a), IsNull(b)}, {IsNull(b), Boolean(false)}}, std::move(equal)}));
   }
-  ExpressionPtr all = MakeAnd(std::move(same));
+  ExpressionPtr all = shared.Around(MakeAnd(std::move(same)));
   return node.negated ? std::move(all) : Not(std::move(all));
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& node, int position) {
+  SharedOperands shared;
   ExpressionPtr operand;
   if (node.operand != nullptr) {
     ASSIGN_OR_RETURN(operand, Bind(*node.operand));
+    operand = Repeatable(operand, &shared);
   }
   std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
   for (const syntax::Case::When& when : node.whens) {
@@ -304,9 +315,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
   if (node.otherwise != nullptr) {
     ASSIGN_OR_RETURN(otherwise, Bind(*node.otherwise));
   }
-  return WithoutRowFunctions(
-      binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position), "CASE",
-      position);
+  ASSIGN_OR_RETURN(const ExpressionPtr body,
+                   binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position));
+  return WithoutRowFunctions(shared.Around(body), "CASE", position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& node,
@@ -323,6 +334,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
     case syntax::Special::Kind::kNullIf:
       break;
   }
+  SharedOperands shared;
+  arguments[0] = Repeatable(arguments[0], &shared);
   ASSIGN_OR_RETURN(ExpressionPtr equal, binding_.resolver().MakeOperator("=", arguments, position));
   // What comes out is the value that was compared: nullif(1, 2.5) is a numeric.
   // PostgreSQL compares these types with their wider kin directly, so they stay as they are.
@@ -331,8 +344,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
       id == TypeId::kDate || id == TypeId::kTimestamp || id == TypeId::kReal || id == TypeId::kName;
   ExpressionPtr value = stays ? arguments[0] : As<Call>(equal)->arguments[0];
   const Type type = value->type;
-  return MakeExpression(
-      type, CaseExpression{{{std::move(equal), MakeConstant(type, Datum())}}, std::move(value)});
+  return shared.Around(MakeExpression(
+      type, CaseExpression{{{std::move(equal), MakeConstant(type, Datum())}}, std::move(value)}));
 }
 
 // --- Comparisons ---

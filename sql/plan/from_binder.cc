@@ -216,7 +216,8 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::FunctionTable& node, int
                           {.name = "functions in FROM"}, &found);
   RowFunction function;
   std::vector<ExpressionPtr> row;
-  if (call != nullptr && IsRowFunction(call->name)) {
+  if (call != nullptr && call->over == nullptr && IsRowFunction(call->name)) {
+    RETURN_IF_ERROR(CheckPlainCall(*call, node.call->position));
     std::vector<ExpressionPtr> arguments;
     for (const syntax::ExpressionPtr& argument : call->arguments) {
       ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(*argument));

@@ -51,6 +51,15 @@ const logical::Scan* AsStoredTable(const logical::Relation& relation) {
   return scan != nullptr && scan->table.table->kind == Table::Kind::kStored ? scan : nullptr;
 }
 
+// A volatile condition that names no table, such as random() < 0.1, runs for each joined row.
+bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
+  if (join.inputs.size() == 1 || VolatilityOf(condition) != Volatility::kVolatile) return false;
+  const AttributeSet used = AttributesOf(condition);
+  return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
+    return logical::As<logical::Subquery>(input) == nullptr && input->attributes.HasAnyOf(used);
+  });
+}
+
 bool IsEquality(const ExpressionPtr& condition) {
   const Call* const call = As<Call>(condition);
   return call != nullptr && call->function->comparison == Comparison::kEqual;
@@ -85,6 +94,7 @@ void JoinPlanner::Collect(const logical::Join& join) {
     inputs_.push_back(std::move(input));
   }
   for (const ExpressionPtr& expression : join.conditions) {
+    if (RunsAfterJoin(*expression, join)) continue;
     const AttributeSet wanted = Common(AttributesOf(*expression), all);
     const auto alone = std::find_if(inputs_.begin(), inputs_.end(), [&](const Input& input) {
       return input.right.relation->attributes.HasAll(wanted);
@@ -122,7 +132,10 @@ Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
     Input& next = inputs_[ChooseNext(step.plan->rows)];
     step = Add(std::move(step), &next, wanted.attributes);
   }
-  return step;
+  Conditions last;
+  std::copy_if(join.conditions.begin(), join.conditions.end(), std::back_inserter(last),
+               [&](const ExpressionPtr& condition) { return RunsAfterJoin(*condition, join); });
+  return planner_.Filter(std::move(step), last);
 }
 
 bool JoinPlanner::GivesOrder(const Input& input, const Wanted& wanted) {

@@ -207,6 +207,13 @@ struct NeverNull {
   }
 };
 
+// Such a join cannot become part of a larger one, where the condition would run for other rows.
+bool HasVolatileCondition(const Join& join) {
+  return std::any_of(join.conditions.begin(), join.conditions.end(), [](const auto& condition) {
+    return VolatilityOf(*condition) == Volatility::kVolatile;
+  });
+}
+
 void MoveInto(std::vector<ExpressionPtr>* target, std::vector<ExpressionPtr> source) {
   target->insert(target->end(), std::make_move_iterator(source.begin()),
                  std::make_move_iterator(source.end()));
@@ -237,7 +244,7 @@ RelationPtr Filter(RelationPtr relation, std::vector<ExpressionPtr> conditions) 
 RelationPtr Combine(RelationPtr left, RelationPtr right) {
   Join join;
   for (RelationPtr* side : {&left, &right}) {
-    if (Join* inner = As<Join>(*side); inner != nullptr) {
+    if (Join* inner = As<Join>(*side); inner != nullptr && !HasVolatileCondition(*inner)) {
       for (RelationPtr& input : inner->inputs) join.inputs.push_back(std::move(input));
       MoveInto(&join.conditions, std::move(inner->conditions));
     } else if (const Values* values = As<Values>(*side);

@@ -125,6 +125,19 @@ absl::Status NoSuchFunction(std::string_view name, const std::vector<ExpressionP
        .position = position});
 }
 
+absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position) {
+  if (!node.star && !node.distinct && node.order_by.empty() && node.filter == nullptr)
+    return absl::OkStatus();
+  const char* const what = node.star       ? "(*)"
+                           : node.distinct ? "DISTINCT"
+                           : node.filter   ? "FILTER"
+                                           : "ORDER BY";
+  return SqlError(
+      sqlstate::kWrongObjectType,
+      absl::StrCat(what, " specified, but ", node.name.back(), " is not an aggregate function"),
+      position);
+}
+
 bool IsRowFunction(const syntax::Name& name) {
   if (name.size() > 1 && name[name.size() - 2] == "isochron") return true;
   return std::find(std::begin(kRowFunctions), std::end(kRowFunctions), name.back()) !=

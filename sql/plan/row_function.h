@@ -39,6 +39,8 @@ bool IsRowFunction(const syntax::Name& name);
 absl::StatusOr<RowFunction> ResolveRowFunction(Binding* binding, const syntax::Name& name,
                                                std::vector<ExpressionPtr> arguments, int position);
 
+// Refuses what only the call of an aggregate may have. 42809
+absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position);
 // 42883, with the types of the arguments.
 absl::Status NoSuchFunction(std::string_view name, const std::vector<ExpressionPtr>& arguments,
                             int position);

@@ -216,7 +216,7 @@ absl::Status SelectBinder::AddRowFunctions() {
   return absl::OkStatus();
 }
 
-// As in PostgreSQL, ORDER BY and its DISTINCT ON come first unless a key needs one of the functions.
+// As in PostgreSQL, ORDER BY and its DISTINCT ON come first unless a key needs such a function.
 bool SelectBinder::SortsBeforeRowFunctions() const {
   return !order_.empty() && !OnlyDistinctRows() &&
          !DependenciesOf(found_, KeyAttributes()).HasAnyOf(RowFunctionColumns(found_));
@@ -241,11 +241,11 @@ absl::Status SelectBinder::CheckDistinct() const {
                       select_.order_by[i].expression->position);
     }
   }
-  for (size_t i = 0; i < std::min(distinct_on_.size(), order_.size()); ++i) {
-    const bool distinct = std::any_of(distinct_on_.begin(), distinct_on_.end(), [&](const Key& on) {
-      return Alike(*ValueOf(on), *ValueOf(order_[i]));
-    });
-    if (distinct) continue;
+  std::vector<Key> unsorted = distinct_on_;
+  for (size_t i = 0; i < order_.size() && !unsorted.empty(); ++i) {
+    const auto is_key = [&](const Key& on) { return Alike(*ValueOf(on), *ValueOf(order_[i])); };
+    std::erase_if(unsorted, is_key);
+    if (std::any_of(distinct_on_.begin(), distinct_on_.end(), is_key)) continue;
     return SqlError(sqlstate::kInvalidColumnReference,
                     "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
                     select_.order_by[i].expression->position);

@@ -15,9 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -425,7 +425,7 @@ double Decimal::ToDouble() const {
     return static_cast<double>(static_cast<int64_t>(small_)) / static_cast<double>(kPowers[scale_]);
   }
   double value = 0;
-  CHECK(absl::SimpleAtod(ToText(), &value));
+  if (!absl::SimpleAtod(ToText(), &value)) BrokenInvariant("the text of a numeric is no number");
   return value;
 }
 
@@ -448,8 +448,8 @@ Decimal Decimal::FromDouble(double value, int digits) {
   if (std::isnan(value)) return OfKind(Kind::kNaN);
   if (std::isinf(value)) return InfinityOf(value > 0 ? 1 : -1);
   const absl::StatusOr<Decimal> number = FromText(absl::StrFormat("%.*g", digits, value));
-  CHECK(number.ok()) << number.status();  // No double has more digits than a Decimal may.
-  return *number;
+  if (!number.ok()) BrokenInvariant("a double precision value does not fit a numeric");
+  return number.value_or(Decimal());
 }
 
 }  // namespace sql

@@ -4,12 +4,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/calendar.h"
 #include "sql/types/datetime.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/time_field.h"
 
 namespace sql {
@@ -147,8 +147,8 @@ Extracted ExtractFromInterval(Field field, const Interval& interval) {
           int64_t{months / 12} * 1461 + int64_t{months % 12} * 120 + int64_t{interval.days} * 4;
       const absl::StatusOr<Decimal> sum = Decimal::Add(
           Decimal(quarters * (86'400 / 4)), Decimal::FromScaled(interval.microseconds, 6));
-      CHECK(sum.ok()) << sum.status();
-      return *sum;
+      if (!sum.ok()) BrokenInvariant("the seconds of an interval do not fit a numeric");
+      return sum.value_or(Decimal());
     }
     default:
       return ExtractFromTime(field, interval.microseconds);
@@ -191,8 +191,7 @@ absl::StatusOr<Extracted> ExtractFrom(Field field, const Type& type, const Datum
       return ExtractFromTimestamp(field, value.integer() + offset * kPerSecond);
     }
     default:
-      CHECK(false) << "no time has type " << type;
-      __builtin_unreachable();
+      return InternalError("a field is extracted from a type without fields");
   }
 }
 

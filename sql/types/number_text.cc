@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -51,7 +51,8 @@ Scientific Split(const char* begin, const char* end) {
   const size_t e = text.find('e');
   Scientific split{.digits = std::string(text.substr(0, 1))};
   if (e > 2) absl::StrAppend(&split.digits, text.substr(2, e - 2));
-  CHECK(e != absl::string_view::npos && absl::SimpleAtoi(text.substr(e + 1), &split.exponent));
+  if (e == absl::string_view::npos || !absl::SimpleAtoi(text.substr(e + 1), &split.exponent))
+    BrokenInvariant("a number in scientific notation has no exponent");
   return split;
 }
 

@@ -1,4 +1,4 @@
-// A broken invariant ends its statement only. The tests break one by running a plan with a parameter
+// A broken invariant ends its statement only. Tests break one by running a plan with a parameter
 // of the wrong type, which a session never does.
 #include "sql/types/internal_error.h"
 
