@@ -34,8 +34,10 @@ def lose_disk(node):
 def wait_for_members(node, members):
     def placed():
         shards = node.sql("SELECT nodes FROM isochron.shards")
-        busy = node.sql("SELECT count(*) FROM isochron.operations WHERE state <> 'done'")
-        return busy == ["0"] and all(sorted(one.strip("{}").split(",")) == members for one in shards)
+        if any(sorted(one.strip("{}").split(",")) != members for one in shards):
+            return False
+        # A learner is a member too, until the plan no longer wants to promote it.
+        return "has been copied" not in " ".join(node.sql("SELECT isochron.plan_rebalance()"))
 
     until(f"all shards on nodes {members}", placed, every=0.5)
 

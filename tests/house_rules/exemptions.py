@@ -25,6 +25,7 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/sim_command.cc", {"file"}, "--trace FILE is written for a person, outside any World"),
     Exemption("cli/bank_command.cc", {"file"}, "--history FILE is written for a person, outside any World"),
     Exemption("cli/commit_wait_command.cc", {"file"}, "--svg FILE is drawn for a person, outside any World"),
+    Exemption("cli/recover_command.cc", {"file"}, "sets the umask of the process"),
     Exemption("cli/shell.cc", {"file"}, "scripts that a person names, outside any World"),
     Exemption("cli/run_shell.cc", {"environment"}, "the history of the shell is in the person's home"),
     Exemption("cli/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
