@@ -11,6 +11,7 @@ add_floor(
     table.cc
     table_ids.cc
     versioned_catalog.cc
+    comments.cc
   PROTOS catalog.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::status absl::statusor absl::strings)

@@ -22,7 +22,7 @@ template <typename Message>
 absl::StatusOr<Message> Parse(absl::string_view bytes) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Garbage("a row that is no record");
+    return Garbage("a record that cannot be parsed");
   }
   return message;
 }
@@ -37,6 +37,8 @@ void Encode(const Column& column, proto::Column* out) {
   out->set_not_null(column.not_null);
   out->set_hidden(column.hidden);
   out->set_default_text(column.default_text);
+  out->set_identity(column.identity != Column::Identity::kNone);
+  out->set_generated_always(column.identity == Column::Identity::kAlways);
   if (!column.missing.is_null()) out->set_missing(ToText(column.type, column.missing, {}));
 }
 
@@ -77,6 +79,7 @@ void Encode(const Table& table, proto::Table* out) {
     proto::Check* const out_check = out->add_checks();
     out_check->set_name(check.name);
     out_check->set_text(check.text);
+    out_check->set_no_inherit(check.no_inherit);
   }
   if (table.interleave_in) out->set_interleave_in(table.interleave_in->value());
   out->set_split_at(table.split_at);
@@ -89,7 +92,7 @@ void Encode(const Table& table, proto::Table* out) {
 
 absl::StatusOr<Column> Decode(const proto::Column& in) {
   const std::optional<Type> type = TypeOfOid(in.type());
-  if (!type || type->id == TypeId::kUnknown) return Garbage("a column of no known type");
+  if (!type || type->id == TypeId::kUnknown) return Garbage("a column of an unknown type");
   Column column{.id = ColumnId(in.id()),
                 .name = in.name(),
                 .type = *type,
@@ -97,9 +100,13 @@ absl::StatusOr<Column> Decode(const proto::Column& in) {
                 .hidden = in.hidden(),
                 .default_text = in.default_text()};
   column.type.modifier = in.modifier();
+  if (in.identity()) {
+    column.identity =
+        in.generated_always() ? Column::Identity::kAlways : Column::Identity::kByDefault;
+  }
   if (in.has_missing()) {
     absl::StatusOr<Datum> missing = FromText(column.type, in.missing(), {});
-    if (!missing.ok()) return Garbage("a value that is none of its type");
+    if (!missing.ok()) return Garbage("a value that is invalid for its type");
     column.missing = *std::move(missing);
   }
   return column;
@@ -109,7 +116,7 @@ absl::StatusOr<size_t> PositionOf(const Table& table, uint32_t column) {
   for (size_t i = 0; i < table.columns.size(); ++i) {
     if (table.columns[i].id.value() == column) return i;
   }
-  return Garbage("an index of a column that is not there");
+  return Garbage("an index on a missing column");
 }
 
 absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
@@ -151,7 +158,7 @@ absl::StatusOr<Table> Decode(const proto::Table& in) {
   for (const proto::Column& column : in.columns()) {
     ASSIGN_OR_RETURN(Column decoded, Decode(column));
     if (!table.columns.empty() && decoded.id <= table.columns.back().id) {
-      return Garbage("columns in no order");
+      return Garbage("unsorted columns");
     }
     table.columns.push_back(std::move(decoded));
   }
@@ -161,7 +168,7 @@ absl::StatusOr<Table> Decode(const proto::Table& in) {
   }
   if (table.indexes.empty()) return Garbage("a table without a primary key");
   for (const proto::Check& check : in.checks())
-    table.checks.push_back({check.name(), check.text()});
+    table.checks.push_back({check.name(), check.text(), check.no_inherit()});
   if (in.has_pending()) table.pending = Decode(in.pending());
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
   return table;
@@ -216,7 +223,7 @@ absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes) {
     found |= decoded.id == removed.table && decoded.FindIndex(removed.index) != nullptr;
     removed.tables.push_back(std::make_shared<const Table>(std::move(decoded)));
   }
-  if (!found) return Garbage("a removal of an index that was never there");
+  if (!found) return Garbage("a removal of an unknown index");
   return removed;
 }
 

@@ -30,10 +30,6 @@ inline constexpr uint32_t kOwnShardsPart = kParts - 1;
 // From here on a part's numbers are the oids of what belongs to tables (oids.h).
 inline constexpr uint32_t kTableIdsEnd = kIdsPerPart / 2;
 
-inline constexpr uint32_t PartOf(TableId table) {
-  return static_cast<uint32_t>(table.value() / kIdsPerPart);
-}
-
 enum class SystemRows : uint8_t {
   kCatalogVersion = 1,  // One row.
   kTables = 2,          // By table.
@@ -41,6 +37,7 @@ enum class SystemRows : uint8_t {
   kRemovals = 4,        // What is to be removed of the store.
   kClaims = 5,          // By claim: until when somebody is certainly at a pending change.
   kRoles = 6,           // By name.
+  kComments = 8,        // By object (comments.h).
   kShards = 16,         // The shard directory.
   kNodes = 17,          // By node.
   kShardWishes = 18,    // One row: what people want of the shard master.

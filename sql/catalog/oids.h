@@ -42,6 +42,8 @@ absl::string_view SchemaOfOid(uint32_t oid);
 // pg_authid: the one role that there always is, which owns everything. Each session calls it by the name of
 // its own user.
 inline constexpr uint32_t kOwnerOid = 10;
+// pg_database: the one database of a cluster.
+inline constexpr uint32_t kDatabaseOid = 5;
 
 }  // namespace sql
 

@@ -22,6 +22,9 @@ using ColumnId = runtime::StrongId<struct ColumnIdTag, uint32_t>;
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
 
 struct Column {
+  // GENERATED ... AS IDENTITY. The default of such a column generates its values.
+  enum class Identity : uint8_t { kNone, kByDefault, kAlways };
+
   ColumnId id;
   std::string name;
   Type type;
@@ -32,6 +35,7 @@ struct Column {
   std::string default_text = {};
   // Its value in rows that were written before the column was added.
   Datum missing = {};
+  Identity identity = Identity::kNone;
 };
 
 struct IndexColumn {
@@ -63,6 +67,7 @@ struct Index {
 struct Check {
   std::string name;
   std::string text;  // An expression, as it was written.
+  bool no_inherit = false;
 };
 
 // What a change that has to look at all rows has done so far. Its indexes are those that are being filled.

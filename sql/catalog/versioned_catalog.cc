@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/table_ids.h"
 #include "truetime/truetime.h"
@@ -260,6 +262,13 @@ Task<absl::Status> VersionedCatalog::Core::Write(txn::Transaction* transaction,
   CO_RETURN_IF_ERROR((*change)(&after));
   attempt->changed = after != before;
   if (!attempt->changed) co_return absl::OkStatus();
+  std::map<TableId, const Table*> remaining;
+  for (const auto& table : after) remaining[table->id] = table.get();
+  for (const auto& table : before) {
+    const Table* const edited = remaining[table->id];
+    if (edited == table.get()) continue;
+    CO_RETURN_IF_ERROR(co_await DropStaleComments(transaction, table.get(), edited));
+  }
   // The commit's timestamp will be between `now.earliest` and `commit_by`.
   const truetime::Interval now = truetime_.Now();
   const Timestamp commit_by = now.latest + commit_max;
@@ -274,14 +283,18 @@ Task<absl::Status> VersionedCatalog::Core::Write(txn::Transaction* transaction,
 Task<absl::Status> VersionedCatalog::Core::Commit(txn::Transaction* transaction) {
   const absl::Status committed = (co_await transaction->Commit()).status();
   if (!absl::IsUnknown(committed) || !transaction->coordinator()) co_return committed;
-  CO_ASSIGN_OR_RETURN(const txn::Outcome outcome,
-                      co_await gateway_.Conclude(transaction->id(), *transaction->coordinator()));
-  co_return outcome.committed ? absl::OkStatus() : absl::AbortedError(outcome.why);
+  const absl::StatusOr<txn::Outcome> outcome =
+      co_await gateway_.Conclude(transaction->id(), *transaction->coordinator());
+  if (!outcome.ok()) co_return committed;  // The outcome is still unknown.
+  co_return outcome->committed ? absl::OkStatus() : absl::AbortedError(outcome->why);
 }
 
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::AwaitForce(Timestamp from) {
   CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(from));
-  co_return co_await Newest();
+  absl::StatusOr<CatalogLease> lease = co_await Newest();
+  if (!absl::IsUnavailable(lease.status())) co_return lease;
+  // UNAVAILABLE would tell the client that nothing was done.
+  co_return absl::UnknownError("the catalog could not be read after its change was committed");
 }
 
 Task<absl::StatusOr<TableId>> VersionedCatalog::Core::NewTableId(Place place) {

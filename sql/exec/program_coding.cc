@@ -182,7 +182,7 @@ void AppendType(const Type& type, std::string* out) {
 Type TakeType(Decoder* in) {
   Type type;
   type.id =
-      static_cast<TypeId>(std::min<uint8_t>(in->TakeByte(), static_cast<uint8_t>(TypeId::kVoid)));
+      static_cast<TypeId>(std::min<uint8_t>(in->TakeByte(), static_cast<uint8_t>(kLastTypeId)));
   type.array = in->TakeByte() != 0;
   type.modifier = static_cast<int32_t>(in->TakeFixed32());
   return type;

@@ -45,6 +45,8 @@ add_floor(
     type_category.cc
     regex_automaton.cc
     number_format.cc
-  FLOORS runtime sql/types sql/catalog
+    functions_privilege.cc
+    object_lookup.cc
+  FLOORS runtime sql/types sql/syntax sql/catalog
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map absl::flat_hash_set
            Boost::headers OpenSSL::Crypto absl::function_ref mpfr)

@@ -50,6 +50,11 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kRegtype, TypeId::kBigint, kAssignment},
     {TypeId::kRegproc, TypeId::kOid, kImplicit},
     {TypeId::kRegproc, TypeId::kBigint, kAssignment},
+    {TypeId::kOid, TypeId::kRegprocedure, kImplicit},
+    {TypeId::kRegproc, TypeId::kRegprocedure, kImplicit},
+    {TypeId::kRegprocedure, TypeId::kRegproc, kImplicit},
+    {TypeId::kRegprocedure, TypeId::kOid, kImplicit},
+    {TypeId::kRegprocedure, TypeId::kBigint, kAssignment},
     {TypeId::kRegnamespace, TypeId::kOid, kImplicit},
     {TypeId::kRegnamespace, TypeId::kBigint, kAssignment},
 };
@@ -109,6 +114,7 @@ Volatility TextVolatility(const Type& type) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kReal:
     case TypeId::kDouble:
@@ -152,7 +158,7 @@ class CastTable {
   const Function* TextOf(const Type& type) const { return outputs_[IndexOf(type)]; }
 
  private:
-  static constexpr size_t kKinds = 2 * (static_cast<size_t>(TypeId::kVoid) + 1);
+  static constexpr size_t kKinds = 2 * (static_cast<size_t>(kLastTypeId) + 1);
 
   static size_t IndexOf(const Type& type) { return 2 * static_cast<size_t>(type.id) + type.array; }
   CastPath& At(const Type& from, const Type& to) { return paths_[IndexOf(from)][IndexOf(to)]; }

@@ -21,6 +21,7 @@ class Random;
 namespace sql {
 
 class Catalog;
+struct RolesAndComments;
 
 // What functions may ask of the session that runs the statement. It outlives the statement.
 class SessionFacts {
@@ -41,6 +42,8 @@ class SessionFacts {
   // SHOW; none: there is no such setting.
   virtual std::optional<std::string> Setting(absl::string_view name) const = 0;
   virtual const Catalog& catalog() const = 0;
+  // Read before each statement that needs them (object_lookup.h). Null outside a client's session.
+  virtual const RolesAndComments* roles_and_comments() const { return nullptr; }
 
   // Changes a setting for set_config(). Without a value the setting is reset.
   using SettingWriter = std::function<absl::Status(

@@ -18,13 +18,13 @@ namespace sql {
 namespace {
 
 constexpr TypeId kElementTypes[] = {
-    TypeId::kBoolean,      TypeId::kSmallint, TypeId::kInteger, TypeId::kBigint,
-    TypeId::kReal,         TypeId::kDouble,   TypeId::kNumeric, TypeId::kText,
-    TypeId::kVarchar,      TypeId::kBpchar,   TypeId::kName,    TypeId::kChar,
-    TypeId::kBytea,        TypeId::kDate,     TypeId::kTime,    TypeId::kTimestamp,
-    TypeId::kTimestamptz,  TypeId::kInterval, TypeId::kUuid,    TypeId::kJsonb,
-    TypeId::kOid,          TypeId::kRegclass, TypeId::kRegtype, TypeId::kRegproc,
-    TypeId::kRegnamespace,
+    TypeId::kBoolean,      TypeId::kSmallint,     TypeId::kInteger, TypeId::kBigint,
+    TypeId::kReal,         TypeId::kDouble,       TypeId::kNumeric, TypeId::kText,
+    TypeId::kVarchar,      TypeId::kBpchar,       TypeId::kName,    TypeId::kChar,
+    TypeId::kBytea,        TypeId::kDate,         TypeId::kTime,    TypeId::kTimestamp,
+    TypeId::kTimestamptz,  TypeId::kInterval,     TypeId::kUuid,    TypeId::kJsonb,
+    TypeId::kOid,          TypeId::kRegclass,     TypeId::kRegtype, TypeId::kRegproc,
+    TypeId::kRegnamespace, TypeId::kRegprocedure,
 };
 
 // A type as signatures write it; `element` is what T stands for.
@@ -77,8 +77,8 @@ std::vector<Function> BuildFunctions() {
        {TextFunctions(), TextFormatFunctions(), JsonFunctions(), RegexFunctions(),
         NumberFunctions(), TimeFunctions(), MomentTextFunctions(), MomentReadingFunctions(),
         NumberTextFunctions(), ArrayFunctions(), SystemFunctions(), CatalogFunctions(),
-        RowIdFunctions(), ComparisonFunctions(), NumberOperators(), TextOperators(),
-        TimeOperators()}) {
+        PrivilegeFunctions(), RowIdFunctions(), ComparisonFunctions(), NumberOperators(),
+        TextOperators(), TimeOperators()}) {
     for (const FunctionEntry& entry : entries) {
       std::vector<Function> some = FunctionsOf(entry);
       std::move(some.begin(), some.end(), std::back_inserter(functions));

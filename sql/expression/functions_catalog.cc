@@ -3,14 +3,13 @@
 #include <optional>
 #include <string>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/identifier.h"
 #include "sql/expression/numbered_functions.h"
 #include "sql/expression/registered.h"
@@ -32,14 +31,24 @@ Datum FormatType(const Datum& oid, const Datum& modifier) {
   if (oid.integer() == 0) return Datum("-");
   std::optional<Type> type = TypeOfOid(static_cast<uint32_t>(oid.integer()));
   if (!type) return Datum("???");
-  if (!modifier.is_null()) type->modifier = static_cast<int32_t>(modifier.integer());
+  if (modifier.is_null() || IsVector(*type)) return Datum(TypeName(*type));
+  type->modifier = static_cast<int32_t>(modifier.integer());
+  // "character" would be read back as character(1).
+  if (type->id == TypeId::kBpchar && type->modifier < 0) {
+    return Datum(type->array ? "bpchar[]" : "bpchar");
+  }
   return Datum(TypeName(*type));
 }
 
 // All things belong to the one role that there always is, whatever a session calls itself.
 std::string UserOfId(const Evaluation& in, int64_t oid) {
-  constexpr int64_t kOwner = 10;
-  return oid == kOwner ? in.session->user() : absl::StrCat("unknown (OID=", oid, ")");
+  if (oid == kOwnerOid) return in.session->user();
+  if (const RolesAndComments* const stored = in.session->roles_and_comments()) {
+    for (const auto& [name, role] : stored->role_oids) {
+      if (role == oid) return name;
+    }
+  }
+  return absl::StrCat("unknown (OID=", oid, ")");
 }
 
 std::string EncodingName(int64_t encoding) {
@@ -143,7 +152,8 @@ std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int6
                                                       bool pretty) {
   const auto [table, index, check] = ObjectOf(in, oid);
   if (check != nullptr) {
-    return absl::StrCat(pretty ? "CHECK (" : "CHECK ((", check->text, pretty ? ")" : "))");
+    return absl::StrCat(pretty ? "CHECK (" : "CHECK ((", check->text, pretty ? ")" : "))",
+                        check->no_inherit ? " NO INHERIT" : "");
   }
   if (index == nullptr) return std::nullopt;
   const bool is_primary = index == &table->primary();
@@ -159,35 +169,48 @@ std::string ExpressionTextPretty(const std::string& expression, int64_t, bool) {
   return expression;
 }
 
-// --- What does not exist here: comments, sequences of columns, sizes that are known at once ---
+// --- What does not exist here: sequences of columns, sizes that are known at once ---
 
 Datum Unknown(Arguments) { return Datum(); }
 
 // No table is cut into partitions that have names of their own.
 Array NoRelations(int64_t) { return {}; }
 
-// --- Privileges: who may connect may do everything ---
+// --- Comments ---
 
-absl::StatusOr<bool> MayUse(const std::string& privileges) {
-  constexpr absl::string_view kPrivileges[] = {
-      "select",  "insert", "update", "delete",    "truncate",    "references",
-      "trigger", "usage",  "create", "temporary", "temp",        "connect",
-      "execute", "member", "set",    "rule",      "alter system"};
-  for (absl::string_view privilege : absl::StrSplit(privileges, ',')) {
-    const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(privilege));
-    absl::string_view plain = name;
-    absl::ConsumeSuffix(&plain, " with grant option");
-    if (std::find(std::begin(kPrivileges), std::end(kPrivileges), plain) == std::end(kPrivileges)) {
-      return SqlError(sqlstate::kInvalidParameter,
-                      absl::StrCat("unrecognized privilege type: \"", privilege, "\""));
-    }
+Datum CommentOf(const Evaluation& in, ObjectClass kind, int64_t oid, int64_t column = 0) {
+  const RolesAndComments* const stored = in.session->roles_and_comments();
+  if (stored == nullptr) return Datum();
+  const auto found =
+      stored->comments.find({kind, static_cast<uint32_t>(oid), static_cast<uint32_t>(column)});
+  return found == stored->comments.end() ? Datum() : Datum(found->second);
+}
+
+Datum ColumnComment(const Evaluation& in, int64_t table, int64_t column) {
+  return CommentOf(in, ObjectClass::kRelation, table, column);
+}
+
+Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalog) {
+  if (catalog == "pg_class") return CommentOf(in, ObjectClass::kRelation, oid);
+  if (catalog == "pg_constraint") return CommentOf(in, ObjectClass::kConstraint, oid);
+  return catalog == "pg_namespace" ? CommentOf(in, ObjectClass::kSchema, oid) : Datum();
+}
+
+Datum SharedObjectComment(const Evaluation& in, int64_t oid, const std::string& catalog) {
+  if (catalog == "pg_database") return CommentOf(in, ObjectClass::kDatabase, oid);
+  return catalog == "pg_authid" ? CommentOf(in, ObjectClass::kRole, oid) : Datum();
+}
+
+Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
+  for (const ObjectClass kind :
+       {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema}) {
+    Datum comment = CommentOf(in, kind, oid);
+    if (!comment.is_null()) return comment;
   }
-  return true;
+  return Datum();
 }
-// The privilege is the last argument.
-absl::StatusOr<bool> HasPrivilege(Arguments arguments) {
-  return MayUse(arguments[arguments.size() - 1].text());
-}
+
+// --- Names ---
 
 absl::StatusOr<std::optional<int64_t>> ToRegistered(const Function& self, const Evaluation& in,
                                                     const std::string& name) {
@@ -201,6 +224,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regclass(text) regclass", Wrap<ToRegistered>, kStable},
     {"to_regtype(text) regtype", Wrap<ToRegistered>, kStable},
     {"to_regproc(text) regproc", Wrap<ToRegistered>, kStable},
+    {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable},
     {"pg_encoding_to_char(int4) name", Wrap<EncodingName>, kStable},
@@ -242,10 +266,10 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_functiondef(oid) text", Wrap<FunctionDefinition>, kStable},
     {"pg_get_function_sqlbody(oid) text", Wrap<Unknown>, kStable},
     {"pg_relation_is_publishable(regclass) bool", Wrap<IsVisible>, kStable},
-    {"obj_description(oid) text", Wrap<Unknown>, kStable},
-    {"obj_description(oid, name) text", Wrap<Unknown>, kStable},
-    {"shobj_description(oid, name) text", Wrap<Unknown>, kStable},
-    {"col_description(oid, int4) text", Wrap<Unknown>, kStable},
+    {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable},
+    {"obj_description(oid, name) text", Wrap<ObjectComment>, kStable},
+    {"shobj_description(oid, name) text", Wrap<SharedObjectComment>, kStable},
+    {"col_description(oid, int4) text", Wrap<ColumnComment>, kStable},
 
     {"pg_relation_size(regclass) int8", Wrap<Unknown>, kVolatile},
     {"pg_relation_size(regclass, text) int8", Wrap<Unknown>, kVolatile},
@@ -256,26 +280,6 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_database_size(oid) int8", Wrap<Unknown>, kVolatile},
     {"pg_tablespace_size(oid) int8", Wrap<Unknown>, kVolatile},
     {"pg_tablespace_location(oid) text", Wrap<Unknown>, kStable},
-
-    {"has_table_privilege(regclass, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_table_privilege(name, regclass, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_any_column_privilege(regclass, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_any_column_privilege(name, regclass, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_column_privilege(regclass, name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_column_privilege(regclass, int2, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_sequence_privilege(regclass, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_schema_privilege(name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_schema_privilege(oid, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_schema_privilege(name, name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_database_privilege(name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_database_privilege(oid, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_database_privilege(name, name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_function_privilege(oid, text) bool", Wrap<HasPrivilege>, kStable},
-    {"has_type_privilege(oid, text) bool", Wrap<HasPrivilege>, kStable},
-    {"pg_has_role(name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"pg_has_role(oid, text) bool", Wrap<HasPrivilege>, kStable},
-    {"pg_has_role(name, name, text) bool", Wrap<HasPrivilege>, kStable},
-    {"pg_has_role(name, oid, text) bool", Wrap<HasPrivilege>, kStable},
 };
 
 }  // namespace

@@ -7,11 +7,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/identifier.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -36,6 +36,31 @@ std::vector<NumberedFunction> Number() {
 // As functions declare them: any type at all is "any".
 std::string Declared(const Type& type) {
   return type.id == TypeId::kUnknown ? "\"any\"" : TypeName(type);
+}
+
+// `list` is what follows the left parenthesis of a signature.
+absl::StatusOr<std::vector<Type>> ParseArgumentTypes(absl::string_view list) {
+  list = absl::StripAsciiWhitespace(list);
+  if (!absl::ConsumeSuffix(&list, ")")) {
+    return SqlError(sqlstate::kInvalidText, "expected a right parenthesis");
+  }
+  std::vector<std::string> names(list.empty() ? 0 : 1);
+  int depth = 0;  // The comma of numeric(5,2) separates nothing.
+  for (const char c : list) {
+    if (c == '(') ++depth;
+    if (c == ')') --depth;
+    if (c == ',' && depth == 0) {
+      names.emplace_back();
+    } else {
+      names.back().push_back(c);
+    }
+  }
+  std::vector<Type> types(names.size(), kUnknownType);
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (absl::StripAsciiWhitespace(names[i]) == Declared(kUnknownType)) continue;
+    ASSIGN_OR_RETURN(types[i], ParseTypeName(names[i]));
+  }
+  return types;
 }
 
 const char* VolatilityText(const Function& function) {
@@ -71,21 +96,12 @@ absl::StatusOr<int64_t> FindFunctionOid(absl::string_view text) {
   ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text.substr(0, open)));
   std::optional<std::vector<Type>> arguments;
   if (open != text.npos) {
-    absl::string_view list = text.substr(open + 1);
-    absl::ConsumeSuffix(&list, ")");
-    arguments.emplace();
-    for (const absl::string_view part : absl::StrSplit(list, ',', absl::SkipWhitespace())) {
-      std::string type = absl::AsciiStrToLower(absl::StripAsciiWhitespace(part));
-      absl::string_view element = type;
-      const bool array = absl::ConsumeSuffix(&element, "[]");
-      absl::ConsumePrefix(&element, "pg_catalog.");
-      const std::optional<TypeId> id = element == "\"any\"" ? TypeId::kUnknown : FindType(element);
-      if (!id) {
-        return SqlError(sqlstate::kUndefinedObject,
-                        absl::StrCat("type \"", element, "\" does not exist"));
-      }
-      arguments->push_back({.id = *id, .array = array});
-    }
+    ASSIGN_OR_RETURN(arguments, ParseArgumentTypes(text.substr(open + 1)));
+  }
+  if (name.size() > 1) {
+    const std::string& schema = name[name.size() - 2];
+    RETURN_IF_ERROR(RequireSchema(schema));
+    if (schema != "pg_catalog") return SqlError(sqlstate::kUndefinedFunction, missing);
   }
   std::optional<int64_t> found;
   for (const NumberedFunction& function : NumberedFunctions()) {

@@ -5,16 +5,17 @@
 #include <optional>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/identifier.h"
 #include "sql/expression/numbered_functions.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -36,45 +37,31 @@ constexpr KnownFunction kFunctions[] = {
     {2290, "record_in"},  {2298, "void_in"},  {2952, "uuid_in"},        {3806, "jsonb_in"},
 };
 
-// Schema, which may be empty, and name.
-absl::StatusOr<std::pair<std::string, std::string>> SplitQualified(absl::string_view text) {
-  ASSIGN_OR_RETURN(std::vector<std::string> parts, SplitIdentifiers(text));
-  if (parts.size() > 2) {
-    return SqlError(sqlstate::kFeatureNotSupported,
-                    absl::StrCat("cross-database references are not implemented: \"", text, "\""));
-  }
-  if (parts.size() == 1) return std::make_pair(std::string(), std::move(parts[0]));
-  return std::make_pair(std::move(parts[0]), std::move(parts[1]));
+absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_view text) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text));
+  ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(name, session));
+  return found.index == nullptr ? OidOf(*found.table) : OidOf(*found.table, *found.index);
 }
 
-absl::StatusOr<int64_t> FindRelation(const Catalog& catalog, absl::string_view text) {
-  ASSIGN_OR_RETURN(const auto name, SplitQualified(text));
-  const auto& [schema, relation] = name;
-  if (const Table* const table = catalog.FindTable(schema, relation)) return OidOf(*table);
-  if (const Table* const owner = catalog.FindIndexOwner(schema, relation)) {
-    if (const Index* const index = owner->FindIndex(relation)) return OidOf(*owner, *index);
-  }
-  return SqlError(sqlstate::kUndefinedTable,
-                  absl::StrCat("relation \"", schema, schema.empty() ? "" : ".", relation,
-                               "\" does not exist"));
-}
-
-// "varchar(10)[]", "pg_catalog.int4", "timestamp with time zone".
 absl::StatusOr<int64_t> FindTypeOid(absl::string_view text) {
-  std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(text));
-  absl::string_view rest = name;
-  const bool array = absl::ConsumeSuffix(&rest, "[]");
-  absl::ConsumePrefix(&rest, "pg_catalog.");
-  const size_t open = rest.find('('), close = rest.find(')');
-  std::string plain(rest.substr(0, open));
-  if (open != rest.npos && close != rest.npos) absl::StrAppend(&plain, rest.substr(close + 1));
-  absl::RemoveExtraAsciiWhitespace(&plain);
-  // Without quotes, char is what SQL calls so.
-  const std::optional<TypeId> type = plain == "char" ? TypeId::kBpchar : FindType(plain);
-  if (!type) {
-    return SqlError(sqlstate::kUndefinedObject, absl::StrCat("type \"", text, "\" does not exist"));
+  ASSIGN_OR_RETURN(const Type type, ParseTypeName(text));
+  return OidOf(type);
+}
+
+absl::StatusOr<int64_t> FindProcedure(absl::string_view text) {
+  if (absl::StrContains(text, '(')) return FindFunctionOid(text);
+  return SqlError(sqlstate::kInvalidText, "expected a left parenthesis");
+}
+
+// regprocedure shows the argument types. regproc shows the schema if the name is overloaded.
+std::string RegisteredName(TypeId type, const NumberedFunction& function) {
+  const std::string name = QuoteIdentifier(function.name);
+  if (type == TypeId::kRegproc) {
+    return FindFunctionOid(name).ok() ? name : absl::StrCat("pg_catalog.", name);
   }
-  return OidOf(Type{*type, array});
+  return absl::StrCat(
+      name, "(", absl::StrReplaceAll(ArgumentsText(function), {{", ", ","}, {"VARIADIC ", ""}}),
+      ")");
 }
 
 absl::StatusOr<int64_t> FindFunction(absl::string_view text) {
@@ -112,8 +99,9 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   if (absl::SimpleAtoi(text, &number)) return number;
   if (type == TypeId::kRegtype) return FindTypeOid(text);
   if (type == TypeId::kRegproc) return FindFunction(text);
+  if (type == TypeId::kRegprocedure) return FindProcedure(text);
   if (type == TypeId::kRegnamespace) return FindSchema(text);
-  return FindRelation(in.session->catalog(), text);
+  return FindRelation(*in.session, text);
 }
 
 std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
@@ -126,13 +114,13 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
     const absl::string_view schema = SchemaOfOid(static_cast<uint32_t>(oid));
     return schema.empty() ? absl::StrCat(oid) : QuoteIdentifier(schema);
   }
-  if (type == TypeId::kRegproc) {
+  if (type == TypeId::kRegproc || type == TypeId::kRegprocedure) {
     const auto* const found =
         std::find_if(std::begin(kFunctions), std::end(kFunctions),
                      [&](const KnownFunction& function) { return function.oid == oid; });
     if (found != std::end(kFunctions)) return std::string(found->name);
     const NumberedFunction* const numbered = FindNumberedFunction(oid);
-    return numbered == nullptr ? absl::StrCat(oid) : numbered->name;
+    return numbered == nullptr ? absl::StrCat(oid) : RegisteredName(type, *numbered);
   }
   return in.session == nullptr ? absl::StrCat(oid) : RelationName(in.session->catalog(), oid);
 }

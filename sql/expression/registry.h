@@ -45,6 +45,7 @@ FunctionEntries NumberTextFunctions();
 FunctionEntries ArrayFunctions();
 FunctionEntries SystemFunctions();
 FunctionEntries CatalogFunctions();
+FunctionEntries PrivilegeFunctions();
 FunctionEntries RowIdFunctions();
 FunctionEntries ComparisonFunctions();
 FunctionEntries NumberOperators();

@@ -19,6 +19,7 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return TypeCategory::kNumber;
     case TypeId::kText:

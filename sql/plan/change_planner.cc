@@ -31,6 +31,40 @@ std::vector<Query::Column> ColumnsOf(const Binding& binding, const Layout& layou
   return columns;
 }
 
+absl::Status GeneratedAlways(const Column& column, std::string message, std::string hint = {}) {
+  constexpr char kGeneratedAlways[] = "428C9";
+  return SqlError({.sqlstate = kGeneratedAlways,
+                   .message = std::move(message),
+                   .detail = absl::StrCat("Column \"", column.name,
+                                          "\" is an identity column defined as GENERATED ALWAYS."),
+                   .hint = std::move(hint)});
+}
+
+// Applies the rules of identity columns to a value that INSERT gives explicitly. Resets `value` if
+// the column's default takes its place.
+absl::Status ApplyOverriding(const syntax::Insert& insert, const Column& column,
+                             ExpressionPtr* value) {
+  using Overriding = syntax::Insert::Overriding;
+  if (column.identity == Column::Identity::kAlways && insert.overriding == Overriding::kNone) {
+    return GeneratedAlways(
+        column, absl::StrCat("cannot insert a non-DEFAULT value into column \"", column.name, "\""),
+        "Use OVERRIDING SYSTEM VALUE to override.");
+  }
+  if (column.identity != Column::Identity::kNone && insert.overriding == Overriding::kUserValue) {
+    *value = nullptr;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckUpdatable(const Column& column, const syntax::Expression& value) {
+  if (column.identity != Column::Identity::kAlways ||
+      std::holds_alternative<syntax::DefaultValue>(value.node)) {
+    return absl::OkStatus();
+  }
+  return GeneratedAlways(
+      column, absl::StrCat("column \"", column.name, "\" can only be updated to DEFAULT"));
+}
+
 }  // namespace
 
 // --- What all have in common ---
@@ -140,6 +174,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
           assignment.position);
     }
     ASSIGN_OR_RETURN(ExpressionPtr value, BindValue(*assignment.value, table, column, &binder));
+    RETURN_IF_ERROR(CheckUpdatable(table.columns[column], *assignment.value));
     plan.columns.push_back(column);
     plan.values.push_back(std::move(value));
   }
@@ -203,7 +238,8 @@ absl::StatusOr<ExpressionPtr> ChangePlanner::BindValue(const syntax::Expression&
 
 absl::StatusOr<Step> ChangePlanner::PlanRows(const std::vector<syntax::Expressions>& rows,
                                              const Table& table, const std::vector<size_t>& targets,
-                                             bool named, Attribute row, const CommonTables* with) {
+                                             const syntax::Insert& insert, Attribute row,
+                                             const CommonTables* with) {
   const Scope scope(nullptr, with);
   Found found;
   ExpressionBinder binder(&binding_, &scope, {.name = "VALUES"}, &found);
@@ -214,7 +250,7 @@ absl::StatusOr<Step> ChangePlanner::PlanRows(const std::vector<syntax::Expressio
       return SqlError(sqlstate::kSyntaxError, "INSERT has more expressions than target columns",
                       written[targets.size()]->position);
     }
-    if (written.size() < targets.size() && named) {
+    if (written.size() < targets.size() && !insert.columns.empty()) {
       return SqlError(sqlstate::kSyntaxError, "INSERT has more target columns than expressions");
     }
     if (written.size() != rows.front().size())
@@ -222,6 +258,8 @@ absl::StatusOr<Step> ChangePlanner::PlanRows(const std::vector<syntax::Expressio
     std::vector<ExpressionPtr> one(table.columns.size());
     for (size_t i = 0; i < written.size(); ++i) {
       ASSIGN_OR_RETURN(one[targets[i]], BindValue(*written[i], table, targets[i], &binder));
+      if (std::holds_alternative<syntax::DefaultValue>(written[i]->node)) continue;
+      RETURN_IF_ERROR(ApplyOverriding(insert, table.columns[targets[i]], &one[targets[i]]));
     }
     for (size_t i = 0; i < one.size(); ++i) {
       if (one[i] != nullptr) continue;
@@ -242,12 +280,12 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert, con
   const bool named = !insert.columns.empty();
   if (insert.source == nullptr) {
     std::vector<syntax::Expressions> all_defaults(1);
-    return PlanRows(all_defaults, table, targets, false, row, with);
+    return PlanRows(all_defaults, table, targets, insert, row, with);
   }
   const syntax::Select& source = *insert.source;
   if (!source.values.empty() && source.with.empty() && source.order_by.empty() &&
       source.limit == nullptr && source.offset == nullptr)
-    return PlanRows(source.values, table, targets, named, row, with);
+    return PlanRows(source.values, table, targets, insert, row, with);
 
   ASSIGN_OR_RETURN(Query query, BindQuery(&binding_, source, nullptr, with));
   if (query.columns.size() > targets.size()) {
@@ -263,6 +301,7 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert, con
     ASSIGN_OR_RETURN(columns[targets[i]].value,
                      CastForColumn(&binding_, table.columns[targets[i]],
                                    std::move(query.columns[i].value), position));
+    RETURN_IF_ERROR(ApplyOverriding(insert, table.columns[targets[i]], &columns[targets[i]].value));
   }
   for (size_t i = 0; i < columns.size(); ++i) {
     columns[i].name = table.columns[i].name;
@@ -341,6 +380,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
     ASSIGN_OR_RETURN(const size_t column,
                      FindColumn(table, assignment.column, assignment.position));
     ASSIGN_OR_RETURN(ExpressionPtr value, BindValue(*assignment.value, table, column, &binder));
+    RETURN_IF_ERROR(CheckUpdatable(table.columns[column], *assignment.value));
     plan.update[column] = planner_.Lower(value, layout);
   }
   if (conflict.where != nullptr) {

@@ -50,8 +50,8 @@ class ChangePlanner {
   absl::StatusOr<Step> PlanSource(const syntax::Insert& insert, const Table& table, Attribute row,
                                   const CommonTables* with);
   absl::StatusOr<Step> PlanRows(const std::vector<syntax::Expressions>& rows, const Table& table,
-                                const std::vector<size_t>& targets, bool named, Attribute row,
-                                const CommonTables* with);
+                                const std::vector<size_t>& targets, const syntax::Insert& insert,
+                                Attribute row, const CommonTables* with);
   absl::StatusOr<ExpressionPtr> BindValue(const syntax::Expression& value, const Table& table,
                                           size_t column, ExpressionBinder* binder);
   absl::StatusOr<InsertPlan::Conflict> PlanConflict(const syntax::Insert& insert,

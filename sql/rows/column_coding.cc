@@ -184,6 +184,7 @@ bool IsWhole(TypeId type) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return true;
     default:

@@ -51,6 +51,7 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return KeyForm::kInteger;
     case TypeId::kReal:

@@ -17,5 +17,7 @@ add_floor(
     table_placement.cc
     tables_editor.cc
     validate_rows.cc
+    named_objects.cc
+    storage_hints.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings)

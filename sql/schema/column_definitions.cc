@@ -14,6 +14,7 @@
 #include "sql/plan/type_name.h"
 #include "sql/schema/definitions.h"
 #include "sql/schema/relation_names.h"
+#include "sql/schema/storage_hints.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -46,9 +47,20 @@ absl::Status MakeSerial(const syntax::ColumnDefinition& written, const Table& ta
                     written.position);
   }
   const std::string& type = written.type.name.back();
-  if (written.identity && !IsInteger(FindType(type).value_or(TypeId::kUnknown))) {
+  if (written.identity &&
+      (written.type.array || !IsInteger(FindType(type).value_or(TypeId::kUnknown)))) {
     return SqlError(sqlstate::kInvalidParameter,
                     "identity column type must be smallint, integer, or bigint", written.position);
+  }
+  if (written.type.array) return NotSupported("an array of serial", written.type.position);
+  if (!written.type.modifiers.empty()) {
+    return SqlError(sqlstate::kSyntaxError,
+                    absl::StrCat("type modifier is not allowed for type \"", type, "\""),
+                    written.type.position);
+  }
+  if (written.identity) {
+    column->identity =
+        written.generated_always ? Column::Identity::kAlways : Column::Identity::kByDefault;
   }
   if (type != "bigserial" && type != "serial8" && FindType(type) != TypeId::kBigint) {
     AddNotice(notices,
@@ -133,6 +145,12 @@ absl::Status AddColumn(const syntax::ColumnDefinition& written, Table* table, No
     ASSIGN_OR_RETURN(column.type, BindType(written.type));
   }
   RETURN_IF_ERROR(CheckColumnType(column, written.type.position));
+  if (written.collated) RETURN_IF_ERROR(CheckCollatable(column.type));
+  if (written.compressed && LengthOf(column.type) > 0) {
+    return SqlError(
+        sqlstate::kFeatureNotSupported,
+        absl::StrCat("column data type ", TypeName(column.type), " does not support compression"));
+  }
   if (!column.default_text.empty()) {
     RETURN_IF_ERROR(CheckDefault(column.default_text, column.type, written.position));
   }
@@ -149,8 +167,8 @@ absl::Status CheckDefault(const std::string& text, const Type& type, int positio
 absl::Status AddRowIdColumn(Table* table) {
   if (table->FindColumn(kRowIdColumn)) {
     return SqlError(sqlstate::kDuplicateColumn,
-                    absl::StrCat("a table without a primary key has a column \"", kRowIdColumn,
-                                 "\" already, by which its rows are told apart"));
+                    absl::StrCat("column name \"", kRowIdColumn,
+                                 "\" is reserved in a table without a primary key"));
   }
   table->columns.push_back({.id = table->next_column,
                             .name = kRowIdColumn,
@@ -168,7 +186,7 @@ absl::StatusOr<Datum> ValueForOldRows(const Column& column, const SessionFacts& 
   ASSIGN_OR_RETURN(const ExpressionPtr value,
                    BindTableExpression(column.default_text, nullptr, column.type));
   if (IsVolatile(value)) {
-    return NotSupported("adding a column whose default is another for each row", position);
+    return NotSupported("adding a column with a volatile default", position);
   }
   absl::StatusOr<Datum> evaluated = Evaluate(*value, {.session = &session});
   if (!evaluated.ok()) return Placed(position, evaluated.status());
@@ -204,7 +222,7 @@ absl::StatusOr<std::string> RenameColumns(const std::string& text, const Table& 
   renamed += text.substr(done);
   // What was folded away may have named columns, too.
   if (!BindTableExpression(renamed, &after, kBooleanType).ok()) {
-    return NotSupported(absl::StrCat("another name in CHECK (", text, ")"));
+    return NotSupported(absl::StrCat("renaming a column of CHECK (", text, ")"));
   }
   return renamed;
 }
@@ -224,12 +242,12 @@ absl::StatusOr<Check> DefineCheck(const syntax::Constraint& written, const Table
                                    "\" already exists"),
                       written.position);
     }
-    return Check{written.name, *text};
+    return Check{written.name, *text, written.no_inherit};
   }
   ASSIGN_OR_RETURN(const std::vector<size_t> columns, ColumnsOf(*text, table));
   std::vector<std::string> names;
   if (columns.size() == 1) names.push_back(table.columns[columns[0]].name);
-  return Check{MakeName(table.name, names, "check", is_taken), *text};
+  return Check{MakeName(table.name, names, "check", is_taken), *text, written.no_inherit};
 }
 
 }  // namespace sql

@@ -3,28 +3,17 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/schema/definitions.h"
 #include "sql/schema/relation_names.h"
+#include "sql/schema/storage_hints.h"
 #include "sql/types/error.h"
 
 namespace sql {
 namespace {
 
 using syntax::Constraint;
-
-bool IsPostgresParameter(absl::string_view name) {
-  static constexpr absl::string_view kNames[] = {
-      "fillfactor",         "toast_tuple_target",
-      "parallel_workers",   "log_autovacuum_min_duration",
-      "user_catalog_table", "oids",
-      "deduplicate_items"};
-  return std::count(std::begin(kNames), std::end(kNames), name) > 0 ||
-         absl::StartsWith(name, "autovacuum_") || absl::StartsWith(name, "vacuum_") ||
-         absl::StartsWith(name, "toast.");
-}
 
 // The primary key first: the table's indexes begin with it.
 absl::Status AddKeys(const syntax::CreateTable& written, const TablesEditor& tables, Table* table) {
@@ -74,15 +63,14 @@ absl::Status Interleave(const StorageOptions& options, const TablesEditor& table
          .position = options.position});
   }
   if (parent->pending.claim != 0 || !options.split_at.empty()) {
-    return NotSupported(
-        "interleaving a table that has shards of its own, or in one that is being altered",
-        options.position);
+    return NotSupported("interleave_in with split_at, or with a parent that is being altered",
+                        options.position);
   }
   if (!options.placement.empty()) {
     return SqlError({.sqlstate = sqlstate::kInvalidTableDefinition,
-                     .message = absl::StrCat("the rows of \"", table->name,
-                                             "\" are where those of \"", parent->name, "\" are"),
-                     .hint = absl::StrCat("Say of \"", parent->name, "\" where they are to be."),
+                     .message = absl::StrCat("cannot set the placement of interleaved table \"",
+                                             table->name, "\""),
+                     .hint = absl::StrCat("Set it on the parent table \"", parent->name, "\"."),
                      .position = options.position});
   }
   table->interleave_in = parent->id;
@@ -100,12 +88,9 @@ absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StoragePara
     if (parameter.name == "interleave_in" || parameter.name == "split_at") {
       (parameter.name == "split_at" ? options.split_at : options.interleave_in) = parameter.value;
       options.position = parameter.position;
-    } else if (IsPostgresParameter(parameter.name)) {
-      AddNotice(notices, absl::StrCat("storage parameter \"", parameter.name, "\" has no effect"));
     } else {
-      return SqlError(sqlstate::kInvalidParameter,
-                      absl::StrCat("unrecognized parameter \"", parameter.name, "\""),
-                      parameter.position);
+      RETURN_IF_ERROR(CheckTableHint(parameter));
+      AddNotice(notices, absl::StrCat("storage parameter \"", parameter.name, "\" has no effect"));
     }
   }
   return options;
@@ -132,6 +117,7 @@ absl::StatusOr<Table> DefineTable(const syntax::CreateTable& written, TableId id
     table.checks.push_back(std::move(check));
   }
   ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(written.storage, notices));
+  if (written.unlogged) AddNotice(notices, "UNLOGGED has no effect: every table is replicated");
   table.split_at = options.split_at;
   if (!table.split_at.empty() && table.columns[table.primary().columns[0].column].hidden) {
     return SqlError(sqlstate::kInvalidTableDefinition,

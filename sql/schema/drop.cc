@@ -34,6 +34,7 @@ const char* NameOf(Drop::Kind kind) {
 absl::Status NotThere(const Drop& written, const std::string& name, Notices* notices) {
   const std::string message = absl::StrCat(NameOf(written.kind), " \"", name, "\" does not exist");
   if (!written.if_exists) {
+    if (written.kind == Drop::Kind::kSchema) return SqlError(sqlstate::kInvalidSchema, message);
     const char* const state =
         written.kind == Drop::Kind::kIndex ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable;
     return SqlError(state, message, written.position);
@@ -127,7 +128,7 @@ absl::Status Truncate(const syntax::Truncate& written, TablesEditor* tables) {
     ASSIGN_OR_RETURN(const Table* const table, tables->Require(name, written.position));
     RETURN_IF_ERROR(tables->RequireIdle(*table));
     if (!table->split_at.empty()) {  // Its new rows would all be in one shard.
-      return NotSupported("truncating a table that has shards of its own", written.position);
+      return NotSupported("TRUNCATE of a table with split_at", written.position);
     }
     truncated.insert(table->id);
   }

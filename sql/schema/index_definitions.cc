@@ -7,6 +7,7 @@
 #include "sql/rows/key_datum.h"
 #include "sql/schema/definitions.h"
 #include "sql/schema/relation_names.h"
+#include "sql/schema/storage_hints.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -65,6 +66,7 @@ absl::StatusOr<Index> DefineKey(const syntax::Constraint& written, const TablesE
                                 Table* table) {
   const bool primary = written.kind == syntax::Constraint::Kind::kPrimaryKey;
   Index index{.id = {}, .name = {}, .unique = true, .columns = {}, .constraint = true};
+  RETURN_IF_ERROR(CheckIndexHints(written.storage));
   for (const std::string& name : written.columns) {
     const std::optional<size_t> column = table->FindColumn(name);
     if (!column || table->columns[*column].hidden) {
@@ -92,10 +94,16 @@ absl::StatusOr<Index> DefineKey(const syntax::Constraint& written, const TablesE
 absl::StatusOr<Index> DefineIndex(const syntax::CreateIndex& written, const TablesEditor& tables,
                                   Table* table) {
   Index index{.id = {}, .name = {}, .unique = written.unique, .columns = {}};
+  RETURN_IF_ERROR(CheckIndexHints(written.storage));
   std::vector<std::string> names;
   for (const syntax::ColumnOrder& order : written.columns) {
     ASSIGN_OR_RETURN(const size_t column, RequireColumn(*table, order.column, written.position));
     RETURN_IF_ERROR(CheckKeyType(table->columns[column], written.position));
+    const Type& type = table->columns[column].type;
+    if (order.collated) RETURN_IF_ERROR(CheckCollatable(type));
+    if (!order.operator_class.empty()) {
+      RETURN_IF_ERROR(CheckOperatorClass(order.operator_class, type));
+    }
     names.push_back(order.column);
     if (Has(index, column)) continue;  // It would sort nothing any more.
     index.columns.push_back({column,

@@ -35,7 +35,7 @@ absl::StatusOr<std::string> PublicName(const syntax::Name& name, int position) {
   if (schema == "public") return name.back();
   if (schema == "pg_catalog" || schema == "information_schema" || schema == "isochron") {
     return SqlError(sqlstate::kInsufficientPrivilege,
-                    absl::StrCat("permission denied: schema \"", schema, "\" is the system's"),
+                    absl::StrCat("permission denied: schema \"", schema, "\" is a system schema"),
                     position);
   }
   return SqlError(sqlstate::kInvalidSchema, absl::StrCat("schema \"", schema, "\" does not exist"),

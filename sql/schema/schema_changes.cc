@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/catalog/versioned_catalog.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/schema/alter_table.h"
 #include "sql/schema/claims.h"
 #include "sql/schema/create_table.h"
@@ -56,7 +57,7 @@ std::string TagOfDrop(syntax::Drop::Kind kind) {
 absl::Status TakenBack() {
   return SqlError(
       sqlstate::kNotInPrerequisiteState,
-      "the change was taken back by another node, since this one was silent for too long");
+      "another node rolled back the schema change because this node stopped responding");
 }
 
 }  // namespace
@@ -262,6 +263,8 @@ Task<std::optional<absl::Status>> SchemaChanges::Core::AlterPlacement(
     Notices ignored;
     const absl::StatusOr<StorageOptions> options = ReadStorage(set->storage, &ignored);
     if (!options.ok()) co_return options.status();
+    // TableAlteration refuses these.
+    if (!options->split_at.empty() || !options->interleave_in.empty()) co_return std::nullopt;
     if (!options->placement.empty()) storage = &set->storage;
   }
   if (storage == nullptr) co_return std::nullopt;
@@ -279,8 +282,8 @@ Task<std::optional<absl::Status>> SchemaChanges::Core::AlterPlacement(
   if ((*table)->interleave_in) {
     co_return SqlError(
         sqlstate::kWrongObjectType,
-        absl::StrCat("the rows of \"", (*table)->name, "\" are where those of \"",
-                     tables.Find(*(*table)->interleave_in)->name, "\" are: place that one"),
+        absl::StrCat("cannot set the placement of interleaved table \"", (*table)->name,
+                     "\": set it on \"", tables.Find(*(*table)->interleave_in)->name, "\""),
         written->position);
   }
   co_return co_await Place((*table)->id, storage);
@@ -304,7 +307,9 @@ Task<absl::Status> SchemaChanges::Core::CreateIndex(const syntax::CreateIndex* w
         ASSIGN_OR_RETURN(const Table* const found,
                          tables->Require(written->table, written->position));
         RETURN_IF_ERROR(tables->RequireIdle(*found));
-        RETURN_IF_ERROR(ReadStorage(written->storage, notices).status());
+        for (const syntax::StorageParameter& hint : written->storage) {
+          AddNotice(notices, absl::StrCat("storage parameter \"", hint.name, "\" has no effect"));
+        }
         Table* const table = tables->Edit(found->id);
         ASSIGN_OR_RETURN(Index index, DefineIndex(*written, *tables, table));
         index.state = Index::State::kFilling;
@@ -362,6 +367,10 @@ Task<absl::Status> SchemaChanges::Core::Alter(const syntax::AlterTable* written,
 
 Task<absl::StatusOr<SchemaChanges::Result>> SchemaChanges::Core::Run(
     const syntax::Statement* statement, const SessionFacts* session) {
+  for (const std::string& function : statement->functions) {
+    if (!NeedsRolesOrComments(function)) continue;
+    co_return NotSupported(absl::StrCat(function, "() in a default or a check constraint"));
+  }
   Result result;
   absl::Status status;
   if (const auto* const create = std::get_if<syntax::CreateTable>(&statement->node)) {
@@ -418,14 +427,6 @@ SchemaChanges::SchemaChanges(txn::Gateway* gateway, truetime::TrueTime* truetime
     : core_(std::make_unique<Core>(gateway, truetime, catalogs, shards)) {}
 
 SchemaChanges::~SchemaChanges() = default;
-
-bool SchemaChanges::Runs(const syntax::Statement& statement) {
-  return std::holds_alternative<syntax::CreateTable>(statement.node) ||
-         std::holds_alternative<syntax::CreateIndex>(statement.node) ||
-         std::holds_alternative<syntax::AlterTable>(statement.node) ||
-         std::holds_alternative<syntax::Drop>(statement.node) ||
-         std::holds_alternative<syntax::Truncate>(statement.node);
-}
 
 Task<absl::StatusOr<SchemaChanges::Result>> SchemaChanges::Run(const syntax::Statement* statement,
                                                                const SessionFacts* session) {

@@ -45,14 +45,11 @@ class SchemaChanges {
   SchemaChanges(const SchemaChanges&) = delete;
   SchemaChanges& operator=(const SchemaChanges&) = delete;
 
-  // Of CreateTable, CreateIndex, AlterTable, Drop and Truncate.
-  static bool Runs(const syntax::Statement& statement);
-
   struct Result {
     std::string tag;  // "CREATE TABLE"
     Notices notices;
   };
-  // CHECKs that Runs(). The arguments outlive the call.
+  // CHECKs that it is one of these statements. The arguments outlive the call.
   runtime::Task<absl::StatusOr<Result>> Run(const syntax::Statement* statement,
                                             const SessionFacts* session);
 

@@ -30,6 +30,18 @@ std::string OfRelation(absl::string_view what, const std::string& name, const Ta
   return absl::StrCat(what, " \"", name, "\" of relation \"", table.name, "\"");
 }
 
+absl::Status RefuseIdentity(const Column& column, const Table& table) {
+  if (column.identity == Column::Identity::kNone) return absl::OkStatus();
+  return SqlError(sqlstate::kSyntaxError,
+                  OfRelation("column", column.name, table) + " is an identity column");
+}
+
+absl::Status RequireIdentity(const Column& column, const Table& table) {
+  if (column.identity != Column::Identity::kNone) return absl::OkStatus();
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  OfRelation("column", column.name, table) + " is not an identity column");
+}
+
 // Until it is known of all rows, a check says so.
 void BeginNotNull(Table* table, size_t position) {
   const Column& column = table->columns[position];
@@ -149,6 +161,7 @@ absl::Status Apply(const AlterTable::SetNotNull& action, const TableEdit& edit) 
     if (!edit.table->columns[column].not_null) BeginNotNull(edit.table, column);
     return absl::OkStatus();
   }
+  RETURN_IF_ERROR(RefuseIdentity(edit.table->columns[column], *edit.table));
   if (Has(edit.table->primary(), column)) {
     return SqlError(sqlstate::kInvalidTableDefinition,
                     absl::StrCat("column \"", action.column, "\" is in a primary key"),
@@ -186,6 +199,7 @@ absl::Status Apply(const AlterTable::DropColumn& action, const TableEdit& edit) 
 absl::Status Apply(const AlterTable::SetDefault& action, const TableEdit& edit) {
   ASSIGN_OR_RETURN(const size_t found, RequireColumn(*edit.table, action.column, edit.position));
   Column& column = edit.table->columns[found];
+  RETURN_IF_ERROR(RefuseIdentity(column, *edit.table));
   if (!action.text.empty()) {
     RETURN_IF_ERROR(CheckDefault(action.text, column.type, edit.position));
   }
@@ -240,7 +254,28 @@ absl::Status Apply(const AlterTable::RenameTable& action, const TableEdit& edit)
 absl::Status Apply(const AlterTable::SetStorage& action, const TableEdit& edit) {
   ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(action.storage, edit.notices));
   if (options.interleave_in.empty() && options.split_at.empty()) return absl::OkStatus();
-  return NotSupported("another place for the rows of a table", options.position);
+  return NotSupported("changing interleave_in or split_at", options.position);
+}
+
+absl::Status Apply(const AlterTable::SetGenerated& action, const TableEdit& edit) {
+  ASSIGN_OR_RETURN(const size_t found, RequireColumn(*edit.table, action.column, edit.position));
+  Column& column = edit.table->columns[found];
+  RETURN_IF_ERROR(RequireIdentity(column, *edit.table));
+  column.identity = action.always ? Column::Identity::kAlways : Column::Identity::kByDefault;
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::DropIdentity& action, const TableEdit& edit) {
+  ASSIGN_OR_RETURN(const size_t found, RequireColumn(*edit.table, action.column, edit.position));
+  Column& column = edit.table->columns[found];
+  if (absl::Status identity = RequireIdentity(column, *edit.table); !identity.ok()) {
+    if (!action.if_exists) return identity;
+    AddNotice(edit.notices, absl::StrCat(identity.message(), ", skipping"));
+    return absl::OkStatus();
+  }
+  column.identity = Column::Identity::kNone;
+  column.default_text.clear();
+  return absl::OkStatus();
 }
 
 }  // namespace sql

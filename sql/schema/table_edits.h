@@ -36,6 +36,8 @@ absl::Status Apply(const syntax::AlterTable::DropConstraint& action, const Table
 absl::Status Apply(const syntax::AlterTable::RenameColumn& action, const TableEdit& edit);
 absl::Status Apply(const syntax::AlterTable::RenameTable& action, const TableEdit& edit);
 absl::Status Apply(const syntax::AlterTable::SetStorage& action, const TableEdit& edit);
+absl::Status Apply(const syntax::AlterTable::SetGenerated& action, const TableEdit& edit);
+absl::Status Apply(const syntax::AlterTable::DropIdentity& action, const TableEdit& edit);
 
 // Takes a column out that no index has any more.
 void EraseColumn(size_t position, Table* table);

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/task.h"
+#include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/evaluate.h"
 #include "sql/session/catalog_names.h"
 #include "sql/session/copy_format.h"
@@ -75,6 +76,7 @@ class Session::Core final : public SessionFacts {
   int64_t NewRowId() const override { return database_.row_ids().Next(clock()); }
   std::optional<std::string> Setting(absl::string_view name) const override;
   const Catalog& catalog() const override { return *VisibleCatalog(); }
+  const RolesAndComments* roles_and_comments() const override { return &roles_and_comments_; }
   const SettingWriter* setting_writer() const override { return &setting_writer_; }
 
  private:
@@ -133,6 +135,7 @@ class Session::Core final : public SessionFacts {
   // --- session_schema.cc ---
   runtime::Task<absl::Status> ChangeSchema(const syntax::Statement* statement, ResultSink* sink);
   runtime::Task<absl::Status> Comment(const BoundStatement* bound, ResultSink* sink);
+  runtime::Task<absl::Status> UseNewestCatalog();
   runtime::Task<absl::Status> Maintain(const syntax::Maintenance* command, ResultSink* sink);
   runtime::Task<absl::Status> SetConstraints(const syntax::SetConstraints* set, ResultSink* sink);
 
@@ -229,7 +232,8 @@ class Session::Core final : public SessionFacts {
   // --- session_explain.cc ---
   struct Measured;
   runtime::Task<absl::Status> Explain(const BoundStatement* bound, ResultSink* sink);
-  runtime::Task<absl::Status> ExplainQuery(const BoundStatement* query, bool analyze,
+  runtime::Task<absl::Status> ExplainQuery(const BoundStatement* query,
+                                           const syntax::Explain* explain,
                                            SqlTransaction* transaction, Measured* measured);
 
   Database::Core& database_;
@@ -256,6 +260,7 @@ class Session::Core final : public SessionFacts {
 
   // Of the statement that is running, or ran last.
   std::shared_ptr<const Catalog> catalog_;
+  RolesAndComments roles_and_comments_;
   const CatalogNames names_{this};
   FormatOptions format_;
   TimeZone time_zone_;  // `format_` refers to it.

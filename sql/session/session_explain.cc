@@ -44,14 +44,14 @@ Task<absl::Status> Session::Core::Explain(const BoundStatement* bound, ResultSin
       explain.analyze && (select == nullptr || select->locking != syntax::Select::Locking::kNone);
   Measured measured;
   const Work work = [this, &query, &explain, &measured](SqlTransaction* transaction, ResultSink*) {
-    return ExplainQuery(&query, explain.analyze, transaction, &measured);
+    return ExplainQuery(&query, &explain, transaction, &measured);
   };
   const runtime::MonotonicTime begun = Executor::Current().Now();
   explaining_ = explain.analyze;
   const absl::Status done = co_await Transact(work, writes, /*sink=*/nullptr);
   explaining_ = false;
   CO_RETURN_IF_ERROR(done);
-  if (explain.analyze) {
+  if (explain.analyze && explain.summary) {
     const Duration total = Executor::Current().Now() - begun;
     measured.lines.push_back(absl::StrCat("Execution Time: ", Milliseconds(measured.execution)));
     if (writes && !block_.open() && last_commit_.has_value()) {
@@ -72,12 +72,14 @@ Task<absl::Status> Session::Core::Explain(const BoundStatement* bound, ResultSin
   co_return co_await sink->Complete("EXPLAIN");
 }
 
-Task<absl::Status> Session::Core::ExplainQuery(const BoundStatement* query, bool analyze,
+Task<absl::Status> Session::Core::ExplainQuery(const BoundStatement* query,
+                                               const syntax::Explain* explain,
                                                SqlTransaction* transaction, Measured* measured) {
-  if (!analyze) {
+  if (!explain->analyze) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
-    CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(catalog_, &database_.sizes()));
-    measured->lines = sql::Explain(*plan);
+    CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
+    const StepNote no_estimate = [](const Plan&) { return std::string(); };
+    measured->lines = sql::Explain(*plan, explain->costs ? nullptr : no_estimate);
     co_return absl::OkStatus();
   }
   const runtime::MonotonicTime begun = Executor::Current().Now();
@@ -89,8 +91,9 @@ Task<absl::Status> Session::Core::ExplainQuery(const BoundStatement* query, bool
   }
   CO_RETURN_IF_ERROR(transaction->CheckSnapshot());
   measured->execution = Executor::Current().Now() - begun;
-  measured->lines = sql::Explain(run->plan(), [&run](const Plan& step) {
+  measured->lines = sql::Explain(run->plan(), [&run, explain](const Plan& step) {
     const StepFigures& figures = run->figures().at(step.step);
+    if (!explain->timing) return absl::StrCat(" (actual rows=", figures.rows, ")");
     return absl::StrCat(" (actual rows=", figures.rows, " time=", Milliseconds(figures.time), ")");
   });
   co_return absl::OkStatus();

@@ -7,9 +7,11 @@
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
+#include "sql/views/comment_views.h"
 
 namespace sql {
 
@@ -161,6 +163,10 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
   CO_ASSIGN_OR_RETURN(PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
   if (plan->writes && transaction->read_only()) co_return ReadOnlyViolation(NameOf(plan->kind));
   if (plan->kind != PlannedStatement::Kind::kSelect) HideWritesFromPortals(*transaction);
+  if (std::ranges::any_of(query->statement->functions, NeedsRolesOrComments)) {
+    CO_ASSIGN_OR_RETURN(roles_and_comments_,
+                        co_await ReadRolesAndComments(&database_.gateway(), this));
+  }
   if (plan->single_read && !block_.open()) transaction->ExpectOneRead();
   auto run =
       std::make_unique<QueryRun>(std::move(plan), transaction, Environment(), query->parameters);

@@ -5,6 +5,7 @@
 #include "runtime/blocking.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
 #include "sql/roles/roles.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
@@ -87,6 +88,7 @@ Task<absl::Status> Session::Core::DeleteRoles(SqlTransaction* transaction,
                          absl::StrCat("role \"", name, "\" does not exist"));
     }
     if (!dropped) missing->push_back(name);
+    CO_RETURN_IF_ERROR(transaction->Delete(CommentKey(TableId(0), CommentOn::kRole, name)));
   }
   co_return absl::OkStatus();
 }

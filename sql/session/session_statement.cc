@@ -364,10 +364,13 @@ absl::Status Session::Core::DiscardAll() {
 
 // Outside of a block the table gets new, empty indexes; within one its rows are deleted, like by DELETE.
 Task<absl::Status> Session::Core::Truncate(const BoundStatement* bound, ResultSink* sink) {
+  const auto& truncate = std::get<syntax::Truncate>(bound->statement->node);
+  if (truncate.restart_identity) {
+    Warn("00000", "RESTART IDENTITY has no effect: generated values are never reused");
+  }
   if (!block_.open()) co_return co_await RunDdl(bound->statement, "TRUNCATE TABLE", sink);
   CO_RETURN_IF_ERROR(CheckWritable("TRUNCATE TABLE"));
   std::vector<syntax::Statement> deletions;
-  const auto& truncate = std::get<syntax::Truncate>(bound->statement->node);
   for (const syntax::Name& name : truncate.tables) {
     deletions.push_back(
         {.node = syntax::Delete{.table = {.name = name}, .position = truncate.position}});

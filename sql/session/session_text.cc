@@ -7,6 +7,7 @@
 #include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/rows/key_names.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
@@ -86,12 +87,22 @@ void Session::Core::EndStatement() {
 }
 
 Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Session::Core::Parse(std::string text) {
-  if (text.size() <= kLongText) co_return database_.statements().Parse(text);
-  CO_ASSIGN_OR_RETURN(
-      std::vector<syntax::Statement> statements,
-      co_await runtime::RunBlocking(&database_.world().blocking(),
-                                    [text = std::move(text)] { return syntax::Parse(text); }));
-  co_return MakeParsedText(std::move(statements));
+  std::shared_ptr<const ParsedText> parsed;
+  if (text.size() <= kLongText) {
+    CO_ASSIGN_OR_RETURN(parsed, database_.statements().Parse(text));
+  } else {
+    CO_ASSIGN_OR_RETURN(
+        std::vector<syntax::Statement> statements,
+        co_await runtime::RunBlocking(&database_.world().blocking(),
+                                      [text = std::move(text)] { return syntax::Parse(text); }));
+    parsed = MakeParsedText(std::move(statements));
+  }
+  for (const ParsedStatementPtr& each : *parsed) {
+    for (const syntax::Name& name : each->statement().names_with_database) {
+      CO_RETURN_IF_ERROR(CheckQualifiedName(name, *this));
+    }
+  }
+  co_return parsed;
 }
 
 Task<absl::Status> Session::Core::Run(std::string text, ResultSink* sink) {

@@ -12,6 +12,7 @@
 #include "sql/session/exact_time.h"
 #include "sql/session/setting_table.h"
 #include "sql/types/error.h"
+#include "sql/views/comment_views.h"
 #include "sql/views/role_views.h"
 #include "sql/views/system_catalog.h"
 #include "sql/views/view_rows.h"
@@ -132,6 +133,7 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Read(const Table* view,
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);
   if (view->name == "pg_cursors") co_return ReadPgCursors(*view, portals_);
+  if (IsCommentView(*view)) co_return co_await ReadCommentView(view, &database_.gateway(), session);
   if (IsRoleView(*view)) {
     CO_ASSIGN_OR_RETURN(std::vector<Role> roles, co_await database_.Roles());
     co_return ReadRoleView(*view, std::move(roles), session->user());

@@ -16,5 +16,7 @@ add_floor(
     pg_tree.cc
     convert_role.cc
     convert_utility.cc
+    convert_maintenance.cc
+    feature_names.cc
   FLOORS sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

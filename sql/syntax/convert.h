@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,6 +45,9 @@ class Conversion {
 
   // The WINDOW clause of the query that is being converted.
   PgNodes windows = {};
+  // For the fields of Statement with these names.
+  std::set<std::string> functions = {};
+  std::vector<Name> names_with_database = {};
 
  private:
   const int start_;
@@ -74,7 +78,7 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
                                                         Conversion* conversion);
 absl::StatusOr<std::vector<FromItemPtr>> ToFrom(PgNodes nodes, Conversion* conversion);
 absl::StatusOr<std::vector<SelectItem>> ToSelectItems(PgNodes nodes, Conversion* conversion);
-TableName ToTableName(const PgQuery__RangeVar& table);
+TableName ToTableName(const PgQuery__RangeVar& table, Conversion* conversion);
 
 // --- Statements ---
 // One within another one, whose text it shares.
@@ -93,7 +97,8 @@ absl::StatusOr<Statement::Node> ToAlterTable(const PgQuery__AlterTableStmt& alte
                                              Conversion* conversion);
 absl::StatusOr<Statement::Node> ToRename(const PgQuery__RenameStmt& rename, Conversion* conversion);
 absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& create, Conversion* conversion);
-absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& drop, absl::string_view text);
+absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& drop, absl::string_view text,
+                            Conversion* conversion);
 absl::StatusOr<TransactionControl> ToTransactionControl(const PgQuery__TransactionStmt& control,
                                                         Conversion* conversion);
 absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& set, Conversion* conversion);
@@ -102,15 +107,21 @@ absl::StatusOr<DeclareCursor> ToDeclareCursor(const PgQuery__DeclareCursorStmt& 
 absl::StatusOr<Fetch> ToFetch(const PgQuery__FetchStmt& fetch);
 absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
                                                 Conversion* conversion);
+// Converts VACUUM, ANALYZE, REINDEX and CLUSTER.
+absl::StatusOr<Maintenance> ToMaintenance(const PgQuery__Node& node, Conversion* conversion);
 // Converts COMMENT, LOCK, VACUUM and the like. Refuses any other statement with 0A000.
 absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::string_view text,
                                           Conversion* conversion);
 
 // --- Names and options ---
 std::vector<std::string> ToStrings(PgNodes nodes);
-Name ToName(const PgQuery__RangeVar& table);
-// "CREATE FUNCTION": the words by which people know the statement.
-std::string FeatureOf(absl::string_view text);
+Name ToName(const PgQuery__RangeVar& table, Conversion* conversion);
+// The name of a relation from its parts. 42601: it has more than three.
+absl::StatusOr<Name> ToRelationName(Name parts, Conversion* conversion);
+// 42601: the value is not a Boolean.
+absl::StatusOr<bool> BooleanOption(const PgQuery__DefElem& option, Conversion* conversion);
+// 42601: an option is given twice.
+absl::Status RefuseRepeatedOptions(PgNodes options, Conversion* conversion);
 // The value of an option (WITH (fillfactor = 100), FORMAT csv) as text; "true" where none was written.
 // 42601: it is not one value.
 absl::StatusOr<std::string> OptionValue(const PgQuery__DefElem& option, Conversion* conversion);

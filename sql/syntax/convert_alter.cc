@@ -2,6 +2,7 @@
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/syntax/convert_table.h"
+#include "sql/syntax/feature_names.h"
 #include "sql/syntax/pg_tree.h"
 #include "sql/types/error.h"
 
@@ -24,6 +25,17 @@ absl::StatusOr<AlterTable::Action> ToSetDefault(const PgQuery__AlterTableCmd& co
     ASSIGN_OR_RETURN(set.text, TextOf(command.def));
   }
   return set;
+}
+
+absl::StatusOr<AlterTable::Action> ToSetGenerated(const PgQuery__AlterTableCmd& command,
+                                                  int position) {
+  const PgQuery__List& options = *command.def->list;
+  const PgQuery__DefElem& first = *options.items[0]->def_elem;
+  if (options.n_items > 1 || absl::string_view(first.defname) != "generated") {
+    return NotSupported("changing the sequence of an identity column", position);
+  }
+  return AlterTable::SetGenerated{.column = command.name,
+                                  .always = first.arg->integer->ival == 'a'};
 }
 
 absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& command, int position,
@@ -53,12 +65,12 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
                        ToStorage(List(options.n_items, options.items), conversion));
       return AlterTable::SetStorage{std::move(storage)};
     }
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
-      return NotSupported("ALTER COLUMN ... TYPE", position);
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
-      return NotSupported("ALTER TABLE ... OWNER TO", position);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity:
+      return ToSetGenerated(command, position);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
+      return AlterTable::DropIdentity{.column = command.name, .if_exists = command.missing_ok != 0};
     default:
-      return NotSupported("this form of ALTER TABLE", position);
+      return NotSupported(FeatureOf(command.subtype), position);
   }
 }
 
@@ -66,7 +78,7 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
 
 absl::StatusOr<Statement::Node> ToAlterTable(const PgQuery__AlterTableStmt& written,
                                              Conversion* conversion) {
-  AlterTable alter{.table = ToName(*written.relation),
+  AlterTable alter{.table = ToName(*written.relation, conversion),
                    .if_exists = written.missing_ok != 0,
                    .actions = {},
                    .position = conversion->At(written.relation->location)};
@@ -80,7 +92,7 @@ absl::StatusOr<Statement::Node> ToAlterTable(const PgQuery__AlterTableStmt& writ
 
 absl::StatusOr<Statement::Node> ToRename(const PgQuery__RenameStmt& written,
                                          Conversion* conversion) {
-  AlterTable alter{.table = ToName(*written.relation),
+  AlterTable alter{.table = ToName(*written.relation, conversion),
                    .if_exists = written.missing_ok != 0,
                    .actions = {},
                    .position = conversion->At(written.relation->location)};

@@ -10,7 +10,7 @@ namespace {
 
 absl::Status RefuseParts(const PgQuery__ResTarget& target, Conversion* conversion) {
   if (target.n_indirection == 0) return absl::OkStatus();
-  return NotSupported("a change of a part of a column", conversion->At(target.location));
+  return NotSupported("assignment to an array element or a field", conversion->At(target.location));
 }
 
 // (a, b) = (1, 2): each column refers to all of the row.
@@ -45,6 +45,18 @@ absl::StatusOr<std::vector<Assignment>> ToAssignments(PgNodes nodes, Conversion*
   return result;
 }
 
+absl::Status CheckConflictColumn(const PgQuery__IndexElem& column, int position) {
+  if (column.expr != nullptr) return NotSupported("ON CONFLICT with an expression", position);
+  if (column.n_collation > 0) return NotSupported("ON CONFLICT with a collation", position);
+  if (column.n_opclass > 0) return NotSupported("ON CONFLICT with an operator class", position);
+  const bool ordered = column.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT;
+  if (!ordered && !NullsFirst(column.nulls_ordering).has_value()) return absl::OkStatus();
+  return SqlError(sqlstate::kInvalidColumnReference,
+                  absl::StrCat(ordered ? "ASC/DESC" : "NULLS FIRST/LAST",
+                               " is not allowed in ON CONFLICT clause"),
+                  position);
+}
+
 absl::StatusOr<std::unique_ptr<OnConflict>> ToOnConflict(const PgQuery__OnConflictClause* written,
                                                          Conversion* conversion) {
   if (written == nullptr) return nullptr;
@@ -56,9 +68,7 @@ absl::StatusOr<std::unique_ptr<OnConflict>> ToOnConflict(const PgQuery__OnConfli
     }
     result->constraint = infer->conname;
     for (const PgQuery__Node* node : List(infer->n_index_elems, infer->index_elems)) {
-      if (node->index_elem->expr != nullptr) {
-        return NotSupported("ON CONFLICT with an expression", conversion->At(infer->location));
-      }
+      RETURN_IF_ERROR(CheckConflictColumn(*node->index_elem, conversion->At(infer->location)));
       result->columns.emplace_back(node->index_elem->name);
     }
   }
@@ -72,10 +82,12 @@ absl::StatusOr<std::unique_ptr<OnConflict>> ToOnConflict(const PgQuery__OnConfli
 }  // namespace
 
 absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& written, Conversion* conversion) {
-  Insert insert{.table = ToTableName(*written.relation),
+  Insert insert{.table = ToTableName(*written.relation, conversion),
                 .position = conversion->At(written.relation->location)};
-  if (written.override > PG_QUERY__OVERRIDING_KIND__OVERRIDING_NOT_SET) {
-    return NotSupported("OVERRIDING", insert.position);
+  if (written.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
+    insert.overriding = Insert::Overriding::kSystemValue;
+  } else if (written.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+    insert.overriding = Insert::Overriding::kUserValue;
   }
   ASSIGN_OR_RETURN(insert.with, ToCommonTables(written.with_clause, conversion));
   for (const PgQuery__Node* node : List(written.n_cols, written.cols)) {
@@ -93,7 +105,7 @@ absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& written, Conversion* 
 }
 
 absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& written, Conversion* conversion) {
-  Update update{.table = ToTableName(*written.relation),
+  Update update{.table = ToTableName(*written.relation, conversion),
                 .assignments = {},
                 .position = conversion->At(written.relation->location)};
   ASSIGN_OR_RETURN(update.with, ToCommonTables(written.with_clause, conversion));
@@ -109,7 +121,7 @@ absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& written, Conversion* 
 }
 
 absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& written, Conversion* conversion) {
-  Delete remove{.table = ToTableName(*written.relation),
+  Delete remove{.table = ToTableName(*written.relation, conversion),
                 .position = conversion->At(written.relation->location)};
   ASSIGN_OR_RETURN(remove.with, ToCommonTables(written.with_clause, conversion));
   ASSIGN_OR_RETURN(remove.using_tables,
@@ -125,7 +137,7 @@ absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& written, absl::string_view 
                             Conversion* conversion) {
   Copy copy{.from = written.is_from != 0};
   if (written.relation != nullptr) {
-    copy.table = ToTableName(*written.relation);
+    copy.table = ToTableName(*written.relation, conversion);
     copy.position = conversion->At(written.relation->location);
   }
   if (written.is_program) return NotSupported("COPY with a program", copy.position);

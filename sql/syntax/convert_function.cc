@@ -29,7 +29,8 @@ absl::StatusOr<std::unique_ptr<WindowDefinition>> ToWindow(const PgQuery__Window
   if (*written->name != '\0') {
     ASSIGN_OR_RETURN(window, FindWindow(written->name, position, *conversion));
   }
-  if (*window->refname != '\0') return NotSupported("a window made from another one", position);
+  if (*window->refname != '\0')
+    return NotSupported("a window that refers to another window", position);
   if ((window->frame_options & ~kFrameWritten) != kFrameDefault) {
     return NotSupported("a window frame other than the default", position);
   }
@@ -53,6 +54,7 @@ absl::StatusOr<ExpressionPtr> ToFunctionCall(const PgQuery__FuncCall& call,
                       .arguments = {},
                       .star = call.agg_star != 0,
                       .distinct = call.agg_distinct != 0};
+  conversion->functions.insert(result.name.back());
   ASSIGN_OR_RETURN(result.arguments, ToExpressions(List(call.n_args, call.args), conversion));
   ASSIGN_OR_RETURN(result.order_by, ToOrderBy(List(call.n_agg_order, call.agg_order), conversion));
   ASSIGN_OR_RETURN(result.filter, ToExpression(call.agg_filter, conversion));

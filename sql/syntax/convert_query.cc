@@ -1,3 +1,7 @@
+#include <algorithm>
+#include <set>
+#include <variant>
+
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -80,7 +84,8 @@ absl::StatusOr<FromItemPtr> FromJoin(const PgQuery__JoinExpr& written, Conversio
 absl::StatusOr<FromItemPtr> ToFromItem(const PgQuery__Node& node, Conversion* conversion) {
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_RANGE_VAR:
-      return MakeFromItem(ToTableName(*node.range_var), conversion->At(node.range_var->location));
+      return MakeFromItem(ToTableName(*node.range_var, conversion),
+                          conversion->At(node.range_var->location));
     case PG_QUERY__NODE__NODE_RANGE_SUBSELECT: {
       const PgQuery__RangeSubselect& written = *node.range_subselect;
       ASSIGN_OR_RETURN(std::unique_ptr<Select> select,
@@ -118,6 +123,47 @@ absl::Status ReadDistinct(const PgQuery__SelectStmt& written, Select* select,
   return absl::OkStatus();
 }
 
+// Whether `name` refers to a table or subquery in `item`.
+bool HasLockable(const FromItem& item, absl::string_view name) {
+  if (const auto* const join = std::get_if<Join>(&item.node)) {
+    return HasLockable(*join->left, name) || HasLockable(*join->right, name);
+  }
+  if (const auto* const table = std::get_if<TableName>(&item.node)) {
+    return (table->alias.empty() ? table->name.back() : table->alias) == name;
+  }
+  const auto* const subquery = std::get_if<SubqueryTable>(&item.node);
+  return subquery != nullptr && subquery->alias == name;
+}
+
+// Checks the names after FOR UPDATE OF. The query locks the rows of its other tables too.
+absl::Status CheckLockedNames(PgNodes names, absl::string_view clause, const Select& select) {
+  for (const PgQuery__Node* node : names) {
+    const absl::string_view name = node->range_var->relname;
+    if (*node->range_var->schemaname != '\0') {
+      return SqlError(sqlstate::kSyntaxError,
+                      absl::StrCat(clause, " must specify unqualified relation names"));
+    }
+    const auto has = [name](const FromItemPtr& item) { return HasLockable(*item, name); };
+    if (std::any_of(select.from.begin(), select.from.end(), has)) continue;
+    return SqlError(sqlstate::kUndefinedTable, absl::StrCat("relation \"", name, "\" in ", clause,
+                                                            " clause not found in FROM clause"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckWindowNames(const Conversion& conversion) {
+  constexpr char kWindowingError[] = "42P20";
+  std::set<absl::string_view> seen;
+  for (const PgQuery__Node* node : conversion.windows) {
+    const PgQuery__WindowDef& window = *node->window_def;
+    if (seen.insert(window.name).second) continue;
+    return SqlError(kWindowingError,
+                    absl::StrCat("window \"", window.name, "\" is already defined"),
+                    conversion.At(window.location));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
   for (const PgQuery__Node* node : List(written.n_locking_clause, written.locking_clause)) {
     const PgQuery__LockingClause& clause = *node->locking_clause;
@@ -128,6 +174,8 @@ absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
       return NotSupported("NOWAIT");
     }
     const bool update = clause.strength >= PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORNOKEYUPDATE;
+    RETURN_IF_ERROR(CheckLockedNames(List(clause.n_locked_rels, clause.locked_rels),
+                                     update ? "FOR UPDATE" : "FOR SHARE", *select));
     // The strongest one counts.
     select->locking =
         std::max(select->locking, update ? Select::Locking::kUpdate : Select::Locking::kShare);
@@ -189,6 +237,7 @@ absl::StatusOr<std::unique_ptr<Select>> ToSelect(const PgQuery__SelectStmt& writ
   const PgNodes outer_windows = conversion->windows;
   const absl::Cleanup restore = [&] { conversion->windows = outer_windows; };
   conversion->windows = List(written.n_window_clause, written.window_clause);
+  RETURN_IF_ERROR(CheckWindowNames(*conversion));
 
   auto select = std::make_unique<Select>();
   ASSIGN_OR_RETURN(select->with, ToCommonTables(written.with_clause, conversion));
@@ -222,6 +271,12 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
   if (with == nullptr) return result;
   for (const PgQuery__Node* node : List(with->n_ctes, with->ctes)) {
     const PgQuery__CommonTableExpr& written = *node->common_table_expr;
+    if (written.search_clause != nullptr) {
+      return NotSupported("the SEARCH clause", conversion->At(written.search_clause->location));
+    }
+    if (written.cycle_clause != nullptr) {
+      return NotSupported("the CYCLE clause", conversion->At(written.cycle_clause->location));
+    }
     CommonTable& table = result.emplace_back();
     table.name = written.ctename;
     table.column_aliases = ToStrings(List(written.n_aliascolnames, written.aliascolnames));
@@ -253,9 +308,9 @@ absl::StatusOr<std::vector<SelectItem>> ToSelectItems(PgNodes nodes, Conversion*
   return result;
 }
 
-TableName ToTableName(const PgQuery__RangeVar& table) {
+TableName ToTableName(const PgQuery__RangeVar& table, Conversion* conversion) {
   Alias alias = ToAlias(table.alias);
-  return {.name = ToName(table),
+  return {.name = ToName(table, conversion),
           .alias = std::move(alias.name),
           .column_aliases = std::move(alias.columns)};
 }

@@ -1,6 +1,4 @@
 // CREATE ROLE, ALTER ROLE and DROP ROLE.
-#include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/types/error.h"
@@ -8,45 +6,47 @@
 namespace sql::syntax {
 namespace {
 
-// Each role has these, so they may be said of one, but not taken from it.
-struct Right {
+// An attribute that is the same for all roles. A statement may repeat it, but cannot change it.
+struct FixedAttribute {
   absl::string_view option;
-  absl::string_view without;
+  absl::string_view value;  // Empty: no value is accepted.
+  absl::string_view refused_as;
 };
-constexpr Right kRights[] = {
-    {"superuser", "NOSUPERUSER"},       {"createdb", "NOCREATEDB"},
-    {"createrole", "NOCREATEROLE"},     {"inherit", "NOINHERIT"},
-    {"isreplication", "NOREPLICATION"}, {"bypassrls", "NOBYPASSRLS"},
+constexpr FixedAttribute kFixedAttributes[] = {
+    {"superuser", "true", "NOSUPERUSER"},
+    {"createdb", "true", "NOCREATEDB"},
+    {"createrole", "true", "NOCREATEROLE"},
+    {"inherit", "true", "NOINHERIT"},
+    {"bypassrls", "true", "NOBYPASSRLS"},
+    {"isreplication", "false", "REPLICATION"},
+    {"connectionlimit", "-1", "CONNECTION LIMIT"},
+    {"validUntil", "infinity", "VALID UNTIL"},
+    {"sysid", "", "SYSID"},
 };
 
 absl::Status ReadOption(const PgQuery__DefElem& option, ChangeRole* role, Conversion* conversion) {
   const absl::string_view name = option.defname;
   const int position = conversion->At(option.location);
-  if (name == "password" && option.arg == nullptr) {
+  if (name == "password") {
     role->password = "";
+    if (option.arg == nullptr) return absl::OkStatus();
+    ASSIGN_OR_RETURN(role->password, OptionValue(option, conversion));
     return absl::OkStatus();
   }
-  if (name != "password" && name != "canlogin" && name != "connectionlimit" &&
-      !absl::c_any_of(kRights, [name](const Right& right) { return right.option == name; })) {
-    return NotSupported("a role with members, or one that ends", position);
+  if (name == "canlogin") {
+    ASSIGN_OR_RETURN(role->can_login, BooleanOption(option, conversion));
+    return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(std::string value, OptionValue(option, conversion));
-  const bool on = value != "false" && value != "0";
-  if (name == "password") {
-    role->password = std::move(value);
-  } else if (name == "canlogin") {
-    role->can_login = on;
-  } else if (name == "connectionlimit") {
-    if (value != "-1") return NotSupported("CONNECTION LIMIT", position);
-  } else if (!on) {
-    const Right& right =
-        *absl::c_find_if(kRights, [name](const Right& r) { return r.option == name; });
-    return NotSupported(absl::StrCat(right.without, " (each role may do everything)"), position);
+  for (const FixedAttribute& fixed : kFixedAttributes) {
+    if (fixed.option != name) continue;
+    ASSIGN_OR_RETURN(const std::string value, OptionValue(option, conversion));
+    return value == fixed.value ? absl::OkStatus() : NotSupported(fixed.refused_as, position);
   }
-  return absl::OkStatus();
+  return NotSupported("role membership", position);
 }
 
 absl::Status ReadOptions(PgNodes options, ChangeRole* role, Conversion* conversion) {
+  RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
   for (const PgQuery__Node* node : options) {
     RETURN_IF_ERROR(ReadOption(*node->def_elem, role, conversion));
   }

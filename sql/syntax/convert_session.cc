@@ -4,6 +4,8 @@
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "sql/types/modifier.h"
 
 namespace sql::syntax {
 namespace {
@@ -27,8 +29,22 @@ absl::Status ReadModes(PgNodes options, Statement* statement, Conversion* conver
   return absl::OkStatus();
 }
 
-// What SET assigns: words, strings and numbers.
-absl::StatusOr<std::string> SettingValue(const PgQuery__Node& node) {
+// SET TIME ZONE INTERVAL '+02:00' HOUR TO MINUTE gives "INTERVAL '02:00:00'".
+absl::StatusOr<std::string> IntervalSetting(const PgQuery__TypeCast& cast, Conversion* conversion) {
+  ASSIGN_OR_RETURN(const TypeName written, ToTypeName(*cast.type_name, conversion));
+  Type type{TypeId::kInterval};
+  ASSIGN_OR_RETURN(type.modifier, MakeModifier(type.id, written.modifiers));
+  ASSIGN_OR_RETURN(const Datum value, FromText(type, cast.arg->a_const->sval->sval, {}));
+  ASSIGN_OR_RETURN(const Datum fitted, ApplyModifier(type, value, /*cut=*/true));
+  return absl::StrCat("INTERVAL '", ToText(type, fitted, {}), "'");
+}
+
+// What SET assigns: words, strings, numbers, and an interval for the time zone.
+absl::StatusOr<std::string> SettingValue(const PgQuery__Node& node, Conversion* conversion) {
+  if (node.node_case == PG_QUERY__NODE__NODE_TYPE_CAST &&
+      node.type_cast->arg->node_case == PG_QUERY__NODE__NODE_A_CONST) {
+    return IntervalSetting(*node.type_cast, conversion);
+  }
   if (node.node_case == PG_QUERY__NODE__NODE_A_CONST) {
     const PgQuery__AConst& constant = *node.a_const;
     switch (constant.val_case) {
@@ -42,7 +58,7 @@ absl::StatusOr<std::string> SettingValue(const PgQuery__Node& node) {
         break;
     }
   }
-  return NotSupported("SET with an interval");
+  return NotSupported("SET with a parameter");
 }
 
 }  // namespace
@@ -73,6 +89,10 @@ absl::StatusOr<TransactionControl> ToTransactionControl(const PgQuery__Transacti
     case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_ROLLBACK_TO:
       control.kind = Kind::kRollbackTo;
       break;
+    case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_COMMIT_PREPARED:
+      return NotSupported("COMMIT PREPARED", 0);
+    case PG_QUERY__TRANSACTION_STMT_KIND__TRANS_STMT_ROLLBACK_PREPARED:
+      return NotSupported("ROLLBACK PREPARED", 0);
     default:
       return NotSupported("PREPARE TRANSACTION", 0);
   }
@@ -87,7 +107,7 @@ absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& written, Conversion* c
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_VALUE:
       set.values.emplace();
       for (const PgQuery__Node* node : arguments) {
-        ASSIGN_OR_RETURN(set.values->emplace_back(), SettingValue(*node));
+        ASSIGN_OR_RETURN(set.values->emplace_back(), SettingValue(*node, conversion));
       }
       return set;
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_DEFAULT:

@@ -1,10 +1,10 @@
-#include <array>
+#include <map>
+#include <set>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/types/error.h"
@@ -33,14 +33,35 @@ Converted ToPrepare(const PgQuery__PrepareStmt& written, absl::string_view text,
 Converted ToExplain(const PgQuery__ExplainStmt& written, absl::string_view text,
                     Conversion* conversion) {
   Explain explain;
+  // These three ask for figures that our plans do not have, so they add no lines.
+  bool buffers = false, wal = false, settings = false;
+  bool timing_written = false;
+  const std::map<absl::string_view, bool*> flags = {{"analyze", &explain.analyze},
+                                                    {"verbose", &explain.verbose},
+                                                    {"costs", &explain.costs},
+                                                    {"timing", &explain.timing},
+                                                    {"summary", &explain.summary},
+                                                    {"buffers", &buffers},
+                                                    {"wal", &wal},
+                                                    {"settings", &settings}};
   for (const PgQuery__Node* node : List(written.n_options, written.options)) {
-    const absl::string_view name = node->def_elem->defname;
-    ASSIGN_OR_RETURN(std::string value, OptionValue(*node->def_elem, conversion));
-    absl::AsciiStrToLower(&value);
-    const bool on = value != "false" && value != "off" && value != "0";
-    if (name == "analyze") explain.analyze = on;
-    if (name == "verbose") explain.verbose = on;
-    if (name == "format") explain.format = std::move(value);
+    const PgQuery__DefElem& option = *node->def_elem;
+    const absl::string_view name = option.defname;
+    timing_written |= name == "timing";
+    if (const auto flag = flags.find(name); flag != flags.end()) {
+      ASSIGN_OR_RETURN(*flag->second, BooleanOption(option, conversion));
+    } else if (name == "format") {
+      ASSIGN_OR_RETURN(explain.format, OptionValue(option, conversion));
+      absl::AsciiStrToLower(&explain.format);
+    } else {
+      return SqlError(sqlstate::kSyntaxError,
+                      absl::StrCat("unrecognized EXPLAIN option \"", name, "\""),
+                      conversion->At(option.location));
+    }
+  }
+  if (!explain.analyze && (wal || (timing_written && explain.timing))) {
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("EXPLAIN option ", wal ? "WAL" : "TIMING", " requires ANALYZE"));
   }
   ASSIGN_OR_RETURN(explain.statement, ToInner(written.query, text, conversion));
   return explain;
@@ -59,10 +80,10 @@ Converted ToExecute(const PgQuery__ExecuteStmt& written, absl::string_view text,
 }
 
 Truncate ToTruncate(const PgQuery__TruncateStmt& written, Conversion* conversion) {
-  Truncate truncate{.tables = {}};
+  Truncate truncate{.tables = {}, .restart_identity = written.restart_seqs != 0};
   for (const PgQuery__Node* node : List(written.n_relations, written.relations)) {
     if (truncate.tables.empty()) truncate.position = conversion->At(node->range_var->location);
-    truncate.tables.push_back(ToName(*node->range_var));
+    truncate.tables.push_back(ToName(*node->range_var, conversion));
   }
   return truncate;
 }
@@ -85,7 +106,7 @@ Converted ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
     case PG_QUERY__NODE__NODE_INDEX_STMT:
       return ToCreateIndex(*node.index_stmt, conversion);
     case PG_QUERY__NODE__NODE_DROP_STMT:
-      return ToDrop(*node.drop_stmt, text);
+      return ToDrop(*node.drop_stmt, text, conversion);
     case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
       return ToTruncate(*node.truncate_stmt, conversion);
     default:
@@ -141,6 +162,7 @@ std::unique_ptr<Statement> MakeInner(Statement::Node node, absl::string_view tex
   auto statement = std::make_unique<Statement>(std::move(node));
   statement->text = std::string(text);
   statement->parameters = conversion.parameters();
+  statement->functions.assign(conversion.functions.begin(), conversion.functions.end());
   return statement;
 }
 
@@ -153,28 +175,42 @@ std::vector<std::string> ToStrings(PgNodes nodes) {
   return result;
 }
 
-Name ToName(const PgQuery__RangeVar& table) {
+Name ToName(const PgQuery__RangeVar& table, Conversion* conversion) {
   Name name;
   if (*table.catalogname != '\0') name.emplace_back(table.catalogname);
   if (*table.schemaname != '\0') name.emplace_back(table.schemaname);
   name.emplace_back(table.relname);
+  if (name.size() == 3) conversion->names_with_database.push_back(name);
   return name;
 }
 
-std::string FeatureOf(absl::string_view text) {
-  static constexpr std::array<absl::string_view, 6> kWithObject = {"CREATE", "ALTER",   "DROP",
-                                                                   "IMPORT", "REFRESH", "SECURITY"};
-  std::vector<std::string> words;
-  for (const absl::string_view word :
-       absl::StrSplit(text, absl::ByAnyChar(" \t\r\n(;"), absl::SkipEmpty())) {
-    const std::string upper = absl::AsciiStrToUpper(word);
-    if (upper == "OR" || upper == "REPLACE") continue;
-    words.push_back(upper);
-    if (words.size() == 2) break;
+absl::StatusOr<Name> ToRelationName(Name parts, Conversion* conversion) {
+  if (parts.size() > 3) {
+    return SqlError(sqlstate::kSyntaxError,
+                    absl::StrCat("improper relation name (too many dotted names): ",
+                                 absl::StrJoin(parts, ".")));
   }
-  if (words.empty()) return "this statement";
-  if (words.size() == 1 || !absl::c_linear_search(kWithObject, words.front())) return words.front();
-  return absl::StrCat(words[0], " ", words[1]);
+  if (parts.size() == 3) conversion->names_with_database.push_back(parts);
+  return parts;
+}
+
+absl::StatusOr<bool> BooleanOption(const PgQuery__DefElem& option, Conversion* conversion) {
+  ASSIGN_OR_RETURN(std::string value, OptionValue(option, conversion));
+  absl::AsciiStrToLower(&value);
+  if (value == "true" || value == "on" || value == "1") return true;
+  if (value == "false" || value == "off" || value == "0") return false;
+  return SqlError(sqlstate::kSyntaxError,
+                  absl::StrCat(option.defname, " requires a Boolean value"));
+}
+
+absl::Status RefuseRepeatedOptions(PgNodes options, Conversion* conversion) {
+  std::set<absl::string_view> seen;
+  for (const PgQuery__Node* node : options) {
+    if (seen.insert(node->def_elem->defname).second) continue;
+    return SqlError(sqlstate::kSyntaxError, "conflicting or redundant options",
+                    conversion->At(node->def_elem->location));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> OptionValue(const PgQuery__DefElem& option, Conversion* conversion) {

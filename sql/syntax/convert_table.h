@@ -17,6 +17,8 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
 // `column`: at which it is written; empty: it stands by itself.
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion);
+// Texts are compared by their bytes. 0A000: the collation means another order.
+absl::Status CheckCollation(PgNodes name, int position);
 // WITH (name = value, ...)
 absl::StatusOr<std::vector<StorageParameter>> ToStorage(PgNodes options, Conversion* conversion);
 

@@ -1,16 +1,19 @@
 // COMMENT, LOCK, DISCARD, SET CONSTRAINTS and the maintenance commands.
+#include <utility>
 #include <vector>
 
+#include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/feature_names.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
 namespace {
 
-std::vector<Name> ToNames(PgNodes relations) {
+std::vector<Name> ToNames(PgNodes relations, Conversion* conversion) {
   std::vector<Name> names;
   names.reserve(relations.size());
-  for (const PgQuery__Node* node : relations) names.push_back(ToName(*node->range_var));
+  for (const PgQuery__Node* node : relations) names.push_back(ToName(*node->range_var, conversion));
   return names;
 }
 
@@ -27,15 +30,56 @@ Discard ToDiscard(PgQuery__DiscardMode mode) {
   }
 }
 
-LockTable ToLockTable(const PgQuery__LockStmt& lock) {
-  return {.tables = ToNames(List(lock.n_relations, lock.relations)),
+LockTable ToLockTable(const PgQuery__LockStmt& lock, Conversion* conversion) {
+  return {.tables = ToNames(List(lock.n_relations, lock.relations), conversion),
           .mode = static_cast<LockTable::Mode>(lock.mode - 1),  // PostgreSQL counts from 1.
           .nowait = lock.nowait != 0};
 }
 
-SetConstraints ToSetConstraints(const PgQuery__ConstraintsSetStmt& set) {
-  return {.names = ToNames(List(set.n_constraints, set.constraints)),
+SetConstraints ToSetConstraints(const PgQuery__ConstraintsSetStmt& set, Conversion* conversion) {
+  return {.names = ToNames(List(set.n_constraints, set.constraints), conversion),
           .deferred = set.deferred != 0};
+}
+
+absl::StatusOr<Comment::Kind> CommentKind(PgQuery__ObjectType type, absl::string_view text) {
+  switch (type) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
+      return Comment::Kind::kTable;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
+      return Comment::Kind::kColumn;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+      return Comment::Kind::kIndex;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
+      return Comment::Kind::kConstraint;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
+      return Comment::Kind::kSchema;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
+      return Comment::Kind::kDatabase;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
+      return Comment::Kind::kRole;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
+      return NotSupported("COMMENT ON CONSTRAINT ... ON DOMAIN", 0);
+    default:
+      return NotSupported(FeatureOf(text), 0);
+  }
+}
+
+absl::StatusOr<Comment> ToComment(const PgQuery__CommentStmt& written, absl::string_view text,
+                                  Conversion* conversion) {
+  Comment comment{.text = written.comment};
+  ASSIGN_OR_RETURN(comment.kind, CommentKind(written.objtype, text));
+  if (written.object->node_case == PG_QUERY__NODE__NODE_STRING) {
+    comment.name = written.object->string->sval;
+    return comment;
+  }
+  Name parts = ToStrings(List(written.object->list->n_items, written.object->list->items));
+  if (comment.kind == Comment::Kind::kColumn || comment.kind == Comment::Kind::kConstraint) {
+    if (parts.size() < 2) return SqlError(sqlstate::kSyntaxError, "column name must be qualified");
+    comment.name = std::move(parts.back());
+    parts.pop_back();
+  }
+  ASSIGN_OR_RETURN(comment.relation, ToRelationName(std::move(parts), conversion));
+  return comment;
 }
 
 }  // namespace
@@ -46,28 +90,25 @@ absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::strin
     case PG_QUERY__NODE__NODE_DISCARD_STMT:
       return ToDiscard(node.discard_stmt->target);
     case PG_QUERY__NODE__NODE_LOCK_STMT:
-      return ToLockTable(*node.lock_stmt);
+      return ToLockTable(*node.lock_stmt, conversion);
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
       return Unlisten{};
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
-      return ToSetConstraints(*node.constraints_set_stmt);
+      return ToSetConstraints(*node.constraints_set_stmt, conversion);
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
       return Maintenance{.tag = "CHECKPOINT"};
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
-      return Comment{};
+      return ToComment(*node.comment_stmt, text, conversion);
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
-      if (node.vacuum_stmt->is_vacuumcmd) return Maintenance{.tag = "VACUUM"};
-      return Maintenance{.tag = "ANALYZE", .analyze = true};
     case PG_QUERY__NODE__NODE_REINDEX_STMT:
-      return Maintenance{.tag = "REINDEX"};
     case PG_QUERY__NODE__NODE_CLUSTER_STMT:
-      return Maintenance{.tag = "CLUSTER"};
+      return ToMaintenance(node, conversion);
     case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
     case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
     case PG_QUERY__NODE__NODE_DROP_ROLE_STMT:
       return ToRoleStatement(node, conversion);
     default:
-      return NotSupported(FeatureOf(text), 0);
+      return NotSupported(FeatureOf(node, text), 0);
   }
 }
 

@@ -22,7 +22,7 @@ absl::Status CheckSource(absl::string_view text) {
   if (text.size() > kTextMax) {
     return SqlError({.sqlstate = sqlstate::kLimitExceeded,
                      .message = absl::StrCat("the statement is too long: ", text.size(),
-                                             " bytes, of which at most ", kTextMax, " are taken"),
+                                             " bytes; the limit is ", kTextMax),
                      .hint = "Load many rows with COPY, or with several statements."});
   }
   return sql::CheckText(text);
@@ -62,7 +62,9 @@ absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_
   return Statement{.node = std::move(node),
                    .text = std::string(own),
                    .position = static_cast<int>(start),
-                   .parameters = conversion.parameters()};
+                   .parameters = conversion.parameters(),
+                   .functions = {conversion.functions.begin(), conversion.functions.end()},
+                   .names_with_database = std::move(conversion.names_with_database)};
 }
 
 }  // namespace
@@ -70,7 +72,7 @@ absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_
 absl::Status Conversion::CountExpression() {
   if (++nodes_ <= nodes_max_) return absl::OkStatus();
   return SqlError(sqlstate::kStatementTooComplex,
-                  "the statement has too many BETWEEN inside of each other");
+                  "the statement has too many nested BETWEEN expressions");
 }
 
 absl::Status Conversion::SeeParameter(int32_t number, int position) {
@@ -109,7 +111,7 @@ absl::StatusOr<ExpressionPtr> ParseExpression(absl::string_view text) {
       return ToExpression(select->target_list[0]->res_target->val, &conversion);
     }
   }
-  return SqlError(sqlstate::kSyntaxError, "this is not one expression", 0);
+  return SqlError(sqlstate::kSyntaxError, "expected a single expression", 0);
 }
 
 }  // namespace sql::syntax

@@ -175,6 +175,8 @@ struct ColumnDefinition {
   std::string default_text = {};  // As it is written: the catalog keeps it.
   bool identity = false;          // GENERATED ... AS IDENTITY
   bool generated_always = false;
+  bool collated = false;    // COLLATE was written.
+  bool compressed = false;  // COMPRESSION names a method.
   int position = -1;
 };
 
@@ -182,6 +184,8 @@ struct ColumnOrder {
   std::string column;
   bool descending = false;
   std::optional<bool> nulls_first = {};
+  bool collated = false;  // COLLATE was written.
+  std::string operator_class = {};
 };
 
 struct Constraint {
@@ -193,6 +197,8 @@ struct Constraint {
   std::string check_text = {};
   Name referenced_table = {};
   std::vector<std::string> referenced_columns = {};
+  bool no_inherit = false;
+  std::vector<StorageParameter> storage = {};  // Of its index.
   int position = -1;
 };
 
@@ -203,6 +209,7 @@ struct CreateTable {
   // Those written at a column are here, too.
   std::vector<Constraint> constraints = {};
   std::vector<StorageParameter> storage = {};
+  bool unlogged = false;
   int position = -1;
 };
 
@@ -242,8 +249,17 @@ struct AlterTable {
   struct SetStorage {
     std::vector<StorageParameter> storage;
   };
-  using Action = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
-                              DropConstraint, RenameColumn, RenameTable, SetStorage>;
+  struct SetGenerated {
+    std::string column;
+    bool always = false;
+  };
+  struct DropIdentity {
+    std::string column;
+    bool if_exists = false;
+  };
+  using Action =
+      std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
+                   RenameColumn, RenameTable, SetStorage, SetGenerated, DropIdentity>;
 
   Name table;
   bool if_exists = false;
@@ -273,6 +289,7 @@ struct Drop {
 
 struct Truncate {
   std::vector<Name> tables;
+  bool restart_identity = false;
   int position = -1;
 };
 
@@ -342,6 +359,9 @@ struct Explain {
   std::unique_ptr<Statement> statement;
   bool analyze = false;
   bool verbose = false;
+  bool costs = true;
+  bool timing = true;
+  bool summary = true;
   std::string format = "text";
 };
 
@@ -379,11 +399,11 @@ struct SetConstraints {
 // --- Comments and maintenance ---
 
 struct Comment {
-  enum class Kind : uint8_t { kTable, kColumn, kIndex, kConstraint };
+  enum class Kind : uint8_t { kTable, kColumn, kIndex, kConstraint, kSchema, kDatabase, kRole };
   Kind kind = Kind::kTable;
   Name relation = {};
-  std::string member = {};  // The name of the column or constraint.
-  std::string text = {};    // Empty: the comment is removed.
+  std::string name = {};  // Of the column, constraint, schema, database or role.
+  std::string text = {};  // Empty: the comment is removed.
 };
 
 // VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT.
@@ -417,6 +437,10 @@ struct Statement {
   // Where `text` begins in what was parsed. All other positions of the tree are in `text`.
   int position = 0;
   int parameters = 0;  // The highest $n.
+  // The functions that it calls, without their schemas, each once.
+  std::vector<std::string> functions = {};
+  // The names of relations that were written with a database: database.schema.table.
+  std::vector<Name> names_with_database = {};
 };
 
 }  // namespace sql::syntax

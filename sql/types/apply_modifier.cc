@@ -10,6 +10,7 @@
 #include "sql/types/format.h"
 #include "sql/types/modifier.h"
 #include "sql/types/utf8.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -53,7 +54,7 @@ absl::StatusOr<Datum> FitNumeric(const Type& type, Datum value) {
                                whole_digits_max == 0 ? "1" : absl::StrCat("10^", whole_digits_max),
                                "."));
   }
-  if (rounded.scale() == number.scale()) return value;
+  if (bounds.scale == number.scale()) return value;
   return Datum(std::move(rounded));
 }
 
@@ -83,13 +84,13 @@ Interval FitInterval(const Type& type, Interval interval) {
 absl::StatusOr<Datum> ApplyModifier(const Type& type, Datum value, bool cut) {
   if (type.modifier < 0 || value.is_null() || IsVector(type)) return value;
   if (type.array) {
-    Array fitted;
+    ArrayBuilder fitted;
     const Type element{.id = type.id, .modifier = type.modifier};
     for (const Datum& old : value.array().elements) {
       ASSIGN_OR_RETURN(Datum next, ApplyModifier(element, old, cut));
-      fitted.elements.push_back(std::move(next));
+      RETURN_IF_ERROR(fitted.Add(std::move(next)));
     }
-    return Datum(std::move(fitted));
+    return Datum(fitted.Finish());
   }
   switch (type.id) {
     case TypeId::kVarchar:

@@ -255,6 +255,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return ReadInteger<uint32_t>(in);
     case TypeId::kReal:
@@ -300,6 +301,7 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return Append(static_cast<uint32_t>(value.integer()), out);
     case TypeId::kBigint:

@@ -98,6 +98,7 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return Datum::Kind::kInteger;
   }

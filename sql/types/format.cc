@@ -132,6 +132,7 @@ void AppendText(const Type& type, const Datum& value, const FormatOptions& optio
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       AppendRegistered(type, value.integer(), options, out);
       break;
@@ -184,6 +185,7 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
     case TypeId::kRegclass:
     case TypeId::kRegtype:
     case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
       return RegisteredFromText(type, text, options);
     case TypeId::kJsonb:

@@ -47,6 +47,7 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kRegnamespace, "regnamespace", "regnamespace", 4089, 4090, 4},
     {TypeId::kRecord, "record", "record", 2249, 2287, -1},
     {TypeId::kVoid, "void", "void", 2278, 0, 4},
+    {TypeId::kRegprocedure, "regprocedure", "regprocedure", 2202, 2207, 4},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -58,13 +59,8 @@ struct Alias {
 
 // Besides the names in kTypes.
 constexpr Alias kAliases[] = {
-    {"int", TypeId::kInteger},
-    {"decimal", TypeId::kNumeric},
-    {"dec", TypeId::kNumeric},
-    {"float", TypeId::kDouble},
-    {"char varying", TypeId::kVarchar},
-    // Reads the types of arguments, too, which regproc does here.
-    {"regprocedure", TypeId::kRegproc},
+    {"int", TypeId::kInteger},  {"decimal", TypeId::kNumeric},      {"dec", TypeId::kNumeric},
+    {"float", TypeId::kDouble}, {"char varying", TypeId::kVarchar},
 };
 
 const TypeFacts& FactsOf(TypeId id) {
@@ -134,7 +130,7 @@ bool IsText(TypeId id) {
 
 bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
-         id == TypeId::kRegproc || id == TypeId::kRegnamespace;
+         id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace;
 }
 
 std::ostream& operator<<(std::ostream& out, const Type& type) { return out << TypeName(type); }

@@ -44,7 +44,10 @@ enum class TypeId : uint8_t {
   kRegnamespace,
   kRecord,
   kVoid,
+  kRegprocedure,
 };
+// Nodes send these numbers to each other, so new types are added at the end.
+inline constexpr TypeId kLastTypeId = TypeId::kRegprocedure;
 
 struct Type {
   TypeId id = TypeId::kUnknown;

@@ -8,5 +8,6 @@ add_floor(
     system_catalog.cc
     type_views.cc
     view_rows.cc
-  FLOORS runtime sql/types sql/catalog sql/expression sql/plan sql/roles
+    comment_views.cc
+  FLOORS runtime storage txn sql/types sql/catalog sql/expression sql/plan sql/exec sql/roles
   PACKAGES absl::span absl::strings)

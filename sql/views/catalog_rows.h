@@ -31,6 +31,10 @@ void ForEachIndex(const SessionFacts& session,
 
 bool IsPrimary(const Table& table, const Index& index);
 bool IsView(const Table& table);  // And no table, as PostgreSQL has it.
+// Whether clients see a default. An identity column has one only internally.
+inline bool ShowsDefault(const Column& column) {
+  return !column.default_text.empty() && column.identity == Column::Identity::kNone;
+}
 // pg_type.typstorage
 const char* StorageOf(const Type& type);
 // pg_type.typcollation

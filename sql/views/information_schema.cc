@@ -101,6 +101,11 @@ Measures MeasuresOf(const Type& type) {
   }
 }
 
+Datum IdentityGeneration(const Column& column) {
+  if (column.identity == Column::Identity::kNone) return Datum();
+  return Datum(column.identity == Column::Identity::kAlways ? "ALWAYS" : "BY DEFAULT");
+}
+
 void AddColumn(const SessionFacts& session, const Table& table, const Column& column,
                ViewRows* rows) {
   const Type& type = column.type;
@@ -111,7 +116,7 @@ void AddColumn(const SessionFacts& session, const Table& table, const Column& co
              {"table_name", Text(table.name)},
              {"column_name", Text(column.name)},
              {"ordinal_position", Number(column.id.value())},
-             {"column_default", column.default_text.empty() ? Datum() : Text(column.default_text)},
+             {"column_default", ShowsDefault(column) ? Text(column.default_text) : Datum()},
              {"is_nullable", YesOrNo(!column.not_null)},
              {"data_type", type.array ? Datum("ARRAY") : Text(TypeName({type.id}))},
              {"character_maximum_length", measures.characters},
@@ -127,7 +132,8 @@ void AddColumn(const SessionFacts& session, const Table& table, const Column& co
              {"maximum_cardinality", Datum()},
              {"dtd_identifier", Text(absl::StrCat(column.id.value()))},
              {"is_self_referencing", Datum("NO")},
-             {"is_identity", Datum("NO")},
+             {"is_identity", YesOrNo(column.identity != Column::Identity::kNone)},
+             {"identity_generation", IdentityGeneration(column)},
              {"identity_cycle", Datum("NO")},
              {"is_generated", Datum("NEVER")},
              {"is_updatable", YesOrNo(table.kind == Table::Kind::kStored)}});

@@ -77,6 +77,12 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
+// pg_attribute.attidentity
+const char* IdentityCode(const Column& column) {
+  if (column.identity == Column::Identity::kNone) return "";
+  return column.identity == Column::Identity::kAlways ? "a" : "d";
+}
+
 void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool of_table,
                   ViewRows* rows) {
   const int16_t length = LengthOf(column.type);
@@ -92,7 +98,8 @@ void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool 
              {"attbyval", Datum(length > 0 && length <= 8)},
              {"attstorage", Datum(StorageOf(column.type))},
              {"attnotnull", Datum(of_table && column.not_null)},
-             {"atthasdef", Datum(of_table && !column.default_text.empty())},
+             {"atthasdef", Datum(of_table && ShowsDefault(column))},
+             {"attidentity", Datum(of_table ? IdentityCode(column) : "")},
              {"attislocal", Datum(true)},
              {"attcollation", Number(CollationOf(column.type))}});
 }
@@ -118,7 +125,7 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
 void FillDefaults(const SessionFacts& session, ViewRows* rows) {
   for (const auto& table : session.catalog().tables()) {
     for (const Column& column : table->columns) {
-      if (column.default_text.empty()) continue;
+      if (!ShowsDefault(column)) continue;
       rows->Add({{"oid", Number(OidOf(*table))},
                  {"adrelid", Number(OidOf(*table))},
                  {"adnum", Number(NumberOf(column))},
@@ -194,6 +201,7 @@ void FillConstraint(const SessionFacts& session, ViewRows* rows) {
                  {"convalidated", Datum(true)},
                  {"conrelid", Number(OidOf(*table))},
                  {"conislocal", Datum(true)},
+                 {"connoinherit", Datum(table->checks[i].no_inherit)},
                  {"conkey", Numbers(CheckedNumbers(*table, table->checks[i]))},
                  {"conbin", Text(table->checks[i].text)}});
     }

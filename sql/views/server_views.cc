@@ -8,7 +8,7 @@
 namespace sql {
 namespace {
 
-constexpr int64_t kDatabaseOid = 5, kDefaultTablespace = 1663, kUtf8 = 6;
+constexpr int64_t kDefaultTablespace = 1663, kUtf8 = 6;
 
 void FillNamespace(const SessionFacts&, ViewRows* rows) {
   for (const SchemaOid& schema : Schemas()) {

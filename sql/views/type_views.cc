@@ -56,6 +56,7 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kRegclass, {"N", false, 2218}},
     {TypeId::kRegtype, {"N", false, 2220}},
     {TypeId::kRegproc, {"N", false, 44}},
+    {TypeId::kRegprocedure, {"N", false, 2212}},
     {TypeId::kRegnamespace, {"N", false, 4084}},
     {TypeId::kRecord, {"P", false, 2290}},
     {TypeId::kVoid, {"P", false, 2298}},

@@ -80,6 +80,22 @@ TEST(CatalogRecords, KeepAllOfATable) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeTable("").status()));
 }
 
+TEST(CatalogRecords, ReadATableWithoutIdentityFields) {
+  // Table t with the bigint column "id", its generating default and a primary key.
+  const std::string record =
+      "\x08\x80\x80\x01\x12\x06public\x1a\x01t"
+      "\x22\x1f\x08\x01\x12\x02id\x18\x14\x20\x01\x28\x01\x3a\x11isochron_row_id()"
+      "\x2a\x0b\x08\x01\x12\x01k\x18\x01\x22\x02\x08\x01\x48\x02\x50\x02";
+  absl::StatusOr<Table> table = DecodeTable(record);
+  ASSERT_TRUE(table.ok()) << table.status();
+  EXPECT_EQ(table->columns[0].identity, Column::Identity::kNone);
+  EXPECT_EQ(table->columns[0].default_text, "isochron_row_id()");
+  EXPECT_EQ(EncodeTable(*table), record);
+
+  table->columns[0].identity = Column::Identity::kAlways;
+  EXPECT_EQ(DecodeTable(EncodeTable(*table))->columns[0].identity, Column::Identity::kAlways);
+}
+
 TEST(KeySpace, FoundingShardsHaveAllKeysAndEvenParts) {
   for (const int shards : {1, 2, 3, 6, 100, kFoundingShardsMax}) {
     const std::vector<storage::KeyRange> ranges = FoundingRanges(shards);

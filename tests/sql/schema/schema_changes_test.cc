@@ -387,7 +387,8 @@ TEST(TableShards, AreToldWhereTheyAreWanted) {
       {"alter table t set (max_shard_size = 'x')", "22023 invalid value for parameter"},
       {"alter table t set (replicas = 'many')", "22023 invalid value for parameter"},
       {"alter table t add column d int, set (replicas = 3)", "0A000"},
-      {"alter table c set (replicas = 3)", "42809 the rows of \"c\" are where those of \"t\" are"},
+      {"alter table c set (replicas = 3)",
+       "42809 cannot set the placement of interleaved table \"c\""},
       {"alter table missing set (replicas = 3)", "42P01"},
       {"create table d (a int, primary key (a)) with (interleave_in = 't', replicas = 3)", "42P16"},
   };

@@ -78,7 +78,10 @@ Task<absl::StatusOr<std::string>> RunStatement(std::string text, SchemaChanges* 
   CO_ASSIGN_OR_RETURN(const std::vector<syntax::Statement> statements, syntax::Parse(text));
   CHECK(statements.size() == 1) << text;
   const syntax::Statement* const statement = &statements.front();
-  if (!SchemaChanges::Runs(*statement)) {
+  if (std::holds_alternative<syntax::Select>(statement->node) ||
+      std::holds_alternative<syntax::Insert>(statement->node) ||
+      std::holds_alternative<syntax::Update>(statement->node) ||
+      std::holds_alternative<syntax::Delete>(statement->node)) {
     co_return co_await RunQuery(statement, gateway, catalogs, session);
   }
   CO_ASSIGN_OR_RETURN(const SchemaChanges::Result result, co_await schema->Run(statement, session));

@@ -1,0 +1,44 @@
+// RolesAndComments: what catalog functions need besides the Catalog.
+//
+// Roles and comments are ordinary system rows, and a function cannot wait for a read. So a session
+// reads them before it runs a statement that calls such a function.
+#ifndef SQL_CATALOG_ROLES_AND_COMMENTS_H_
+#define SQL_CATALOG_ROLES_AND_COMMENTS_H_
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace sql {
+
+// The oids of the system catalogs that list objects: pg_description.classoid.
+enum class ObjectClass : uint16_t {
+  kRelation = 1259,
+  kRole = 1260,
+  kDatabase = 1262,
+  kConstraint = 2606,
+  kSchema = 2615,
+};
+
+// Whether comments of this class are in pg_shdescription rather than pg_description.
+inline bool IsShared(ObjectClass kind) {
+  return kind == ObjectClass::kRole || kind == ObjectClass::kDatabase;
+}
+
+struct ObjectAddress {
+  ObjectClass kind = ObjectClass::kRelation;
+  uint32_t oid = 0;
+  uint32_t column = 0;  // 0: the whole object.
+
+  friend std::strong_ordering operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
+};
+
+struct RolesAndComments {
+  std::map<std::string, uint32_t> role_oids;  // By name, as pg_roles shows them.
+  std::map<ObjectAddress, std::string> comments;
+};
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_ROLES_AND_COMMENTS_H_

@@ -1,0 +1,159 @@
+#include "sql/expression/object_lookup.h"
+
+#include <optional>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/roles_and_comments.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/error.h"
+#include "sql/types/modifier.h"
+
+namespace sql {
+namespace {
+
+// Built-in types of PostgreSQL 15, by pg_type.typname.
+constexpr absl::string_view kUnsupportedTypes[] = {"aclitem",
+                                                   "bit",
+                                                   "box",
+                                                   "cid",
+                                                   "cidr",
+                                                   "circle",
+                                                   "cstring",
+                                                   "datemultirange",
+                                                   "daterange",
+                                                   "inet",
+                                                   "int2vector",
+                                                   "int4multirange",
+                                                   "int4range",
+                                                   "int8multirange",
+                                                   "int8range",
+                                                   "json",
+                                                   "jsonb",
+                                                   "jsonpath",
+                                                   "line",
+                                                   "lseg",
+                                                   "macaddr",
+                                                   "macaddr8",
+                                                   "money",
+                                                   "nummultirange",
+                                                   "numrange",
+                                                   "oidvector",
+                                                   "path",
+                                                   "pg_lsn",
+                                                   "pg_node_tree",
+                                                   "pg_snapshot",
+                                                   "point",
+                                                   "polygon",
+                                                   "refcursor",
+                                                   "regcollation",
+                                                   "regconfig",
+                                                   "regdictionary",
+                                                   "regoper",
+                                                   "regoperator",
+                                                   "regrole",
+                                                   "tid",
+                                                   "timetz",
+                                                   "tsmultirange",
+                                                   "tsquery",
+                                                   "tsrange",
+                                                   "tstzmultirange",
+                                                   "tstzrange",
+                                                   "tsvector",
+                                                   "txid_snapshot",
+                                                   "varbit",
+                                                   "xid",
+                                                   "xid8",
+                                                   "xml"};
+
+absl::Status NoSuchObject(absl::string_view state, absl::string_view kind, absl::string_view name) {
+  return SqlError(state, absl::StrCat(kind, " \"", name, "\" does not exist"));
+}
+
+std::string SchemaPart(const syntax::Name& name) {
+  return name.size() > 1 ? name[name.size() - 2] : "";
+}
+
+}  // namespace
+
+absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& session) {
+  if (name.size() > 3) {
+    return SqlError(
+        sqlstate::kSyntaxError,
+        absl::StrCat("improper relation name (too many dotted names): ", absl::StrJoin(name, ".")));
+  }
+  if (name.size() < 3 || name.front() == session.database()) return absl::OkStatus();
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  absl::StrCat("cross-database references are not implemented: \"",
+                               absl::StrJoin(name, "."), "\""));
+}
+
+absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
+                                              const SessionFacts& session) {
+  RETURN_IF_ERROR(CheckQualifiedName(name, session));
+  const std::string schema = SchemaPart(name);
+  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema));
+  if (const Table* const table = session.catalog().FindTable(schema, name.back())) {
+    return CatalogObject{.table = table};
+  }
+  if (const Table* const owner = session.catalog().FindIndexOwner(schema, name.back())) {
+    return CatalogObject{.table = owner, .index = owner->FindIndex(name.back())};
+  }
+  return NoSuchObject(sqlstate::kUndefinedTable, "relation", absl::StrJoin(name, "."));
+}
+
+absl::Status RequireSchema(absl::string_view name) {
+  if (OidOfSchema(name) != 0) return absl::OkStatus();
+  return NoSuchObject(sqlstate::kInvalidSchema, "schema", name);
+}
+
+absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session) {
+  if (name == session.database()) return absl::OkStatus();
+  return NoSuchObject(sqlstate::kInvalidDatabase, "database", name);
+}
+
+absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
+  const RolesAndComments* const stored = session.roles_and_comments();
+  if (name == session.user() || (stored != nullptr && stored->role_oids.contains(name))) {
+    return absl::OkStatus();
+  }
+  return NoSuchObject(sqlstate::kUndefinedObject, "role", name);
+}
+
+absl::StatusOr<Type> RequireType(const syntax::TypeName& name) {
+  const std::string schema = SchemaPart(name.name);
+  if (schema.empty() || schema == "pg_catalog") {
+    absl::string_view element = name.name.back();
+    // "_int4" is the internal name of int4[].
+    const bool array = name.array || absl::ConsumePrefix(&element, "_");
+    if (const std::optional<TypeId> id = FindType(element)) return Type{*id, array};
+    if (absl::c_linear_search(kUnsupportedTypes, element)) {
+      return NotSupported(absl::StrCat("type ", element));
+    }
+  }
+  return NoSuchObject(sqlstate::kUndefinedObject, "type", absl::StrJoin(name.name, "."));
+}
+
+absl::StatusOr<Type> ParseTypeName(absl::string_view text) {
+  const absl::StatusOr<syntax::ExpressionPtr> parsed =
+      syntax::ParseExpression(absl::StrCat("CAST(NULL AS ", text, "\n)"));
+  const auto* const cast = parsed.ok() ? std::get_if<syntax::Cast>(&(*parsed)->node) : nullptr;
+  if (cast == nullptr || !std::holds_alternative<syntax::Literal>(cast->operand->node)) {
+    return SqlError(sqlstate::kSyntaxError, absl::StrCat("invalid type name \"", text, "\""));
+  }
+  ASSIGN_OR_RETURN(const Type type, RequireType(cast->type));
+  RETURN_IF_ERROR(MakeModifier(type.id, cast->type.modifiers).status());
+  return type;
+}
+
+bool NeedsRolesOrComments(absl::string_view function) {
+  return absl::EndsWith(function, "_description") || absl::EndsWith(function, "_privilege") ||
+         function == "pg_has_role" || function == "pg_get_userbyid";
+}
+
+}  // namespace sql

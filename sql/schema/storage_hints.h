@@ -1,0 +1,26 @@
+// Storage hints: PostgreSQL's storage parameters and operator classes. They tune its heap and its
+// B-trees and change no result. They are checked as PostgreSQL checks them, and are not stored.
+#ifndef SQL_SCHEMA_STORAGE_HINTS_H_
+#define SQL_SCHEMA_STORAGE_HINTS_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "sql/syntax/statement.h"
+#include "sql/types/type.h"
+
+namespace sql {
+
+// 22023: the parameter is unknown, or its value is invalid.
+absl::Status CheckTableHint(const syntax::StorageParameter& parameter);
+absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters);
+
+// 42704: there is no such class. 42804: it is for another type.
+absl::Status CheckOperatorClass(absl::string_view name, const Type& type);
+// 42804: the type takes no COLLATE.
+absl::Status CheckCollatable(const Type& type);
+
+}  // namespace sql
+
+#endif  // SQL_SCHEMA_STORAGE_HINTS_H_

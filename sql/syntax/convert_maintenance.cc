@@ -1,0 +1,137 @@
+// VACUUM, ANALYZE, REINDEX and CLUSTER. Their options are checked here, and the objects that they
+// name in sql/schema/named_objects.h.
+#include <set>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/syntax/convert.h"
+#include "sql/types/error.h"
+
+namespace sql::syntax {
+namespace {
+
+using TargetKind = Maintenance::Target::Kind;
+using EnabledOptions = std::set<absl::string_view>;
+
+absl::StatusOr<bool> IsEnabled(const PgQuery__DefElem& option, Conversion* conversion) {
+  const absl::string_view name = option.defname;
+  const int position = conversion->At(option.location);
+  ASSIGN_OR_RETURN(const std::string value, OptionValue(option, conversion));
+  if (name == "tablespace") return NotSupported("TABLESPACE", position);
+  if (name == "index_cleanup" && absl::EqualsIgnoreCase(value, "auto")) return true;
+  if (name != "parallel") return BooleanOption(option, conversion);
+  int workers = 0;
+  if (absl::SimpleAtoi(value, &workers) && workers >= 0 && workers <= 1024) return workers > 0;
+  return SqlError(sqlstate::kSyntaxError, "parallel workers for vacuum must be between 0 and 1024",
+                  position);
+}
+
+absl::StatusOr<EnabledOptions> ReadEnabled(absl::string_view command, PgNodes options,
+                                           absl::Span<const absl::string_view> known,
+                                           Conversion* conversion) {
+  EnabledOptions enabled;
+  for (const PgQuery__Node* node : options) {
+    const PgQuery__DefElem& option = *node->def_elem;
+    if (!absl::c_linear_search(known, option.defname)) {
+      return SqlError(sqlstate::kSyntaxError,
+                      absl::StrCat("unrecognized ", command, " option \"", option.defname, "\""),
+                      conversion->At(option.location));
+    }
+    ASSIGN_OR_RETURN(const bool on, IsEnabled(option, conversion));
+    enabled.erase(option.defname);
+    if (on) enabled.insert(option.defname);
+  }
+  return enabled;
+}
+
+absl::StatusOr<Maintenance> ReadVacuumOptions(PgNodes options, Conversion* conversion) {
+  static constexpr absl::string_view kKnown[] = {
+      "verbose",       "skip_locked",   "analyze",  "freeze",  "full", "disable_page_skipping",
+      "index_cleanup", "process_toast", "truncate", "parallel"};
+  ASSIGN_OR_RETURN(const EnabledOptions on, ReadEnabled("VACUUM", options, kKnown, conversion));
+  if (on.contains("full") && on.contains("parallel")) {
+    return SqlError(sqlstate::kFeatureNotSupported, "VACUUM FULL cannot be performed in parallel");
+  }
+  if (on.contains("full") && on.contains("disable_page_skipping")) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    "VACUUM option DISABLE_PAGE_SKIPPING cannot be used with FULL");
+  }
+  return Maintenance{
+      .tag = "VACUUM", .analyze = on.contains("analyze"), .refused_in_block = "VACUUM"};
+}
+
+absl::StatusOr<Maintenance> ToVacuum(const PgQuery__VacuumStmt& written, Conversion* conversion) {
+  const PgNodes options = List(written.n_options, written.options);
+  Maintenance command{.tag = "ANALYZE", .analyze = true};
+  if (written.is_vacuumcmd) {
+    ASSIGN_OR_RETURN(command, ReadVacuumOptions(options, conversion));
+  } else {
+    RETURN_IF_ERROR(
+        ReadEnabled("ANALYZE", options, {"verbose", "skip_locked"}, conversion).status());
+  }
+  for (const PgQuery__Node* node : List(written.n_rels, written.rels)) {
+    const PgQuery__VacuumRelation& target = *node->vacuum_relation;
+    if (target.n_va_cols > 0 && !command.analyze) {
+      return SqlError(sqlstate::kFeatureNotSupported,
+                      "ANALYZE option must be specified when a column list is provided");
+    }
+    command.targets.push_back({.kind = TargetKind::kRelation,
+                               .name = ToName(*target.relation, conversion),
+                               .columns = ToStrings(List(target.n_va_cols, target.va_cols))});
+  }
+  return command;
+}
+
+absl::StatusOr<Maintenance> ToReindex(const PgQuery__ReindexStmt& written, Conversion* conversion) {
+  ASSIGN_OR_RETURN(const EnabledOptions on,
+                   ReadEnabled("REINDEX", List(written.n_params, written.params),
+                               {"verbose", "concurrently", "tablespace"}, conversion));
+  Maintenance command{.tag = "REINDEX"};
+  if (written.relation != nullptr) {
+    const bool index = written.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX;
+    command.targets.push_back({.kind = index ? TargetKind::kIndex : TargetKind::kTable,
+                               .name = ToName(*written.relation, conversion)});
+  } else if (written.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SCHEMA) {
+    command.targets.push_back({.kind = TargetKind::kSchema, .name = {written.name}});
+    command.refused_in_block = "REINDEX SCHEMA";
+  } else {
+    const bool system = written.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SYSTEM;
+    command.targets.push_back({.kind = TargetKind::kDatabase, .name = {written.name}});
+    command.refused_in_block = system ? "REINDEX SYSTEM" : "REINDEX DATABASE";
+  }
+  if (on.contains("concurrently")) command.refused_in_block = "REINDEX CONCURRENTLY";
+  return command;
+}
+
+absl::StatusOr<Maintenance> ToCluster(const PgQuery__ClusterStmt& written, Conversion* conversion) {
+  RETURN_IF_ERROR(
+      ReadEnabled("CLUSTER", List(written.n_params, written.params), {"verbose"}, conversion)
+          .status());
+  Maintenance command{.tag = "CLUSTER"};
+  if (written.relation == nullptr) {
+    command.refused_in_block = "CLUSTER";
+  } else {
+    command.targets.push_back(
+        {.name = ToName(*written.relation, conversion), .index = written.indexname});
+  }
+  return command;
+}
+
+}  // namespace
+
+absl::StatusOr<Maintenance> ToMaintenance(const PgQuery__Node& node, Conversion* conversion) {
+  switch (node.node_case) {
+    case PG_QUERY__NODE__NODE_VACUUM_STMT:
+      return ToVacuum(*node.vacuum_stmt, conversion);
+    case PG_QUERY__NODE__NODE_REINDEX_STMT:
+      return ToReindex(*node.reindex_stmt, conversion);
+    default:
+      return ToCluster(*node.cluster_stmt, conversion);
+  }
+}
+
+}  // namespace sql::syntax

@@ -1,0 +1,128 @@
+#include "sql/syntax/feature_names.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+namespace sql::syntax {
+namespace {
+
+// Words between CREATE and the kind of object that are not part of the statement's name.
+constexpr absl::string_view kCreateModifiers[] = {"OR",      "REPLACE",    "TEMP",      "TEMPORARY",
+                                                  "GLOBAL",  "LOCAL",      "UNLOGGED",  "RECURSIVE",
+                                                  "TRUSTED", "PROCEDURAL", "CONSTRAINT"};
+
+// A name does not end with one of these words.
+constexpr absl::string_view kContinuedWords[] = {
+    "CREATE",   "ALTER",   "DROP",  "IMPORT",       "REFRESH", "SECURITY",
+    "REASSIGN", "COMMENT", "ON",    "MATERIALIZED", "FOREIGN", "DATA",
+    "TEXT",     "SEARCH",  "EVENT", "ACCESS",       "DEFAULT", "LARGE"};
+
+// Kinds of objects whose first word is a kind of object too.
+constexpr absl::string_view kCompoundKinds[] = {"OPERATOR CLASS", "OPERATOR FAMILY",
+                                                "USER MAPPING"};
+
+constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] = {
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType, "COLUMN ... TYPE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression, "COLUMN ... DROP EXPRESSION"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics, "COLUMN ... SET STATISTICS"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions, "COLUMN ... SET (...)"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions, "COLUMN ... RESET (...)"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage, "COLUMN ... SET STORAGE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression, "COLUMN ... SET COMPRESSION"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnGenericOptions, "COLUMN ... OPTIONS"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity, "COLUMN ... ADD GENERATED"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint, "TABLE ... ALTER CONSTRAINT"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint, "TABLE ... VALIDATE CONSTRAINT"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner, "TABLE ... OWNER TO"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn, "TABLE ... CLUSTER ON"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster, "TABLE ... SET WITHOUT CLUSTER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "TABLE ... SET LOGGED"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged, "TABLE ... SET UNLOGGED"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids, "TABLE ... SET WITHOUT OIDS"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod, "TABLE ... SET ACCESS METHOD"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace, "TABLE ... SET TABLESPACE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions, "TABLE ... RESET (...)"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrig, "TABLE ... ENABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableAlwaysTrig, "TABLE ... ENABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaTrig, "TABLE ... ENABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrigAll, "TABLE ... ENABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrigUser, "TABLE ... ENABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrig, "TABLE ... DISABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrigAll, "TABLE ... DISABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrigUser, "TABLE ... DISABLE TRIGGER"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRule, "TABLE ... ENABLE RULE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableAlwaysRule, "TABLE ... ENABLE RULE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaRule, "TABLE ... ENABLE RULE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRule, "TABLE ... DISABLE RULE"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit, "TABLE ... INHERIT"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit, "TABLE ... NO INHERIT"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf, "TABLE ... OF"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf, "TABLE ... NOT OF"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ReplicaIdentity, "TABLE ... REPLICA IDENTITY"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_GenericOptions, "TABLE ... OPTIONS"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition, "TABLE ... ATTACH PARTITION"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartition, "TABLE ... DETACH PARTITION"},
+    {PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartitionFinalize, "TABLE ... DETACH PARTITION"},
+};
+
+}  // namespace
+
+std::string FeatureOf(absl::string_view text) {
+  std::string name;
+  std::string last;
+  for (const absl::string_view written :
+       absl::StrSplit(text, absl::ByAnyChar(" \t\r\n(;\"'$"), absl::SkipEmpty())) {
+    std::string word = absl::AsciiStrToUpper(written);
+    if (name == "CREATE" && absl::c_linear_search(kCreateModifiers, word)) continue;
+    if (!name.empty() && !absl::c_linear_search(kContinuedWords, last) &&
+        !absl::c_linear_search(kCompoundKinds, absl::StrCat(last, " ", word))) {
+      break;
+    }
+    absl::StrAppend(&name, name.empty() ? "" : " ", word);
+    last = std::move(word);
+  }
+  return name;
+}
+
+std::string FeatureOf(const PgQuery__Node& statement, absl::string_view text) {
+  switch (statement.node_case) {
+    case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT:
+      return statement.create_table_as_stmt->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW
+                 ? "CREATE MATERIALIZED VIEW"
+                 : "CREATE TABLE AS";
+    case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
+      return "REFRESH MATERIALIZED VIEW";
+    case PG_QUERY__NODE__NODE_MERGE_STMT:
+      return "MERGE";
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
+      return "ALTER ROLE ... SET";
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_MOVE_ALL_STMT:
+      return FeatureOf(text) + " ALL IN TABLESPACE";
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+      return FeatureOf(text) + " ... SET SCHEMA";
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+      if (statement.rename_stmt->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT) {
+        return "ALTER TABLE ... RENAME CONSTRAINT";
+      }
+      return FeatureOf(text) + " ... RENAME";
+    default:
+      return FeatureOf(text);
+  }
+}
+
+std::string FeatureOf(PgQuery__AlterTableType action) {
+  for (const auto& [known, name] : kAlterActions) {
+    if (known == action) return absl::StrCat("ALTER ", name);
+  }
+  return "this form of ALTER TABLE";
+}
+
+}  // namespace sql::syntax

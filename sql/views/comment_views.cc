@@ -1,0 +1,77 @@
+#include "sql/views/comment_views.h"
+
+#include <memory>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
+#include "sql/catalog/oids.h"
+#include "sql/exec/row_access.h"
+#include "sql/roles/roles.h"
+#include "sql/views/catalog_rows.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+void AddComments(const CommentRows& rows, const SessionFacts& session, RolesAndComments* result) {
+  const auto add = [&](const storage::Key& key, const ObjectAddress& object) {
+    const auto row = rows.find(key);
+    if (row != rows.end()) result->comments[object] = row->second;
+  };
+  ForEachTable(session, [&add](const Table& table) {
+    for (const auto& [key, object] : CommentableObjects(table)) add(key, object);
+  });
+  for (const SchemaOid& schema : Schemas()) {
+    add(CommentKey(TableId(0), CommentOn::kSchema, schema.name),
+        {ObjectClass::kSchema, schema.oid});
+  }
+  for (const auto& [name, oid] : result->role_oids) {
+    add(CommentKey(TableId(0), CommentOn::kRole, name), {ObjectClass::kRole, oid});
+  }
+  add(CommentKey(TableId(0), CommentOn::kDatabase), {ObjectClass::kDatabase, kDatabaseOid});
+}
+
+}  // namespace
+
+Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gateway,
+                                                            const SessionFacts* session) {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
+  SnapshotRows snapshot(reads.get());
+  CO_ASSIGN_OR_RETURN(const std::vector<Role> roles,
+                      co_await ReadRoles(&snapshot, RowLock::kShared));
+  CO_ASSIGN_OR_RETURN(const CommentRows rows, co_await ReadComments(reads.get()));
+  RolesAndComments result;
+  for (const Role& role : roles) result.role_oids[role.name] = role.oid;
+  result.role_oids[session->user()] = kOwnerOid;
+  if (!rows.empty()) AddComments(rows, *session, &result);
+  co_return result;
+}
+
+bool IsCommentView(const Table& view) {
+  return view.schema == "pg_catalog" &&
+         (view.name == "pg_description" || view.name == "pg_shdescription");
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ReadCommentView(const Table* view, txn::Gateway* gateway,
+                                                       const SessionFacts* session) {
+  CO_ASSIGN_OR_RETURN(const RolesAndComments stored,
+                      co_await ReadRolesAndComments(gateway, session));
+  const bool shared = view->name == "pg_shdescription";
+  ViewRows rows(*view);
+  for (const auto& [object, text] : stored.comments) {
+    if (IsShared(object.kind) != shared) continue;
+    const ViewRows::Field oid{"objoid", Number(object.oid)};
+    const ViewRows::Field kind{"classoid", Number(static_cast<int64_t>(object.kind))};
+    if (shared) {
+      rows.Add({oid, kind, {"description", Text(text)}});
+    } else {
+      rows.Add({oid, kind, {"objsubid", Number(object.column)}, {"description", Text(text)}});
+    }
+  }
+  co_return rows.Take();
+}
+
+}  // namespace sql
