@@ -49,6 +49,7 @@ add_floor(
     shard/shard_state_merge.cc
     shard/shard_state_split.cc
     shard/wire.cc
+    calls/leader_watch.cc
   PROTOS txn.proto service.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor absl::strings)

@@ -24,5 +24,6 @@ add_isochron_test(
     transaction_test.cc
     write_buffer_test.cc
     load_meter_test.cc
+    failover_test.cc
   LINK txn runtime_simulated)
 add_subdirectory(kernel)

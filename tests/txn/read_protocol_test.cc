@@ -65,7 +65,7 @@ TEST_F(Protocol, ACommitAfterItsGuardsAborts) {
   MustCommit(2, {Put("k", "2")});
   const absl::Status committed = calls.Commit(reader, 1, {Put("a", "1")}, {}, {2}).status();
   EXPECT_TRUE(absl::IsAborted(committed));
-  EXPECT_THAT(committed.message(), HasSubstr("guarded"));
+  EXPECT_THAT(committed.message(), HasSubstr("read locks expired"));
 }
 
 // 4.2.2: LastTS; 4.2.4 for who is prepared on other keys.

@@ -77,7 +77,7 @@ TEST_F(ShardStateTest, NothingCommitsAfterItsGuardHasPassed) {
   const CommandResult late =
       shard_.Do(Commit{.id = kOther, .writes = {{"d", "1"}}, .valid_through = guard}, 101);
   EXPECT_EQ(late.kind, Kind::kAborted);
-  EXPECT_THAT(late.why, HasSubstr("1 ns after the last moment at which it may"));
+  EXPECT_THAT(late.why, HasSubstr("1 ns after its deadline"));
   EXPECT_EQ(shard_.Read("d", 200), "-");
   // It stays so.
   EXPECT_EQ(shard_.Do(Commit{.id = kOther, .writes = {{"d", "1"}}}, 102).kind, Kind::kAborted);

@@ -42,6 +42,8 @@ inline constexpr runtime::Method<proto::OfferRequest, proto::OfferReply> kOffer{
     "/isochron.txn.Shard/Offer"};
 inline constexpr runtime::Method<proto::ReadRequest, proto::ReadReply> kRead{
     "/isochron.txn.Shard/Read"};
+inline constexpr runtime::Method<proto::ConfirmLeaderRequest, proto::ConfirmLeaderReply>
+    kConfirmLeader{"/isochron.txn.Shard/ConfirmLeader"};
 
 // On the shared lane: a transaction makes several small calls.
 //

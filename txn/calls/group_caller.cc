@@ -60,6 +60,8 @@ Task<GroupCaller::Next> GroupCaller::Judge(GroupId group, NodeId asked, absl::St
 }
 
 void GroupCaller::PassBy(GroupId group, NodeId node) {
+  // Another call, or the watch, may have found the leader meanwhile.
+  if (LeaderOf(group) != node) return;
   const std::optional<ShardLocation> location = map_.FindGroup(group);
   if (!location || location->nodes.empty()) {
     leaders_.erase(group);
@@ -79,7 +81,8 @@ absl::Status GroupCaller::Late(GroupId group, const Tries& tries) {
 }
 
 absl::Status GroupCaller::UnknownGroup(GroupId group) {
-  return Refuse(Refusal::Kind::kNotNow, absl::StrCat("nobody knows where ", Name(group), " is"));
+  return Refuse(Refusal::Kind::kNotNow,
+                absl::StrCat("the location of ", Name(group), " is not known"));
 }
 
 }  // namespace txn

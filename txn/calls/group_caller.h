@@ -8,6 +8,7 @@
 //              kWrongRange, kAborted, kTooOld, kInvalid, kUnknown.
 // Waiting:     a request that may wait at the leader (`wait_max`) is told with each try how long: for
 //              as long as the call lasts, and a little less, so that the reason arrives.
+// Failover:    a try at a silent node ends early when the group has a new leader (leader_watch.h).
 // Once:        a request that must not arrive twice (kOnce) ends with Refusal::kUnknown as soon as
 //              nobody knows whether it did.
 // Concurrency: one loop.
@@ -25,6 +26,7 @@
 #include "runtime/world.h"
 #include "storage/ids.h"
 #include "txn/calls/calls.h"
+#include "txn/calls/leader_watch.h"
 #include "txn/calls/shard_map.h"
 
 namespace txn {
@@ -44,7 +46,11 @@ class GroupCaller {
   enum class Repeat : uint8_t { kSafe, kOnce };
 
   GroupCaller(runtime::World* world, const ShardMap* map, GroupCallerOptions options)
-      : world_(*world), map_(*map), options_(options) {}
+      : world_(*world),
+        map_(*map),
+        options_(options),
+        watch_(world, map,
+               [this](storage::GroupId group, runtime::NodeId leader) { Follow(group, leader); }) {}
   GroupCaller(const GroupCaller&) = delete;
   GroupCaller& operator=(const GroupCaller&) = delete;
 
@@ -61,6 +67,8 @@ class GroupCaller {
   void Learn(storage::GroupId group, runtime::NodeId leader) {
     if (leader != runtime::NodeId()) Follow(group, leader);
   }
+  // For requests that are sent to a leader without Call().
+  LeaderWatch& watch() { return watch_; }
 
  private:
   // What to do after a try.
@@ -87,6 +95,7 @@ class GroupCaller {
   const ShardMap& map_;
   const GroupCallerOptions options_;
   std::map<storage::GroupId, runtime::NodeId> leaders_;  // The last that was known.
+  LeaderWatch watch_;
 };
 
 namespace internal {
@@ -114,8 +123,9 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::Call(runtime::Method<Request, 
     const std::optional<runtime::NodeId> node = LeaderOf(group);
     if (!node) co_return UnknownGroup(group);
     internal::LimitWait(&request, left);
-    absl::StatusOr<Reply> reply = co_await CallNode(&world_.network(), method, *node, request,
-                                                    std::min(left, options_.attempt_max));
+    absl::StatusOr<Reply> reply = co_await watch_.Run(
+        group, *node,
+        CallNode(&world_.network(), method, *node, request, std::min(left, options_.attempt_max)));
     if (reply.ok()) {
       Follow(group, *node);
       co_return reply;

@@ -102,7 +102,7 @@ TransactionId GatewayCore::NewId(absl::Status* refused) {
   if (open_.size() >= options_.transactions_max) {
     *refused = absl::ResourceExhaustedError(absl::StrCat("node ", world_.node().value(), " has ",
                                                          open_.size(),
-                                                         " transactions open, as many as it may"));
+                                                         " transactions open, which is its limit"));
     return id;
   }
   const absl::StatusOr<Timestamp> now = NowLatest();

@@ -85,7 +85,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   CO_ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
   const Timestamp commits_at = std::max(now, read_through_);
   if (commits_at > commit_by_) {
-    co_return Refuse(Refusal::Kind::kAborted, "it ended after the time by which it had to commit");
+    co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");
   }
   CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
   Spend(TimelineStep::Kind::kCommitWait);

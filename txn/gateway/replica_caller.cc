@@ -214,8 +214,12 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Ask(NodeId node, ReplicaRead re
     if (!rows.ok()) co_return ToStatus(Translate(rows.status()));
     co_return rows;
   }
-  CO_ASSIGN_OR_RETURN(proto::ReadReply reply,
-                      co_await CallNode(&world_.network(), kRead, node, ToRequest(read), timeout));
+  auto call = CallNode(&world_.network(), kRead, node, ToRequest(read), timeout);
+  // TX-FAILOVER: a silent leader must not delay the next round.
+  if (node == leaders_.LeaderOf(read.group)) {
+    call = leaders_.watch().Run(read.group, node, std::move(call));
+  }
+  CO_ASSIGN_OR_RETURN(proto::ReadReply reply, co_await std::move(call));
   co_return FromReply(read, std::move(reply));
 }
 

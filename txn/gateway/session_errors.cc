@@ -48,7 +48,7 @@ absl::Status ReadError(const absl::Status& error) {
 }
 
 absl::Status NoShard(const KeyRange& keys) {
-  return Refuse(Kind::kNotNow, absl::StrCat("nobody knows which shard has ", PrintKeys(keys)));
+  return Refuse(Kind::kNotNow, absl::StrCat("no known shard holds ", PrintKeys(keys)));
 }
 
 bool IsWrongRange(const absl::Status& error) {

@@ -26,9 +26,9 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
   const size_t bytes = bytes_ - (is_new ? 0 : Cost(key, found->second.value)) + Cost(key, value) +
                        (before ? Cost(*before) : 0);
   if (bytes > bytes_max_) {
-    return absl::ResourceExhaustedError(absl::StrCat("the transaction would write ", bytes,
-                                                     " bytes; ", bytes_max_,
-                                                     " are the most: it has to be split"));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the transaction would write ", bytes, " bytes; ", bytes_max_,
+                     " is the limit, so split it into smaller transactions"));
   }
   bytes_ = bytes;
   if (before) undo_.push_back(*std::move(before));

@@ -109,8 +109,9 @@ LoadMeter::Halves LoadMeter::FindHalves() const {
   };
   halves.hottest_share = share(hottest);
   if (share(std::min(best, count - best)) < kShareMin) {
-    halves.why_not = absl::StrCat(std::lround(100 * halves.hottest_share),
-                                  " % of its requests are for one key, which no split can part");
+    halves.why_not =
+        absl::StrCat(std::lround(100 * halves.hottest_share),
+                     " % of its requests are for one key, so a split would not spread the load");
   } else if (!PartsTheNewest(keys[best])) {
     halves.why_not = "its requests move along the keys, and would soon be on one side of a cut";
   } else {

@@ -73,7 +73,7 @@ inline Outcome Commitment::Result(GroupId here) const {
     all.guarded_until = std::min(all.guarded_until, one.guarded_until);
   }
   if (all.timestamp <= all.guarded_until) return Outcome::Committed(all.timestamp);
-  return Outcome::Aborted("it took so long to commit that what it read is not guarded any more");
+  return Outcome::Aborted("the transaction's read locks expired before it could commit");
 }
 
 }  // namespace txn

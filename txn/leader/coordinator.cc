@@ -103,7 +103,7 @@ Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group,
   if (known) co_return Refuse(Refusal::Kind::kAborted, known->why);
   CommitmentPtr commit = UnderWay(group, id);
   if (commit == nullptr && MachineOf(group).TooOld(id)) {
-    co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+    co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
   }
   if (commit == nullptr) {
     const absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
@@ -172,7 +172,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
     return std::find(groups.begin(), groups.end(), group_) != groups.end();
   };
   if (!readable || writes->empty() || names_this(*writers) || names_this(*readers))
-    return refuse(Refusal::Kind::kInvalid, "no such commit");
+    return refuse(Refusal::Kind::kInvalid, "malformed commit request");
   // A transaction that waits for a lock must not be prepared elsewhere.
   if (!locks->empty() && !(writers->empty() && readers->empty())) {
     return refuse(Refusal::Kind::kInvalid, "locks are to be taken before a commit over groups");
@@ -251,7 +251,7 @@ Task<absl::StatusOr<Outcome>> Coordinator::OutcomeFor(GroupPtr group, Transactio
     // An abort may not be in the log; then it is now, so that it stays the answer.
     give_up = std::string(commit->result.status().message());
   }
-  if (give_up.empty()) give_up = "nobody was committing it when its outcome was asked for";
+  if (give_up.empty()) give_up = "the commit request did not reach the current leader";
   co_return co_await LogAbort(std::move(group), id, std::move(give_up), std::move(participants));
 }
 

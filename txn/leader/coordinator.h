@@ -65,9 +65,8 @@ class Coordinator {
   runtime::Task<absl::StatusOr<isochron::txn::ConcludeReply>> Conclude(
       GroupPtr group, isochron::txn::ConcludeRequest request);
 
-  // Commits under way, and outcomes on their way to participants.
+  // Commits under way.
   size_t commits() const { return commits_.size(); }
-  size_t outcomes_under_way() const { return sender_.size(); }
 
  private:
   using CommitmentPtr = std::shared_ptr<Commitment>;

@@ -77,7 +77,7 @@ Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
   if (commit->refused) co_return Refuse(Refusal::Kind::kAborted, *commit->refused);
   if (commit->HaveReported(commit->readers)) co_return absl::OkStatus();
   co_return Refuse(Refusal::Kind::kAborted,
-                   absl::StrCat("a group in which it had read did not answer within ",
+                   absl::StrCat("a group that the transaction read from did not answer within ",
                                 runtime::FormatDuration(context_.options.coordinator.reports_max)));
 }
 
@@ -94,8 +94,8 @@ absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& comm
   if (limits.at_least <= limits.valid_through) return limits;
   return Refuse(Refusal::Kind::kAborted,
                 limits.at_least > commit.commit_by
-                    ? "it came after the time by which it had to commit"
-                    : "it took so long to commit that what it read is not guarded any more");
+                    ? "the transaction missed its commit deadline"
+                    : "the transaction's read locks expired before it could commit");
 }
 
 // --- One group ---
@@ -134,15 +134,16 @@ Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, Commitmen
     const Refusal refusal = Translate(proposed.status());
     if (refusal.kind != Refusal::Kind::kNotLeader) co_return ToStatus(refusal);
     // Something else stands where it would have been: it never commits.
-    co_return Refuse(Refusal::Kind::kAborted,
-                     absl::StrCat("group ", group_.value(), " changed its leader as it committed"));
+    co_return Refuse(
+        Refusal::Kind::kAborted,
+        absl::StrCat("group ", group_.value(), " changed its leader during the commit"));
   }
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed->slot));
   switch (result.kind) {
     case CommandResult::Kind::kCommitted:
       co_return result.timestamp;
     case CommandResult::Kind::kTooOld:
-      co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+      co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
     case CommandResult::Kind::kWrongRange:
       co_return Refuse(Refusal::Kind::kAborted, absl::StrCat("group ", group_.value(),
                                                              " does not have all of these keys any "

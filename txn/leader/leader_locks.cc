@@ -87,7 +87,7 @@ Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId
       co_return Lost(id);
     case LockAnswer::kPrepared:
       co_return Refuse(Refusal::Kind::kInvalid,
-                       absl::StrCat("transaction ", ToText(id), " commits already"));
+                       absl::StrCat("transaction ", ToText(id), " is already committing"));
     case LockAnswer::kOverloaded:
       co_return Refuse(Refusal::Kind::kOverloaded,
                        absl::StrCat("the lock table of group ", group_.value(), " is full"));

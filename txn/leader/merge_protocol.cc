@@ -142,7 +142,8 @@ Task<void> Shard::RunOffer(GroupPtr group, proto::OfferRequest request,
 Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
                                                         proto::OfferRequest request) {
   const Attempt attempt{.id = wire::Decode(request.id()), .age = wire::Decode(request.age())};
-  if (participant_.IsOpen(attempt.id)) co_return Refuse(Refusal::Kind::kUnknown, "it came twice");
+  if (participant_.IsOpen(attempt.id))
+    co_return Refuse(Refusal::Kind::kUnknown, "duplicate merge request");
   CO_RETURN_IF_ERROR(participant_.Enter(group, attempt));
   const ShardDescriptor shard = MachineOf(group).descriptor();
   const paxos::Ballot ballot = *participant_.ballot();

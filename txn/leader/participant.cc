@@ -230,7 +230,7 @@ absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id
   if (found != open_.end() && found->second.committing && !found->second.guarded_until) {
     return absl::OkStatus();
   }
-  GiveUp(id, "its gateway has ended it");
+  GiveUp(id, "its gateway ended the transaction");
   return absl::OkStatus();
 }
 
@@ -253,9 +253,9 @@ void Participant::RunPeriodicWork(const GroupPtr& group) {
   std::vector<std::pair<TransactionId, std::string>> over;
   for (const auto& [id, open] : open_) {
     if (open.guarded_until && context_.truetime.After(*open.guarded_until)) {
-      over.emplace_back(id, "its read locks were guarded for long enough");
+      over.emplace_back(id, "its read locks expired");
     } else if (!open.committing && now - open.heard_at > options.silence_max) {
-      over.emplace_back(id, absl::StrCat("nothing was heard of it for ",
+      over.emplace_back(id, absl::StrCat("its gateway sent no keep-alive for ",
                                          runtime::FormatDuration(now - open.heard_at)));
     }
   }

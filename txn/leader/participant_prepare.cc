@@ -112,7 +112,7 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
       .id = attempt.id, .age = attempt.age, .coordinator = GroupId(request.coordinator())};
   absl::StatusOr<std::vector<Write>> writes = wire::Decode(request.mutable_writes());
   if (!writes.ok() || prepare.coordinator == GroupId() || prepare.coordinator == group_) {
-    co_return Refuse(Refusal::Kind::kInvalid, "no such prepare");
+    co_return Refuse(Refusal::Kind::kInvalid, "malformed prepare request");
   }
   prepare.writes = *std::move(writes);
   CO_RETURN_IF_ERROR(Enter(group, attempt));
@@ -209,7 +209,7 @@ Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot b
     case CommandResult::Kind::kWrongRange:
       co_return NotInShard(group_, result.descriptor.range, result.descriptor);
     case CommandResult::Kind::kTooOld:
-      co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+      co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
     default:
       co_return Refuse(Refusal::Kind::kAborted, result.why);
   }
@@ -244,7 +244,7 @@ Task<absl::StatusOr<proto::VoteReply>> Participant::Vote(GroupPtr group,
                         co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()));
     CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
     if (result.kind == CommandResult::Kind::kTooOld) {
-      co_return Refuse(Refusal::Kind::kTooOld, "it began too long ago to commit");
+      co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
     }
     if (result.kind == CommandResult::Kind::kAborted) {
       reply.set_refused(result.why);

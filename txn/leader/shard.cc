@@ -69,8 +69,8 @@ runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
   if (result.kind == CommandResult::Kind::kDone) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), result.descriptor, order));
-  co_return absl::FailedPreconditionError(absl::StrCat(
-      "shard ", group->id().value(), " is about to become one with its left neighbour"));
+  co_return absl::FailedPreconditionError(
+      absl::StrCat("shard ", group->id().value(), " is being merged with its left neighbour"));
 }
 
 void Shard::RangeChanged(const ShardDescriptor& descriptor) {

@@ -54,7 +54,7 @@ inline absl::StatusOr<std::optional<Outcome>> OutcomeAt(const GroupPtr& group,
 inline absl::StatusOr<CommandResult> ResultOf(const GroupPtr& group, storage::Slot slot) {
   std::optional<CommandResult> result = MachineOf(group).ResultOf(slot);
   if (result) return *std::move(result);
-  return Refuse(Refusal::Kind::kUnknown, "it was applied unseen");
+  return Refuse(Refusal::Kind::kUnknown, "the command was applied, but its result was not kept");
 }
 
 }  // namespace txn

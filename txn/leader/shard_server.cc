@@ -134,10 +134,9 @@ absl::StatusOr<ShardServer::Core::Here> ShardServer::Core::Find(uint64_t id) con
   const GroupId group(id);
   // What is forgotten of it was no commit that anybody still waits for.
   if (host_ != nullptr && host_->IsOver(group)) {
-    return Refuse(
-        Refusal::Kind::kTooOld,
-        absl::StrCat("shard ", id, " has become a part of its neighbour, so long ago that ",
-                     "nothing is known of its transactions any more"));
+    return Refuse(Refusal::Kind::kTooOld,
+                  absl::StrCat("shard ", id, " was merged with its neighbour so long ago that ",
+                               "nothing is known of its transactions any more"));
   }
   const auto shard = shards_.find(group);
   GroupPtr here = host_ == nullptr ? nullptr : host_->FindGroup(group);
@@ -261,9 +260,16 @@ Task<absl::StatusOr<proto::OfferReply>> AnswerOffer(std::shared_ptr<Shard> shard
   co_return co_await shard->Offer(std::move(group), std::move(request));
 }
 
+Task<absl::StatusOr<proto::ConfirmLeaderReply>> AnswerConfirmLeader(std::shared_ptr<Shard>,
+                                                                    GroupPtr group,
+                                                                    proto::ConfirmLeaderRequest) {
+  CO_RETURN_IF_ERROR(CheckLeads(group));
+  co_return proto::ConfirmLeaderReply();
+}
+
 absl::StatusOr<RowProgramPtr> ReadProgram(const RowProgramReader& reader, absl::string_view bytes) {
   if (bytes.empty()) return RowProgramPtr();
-  if (reader == nullptr) return absl::InvalidArgumentError("no programs are run here");
+  if (reader == nullptr) return absl::InvalidArgumentError("this node does not run scan programs");
   return reader(bytes);
 }
 
@@ -314,6 +320,7 @@ void ShardServer::Core::ServeAll() {
   Serve(kRelease, &AnswerRelease);
   Serve(kKeepAlive, &AnswerKeepAlive);
   Serve(kOffer, &AnswerOffer);
+  Serve(kConfirmLeader, &AnswerConfirmLeader);
   Serve(kRead, ReadAnswerer{&reads_, &options_.programs});
 }
 

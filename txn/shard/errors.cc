@@ -24,11 +24,11 @@ absl::Status NotSafeYet(storage::GroupId group, Timestamp at, Timestamp safe) {
 
 absl::Status NotInShard(storage::GroupId group, const KeyRange& range,
                         const ShardDescriptor& descriptor) {
-  return ToStatus(
-      {.kind = Refusal::Kind::kWrongRange,
-       .why = absl::StrCat(PrintKeys(range), " is not of group ", group.value(), ", which has ",
-                           PrintKeys(descriptor.range), " in generation ", descriptor.generation),
-       .shard = descriptor});
+  return ToStatus({.kind = Refusal::Kind::kWrongRange,
+                   .why = absl::StrCat(PrintKeys(range), " does not belong to group ",
+                                       group.value(), ", which has ", PrintKeys(descriptor.range),
+                                       " in generation ", descriptor.generation),
+                   .shard = descriptor});
 }
 
 }  // namespace txn

@@ -38,8 +38,8 @@ CommandResult Already(CommandResult result) {
 std::string GuardHasPassed(const TransactionId& id, Timestamp t, Timestamp valid_through) {
   return absl::StrCat("transaction ", ToText(id), " was aborted: its commit came ",
                       runtime::FormatDuration(t - valid_through),
-                      " after the last moment at which it may: until then another shard guarded "
-                      "what it had read, or its session had asked for it");
+                      " after its deadline, which was set by its read locks in another shard "
+                      "or by its session");
 }
 
 // Calls `take` with all entries of the state in a range.

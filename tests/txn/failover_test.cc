@@ -1,0 +1,62 @@
+// TX-FAILOVER: requests to a silent leader continue as soon as its group has a new one.
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "paxos/group.h"
+#include "tests/txn/transaction_cluster.h"
+#include "tests/walk_seeds.h"
+
+namespace txn {
+namespace {
+
+using namespace std::chrono_literals;
+
+enum class Operation : uint8_t { kBlindWrite, kLockedRead, kNewestRead, kSnapshotRead };
+
+runtime::Task<absl::Status> Touch(Transaction* transaction, Operation operation) {
+  if (operation == Operation::kBlindWrite) co_return transaction->Put("a", "1");
+  co_return (co_await transaction->Get({"b"}, LockMode::kShared)).status();
+}
+
+runtime::Task<absl::Status> Perform(Gateway* gateway, Operation operation) {
+  if (operation == Operation::kBlindWrite || operation == Operation::kLockedRead) {
+    const Gateway::Body body = [operation](Transaction* one) { return Touch(one, operation); };
+    co_return (co_await gateway->Run(body)).status();
+  }
+  const auto reads = gateway->BeginReadOnly(
+      {.kind = ReadBound::Kind::kStrong, .single = operation == Operation::kNewestRead});
+  co_return (co_await reads->Get({"a"})).status();
+}
+
+// Silences the leader, starts the operation `delay` later on a node without replicas, and returns
+// the time from the election of the next leader to the operation's end.
+runtime::Duration TimeAfterElection(uint64_t seed, Operation operation, runtime::Duration delay) {
+  TransactionCluster cluster(seed, {.universe = {.buggify = false}});
+  EXPECT_EQ(cluster.Await(4, Perform(cluster.gateway(4), operation)), absl::OkStatus());
+  const int silent = cluster.AwaitLeader(1);
+  cluster.world(silent).Pause();
+  cluster.RunFor(delay);
+  const auto result = std::make_shared<std::optional<absl::Status>>();
+  cluster.Begin(4, KeepResult(Perform(cluster.gateway(4), operation), result));
+  const auto leads = [&](int node) {
+    return node != silent &&
+           cluster.program(node)->host()->FindGroup(storage::GroupId(1))->leading();
+  };
+  EXPECT_TRUE(cluster.RunUntil([&] { return leads(1) || leads(2) || leads(3); }));
+  const runtime::MonotonicTime elected = cluster.universe().now();
+  cluster.RunUntil([&] { return result->has_value(); });
+  EXPECT_EQ(*result, absl::OkStatus());
+  return cluster.universe().now() - elected;
+}
+
+TEST(FailoverWalkTest, ARequestToASilentLeaderEndsSoonAfterTheElection) {
+  tests::WalkSeeds(40, [](uint64_t seed) -> std::string {
+    const runtime::Duration delay = 10ms + static_cast<int64_t>(seed / 4 % 10) * 400ms;
+    const runtime::Duration late = TimeAfterElection(seed, static_cast<Operation>(seed % 4), delay);
+    if (late < 400ms) return "";
+    return absl::StrCat("TX-FAILOVER: the request ended ", late / 1ms, " ms after the election");
+  });
+}
+
+}  // namespace
+}  // namespace txn
