@@ -76,23 +76,24 @@ FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter
 
 Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
            std::unique_ptr<cluster::DataDirectory> data, NodeOptions options)
-    : world_(*world),
+    : relay_(world),
+      world_(relay_.world()),
       options_(std::move(options)),
       data_(std::move(data)),
-      truetime_(world, std::move(source), options_.truetime),
-      clock_exchange_(world, {}),
-      directory_(world, data_->identity().cluster, OwnRecord(world, *data_, options_.self),
+      truetime_(&world_, std::move(source), options_.truetime),
+      clock_exchange_(&world_, {}),
+      directory_(&world_, data_->identity().cluster, OwnRecord(&world_, *data_, options_.self),
                  data_->known(), options_.directory),
-      shards_(world, &truetime_, &directory_,
+      shards_(&world_, &truetime_, &directory_,
               ShardOptionsWith([this](GroupId group) { Tell(group); }, options_.shards)),
-      gateway_(world, &truetime_, &directory_, &shards_, options_.gateway),
-      founder_(world, data_.get()),
-      shard_agent_(world),
-      master_(world, &directory_, &gateway_, options_.master),
-      new_shards_(world, &directory_, &gateway_, &master_, &founder_),
-      row_counts_(world, &directory_),
+      gateway_(&world_, &truetime_, &directory_, &shards_, options_.gateway),
+      founder_(&world_, data_.get()),
+      shard_agent_(&world_),
+      master_(&world_, &directory_, &gateway_, options_.master),
+      new_shards_(&world_, &directory_, &gateway_, &master_, &founder_),
+      row_counts_(&world_, &directory_),
       front_(Base(), FrontOptionsWith(&new_shards_, &row_counts_, options_.front)),
-      enrolment_(world, &directory_, &gateway_),
+      enrolment_(&world_, &directory_, &gateway_),
       scope_(runtime::Executor::Current()) {}
 
 FrontBase Node::Base() {
@@ -208,6 +209,7 @@ Task<void> Node::Close(Leaving leaving) {
   co_await shards_.Close();
   co_await directory_.Close();
   co_await clock_exchange_.Close();
+  co_await relay_.Close();
   co_await truetime_.Close();
   world_.network().SetClockStamper(nullptr);
 }
@@ -262,6 +264,7 @@ Task<void> Node::FollowDirectory() {
     std::vector<NodeId> nodes;
     for (const auto& [node, record] : directory_.known().nodes()) nodes.push_back(node);
     truetime_.SetClusterNodes(nodes.size());
+    relay_.SetNodes(nodes);
     clock_exchange_.SetPeers(std::move(nodes));
     const absl::Status written = co_await runtime::RunBlocking(
         &world_.blocking(), [data = data_.get(), bytes = ToBytes(directory_.known())] {

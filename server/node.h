@@ -23,6 +23,7 @@
 #include "cluster/founder.h"
 #include "cluster/shard_directory.h"
 #include "paxos/host.h"
+#include "runtime/relay/relay_network.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "server/front.h"
@@ -100,7 +101,8 @@ class Node {
   // Keeps what the directory says, and tells those who need to know the nodes.
   runtime::Task<void> FollowDirectory();
 
-  runtime::World& world_;
+  runtime::RelayNetwork relay_;
+  runtime::World& world_;  // With `relay_` as its network.
   const NodeOptions options_;
   const std::unique_ptr<cluster::DataDirectory> data_;
   truetime::TrueTime truetime_;

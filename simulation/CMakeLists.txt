@@ -45,5 +45,6 @@ add_floor(
     truetime_liar_scenario.cc
     truetime_scenario.cc
     cluster_frame.cc
+    broken_link_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/session server workload
   PACKAGES leveldb::leveldb)

@@ -92,7 +92,6 @@ void PaxosWatchers::WatchLead(const Replica& replica, GroupId group, Seen* seen)
 }
 
 void PaxosWatchers::CheckBegin(GroupId group, paxos::Ballot ballot) {
-  ++leaderships_;
   if (clocks_lie_) return;
   for (const auto& [replica, led] : led_[group]) {
     // Its own last timestamp is no news to a leader that goes on under a higher ballot.

@@ -30,9 +30,6 @@ class PaxosWatchers {
   PaxosWatchers(const PaxosWatchers&) = delete;
   PaxosWatchers& operator=(const PaxosWatchers&) = delete;
 
-  // Elections won since the beginning.
-  uint64_t leaderships() const { return leaderships_; }
-
  private:
   // A replica as it was seen last.
   struct Seen {
@@ -67,7 +64,6 @@ class PaxosWatchers {
   std::map<storage::GroupId, std::map<paxos::ReplicaId, Led>> led_;
   // Those who hold a leading ballot now, by group: gathered anew after each event.
   std::map<storage::GroupId, std::vector<std::pair<PaxosNode*, const paxos::Replica*>>> leaders_;
-  uint64_t leaderships_ = 0;
 };
 
 }  // namespace simulation

@@ -22,6 +22,7 @@ void RunPhantomScenario(simulated::Universe* universe);
 void RunExternalScenario(simulated::Universe* universe);
 void RunRebalanceScenario(simulated::Universe* universe);
 void RunTransactionLiarScenario(simulated::Universe* universe);
+void RunBrokenLinkScenario(simulated::Universe* universe);
 void RunSqlBankScenario(simulated::Universe* universe);
 void RunSqlRebalanceScenario(simulated::Universe* universe);
 void RunSqlReplaceScenario(simulated::Universe* universe);

@@ -42,6 +42,8 @@ const std::vector<Scenario>& Scenarios() {
        RunRebalanceScenario},
       {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",
        RunTransactionLiarScenario},
+      {"sql-broken-link", "single links stay cut: every node still writes and reads all shards",
+       RunBrokenLinkScenario},
       {"sql-bank", "SQL transfers on complete nodes: totals are exact, no transfer runs twice",
        RunSqlBankScenario},
       {"sql-rebalance", "SQL transfers during automatic and manual splits, merges and moves",

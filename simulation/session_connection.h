@@ -42,14 +42,15 @@ runtime::Task<void> ServeSession(sql::Database* database, std::shared_ptr<Sessio
 // Connects to one node after the other. Its connections are used on the universe's own loop.
 class SessionConnector final : public workload::SqlConnector {
  public:
-  // It outlives the connector and its connections.
-  explicit SessionConnector(simulated::Universe* universe) : universe_(*universe) {}
+  // `universe` outlives the connector and its connections. `first` is the index of the first node.
+  explicit SessionConnector(simulated::Universe* universe, size_t first = 0)
+      : universe_(*universe), next_(first) {}
 
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
 
  private:
   simulated::Universe& universe_;
-  size_t next_ = 0;
+  size_t next_;
 };
 
 }  // namespace simulation

@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
+#include "runtime/forwarding_world.h"
 #include "runtime/network.h"
 #include "runtime/simulated/node_world.h"
-#include "runtime/world.h"
 
 namespace simulation {
 
@@ -56,27 +56,15 @@ class TappedNetwork final : public runtime::Network {
   const MessageTap tap_;
 };
 
-class TappedWorld final : public runtime::World {
+class TappedWorld final : public runtime::ForwardingWorld {
  public:
   // `node` outlives it.
   TappedWorld(simulated::NodeWorld* node, MessageTap tap)
-      : node_(*node), network_(node, std::move(tap)) {}
+      : ForwardingWorld(node), network_(node, std::move(tap)) {}
 
-  runtime::NodeId node() const override { return node_.node(); }
-  int loop_count() const override { return node_.loop_count(); }
-  runtime::Executor& loop(int index) override { return node_.loop(index); }
-  runtime::Clocks& clocks() override { return node_.clocks(); }
   runtime::Network& network() override { return network_; }
-  runtime::Datagrams& datagrams() override { return node_.datagrams(); }
-  leveldb::Env& files() override { return node_.files(); }
-  runtime::Blocking& blocking() override { return node_.blocking(); }
-  runtime::Log& log() override { return node_.log(); }
-  runtime::Metrics& metrics() override { return node_.metrics(); }
-  runtime::Experiments& experiments() override { return node_.experiments(); }
-  runtime::Random& random() override { return node_.random(); }
 
  private:
-  simulated::NodeWorld& node_;
   TappedNetwork network_;
 };
 
