@@ -45,7 +45,7 @@ struct BankFlags {
 
 using Transfers = std::vector<workload::SqlBankFigures::Done>;
 
-// The latency that a share of the transfers did not exceed, in milliseconds.
+// Returns the given quantile of the transfer latencies, in milliseconds.
 double Quantile(Transfers* transfers, double share) {
   if (transfers->empty()) return 0;
   const auto place = static_cast<ptrdiff_t>(share * static_cast<double>(transfers->size() - 1));
@@ -54,7 +54,7 @@ double Quantile(Transfers* transfers, double share) {
   return (*transfers)[static_cast<size_t>(place)].latency_us / 1000.0;
 }
 
-// `began`: when the clients began to work.
+// Writes the latencies as CSV. `began` is the time at which the clients started.
 void WriteLatencies(const Transfers& transfers, runtime::Timestamp began, std::ostream* out) {
   const int64_t began_ms = began.nanoseconds() / 1'000'000;
   *out << "unix_ms,latency_us\n";
@@ -65,7 +65,7 @@ void WriteLatencies(const Transfers& transfers, runtime::Timestamp began, std::o
 
 Task<runtime::Random> NewRandom(runtime::World* world) { co_return world->random().Fork(); }
 
-// Says how it goes, each second, and passes an interrupt on.
+// Prints progress every second, and stops the workload on an interrupt.
 Task<void> Report(workload::SqlBank* bank, bool quiet) {
   uint64_t before = 0;
   for (int tenth = 1;; ++tenth) {

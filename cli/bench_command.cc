@@ -1,5 +1,5 @@
-// isochron bench: three nodes in one process, on real disks and real gRPC, measured against what they
-// stand on.
+// isochron bench: measures three nodes in one process, with real disks and networking, and compares
+// them with the raw cost of those.
 #include "cli/bench_command.h"
 
 #include <CLI/CLI.hpp>
@@ -137,7 +137,7 @@ class BenchCommand final : public Command {
     return checked.ok() ? RunTransactionsBench(transactions_) : Refuse(checked);
   }
 
-  // What this process starts of itself.
+  // A hidden subcommand that the benchmark uses to start its child processes.
   void DescribeNode(CLI::App* bench) {
     node_app_ = bench->add_subcommand("paxos-node", "")->group("");
     node_app_->add_option("--node", node_.node)->required();

@@ -1,5 +1,5 @@
-// `isochron bench`: what its flags say. It is measured in bench, which the executable links: no
-// floor knows a test.
+// The flags and entry points of `isochron bench`. The benchmarks are implemented in bench/, which
+// only the executable links.
 #ifndef CLI_BENCH_COMMAND_H_
 #define CLI_BENCH_COMMAND_H_
 
@@ -12,26 +12,25 @@
 namespace cli {
 
 struct PaxosBenchFlags {
-  // How long each sample of a throughput takes.
+  // The duration of each throughput sample.
   double seconds = 2;
-  // Idle groups.
+  // The number of idle groups.
   int groups = 3000;
-  // Proposals at a time, and clients of etcd.
+  // The number of concurrent proposals, and of etcd clients.
   int outstanding = 256;
   int value_bytes = 200;
-  // What the node that restarts, and the snapshot, hold.
+  // The data size for the restart and snapshot benchmarks.
   int megabytes = 1024;
-  // For the memory of an idle replica.
+  // The number of proposals in the memory benchmark.
   int proposals = 1'000'000;
-  // Where the nodes keep their files: on the disk that is to be measured. Empty: a new folder in
-  // the system's temporary one.
+  // The nodes' directory, on the disk to be measured. If empty, a temporary directory is used.
   std::string data;
-  // Which figures; empty: all.
+  // The benchmarks to run. If empty, all run.
   std::vector<std::string> only;
   bool json = false;
 };
 
-// A node of its own process, for the figure that kills one.
+// Flags of a node that runs as a child process, so that a benchmark can kill it.
 struct PaxosNodeFlags {
   int node = 0;
   int port = 0;
@@ -41,25 +40,25 @@ struct PaxosNodeFlags {
 
 struct CommitWaitBenchFlags {
   std::vector<runtime::Duration> epsilons;
-  // For each median.
+  // The number of commits per median.
   int commits = 200;
   std::string data;
   bool json = false;
 };
 
 struct TransactionsBenchFlags {
-  // How long each sample of a throughput takes.
+  // The duration of each throughput sample.
   double seconds = 2;
   int clients = 64;
   std::string data;
   bool json = false;
-  // Names of figures; empty: all.
+  // The benchmarks to run. If empty, all run.
   std::vector<std::string> only = {};
 };
 
-// OK, or INVALID_ARGUMENT with the figures that there are.
+// Fails with INVALID_ARGUMENT, listing the valid names, if a name is unknown.
 absl::Status CheckPaxosFigures(const std::vector<std::string>& names);
-// The exit status of the process.
+// The Run functions return the process's exit status.
 int RunPaxosBench(const PaxosBenchFlags& flags);
 int RunPaxosNode(const PaxosNodeFlags& flags);
 int RunCommitWaitBench(const CommitWaitBenchFlags& flags);

@@ -22,7 +22,7 @@ std::vector<std::string> DrawColumns(const std::vector<double>& values, double t
                                  std::string(static_cast<size_t>(width - shown), ' '));
   for (size_t i = values.size() - static_cast<size_t>(shown); i < values.size(); ++i) {
     const double part = std::clamp(values[i] / top, 0.0, 1.0);
-    // A value that is not zero is seen, however small.
+    // Round up, so that every nonzero value is visible.
     const int eighths = static_cast<int>(std::ceil(part * height * kEighths));
     for (int line = 0; line < height; ++line) {
       const int below = (height - 1 - line) * kEighths;

@@ -8,8 +8,8 @@
 namespace cli {
 
 // Draws `values` (each >= 0) as columns, the newest at the right, in `height` lines of `width`
-// characters. The tallest possible column is `top`; what is above it is cut there. Fewer values
-// than `width` leave the left side empty.
+// characters. Values above `top` are clipped. With fewer values than `width`, the left side stays
+// empty.
 std::vector<std::string> DrawColumns(const std::vector<double>& values, double top, int width,
                                      int height);
 

@@ -1,4 +1,4 @@
-// isochron check: whether a history of transactions is what a database promises.
+// isochron check: checks a transaction history against a consistency model.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <fstream>
@@ -32,7 +32,7 @@ struct CheckFlags {
   bool json = false;
 };
 
-// The flags, understood.
+// The parsed and validated flags.
 struct CheckPlan {
   checker::HistoryFormat format = checker::HistoryFormat::kAuto;
   checker::CheckOptions options;

@@ -1,4 +1,4 @@
-// Where clients look for a node when nobody says where it is.
+// The default address that client commands connect to.
 #ifndef CLI_CLIENT_ADDRESS_H_
 #define CLI_CLIENT_ADDRESS_H_
 

@@ -1,4 +1,4 @@
-// Command: one word after `isochron`.
+// Command: the interface of a subcommand of `isochron`.
 #ifndef CLI_COMMAND_H_
 #define CLI_COMMAND_H_
 
@@ -14,18 +14,17 @@ class App;
 namespace cli {
 
 inline constexpr int kExitOk = 0;
-inline constexpr int kExitFailed = 1;  // What was asked was done, and the answer is bad.
-inline constexpr int kExitUsage = 2;   // It could not be asked like that, or not here.
+inline constexpr int kExitFailed = 1;  // The command ran and reported a failure.
+inline constexpr int kExitUsage = 2;   // Bad arguments, or the command could not run.
 
 class Command {
  public:
   virtual ~Command() = default;
 
-  // Adds itself, with its flags, to `app`; returns the part of `app` that tells whether it was
-  // asked for.
+  // Registers the subcommand and its flags with `app`, and returns the subcommand's parser.
   virtual CLI::App* Describe(CLI::App* app) = 0;
 
-  // Does it, after the flags were read. The exit status of the process.
+  // Runs the command after its flags are parsed. Returns the process's exit status.
   virtual int Run() = 0;
 };
 

@@ -1,4 +1,4 @@
-// isochron commit-wait: what commits cost as epsilon is turned up, on a running cluster.
+// isochron commit-wait: measures commit latency on a running cluster as epsilon grows.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <fstream>

@@ -47,11 +47,11 @@ class Measuring {
  private:
   absl::StatusOr<ResultTable> Ask(const std::string& text);
   absl::Status Run(const std::string& text) { return Ask(text).status(); }
-  // How long it takes, in milliseconds.
+  // Runs the statement and returns its latency in milliseconds.
   absl::StatusOr<double> Time(const std::string& text);
 
   SqlClient& client_;
-  // Each node, with the epsilon that it gets back at the end.
+  // Each node's original epsilon, to be restored at the end.
   std::vector<std::pair<std::string, std::string>> nodes_;
 };
 

@@ -1,4 +1,4 @@
-// What commits cost through SQL as the clocks' uncertainty grows.
+// Measures SQL commit latency as a function of clock uncertainty.
 #ifndef CLI_COMMIT_WAIT_MEASURE_H_
 #define CLI_COMMIT_WAIT_MEASURE_H_
 
@@ -12,17 +12,17 @@
 
 namespace cli {
 
-// At one epsilon; medians in milliseconds.
+// The median latencies at one epsilon, in milliseconds.
 struct CommitWaitLine {
   double epsilon = 0;
-  // An UPDATE of one row, as its client saw it, and the parts of it.
+  // The client's latency for a single-row UPDATE, followed by its components.
   double total = 0;
   double replication = 0;
-  double overlapped = 0;  // Commit wait that went on beside replication.
-  double exposed = 0;     // What was left of it after that.
-  // max(2 epsilon, replication) and all that is neither.
+  double overlapped = 0;  // Commit wait that overlapped with replication.
+  double exposed = 0;     // Commit wait that remained after replication.
+  // The predicted latency: max(2 * epsilon, replication) plus all other overhead.
   double model = 0;
-  // Two rows in two shards; a read.
+  // The latencies of a two-shard write and of a read.
   double two_shards = 0;
   double read = 0;
 };
@@ -32,13 +32,13 @@ struct CommitWaitPlan {
   int commits = 50;
 };
 
-// Sets each epsilon on all nodes, commits, and sets it back to what it was. `heard` is told each line as it
-// comes. Errors are those of the server: the cluster has to be one for experiments.
+// Sets each epsilon on all nodes and measures commits, then restores the original values. Calls
+// `heard` with each result. Returns the server's error if the cluster runs without --experiments.
 absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(
     SqlClient* client, const CommitWaitPlan& plan,
     const std::function<void(const CommitWaitLine&)>& heard);
 
-// A plot of it, as SVG.
+// Plots the results as SVG.
 std::string DrawCommitWait(const std::vector<CommitWaitLine>& lines);
 
 }  // namespace cli

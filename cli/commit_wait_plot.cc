@@ -1,5 +1,5 @@
-// The plot of commit wait: a bar for each epsilon, made of what a commit spent its time with, under the
-// line of the model.
+// Plots commit latency: a stacked bar of its components for each epsilon, and a line for the
+// predicted value.
 #include <algorithm>
 #include <cmath>
 

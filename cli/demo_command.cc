@@ -19,10 +19,10 @@
 namespace cli {
 namespace {
 
-// Long enough to see what the others do without it.
+// The restart delay is long enough to watch the cluster work without the node.
 constexpr runtime::Duration kStartAgainAfter = std::chrono::seconds(5);
 
-// Until Ctrl-C: a node that somebody has killed starts again after a while.
+// Restarts killed nodes after a delay, until Ctrl-C.
 void LookAfter(NodeProcesses* processes) {
   while (!WaitForInterrupt(std::chrono::milliseconds(200))) {
     for (size_t i = 0; i < processes->count(); ++i) {
@@ -50,7 +50,8 @@ class DemoCommand final : public Command {
   absl::StatusOr<int> RunInProcesses(const std::vector<server::RealNodeOptions>& nodes);
   void PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
                    const NodeProcesses* processes) const;
-  // For as long as the cluster is to run; the exit status. `processes`: null if it runs in this one.
+  // Blocks until the demo ends, and returns the exit status. `processes` is null if the nodes run
+  // in this process.
   int Serve(const std::string& address, NodeProcesses* processes) const;
 
   server::LocalClusterOptions options_;

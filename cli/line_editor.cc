@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kHistoryMax = 2000;
 
-// libedit calls back without saying for whom.
+// This state is global because libedit's callbacks take no context argument.
 LineEditor::Completer completer;
 std::vector<std::string> found;
 volatile std::sig_atomic_t interrupted = 0;
@@ -27,7 +27,7 @@ char* NextFound(const char*, int state) {
 
 char** Complete(const char* word, int, int) {
   found = completer(word);
-  // Nothing else is offered: files are of no use here.
+  // Disable the fallback to file name completion.
   rl_attempted_completion_over = 1;
   return found.empty() ? nullptr : rl_completion_matches(word, NextFound);
 }
@@ -56,7 +56,7 @@ LineEditor::End LineEditor::Read(const std::string& prompt, std::string* line) {
   interrupted = 0;
   struct sigaction action{};
   struct sigaction before{};
-  // Without SA_RESTART, so that the wait for a key ends.
+  // Omit SA_RESTART, so that Ctrl-C interrupts the blocking read.
   action.sa_handler = [](int) { interrupted = 1; };
   sigaction(SIGINT, &action, &before);
   char* const text = readline(prompt.c_str());

@@ -1,4 +1,4 @@
-// LineEditor: lines that a person types, with editing, history and completion (libedit).
+// LineEditor: interactive line input with editing, history and completion (libedit).
 #ifndef CLI_LINE_EDITOR_H_
 #define CLI_LINE_EDITOR_H_
 
@@ -11,19 +11,20 @@ namespace cli {
 
 class LineEditor {
  public:
-  // Words that may stand where `word` begins, of which those that fit are offered.
+  // Returns the completions to offer for the prefix `word`.
   using Completer = std::function<std::vector<std::string>(const std::string& word)>;
 
-  // History is kept in `history_file`; empty: only while it lives. One editor at a time.
+  // Saves the history in `history_file`, unless that is empty. Only one editor may exist at a time.
   LineEditor(std::string history_file, Completer completer);
   ~LineEditor();
   LineEditor(const LineEditor&) = delete;
   LineEditor& operator=(const LineEditor&) = delete;
 
   enum class End : uint8_t { kLine, kInterrupted, kEnd };
-  // One line, without its end. kInterrupted: Ctrl-C; kEnd: Ctrl-D on an empty line.
+  // Reads a line, without its newline. Returns kInterrupted on Ctrl-C, and kEnd on Ctrl-D in an
+  // empty line.
   End Read(const std::string& prompt, std::string* line);
-  // A whole statement, as what comes back with the arrow keys.
+  // Adds a complete statement to the history.
   void Remember(const std::string& statement);
 
  private:

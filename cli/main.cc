@@ -44,8 +44,8 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace cli
 
-// jemalloc looks for this name. A node reads and changes its memory all over, so most of its pages are none that the processor
-// has just used; with huge ones, where the kernel gives them to who asks, it finds more of them.
+// jemalloc reads its options from this symbol. A node's memory accesses are scattered, so
+// transparent huge pages reduce TLB misses where the kernel allows them.
 extern "C" {
 extern const char* malloc_conf;
 const char* malloc_conf = "thp:always";

@@ -17,7 +17,8 @@
 namespace cli {
 namespace {
 
-// Begins one whose output comes to `*output`. Ctrl-C is for this process, which then stops the others.
+// Starts a node and stores the pipe from its standard output in `*output`. Ctrl-C reaches only the
+// parent, which then stops the children.
 absl::StatusOr<pid_t> Spawn(std::vector<std::string> arguments, int* output) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) {
@@ -44,7 +45,7 @@ absl::StatusOr<pid_t> Spawn(std::vector<std::string> arguments, int* output) {
   return absl::ResourceExhaustedError(absl::StrCat("no process: ", std::strerror(error)));
 }
 
-// Whether it said so before it ended.
+// Waits for the child's startup banner. Returns false if the child exits first.
 bool IsRunning(int output) {
   std::string said;
   char bytes[512];
@@ -66,7 +67,7 @@ absl::StatusOr<std::unique_ptr<NodeProcesses>> NodeProcesses::Start(
     ASSIGN_OR_RETURN(process.pid, Spawn(one, &process.output));
   }
   for (const Process& process : processes->processes_) {
-    // It has said why on standard error.
+    // The child has printed the reason to standard error.
     if (!IsRunning(process.output)) return absl::UnavailableError("a node did not start");
   }
   return processes;

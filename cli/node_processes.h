@@ -1,4 +1,4 @@
-// NodeProcesses: the nodes of a local cluster as processes of their own: `isochron start`, by this program.
+// NodeProcesses: runs the nodes of a local cluster as `isochron start` child processes.
 #ifndef CLI_NODE_PROCESSES_H_
 #define CLI_NODE_PROCESSES_H_
 
@@ -15,25 +15,26 @@ namespace cli {
 
 class NodeProcesses {
  public:
-  // `arguments`: those of each, without the program. All are running when it is back.
+  // `arguments` has one list per node, without the program name. Returns once all nodes are
+  // running.
   static absl::StatusOr<std::unique_ptr<NodeProcesses>> Start(
       const std::vector<std::vector<std::string>>& arguments);
-  ~NodeProcesses();  // Stops them, and waits for their ends.
+  ~NodeProcesses();  // Stops the processes and waits for them to exit.
   NodeProcesses(const NodeProcesses&) = delete;
   NodeProcesses& operator=(const NodeProcesses&) = delete;
 
   size_t count() const { return processes_.size(); }
   pid_t pid(size_t index) const { return processes_.at(index).pid; }
 
-  // Whether this one has ended by itself, since it was started or since this was asked.
+  // Returns true if the process has exited. Each exit is reported once.
   bool HasEnded(size_t index);
-  // Starts one again that has.
+  // Restarts a process that has exited.
   absl::Status StartAgain(size_t index);
 
  private:
   struct Process {
     std::vector<std::string> arguments;
-    pid_t pid = 0;  // 0: it does not run.
+    pid_t pid = 0;  // 0 while not running.
     int output = -1;
   };
 

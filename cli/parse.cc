@@ -21,7 +21,7 @@ struct Unit {
   const char* name;
   double nanoseconds;
 };
-// "ms" and the like before "s" and "m", which they end or begin with.
+// Two-letter units come first, so that "ms" is not taken for "s" or "m".
 constexpr Unit kUnits[] = {{"ns", 1},  {"us", 1e3}, {"ms", 1e6},
                            {"s", 1e9}, {"m", 6e10}, {"h", 3.6e12}};
 constexpr double kYear = 3.6e12 * 24 * 365;

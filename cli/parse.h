@@ -1,5 +1,5 @@
-// What people type on the command line, read strictly: a value that is not understood is an error
-// with one sentence, never a guess.
+// Parses and formats command-line values. Parsing is strict: an invalid value yields a one-sentence
+// error.
 #ifndef CLI_PARSE_H_
 #define CLI_PARSE_H_
 
@@ -33,7 +33,7 @@ absl::StatusOr<SeedRange> ParseSeeds(absl::string_view text);
 // UTC with nanoseconds: "2026-03-01 12:00:00.123456789".
 std::string FormatTimestamp(runtime::Timestamp time);
 
-// "1,234,567".
+// Adds thousands separators: "1,234,567".
 std::string FormatCount(uint64_t count);
 
 }  // namespace cli

@@ -97,7 +97,7 @@ class PostgresConnection final : public SqlConnection {
     }
   }
 
-  // Until PQgetResult() does not block.
+  // Waits until PQgetResult() would not block.
   Task<absl::Status> WaitForAnswer() {
     while (PQisBusy(connection_.get()) != 0) {
       int waiting = 0;
@@ -111,12 +111,12 @@ class PostgresConnection final : public SqlConnection {
   }
 
   const Handle connection_;
-  real::SocketWatch watch_;  // Ends before the socket does.
+  real::SocketWatch watch_;  // Destroyed before the socket is closed.
 };
 
 Handle ConnectNow(const std::string& info) {
   Handle connection(PQconnectdb(info.c_str()));
-  // Notices are for people.
+  // Workloads ignore notices.
   PQsetNoticeProcessor(connection.get(), [](void*, const char*) {}, nullptr);
   return connection;
 }
@@ -126,7 +126,7 @@ Handle ConnectNow(const std::string& info) {
 absl::Status ErrorOf(const PGresult* answer) {
   const std::string state = Field(answer, PG_DIAG_SQLSTATE);
   if (state.empty()) return ConnectionError(PQresultErrorMessage(answer));
-  int position = 0;  // Characters from 1.
+  int position = 0;  // In characters, starting at 1.
   if (!absl::SimpleAtoi(Field(answer, PG_DIAG_STATEMENT_POSITION), &position)) position = 0;
   return sql::SqlError({.sqlstate = state,
                         .message = Field(answer, PG_DIAG_MESSAGE_PRIMARY),

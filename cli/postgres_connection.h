@@ -1,7 +1,8 @@
 // PostgresConnector: connections of a workload to servers that speak PostgreSQL's protocol (libpq).
 //
-// Place:       on one loop of a real world, which outlives all of it. Connections are made on a helper
-//              thread and then watched by the loop, so one thread serves many clients.
+// Place:       on one loop of a real world, which outlives the connector and its connections. A
+//              helper thread connects and the loop then polls the socket, so one thread serves many
+//              clients.
 #ifndef CLI_POSTGRES_CONNECTION_H_
 #define CLI_POSTGRES_CONNECTION_H_
 
@@ -23,8 +24,8 @@ namespace cli {
 
 class PostgresConnector final : public workload::SqlConnector {
  public:
-  // `addresses`: what libpq takes ("postgresql://ada@127.0.0.1:5433/isochron", "host=... port=..."), or
-  // "host:port"; at least one. Each connection goes to the next.
+  // Connects to `addresses` round-robin. There must be at least one. Each is "host:port", a libpq
+  // URL or a libpq connection string.
   PostgresConnector(runtime::World* world, std::vector<std::string> addresses);
 
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
@@ -35,13 +36,13 @@ class PostgresConnector final : public workload::SqlConnector {
   size_t next_ = 0;
 };
 
-// UNAVAILABLE with the first line of what libpq says; the others guess at reasons.
+// Returns UNAVAILABLE with the first line of libpq's message. The other lines are only hints.
 absl::Status ConnectionError(const std::string& message);
 
-// What a server answered instead of a result, with its SQLSTATE; ConnectionError() if it has none.
+// Converts a server's error to a status with its SQLSTATE, or to ConnectionError() if it has none.
 absl::Status ErrorOf(const pg_result* answer);
 
-// An address as people write it, for libpq.
+// Converts a user-supplied address to a libpq connection string.
 std::string ConnectionInfo(const std::string& address);
 
 }  // namespace cli

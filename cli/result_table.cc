@@ -17,7 +17,7 @@ std::string TextOf(const std::optional<std::string>& value, const TableStyle& st
   return value ? *value : style.null_text;
 }
 
-// `text` in a column of `width` cells.
+// Appends `text`, padded to `width` cells.
 void Pad(const std::string& text, int width, bool right, std::string* out) {
   const auto blanks = static_cast<size_t>(std::max(0, width - CellsOf(text)));
   if (right) out->append(blanks, ' ');
@@ -35,7 +35,7 @@ int WidthOf(const Lines& lines) {
   return width;
 }
 
-// One row, which is as high as the value with the most lines; + marks where a value goes on.
+// Draws one row, which may span several lines. A + marks a value that continues on the next line.
 void DrawRow(const std::vector<Lines>& cells, const std::vector<int>& widths,
              const ResultTable& table, std::string* out) {
   size_t height = 1;
@@ -125,7 +125,7 @@ std::string DrawPlain(const ResultTable& table, const TableStyle& style) {
 }  // namespace
 
 int CellsOf(const std::string& text) {
-  // Nodes send UTF-8, whatever language the terminal has.
+  // Nodes send UTF-8 regardless of the terminal's locale.
   static const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   const locale_t before = uselocale(utf8);
   int cells = 0;
@@ -134,7 +134,7 @@ int CellsOf(const std::string& text) {
     wchar_t character = 0;
     const size_t length = std::mbrtowc(&character, text.data() + i, text.size() - i, &state);
     if (length == 0 || length > text.size() - i) {
-      // No text: each byte counts.
+      // Invalid UTF-8 counts as one cell per byte.
       state = {};
       ++cells;
       ++i;

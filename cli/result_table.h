@@ -1,4 +1,4 @@
-// Results of queries as text for people and for scripts.
+// Formats query results as text, for terminals and for scripts.
 #ifndef CLI_RESULT_TABLE_H_
 #define CLI_RESULT_TABLE_H_
 
@@ -11,22 +11,22 @@ namespace cli {
 struct ResultTable {
   struct Column {
     std::string name;
-    bool right = false;  // Numbers stand at the right.
+    bool right = false;  // Right-aligned, as for numbers.
   };
   std::vector<Column> columns;
-  std::vector<std::vector<std::optional<std::string>>> rows;  // None is null.
+  std::vector<std::vector<std::optional<std::string>>> rows;  // nullopt is NULL.
 };
 
 struct TableStyle {
   enum class Layout : uint8_t {
-    kAligned,   // A box of columns.
+    kAligned,   // Aligned columns.
     kExpanded,  // A line for each value.
     kPlain,     // Values with `separator` between them; for scripts.
   };
   Layout layout = Layout::kAligned;
   std::string null_text = {};
   std::string separator = "|";
-  bool only_rows = false;  // Neither names nor the count.
+  bool only_rows = false;  // Omits the header and the row count.
 };
 
 // The table with control characters escaped in its names and values (printable.h).
@@ -35,7 +35,7 @@ ResultTable Escaped(ResultTable table);
 // The table as lines of text. All layouts but the plain one escape control characters.
 std::string Draw(const ResultTable& table, const TableStyle& style);
 
-// The cells that a text takes in a terminal: East Asian wide characters take two, accents none.
+// Returns the display width. East Asian wide characters take two cells, combining accents none.
 int CellsOf(const std::string& text);
 
 }  // namespace cli

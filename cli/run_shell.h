@@ -1,4 +1,4 @@
-// RunShell: what `isochron sql` does, once its flags are read.
+// RunShell: the body of `isochron sql`, after its flags are parsed.
 #ifndef CLI_RUN_SHELL_H_
 #define CLI_RUN_SHELL_H_
 
@@ -11,13 +11,14 @@ namespace cli {
 
 struct RunShellOptions {
   std::string address;
-  // Run one after the other; without either, what comes from standard input, or a conversation.
+  // Commands and files to run in order. With neither, the shell reads standard input, interactively
+  // if that is a terminal.
   std::vector<std::string> commands = {};
   std::vector<std::string> files = {};
   ShellOptions shell = {};
 };
 
-// The exit status of the process.
+// Returns the process's exit status.
 int RunShell(RunShellOptions options);
 
 }  // namespace cli

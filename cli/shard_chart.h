@@ -1,4 +1,4 @@
-// Who has which shards, as a map in a terminal: a line for each shard, a column for each node.
+// Draws shard placement in a terminal: a line for each shard, a column for each node.
 #ifndef CLI_SHARD_CHART_H_
 #define CLI_SHARD_CHART_H_
 
@@ -10,14 +10,14 @@
 
 namespace cli {
 
-// What the views of schema isochron say, each with the columns that are named here, in this order.
+// Rows from the views of schema isochron. Each table has the listed columns in that order.
 struct ShardTables {
   ResultTable nodes;       // node, zone, live, drained, leads, requests
   ResultTable shards;      // shard, tables, nodes, leader, bytes, requests, not_split
-  ResultTable operations;  // What is under way, and was done last: state, what, reason
+  ResultTable operations;  // state, what, reason (of running and recent operations)
 };
 
-// At most `width` characters in a line, where that is possible.
+// Truncates lines to `width` characters, but not below 40.
 std::vector<std::string> DrawShards(const ShardTables& tables, int width);
 
 }  // namespace cli

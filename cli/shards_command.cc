@@ -81,7 +81,7 @@ class ShardsCommand final : public Command {
     FullScreen screen;
     do {
       const absl::StatusOr<ShardTables> tables = AskAll(client);
-      // A cluster that is being broken answers again later.
+      // Show an error and keep polling, because the cluster may recover.
       if (tables.ok()) {
         screen.Show(DrawShards(*tables, screen.width()));
       } else {

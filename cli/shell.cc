@@ -237,7 +237,7 @@ absl::StatusOr<ResultTable> Shell::Ask(const std::string& query) {
 
 absl::Status Shell::Command(absl::string_view line) { return ShellCommands(this).Run(line); }
 
-// --- People ---
+// --- Interactive use ---
 
 void Shell::Converse(const std::string& history_file) {
   Ask("SET isochron.keep_timeline = on").status().IgnoreError();

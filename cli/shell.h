@@ -1,4 +1,4 @@
-// Shell: runs SQL and backslash commands that a person types or a script holds.
+// Shell: runs SQL and backslash commands, interactively or from a script.
 //
 //   Shell shell(&client, {});
 //   absl::Status done = shell.RunScript(std::cin);
@@ -23,9 +23,9 @@ struct ShellOptions {
   bool timing = false;
   // Show each statement before it runs.
   bool echo = false;
-  // Scripts go on after an error.
+  // Continue a script after an error.
   bool keep_going = false;
-  // What statements and backslash commands may take from the person's terminal.
+  // Whether input comes from a user at a terminal.
   bool interactive = false;
 };
 
@@ -34,29 +34,29 @@ class Shell {
   Shell(std::unique_ptr<SqlClient> client, ShellOptions options);
   ~Shell();
 
-  // The first error, also if it went on.
+  // These return the first error, even if execution continued after it.
   absl::Status RunText(const std::string& text);
   absl::Status RunScript(std::istream* script);
   absl::Status RunFile(const std::string& path);
-  // Prints an error that came of the above, unless that was done where it arose.
+  // Prints an error returned by a Run method, unless it has been printed already.
   void Report(const absl::Status& error);
-  // Reads from the terminal until the person leaves.
+  // Runs the interactive loop until the user quits.
   void Converse(const std::string& history_file);
 
  private:
   friend class ShellCommands;
-  struct Input;  // Where lines come from; scripts may name others.
+  struct Input;  // A source of lines. Scripts may include other scripts.
 
-  // Of one line. False: the shell is to end.
+  // Processes one input line. Returns false if execution should stop.
   bool TakeLine(const std::string& line, absl::Status* error);
   absl::Status Run(const std::string& statement);
-  // Runs a backslash command; `line` begins with it.
+  // Runs the backslash command at the start of `line`.
   absl::Status Command(absl::string_view line);
   void Print(const SqlAnswer& answer);
   void PrintError(const absl::Status& error, const std::string& statement);
   std::string Prompt() const;
   std::vector<std::string> Complete(const std::string& word);
-  // Rows of a query that the shell itself asks.
+  // Runs an internal query and returns its rows without printing them.
   absl::StatusOr<ResultTable> Ask(const std::string& query);
 
   std::unique_ptr<SqlClient> client_;
@@ -65,10 +65,10 @@ class Shell {
   std::istream* script_ = nullptr;  // For COPY FROM STDIN.
   std::string last_statement_;
   absl::Status last_printed_;
-  std::vector<std::string> names_;  // Of tables and columns, for completion.
+  std::vector<std::string> names_;  // Table and column names, for completion.
   bool names_known_ = false;
   bool leaving_ = false;
-  int depth_ = 0;  // Of files that run files.
+  int depth_ = 0;  // The nesting depth of included files.
 };
 
 }  // namespace cli

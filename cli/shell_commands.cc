@@ -175,7 +175,7 @@ absl::Status ShellCommands::Timeline(const std::string&) {
       shell_.Ask("SELECT step, began_ms, lasted_ms, detail, beside FROM isochron.timeline "
                  "WHERE lasted_ms >= 0.005"));
   if (table.rows.empty()) {
-    // People have it on; a script says what it wants.
+    // Interactive sessions record timelines by default. A script has to enable them.
     ASSIGN_OR_RETURN(const ResultTable kept, shell_.Ask("SHOW isochron.keep_timeline"));
     std::printf("%s\n", kept.rows.at(0).at(0) == "on"
                             ? "No transaction of this session has written anything yet."

@@ -1,4 +1,4 @@
-// ShellCommands: what the shell does when a line begins with a backslash.
+// ShellCommands: the shell's backslash commands.
 #ifndef CLI_SHELL_COMMANDS_H_
 #define CLI_SHELL_COMMANDS_H_
 
@@ -16,7 +16,7 @@ class ShellCommands {
  public:
   explicit ShellCommands(Shell* shell) : shell_(*shell) {}
 
-  // `line`: the command and its argument. What is wrong has been printed.
+  // `line` holds the command and its argument. An error is printed as well as returned.
   absl::Status Run(absl::string_view line);
 
   static std::vector<std::string> Names();
@@ -41,7 +41,7 @@ class ShellCommands {
   absl::Status Shards(const std::string& argument);
   absl::Status TrueTime(const std::string& argument);
 
-  // Sets a switch by "on" or "off", or turns it over.
+  // Sets `*value` from "on" or "off", or toggles it if there is no argument.
   absl::Status Switch(const std::string& argument, const char* what, bool* value);
 
   Shell& shell_;

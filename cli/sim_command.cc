@@ -43,7 +43,7 @@ struct SimFlags {
   bool list = false;
 };
 
-// The flags, understood.
+// The parsed and validated flags.
 struct SimPlan {
   std::vector<const simulation::Scenario*> scenarios;
   SeedRange seeds;

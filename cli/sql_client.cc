@@ -16,14 +16,14 @@
 namespace cli {
 namespace {
 
-// PostgreSQL's numbers of the types that stand at the right of a column.
+// The OIDs of the numeric types, which are right-aligned.
 constexpr Oid kNumbers[] = {20, 21, 23, 26, 700, 701, 1700};
 
 bool IsNumber(Oid type) {
   return std::find(std::begin(kNumbers), std::end(kNumbers), type) != std::end(kNumbers);
 }
 
-// What an interrupt cancels; null: nothing runs. PQcancel() may be called in a signal's handler.
+// The cancel handle of the running statement, or null. PQcancel() is safe in a signal handler.
 std::atomic<PGcancel*> running = nullptr;
 
 void OnInterrupt(int) {
@@ -31,7 +31,7 @@ void OnInterrupt(int) {
   if (PGcancel* const statement = running.load()) PQcancel(statement, error, sizeof(error));
 }
 
-// While it lives, Ctrl-C ends the statement and not the shell.
+// While this object exists, Ctrl-C cancels the statement instead of ending the shell.
 class InterruptsCancel {
  public:
   explicit InterruptsCancel(PGconn* connection) : cancel_(PQgetCancel(connection)) {
@@ -68,7 +68,7 @@ const char* DefaultDatabase(const std::string& info) {
   return named ? nullptr : "isochron";
 }
 
-// `password` null: that which the address or the environment has.
+// If `password` is null, libpq takes it from the address or the environment.
 PGconn* Open(const std::string& address, const char* password) {
   const std::string info = ConnectionInfo(address);
   // libpq expands the first dbname as a connection string; a second one overrides its database.
@@ -108,7 +108,7 @@ struct SqlClient::Connection {
   }
 
   PGconn* const pg;
-  const SqlHearer* hearer = nullptr;  // Of the statements that run.
+  const SqlHearer* hearer = nullptr;  // The callbacks of the running statements.
 };
 
 SqlClient::SqlClient(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}

@@ -1,4 +1,5 @@
-// SqlClient: the shell's connection to a node (libpq). Calls block; Ctrl-C ends the statement that runs.
+// SqlClient: the shell's connection to a node (libpq). Calls block, and Ctrl-C cancels the running
+// statement.
 #ifndef CLI_SQL_CLIENT_H_
 #define CLI_SQL_CLIENT_H_
 
@@ -14,20 +15,20 @@
 
 namespace cli {
 
-// What one statement gave.
+// The result of one statement.
 struct SqlAnswer {
   std::optional<ResultTable> table;
-  std::string tag;  // "INSERT 0 1"
+  std::string tag;  // The command tag, such as "INSERT 0 1".
 };
 
-// Whoever runs statements hears what comes of them, as it comes.
+// Callbacks that receive the output of statements as it arrives.
 struct SqlHearer {
   std::function<void(const SqlAnswer& answer)> answer;
   // Notices and warnings: "NOTICE:  relation "t" already exists, skipping".
   std::function<void(const std::string& text)> notice;
-  // COPY FROM STDIN: the next piece of data; none: there is no more.
+  // Returns the next chunk for COPY FROM STDIN, or nullopt at the end.
   std::function<std::optional<std::string>()> copy_in;
-  // COPY TO STDOUT.
+  // Receives the data of COPY TO STDOUT.
   std::function<void(const std::string& data)> copy_out;
 };
 
@@ -47,7 +48,7 @@ class SqlClient {
   char transaction_mark() const;
   std::string server_version() const;
   std::string database() const;
-  // host:port
+  // Returns "host:port".
   std::string address() const;
 
  private:

@@ -25,7 +25,7 @@ using sql::wire::AccessRules;
 
 namespace {
 
-// After this the banner comes although some shard does not answer yet.
+// After this timeout the banner is printed even if some shard does not respond yet.
 constexpr runtime::Duration kServingMax = std::chrono::seconds(10);
 
 // CLI11's validators return an empty text on success.
@@ -39,7 +39,7 @@ class StartCommand final : public Command {
 
  private:
   void DescribeSecurity();
-  // What stands in the file counts where no flag was given.
+  // Reads the --config file. Flags take precedence over its settings.
   absl::Status ReadConfig();
   absl::Status ReadTime();
   absl::Status CheckPaths() const;

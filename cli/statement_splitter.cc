@@ -11,7 +11,7 @@ bool IsNamePart(char c) {
   return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || (c & 0x80) != 0;
 }
 
-// The tag of a dollar quote that begins at `i`, such as "$$" or "$body$"; empty: none does.
+// Returns the dollar quote tag at `i`, such as "$$" or "$body$", or "" if there is none.
 absl::string_view DollarTag(absl::string_view line, size_t i) {
   if (i > 0 && IsNamePart(line[i - 1])) return "";
   size_t end = i + 1;
@@ -43,7 +43,7 @@ size_t StatementSplitter::Step(absl::string_view line, size_t i) {
     case Inside::kNothing:
       return StepOutside(line, i);
     case Inside::kQuote:
-      // Two quotes end one and begin another, which comes to the same.
+      // A doubled quote needs no special case: it closes the string and opens it again.
       if (line[i] == '\'') inside_ = Inside::kNothing;
       return i + 1;
     case Inside::kEscapeQuote:

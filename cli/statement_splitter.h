@@ -1,5 +1,5 @@
-// StatementSplitter: finds where statements end in text that comes line by line, as psql does: at
-// semicolons that stand outside of quotes, comments and parentheses.
+// StatementSplitter: splits line-by-line input into statements as psql does: at semicolons outside
+// quotes, comments and parentheses.
 #ifndef CLI_STATEMENT_SPLITTER_H_
 #define CLI_STATEMENT_SPLITTER_H_
 
@@ -12,29 +12,30 @@ namespace cli {
 
 class StatementSplitter {
  public:
-  // The statements that end in this line (without its end), each with its semicolon.
+  // Adds a line without its newline. Returns the statements that it completes, with their
+  // semicolons.
   std::vector<std::string> Add(absl::string_view line);
 
-  // What has begun and not ended; only blanks count as nothing.
+  // Whether no unfinished statement is buffered. Whitespace does not count.
   bool empty() const;
-  // Gives it and begins anew.
+  // Returns the buffered text and resets the splitter.
   std::string Take();
 
-  // What the text is waiting for, as a prompt says it: ' for a quote, " for a name, $ for a dollar quote,
-  // * for a comment, ( for a parenthesis, - for more, and = for a new statement.
+  // Returns the prompt character for the open construct: ' for a string, " for an identifier, $ for
+  // a dollar quote, * for a comment, ( for a parenthesis, - for a statement, and = for none.
   char waits_for() const;
 
  private:
   enum class Inside : uint8_t { kNothing, kQuote, kEscapeQuote, kName, kDollar, kComment };
 
-  // Takes the character at `i` of `line`, or what begins there; the place after it.
+  // Consumes the character or token at index `i`, and returns the index after it.
   size_t Step(absl::string_view line, size_t i);
   size_t StepOutside(absl::string_view line, size_t i);
 
   std::string text_;
   Inside inside_ = Inside::kNothing;
-  std::string tag_;   // Of the dollar quote: "$", or "$name$".
-  int comments_ = 0;  // They nest.
+  std::string tag_;   // The tag of the open dollar quote, such as "$name$".
+  int comments_ = 0;  // The nesting depth of block comments.
   int parentheses_ = 0;
   bool ended_ = false;  // The last character was a semicolon that ends a statement.
 };

@@ -1,4 +1,4 @@
-// Stopwatch: how long a person waited, in milliseconds.
+// Stopwatch: measures elapsed real time in milliseconds.
 #ifndef CLI_STOPWATCH_H_
 #define CLI_STOPWATCH_H_
 

@@ -57,7 +57,7 @@ void WatchForInterrupts() {
 bool Interrupted() { return interrupted != 0; }
 
 bool Pause(runtime::Duration length) {
-  // Without SA_RESTART, so that the wait ends.
+  // Omit SA_RESTART, so that Ctrl-C interrupts the sleep.
   struct sigaction action{};
   struct sigaction before{};
   action.sa_handler = [](int) {};
@@ -87,7 +87,7 @@ std::string AskSecretly(const std::string& question) {
 int TerminalWidth() { return Size().ws_col; }
 
 bool WaitForInterrupt(runtime::Duration at_most) {
-  // It may come to another thread, and just before the wait.
+  // Poll the flag, because the signal may go to another thread or arrive just before the sleep.
   constexpr runtime::Duration kLook = std::chrono::milliseconds(200);
   for (; !Interrupted() && at_most > runtime::Duration::zero(); at_most -= kLook) {
     poll(nullptr, 0, static_cast<int>(kLook / std::chrono::milliseconds(1)));

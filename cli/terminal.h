@@ -1,5 +1,4 @@
-// The terminal that the command talks to: its size, single key presses, a screen that is put back
-// on exit.
+// Terminal access: its size, interrupts, single key presses, and a full-screen mode.
 #ifndef CLI_TERMINAL_H_
 #define CLI_TERMINAL_H_
 
@@ -17,20 +16,20 @@ bool IsTerminal();
 // first; the second interrupt ends the process at once.
 void WatchForInterrupts();
 bool Interrupted();
-// Returns when it is, or after so long. Whether it is.
+// Waits for an interrupt or the timeout. Returns Interrupted().
 bool WaitForInterrupt(runtime::Duration at_most = runtime::Duration::max());
 
-// Asks a person for something that is not shown as it is typed.
+// Prompts for input without echoing it, as for a password.
 std::string AskSecretly(const std::string& question);
 
-// Waits for so long. False: Ctrl-C ended it.
+// Sleeps for `length`. Returns false if interrupted by Ctrl-C.
 bool Pause(runtime::Duration length);
 
-// Characters in a line; 80 where standard output is no terminal.
+// Returns the width in characters, or 80 if standard output is not a terminal.
 int TerminalWidth();
 
-// Takes over the terminal's other screen while it lives: no echo, single keys, no cursor. Standard
-// input and output must be a terminal.
+// Switches to the alternate screen until destroyed, with unbuffered keys and no echo or cursor.
+// Standard input and output must be a terminal.
 class FullScreen {
  public:
   FullScreen();
@@ -38,11 +37,11 @@ class FullScreen {
   FullScreen(const FullScreen&) = delete;
   FullScreen& operator=(const FullScreen&) = delete;
 
-  // Characters in a line, and lines; 80 by 24 where the terminal does not tell.
+  // The size in characters, or 80 by 24 if unknown.
   int width() const;
   int height() const;
 
-  // Replaces what is shown by `lines`, cutting what does not fit. A line may hold colour codes.
+  // Redraws the screen with `lines`, clipped to fit. Lines may contain colour codes.
   void Show(const std::vector<std::string>& lines);
 
   // The next key that was pressed, or 0. Does not wait.

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kScaleMin = 20;
 
-// From `begin` to `end`; whatever it is, it is seen.
+// Draws a bar from `begin` to `end`, at least one cell wide.
 std::string DrawBar(int begin, int end, const char* full) {
   std::string bar(static_cast<size_t>(begin), ' ');
   for (int i = begin; i < std::max(end, begin + 1); ++i) bar += full;

@@ -9,17 +9,17 @@ namespace cli {
 
 struct TimelineBar {
   std::string step;
-  double began_ms = 0;  // After the transaction began.
+  double began_ms = 0;  // Relative to the start of the transaction.
   double lasted_ms = 0;
   std::string detail = {};
-  // What went on beside the steps, such as the part of commit wait that replication hid.
+  // The bar overlaps other steps, like the part of commit wait that runs during replication.
   bool beside = false;
   // The transaction waited for its client.
   bool client = false;
 };
 
-// A line for each bar, drawn to one scale of `width` characters in all. What a client took is left out of the
-// scale where it would leave little room for the rest: somebody who types takes a thousand times as long.
+// Draws one line per bar on a common scale, `width` characters in all. Waits for the client are
+// left out of the scale if they would dwarf the rest, as a user's typing does.
 std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width);
 
 }  // namespace cli

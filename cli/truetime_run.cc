@@ -33,13 +33,13 @@ using runtime::operator""ms;
 using runtime::operator""s;
 
 constexpr Duration kRedraw = 100ms;
-// A poll each so often makes the sawtooth one that a person can watch grow and fall.
+// This polling period makes epsilon's sawtooth easy to watch.
 constexpr Duration kPollPeriod = 2s;
 // How long --once waits for a first reading.
 constexpr Duration kFirstReading = 3s;
 constexpr size_t kEpsilonsKept = 1000;
 
-// What the flags of the view mean.
+// The parsed and validated flags of the view.
 struct ViewPlan {
   bool chrony = true;
   truetime::ChronySourceOptions chrony_options;
@@ -85,8 +85,8 @@ TrueTimePicture TakePicture(const truetime::TrueTime& truetime, std::string sour
   return picture;
 }
 
-// One picture, after the first reading. UNAVAILABLE, with the source's own sentence, if there is
-// none in time.
+// Captures the clock's state after its first reading. Fails with UNAVAILABLE and the source's error
+// if no reading arrives in time.
 runtime::Task<absl::StatusOr<TrueTimePicture>> TakeOnePicture(truetime::TrueTime* truetime,
                                                               std::vector<std::string> warnings) {
   const absl::Status safe = co_await runtime::WithTimeout(kFirstReading, truetime->WaitUntilSafe());
@@ -117,7 +117,7 @@ runtime::Task<absl::Status> WatchLive(truetime::TrueTime* truetime, FullScreen* 
   co_return absl::OkStatus();
 }
 
-// Runs the clock for as long as it is looked at.
+// Runs a clock for the duration of the view.
 runtime::Task<absl::StatusOr<TrueTimePicture>> View(real::RealWorld* world, ViewPlan plan,
                                                     FullScreen* screen) {
   std::vector<std::string> warnings;

@@ -1,4 +1,4 @@
-// What `isochron truetime` does with its flags: shows one TrueTime clock, or measures commit-wait.
+// The body of `isochron truetime`: displays a TrueTime clock, or measures commit wait.
 #ifndef CLI_TRUETIME_RUN_H_
 #define CLI_TRUETIME_RUN_H_
 
@@ -21,7 +21,7 @@ struct WaitFlags {
   bool json = false;
 };
 
-// The exit status of the process.
+// Both return the process's exit status.
 int RunView(const TrueTimeFlags& flags);
 int RunWait(const WaitFlags& flags);
 

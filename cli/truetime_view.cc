@@ -23,7 +23,7 @@ constexpr char kYellow[] = "\x1b[33m";
 constexpr char kRed[] = "\x1b[31m";
 constexpr char kPlain[] = "\x1b[0m";
 
-// Lines beside the chart: what stands above it, and what explains it below when there is room.
+// The chart's height in lines, and the width of its axis labels.
 constexpr int kChartHeight = 8;
 constexpr int kAxisWidth = 12;
 
@@ -92,7 +92,7 @@ std::vector<std::string> DrawHead(const TrueTimePicture& picture) {
 
 std::vector<std::string> DrawSawtooth(const std::vector<double>& epsilons, int width) {
   const int columns_shown = std::max(width - kAxisWidth, 1);
-  // The axis is for what is seen: an epsilon that has scrolled away does not flatten the rest.
+  // Scale to the visible values, so that a peak that has scrolled away does not flatten the rest.
   const auto shown =
       std::min(static_cast<ptrdiff_t>(columns_shown), static_cast<ptrdiff_t>(epsilons.size()));
   const double most = shown == 0 ? 0 : *std::max_element(epsilons.end() - shown, epsilons.end());

@@ -1,5 +1,4 @@
-// What `isochron truetime` shows: a picture of one clock, as lines of text or as JSON. No input or
-// output here.
+// Formats a clock's state as text or JSON for `isochron truetime`. Does no I/O.
 #ifndef CLI_TRUETIME_VIEW_H_
 #define CLI_TRUETIME_VIEW_H_
 
@@ -17,12 +16,12 @@ struct TrueTimePicture {
   std::string source;
   truetime::Interval interval;
   truetime::ClockStateChange state;
-  // The changes before it, oldest first.
+  // Earlier state changes, oldest first.
   std::vector<truetime::ClockStateChange> history;
-  // The last good reading, if there was one, and why the last attempt gave none, if it did not.
+  // The last good reading, if any, and the error of the last attempt if it failed.
   std::optional<truetime::Reading> reading;
   std::string failure;
-  // What deviates on this host from what a bound needs.
+  // Problems in this host's configuration that undermine the error bound.
   std::vector<std::string> warnings;
   // Epsilon in nanoseconds as it was at each redraw, newest last.
   std::vector<double> epsilons;
@@ -31,8 +30,8 @@ struct TrueTimePicture {
 // A screen of at most `width` columns and `height` lines.
 std::vector<std::string> DrawScreen(const TrueTimePicture& picture, int width, int height);
 
-// A few lines for people, and one line for programs: earliest, latest, epsilon and since in integer
-// nanoseconds, state, source, why, warnings.
+// A short text summary, and a one-line JSON object. The JSON fields are state, source, why,
+// warnings, and (in integer nanoseconds) earliest, latest, epsilon and since.
 std::string DescribeOnce(const TrueTimePicture& picture);
 std::string ToJson(const TrueTimePicture& picture);
 

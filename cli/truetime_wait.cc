@@ -16,8 +16,7 @@ namespace {
 using runtime::Duration;
 using runtime::operator""s;
 
-// Longer than any single wait that can be asked for here, so that a clock that never gets there is
-// an error.
+// A timeout longer than any valid wait, so that a stuck clock causes an error instead of a hang.
 constexpr Duration kMargin = 10s;
 
 runtime::Task<absl::StatusOr<std::vector<Duration>>> Commit(real::RealWorld* world,

@@ -10,18 +10,17 @@
 
 namespace cli {
 
-// What the commits of one epsilon waited.
+// Commit wait statistics for one epsilon.
 struct WaitFigures {
   runtime::Duration epsilon{};
   int commits = 0;
   runtime::Duration median{};
   runtime::Duration p99{};
-  // How far past 2 x epsilon the median is: the machine's part.
+  // The median minus 2 * epsilon, which is the machine's overhead.
   runtime::Duration over{};
 };
 
-// Stamps `commits` commits, one after the other, on a clock that is right within `epsilon`, and
-// waits each of them out.
+// Measures `commits` consecutive commit waits on a clock with uncertainty `epsilon`.
 absl::StatusOr<WaitFigures> MeasureCommitWait(real::RealWorld* world, runtime::Duration epsilon,
                                               int commits);
 

@@ -28,14 +28,14 @@ namespace {
 constexpr runtime::Duration kNodeTimeout = std::chrono::seconds(2);
 constexpr runtime::Duration kJoinPause = std::chrono::milliseconds(500);
 
-// Nobody knows yet which nodes these are, so they are called by their place in the list.
+// Registers a peer whose number is still unknown, under a placeholder made from its list index.
 NodeId Introduce(runtime::World* world, size_t place, const std::string& address) {
   const NodeId node = runtime::PlaceholderNode(place);
   world->network().SetPeer(node, address);
   return node;
 }
 
-// Who answers there, if it is of this cluster; an error otherwise.
+// Returns the peer's real node number. Fails if the peer belongs to another cluster.
 Task<absl::StatusOr<NodeId>> AskWho(runtime::World* world, NodeId node, std::string cluster) {
   wire::CompareRequest request;
   request.set_cluster(std::move(cluster));
@@ -45,7 +45,8 @@ Task<absl::StatusOr<NodeId>> AskWho(runtime::World* world, NodeId node, std::str
   co_return NodeId(reply.node());
 }
 
-// Who comes back: the cluster is the one that it is to join, and nobody else is this node.
+// Checks that a restarting node belongs to the cluster to join, and that no running process has the
+// same identity.
 Task<absl::Status> CheckReturn(runtime::World* world, Identity identity, ArrivalOptions options) {
   for (size_t i = 0; i < options.join.size(); ++i) {
     if (options.join[i] == options.address) continue;

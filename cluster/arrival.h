@@ -1,8 +1,8 @@
-// Arrival: a process finds out which node it is, before it is one.
+// Arrival: determines the identity of a starting node.
 //
-// Its data directory says so; a new one becomes a node of the cluster that it joins, or founds a cluster.
-// What cannot be is refused with one sentence: a directory of another cluster than the one to be joined, or
-// a copy of one whose node is running.
+// An existing data directory contains the identity. With a new directory, the process joins a
+// cluster or founds one. Two cases are refused: a directory that belongs to a different cluster
+// than the one to join, and a copy of the directory of a running node.
 #ifndef CLUSTER_ARRIVAL_H_
 #define CLUSTER_ARRIVAL_H_
 
@@ -22,18 +22,18 @@ namespace cluster {
 
 struct ArrivalOptions {
   std::string data;
-  // What others will be told of it.
+  // The address that this node advertises to its peers.
   std::string address;
-  // Nodes of the cluster to join. Empty: it founds one.
+  // Addresses of nodes in the cluster to join. If empty, a new node founds a cluster.
   std::vector<std::string> join;
-  // They may be about to start as well.
+  // How long to keep trying to join. The other nodes may still be starting.
   runtime::Duration join_max = std::chrono::seconds(30);
-  // Of a cluster that is founded.
+  // The numbers of shards and of replicas per shard, used only when founding a cluster.
   int shards = 6;
   int replicas = 3;
 };
 
-// `world` is nobody's: its node is 0, and it does not listen.
+// `world` must have node number 0 and must not listen for connections.
 runtime::Task<absl::StatusOr<Identity>> Arrive(runtime::World* world, ArrivalOptions options);
 
 }  // namespace cluster

@@ -1,4 +1,4 @@
-// The calls of cluster/service.proto.
+// The RPC methods for the messages in cluster/service.proto.
 #ifndef CLUSTER_CALLS_H_
 #define CLUSTER_CALLS_H_
 

@@ -1,14 +1,14 @@
-// DataDirectory: what a node keeps beside its log and its store: who it is, which groups it had a founding
-// replica of, and what it knew of the cluster last.
+// DataDirectory: the metadata files that a node keeps beside its log/ and store/ folders.
 //
-//   identity    as text: format, cluster, node. The last file that is made: without it nothing has begun.
-//   founded     the founding ranges, which count until a group has a state of its own (txn/leader/shard_server.h),
-//               and whether the replica was made: it must not be made twice (paxos/host.h)
-//   directory   where the others were: a cluster that starts again finds itself
-//   log/, store/
+// identity:    format, cluster id and node number, as text. It is created last, so a directory
+//              without it is uninitialized.
+// founded:     the node's founding replicas. Each has an initial key range, used until the group
+//              has stored state (txn/leader/shard_server.h), and a flag that prevents it from being
+//              created twice (paxos/host.h).
+// directory:   the last known nodes and shards, so that restarted nodes find each other.
 //
-// Place:       one opener for each directory of the machine. All calls block on the disk.
-// Crash:       each file is replaced whole, durably, and has a checksum.
+// Place:       only one process may open a directory. All calls block on the disk.
+// Crash:       each file is replaced atomically and durably, and has a checksum.
 #ifndef CLUSTER_DATA_DIRECTORY_H_
 #define CLUSTER_DATA_DIRECTORY_H_
 
@@ -34,22 +34,23 @@ struct Identity {
 
 class DataDirectory {
  public:
-  // Who lives there; none: nobody yet. FAILED_PRECONDITION: a later version, or things that no node has
-  // made.
+  // Returns the stored identity, or nullopt for a new directory. Fails with FAILED_PRECONDITION if
+  // the format is too new or the directory contains foreign files.
   static absl::StatusOr<std::optional<Identity>> Read(leveldb::Env* files, const std::string& path);
-  // What the one who lives there knew last.
+  // Reads the cached list of nodes and shards.
   static absl::StatusOr<Directory> ReadKnown(leveldb::Env* files, const std::string& path);
-  // Begins a node: `founding` are the groups that it has a founding replica of, `known` is what it knows
-  // of the cluster.
+  // Initializes a new node's directory. `founding` lists the shards with a founding replica on this
+  // node; `known` is its initial view of the cluster.
   static absl::Status Make(leveldb::Env* files, const std::string& path, const Identity& identity,
                            const std::vector<ShardRecord>& founding, const Directory& known);
-  // FAILED_PRECONDITION: another process has it. `files` outlives it.
+  // Fails with FAILED_PRECONDITION if another process holds the lock. `files` must outlive the
+  // result.
   static absl::StatusOr<std::unique_ptr<DataDirectory>> Open(leveldb::Env* files,
                                                              const std::string& path);
 
   const std::string& path() const { return path_; }
   const Identity& identity() const { return identity_; }
-  // As it was when it was opened.
+  // The cached nodes and shards, as read by Open().
   const Directory& known() const { return known_; }
   // Why the file `directory` was ignored. It is only a cache, so known() is then empty.
   const absl::Status& known_error() const { return known_error_; }
@@ -59,7 +60,7 @@ class DataDirectory {
     bool made = false;
   };
   using FoundedGroups = std::map<storage::GroupId, Founded>;
-  // As it was when it was opened.
+  // The founding replicas, as read by Open().
   const FoundedGroups& founded() const { return founded_; }
 
   absl::Status SaveFounded(const FoundedGroups& groups);

@@ -1,8 +1,8 @@
-// Directory: which nodes and shards a cluster has, as somebody knows it: a value that is merged.
+// Directory: one view of a cluster's nodes and shards, as a mergeable value.
 //
-// Of each node and shard the newest that was heard counts, so it does not matter in which order, how often
-// or by whom something is told. What is told of a shard comes from its replicas: its range from its
-// descriptor, its members from its configuration. All of it may be out of date, and costs time then.
+// The newest record of each node and shard wins, so updates may arrive in any order, repeatedly and
+// from any sender. A shard's record comes from its replicas: the range from their descriptor, the
+// members from their configuration. Stale records only cause delays.
 #ifndef CLUSTER_DIRECTORY_H_
 #define CLUSTER_DIRECTORY_H_
 
@@ -26,7 +26,7 @@ struct NodeRecord {
   std::string sql_address = {};
   std::string http_address = {};
   std::string zone = {};
-  // When it started last, by its own clock: the later record is the newer one.
+  // The node's last start time, by its own clock. The record with the later time wins a merge.
   runtime::Timestamp started = runtime::Timestamp::Min();
 
   friend bool operator==(const NodeRecord&, const NodeRecord&) = default;
@@ -36,7 +36,7 @@ struct ShardRecord {
   storage::GroupId group;
   txn::ShardDescriptor descriptor = {};
   paxos::Configuration configuration = {};
-  // Where that stands in the group's log; 0: it is the founding one.
+  // The log slot of `configuration`, or 0 for the initial configuration.
   paxos::Slot configured_at = {};
 
   friend bool operator==(const ShardRecord&, const ShardRecord&) = default;
@@ -44,14 +44,15 @@ struct ShardRecord {
 
 class Directory {
  public:
-  // Whether something was new.
+  // Each returns true if the directory changed.
   bool Merge(const NodeRecord& node);
   bool Merge(const ShardRecord& shard);
   bool Merge(const Directory& other);
-  // For good: it does not come back, whatever it says itself. Whether it was not removed before.
+  // Removes a node permanently; its later records are ignored. Returns false if it was already
+  // removed.
   bool Remove(runtime::NodeId node);
 
-  // Without those that were removed.
+  // Excludes removed nodes.
   const std::map<runtime::NodeId, NodeRecord>& nodes() const { return nodes_; }
   const std::set<runtime::NodeId>& removed() const { return removed_; }
   const std::map<storage::GroupId, ShardRecord>& shards() const { return shards_; }

@@ -33,7 +33,7 @@ Task<absl::Status> PutRowTask(txn::Transaction* transaction, NodeRecord node) {
   co_return PutRow(transaction, node);
 }
 
-// The next number, in a row of its own. None up to `used` is taken.
+// Allocates the next free node number above `used`, and reserves it by writing its row.
 Task<absl::Status> TakeNumber(txn::Transaction* transaction, NodeId used, NodeId* number) {
   CO_ASSIGN_OR_RETURN(const uint64_t last,
                       co_await LastNumber(transaction, sql::SystemRows::kNodes, used.value()));

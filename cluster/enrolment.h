@@ -1,7 +1,7 @@
-// Enrolment: the rows of the cluster's nodes in the first shard, and how a new node gets its number.
+// Enrolment: maintains the node rows in the first shard and assigns numbers to joining nodes.
 //
-// Each node writes its own row when it starts. A number is given once, by a transaction, whichever node is
-// asked for it.
+// Each node writes its own row at startup. Numbers are allocated in a transaction, so they are
+// unique no matter which node handles the request.
 //
 // Place:       one per node, on the loop of its gateway, which outlives it.
 #ifndef CLUSTER_ENROLMENT_H_
@@ -29,7 +29,7 @@ class Enrolment {
  public:
   Enrolment(runtime::World* world, ShardDirectory* directory, txn::Gateway* gateway);
 
-  // Begins to answer, and writes this node's row as soon as the first shard takes it.
+  // Starts serving join requests, and writes this node's row once the first shard is available.
   void Start();
   runtime::Task<void> Close();
 
@@ -48,7 +48,8 @@ struct Joined {
   Identity identity;
   Directory known;
 };
-// Asks `node` for a number. Any node of a cluster can give one, while the first shard has a majority.
+// Asks `node` for a new node number. Any node can allocate one while the first shard has a
+// majority.
 runtime::Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, runtime::NodeId node,
                                                 runtime::Duration timeout);
 

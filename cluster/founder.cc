@@ -18,7 +18,7 @@ txn::ShardDescriptor Founder::FoundingOf(GroupId group) const {
   return founded == founded_.end() ? txn::ShardDescriptor() : founded->second.shard.descriptor;
 }
 
-// A later configuration or range is not what the group began with.
+// Only a record with the group's initial configuration and range describes a founding replica.
 bool Founder::IsMissing(const ShardRecord& shard) const {
   return shard.configured_at == storage::Slot(0) && shard.descriptor.generation == 1 &&
          shard.configuration.FindNode(world_.node()) != nullptr && !founded_.contains(shard.group);
@@ -53,13 +53,13 @@ Task<absl::Status> Founder::Make(paxos::Host* host, std::vector<ShardRecord> sha
     if (founded.made) continue;
     all_made = false;
     founded.made = true;
-    // It is there if a crash came before that was noted.
+    // The replica already exists if the node crashed before recording its creation.
     if (host->FindGroup(group) != nullptr) continue;
     making.push_back(host->CreateGroup(group, founded.shard.configuration));
   }
   if (all_made) co_return absl::OkStatus();
   for (const auto& group : co_await runtime::WhenAll(std::move(making))) {
-    // It was made, and has gone again, if a crash came before that was noted.
+    // ALREADY_EXISTS means that the replica was created before such a crash and removed since.
     if (!absl::IsAlreadyExists(group.status())) CO_RETURN_IF_ERROR(group.status());
   }
   co_return co_await Save(std::move(groups));

@@ -1,8 +1,9 @@
-// Founder: makes the founding replicas of a node, each once in the life of its data directory, and knows
-// their founding ranges (txn/leader/shard_server.h).
+// Founder: creates a node's founding replicas (the initial members of new groups), each only once
+// per data directory, and keeps their initial key ranges (txn/leader/shard_server.h).
 //
-// What is to be made is written down before it is made, and that it was made after. A replica that was
-// asked for while the node was down is made later: it has promised nothing yet.
+// The intent is saved before a replica is created, and the completion afterwards. A replica that
+// was requested while the node was down is created later. That is safe because it has made no
+// promises yet.
 //
 // Place:       one per node, on the loop of its host.
 #ifndef CLUSTER_FOUNDER_H_
@@ -20,16 +21,16 @@ namespace cluster {
 
 class Founder {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Founder(runtime::World* world, DataDirectory* data)
       : world_(*world), data_(*data), founded_(data->founded()) {}
 
-  // {}: this node had no founding replica of the group.
+  // Returns the group's initial descriptor, or an empty one if it had no founding replica here.
   txn::ShardDescriptor FoundingOf(storage::GroupId group) const;
 
-  // Makes what is still to be made, and of these shards the replicas that belong here from the founding on.
+  // Finishes interrupted creations, and creates this node's founding replicas of `shards`.
   runtime::Task<absl::Status> Make(paxos::Host* host, std::vector<ShardRecord> shards);
-  // The same for all shards that somebody has heard of. Cheap if there is nothing to do.
+  // Like Make(), for all shards in `known`. Cheap if no replica is missing.
   runtime::Task<absl::Status> MakeMissing(paxos::Host* host, const Directory* known);
 
  private:
@@ -38,7 +39,7 @@ class Founder {
 
   runtime::World& world_;
   DataDirectory& data_;
-  DataDirectory::FoundedGroups founded_;  // As it is on the disk.
+  DataDirectory::FoundedGroups founded_;  // Mirrors the file on disk.
   paxos::Permits turn_{1};
 };
 

@@ -1,6 +1,6 @@
-// Founding: what a cluster begins with: shards that have all keys together, with replicas on its first
-// nodes. A cluster of one machine begins with all its nodes; otherwise the first founds it alone, and the
-// others join (members.h).
+// Founding: the initial layout of a cluster: shards that cover the key space, with replicas on its
+// first nodes. A single-machine cluster starts with all its nodes. Otherwise one node founds the
+// cluster and the others join (enrolment.h).
 #ifndef CLUSTER_FOUNDING_H_
 #define CLUSTER_FOUNDING_H_
 
@@ -20,16 +20,16 @@ class Random;
 namespace cluster {
 
 struct Founding {
-  std::string cluster;  // Its name, which no other cluster has.
+  std::string cluster;  // The cluster's unique id.
   std::vector<runtime::NodeId> nodes;
   std::vector<ShardRecord> shards;
 };
 
-// For nodes 1 to `nodes`. Each shard has `replicas` of them, or all if there are fewer. CHECKs that there
-// is a node, and 1 to sql::kFoundingShardsMax shards.
+// Plans a cluster of nodes 1 to `nodes`, with min(`replicas`, `nodes`) replicas per shard. CHECKs
+// that there is at least one node, and 1 to sql::kFoundingShardsMax shards.
 Founding PlanFounding(runtime::Random* random, int nodes, int shards, int replicas);
 
-// Makes the data directory of one of the nodes. Blocks on the disk.
+// Creates the data directory of one founding node. Blocks on the disk.
 absl::Status MakeFoundingNode(leveldb::Env* files, const std::string& path, runtime::NodeId node,
                               const Founding& founding);
 

@@ -1,4 +1,4 @@
-// What a replica here says of its shard.
+// Builds a shard's directory record from a local replica.
 #ifndef CLUSTER_GROUP_RECORD_H_
 #define CLUSTER_GROUP_RECORD_H_
 
@@ -12,7 +12,7 @@ class Group;
 
 namespace cluster {
 
-// None: it does not know yet.
+// Returns nullopt if the replica does not know its range or members yet.
 std::optional<ShardRecord> RecordOf(paxos::Group* group);
 
 }  // namespace cluster

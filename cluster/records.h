@@ -1,4 +1,4 @@
-// Records to and from their wire forms (cluster/records.proto).
+// Converts directory records to and from protobuf (cluster/records.proto).
 #ifndef CLUSTER_RECORDS_H_
 #define CLUSTER_RECORDS_H_
 
@@ -16,12 +16,12 @@ namespace wire = ::isochron::server;
 void Encode(const NodeRecord& node, wire::Node* out);
 NodeRecord Decode(const wire::Node& in);
 void Encode(const ShardRecord& shard, wire::Shard* out);
-// DATA_LOSS: no configuration that a group can have.
+// Fails with DATA_LOSS if the configuration is invalid.
 absl::StatusOr<ShardRecord> Decode(const wire::Shard& in);
 void Encode(const Directory& directory, wire::Directory* out);
 absl::StatusOr<Directory> Decode(const wire::Directory& in);
 
-// The same as bytes: equal directories have equal ones.
+// Serializes deterministically: equal directories yield equal bytes.
 std::string ToBytes(const Directory& directory);
 absl::StatusOr<Directory> DirectoryFromBytes(absl::string_view bytes);
 

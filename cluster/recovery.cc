@@ -88,7 +88,7 @@ class Recovery {
   const RecoveryOptions options_;
   Survivors survivors_;
   RecoveryPlan plan_;
-  Timestamp newest_ = Timestamp::Min();  // Of all surviving log entries.
+  Timestamp newest_ = Timestamp::Min();  // The highest timestamp in the surviving logs.
   Timestamp read_at_ = Timestamp::Max();
   std::vector<storage::Row> system_rows_;
   std::vector<std::shared_ptr<const sql::Table>> tables_;

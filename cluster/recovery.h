@@ -28,7 +28,7 @@ namespace cluster {
 
 struct RecoveryOptions {
   std::vector<std::string> from;  // Data directories of stopped nodes.
-  std::string to = {};            // A new or empty directory. Empty: only report.
+  std::string to = {};            // A new or empty directory. Omit for a dry run.
   // Takes the newest rows of every shard, even if some transactions survive only in part.
   bool keep_partial = false;
 };
@@ -38,7 +38,8 @@ struct RecoveryReport {
     storage::GroupId group;
     size_t voters = 0;
     size_t voters_left = 0;
-    runtime::Timestamp through;  // Of its last surviving log entry. Min(): there is none.
+    // The timestamp of the shard's last surviving log entry, or Min() if there is none.
+    runtime::Timestamp through;
     // Whether the logs of all other shards reach back to `through`.
     bool checked = false;
     std::vector<std::string> tables;

@@ -188,7 +188,7 @@ void RecoveryPlanner::CheckParts(const TransactionId& id, Timestamp committed,
 
 Timestamp RecoveryPlanner::CompleteThrough(GroupId group) const {
   if (const auto at = newest_.find(group); at != newest_.end()) return at->second->through;
-  // The shard began after the last news that the survivors had.
+  // The shard is newer than any that the survivors know.
   if (group > last_group_) return Timestamp::Min();
   // It may have been split off a replica that missed the split. If its keys are lost altogether,
   // going back in time restores nothing.

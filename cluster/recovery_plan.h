@@ -18,18 +18,18 @@ using Survivors = std::vector<std::unique_ptr<Survivor>>;
 struct RecoveryPlan {
   struct Piece {
     storage::KeyRange range;
-    const SurvivingReplica* replica = nullptr;  // Null: no survivor has these keys.
+    const SurvivingReplica* replica = nullptr;  // Null if no survivor has these keys.
     runtime::Timestamp through = runtime::Timestamp::Min();
     size_t voters_left = 0;  // Voters of the replica's shard that are among the survivors.
   };
 
-  // Ascending. Together they cover all keys.
+  // The pieces are sorted and cover all keys.
   std::vector<Piece> pieces;
   // Prepared transactions whose outcome no survivor can tell. Their writes are left out.
   std::set<txn::TransactionId> in_doubt;
   // Committed transactions of which a lagging replica lacks its part.
   std::set<txn::TransactionId> partial;
-  // The last timestamp before the first of those.
+  // The last timestamp before the earliest transaction in `partial`.
   runtime::Timestamp whole_through = runtime::Timestamp::Max();
   // The surviving logs all reach back to here. Older partial transactions may go unnoticed.
   runtime::Timestamp checked_from = runtime::Timestamp::Min();

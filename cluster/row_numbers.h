@@ -1,5 +1,5 @@
-// Numbers of new nodes and shards: each is given once, whoever asks, since it stands in the key of a row of the first shard
-// then.
+// Allocates numbers for new nodes and shards. A number is unique because it becomes part of a row
+// key in the first shard.
 #ifndef CLUSTER_ROW_NUMBERS_H_
 #define CLUSTER_ROW_NUMBERS_H_
 
@@ -12,8 +12,8 @@
 
 namespace cluster {
 
-// The highest number in the rows of this kind, or `used` if that is higher. Nobody else learns it before the transaction has
-// ended, and so whether it has written the next one.
+// Returns the highest number among the rows of this kind, or `used` if that is higher. Locks keep
+// other transactions from allocating the next number until this one ends.
 runtime::Task<absl::StatusOr<uint64_t>> LastNumber(txn::Transaction* transaction,
                                                    sql::SystemRows rows, uint64_t used);
 

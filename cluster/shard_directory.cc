@@ -23,7 +23,7 @@ using txn::ShardLocation;
 
 namespace {
 
-// What has just changed is known to the shard's own nodes first, and there after a moment.
+// Refresh() retries because even a shard's own nodes publish a change only after a short delay.
 constexpr int kRefreshTries = 12;
 constexpr runtime::Duration kRefreshPauseMin = std::chrono::milliseconds(5);
 constexpr runtime::Duration kRefreshPauseMax = std::chrono::milliseconds(250);
@@ -132,7 +132,7 @@ const ShardDirectory::ByStart& ShardDirectory::by_start() const {
   if (by_start_) return *by_start_;
   by_start_.emplace();
   for (const auto& [group, shard] : known_.shards()) {
-    // One that has given its keys away (SH-MERGE) is found by its number only.
+    // A shard that was merged away (SH-MERGE) can be looked up only by number.
     if (!shard.descriptor.range.empty()) (*by_start_)[shard.descriptor.range.start] = group;
   }
   return *by_start_;
@@ -175,7 +175,8 @@ Task<absl::Status> ShardDirectory::Refresh(GroupId group, uint64_t generation) {
   runtime::Duration pause = kRefreshPauseMin;
   for (int tries = 0; tries < kRefreshTries; ++tries) {
     const std::optional<ShardLocation> known = FindGroup(group);
-    // Somebody else may have asked meanwhile. But who has the keys behind it may not be known yet.
+    // A concurrent refresh may have updated this shard, but its right neighbour may still be
+    // unknown.
     const bool up_to_date = known && generation > 0 && known->generation >= generation;
     if (up_to_date && (tries > 0 || !HasGapBehind(group))) co_return absl::OkStatus();
     std::vector<Task<absl::Status>> asking;
@@ -189,7 +190,7 @@ Task<absl::Status> ShardDirectory::Refresh(GroupId group, uint64_t generation) {
       absl::StrCat("no node knows yet where the keys of shard ", group.value(), " are now"));
 }
 
-// --- News ---
+// --- Gossip ---
 
 std::vector<NodeId> ShardDirectory::Others() const {
   std::vector<NodeId> others;
@@ -206,7 +207,7 @@ Task<void> ShardDirectory::AskInTurn() {
     if (others.empty()) continue;
     const auto next = std::upper_bound(others.begin(), others.end(), last);
     last = next == others.end() ? others.front() : *next;
-    // Those that do not answer do not hold up the others.
+    // Poll in the background, so that an unresponsive peer does not delay the others.
     scope_.Spawn(AskAlone(last));
   }
 }

@@ -1,11 +1,12 @@
-// ShardDirectory: a node's copy of the directory: its map of shards, and where the other nodes are.
+// ShardDirectory: a node's copy of the directory, with the shard map and the peers' addresses.
 //
-// Place:       one per node, on its loop, below gateway and shards, which route by it. The world outlives it.
-// News:        each node asks one other a second what is new there, and says where it is itself. So all
-//              have heard of a change after a few seconds, with nobody in the middle; who is in a hurry
-//              calls Refresh().
-// Truth:       what a node's own replicas say is told by Learn(). The copy may be behind, and costs time
-//              then: each shard knows its own range and refuses what is outside of it.
+// Place:       one per node, on its loop. The gateway and the shards use it for routing. The world
+//              outlives it.
+// Gossip:      every second, each node fetches one peer's updates and sends its own address. A
+//              change reaches all nodes within seconds, without a central server. Refresh() fetches
+//              updates immediately.
+// Staleness:   local replicas report their state through Learn(). A stale copy only causes delays,
+//              because each shard refuses keys outside its range.
 // Concurrency: one loop.
 #ifndef CLUSTER_SHARD_DIRECTORY_H_
 #define CLUSTER_SHARD_DIRECTORY_H_
@@ -36,21 +37,21 @@ class CompareRequest;
 namespace cluster {
 
 struct ShardDirectoryOptions {
-  // Between two questions to other nodes, which are asked in turn.
+  // The interval between gossip requests. Peers are polled round-robin.
   runtime::Duration ask_every = std::chrono::seconds(1);
   runtime::Duration call_timeout = std::chrono::seconds(1);
-  // Addresses of nodes, whichever they are: each is asked until it has answered once. So nodes that all
-  // have new addresses still find each other.
+  // Peer addresses to poll until each has answered once. They let nodes find each other even if all
+  // addresses have changed.
   std::vector<std::string> seeds = {};
 };
 
 class ShardDirectory final : public txn::ShardMap {
  public:
-  // `self` is what others are told of this node. Begins to answer.
+  // Starts serving gossip requests. `self` is the record that this node advertises.
   ShardDirectory(runtime::World* world, std::string cluster, NodeRecord self, Directory known,
                  ShardDirectoryOptions options);
 
-  // Asks all others, and from then on one after the other.
+  // Polls all peers once, then starts the round-robin polling.
   void Start();
   runtime::Task<void> Close();
 
@@ -59,12 +60,12 @@ class ShardDirectory final : public txn::ShardMap {
   const Directory& known() const { return known_; }
   // Grows with each change of known().
   uint64_t revision() const { return revision_; }
-  // Ends when revision() is above `revision`.
+  // Waits until revision() exceeds `revision`.
   runtime::Task<absl::Status> WaitForNews(uint64_t revision);
 
   void Learn(const ShardRecord& shard);
   void Learn(const Directory& news);
-  // Tells all that the node does not come back.
+  // Marks the node as permanently removed. Gossip spreads the removal.
   void Remove(runtime::NodeId node);
   // Whether others have removed this node.
   bool removed() const { return known_.removed().contains(self_.node); }
@@ -87,15 +88,15 @@ class ShardDirectory final : public txn::ShardMap {
 
   void Changed();
   const ByStart& by_start() const;
-  // As the map has it: up to where the next shard begins that is known here. What has just been split off and is
-  // not known yet is asked for where it was, and that shard says that it has gone.
+  // Returns the shard's location, with its range extended to the start of the next known shard.
+  // Requests for keys that were just split off thus go to the old shard, which reports the split.
   txn::ShardLocation UpToNext(ByStart::const_iterator at) const;
-  // Whether no shard is known for the keys behind this one.
+  // Whether the keys directly after this shard belong to no known shard.
   bool HasGapBehind(storage::GroupId group) const;
   std::vector<runtime::NodeId> Others() const;
   runtime::Task<void> AskInTurn();
   runtime::Task<void> AskSeed(runtime::NodeId called);
-  // OK: what it knew is known here.
+  // Fetches the peer's directory and merges it into the local copy.
   runtime::Task<absl::Status> Ask(runtime::NodeId node);
   runtime::Task<void> AskAlone(runtime::NodeId node);
   runtime::Task<absl::StatusOr<isochron::server::CompareReply>> Answer(
@@ -108,8 +109,8 @@ class ShardDirectory final : public txn::ShardMap {
   Directory known_;
   uint64_t revision_ = 1;
   mutable std::optional<ByStart>
-      by_start_;                          // Made when it is needed: thousands may change at once.
-  std::map<runtime::NodeId, Seen> seen_;  // What was taken from each.
+      by_start_;  // Built lazily, because thousands of shards may change at once.
+  std::map<runtime::NodeId, Seen> seen_;  // The last revision fetched from each peer.
   std::set<runtime::NodeId> unreachable_;
   runtime::Event changed_;
   runtime::Network::Registration answering_;

@@ -1,4 +1,4 @@
-// Numbers for new shards: each is given once, whoever asks, since it stands in a row of the first shard then.
+// Allocates unique numbers for new shards by writing rows in the first shard.
 #ifndef CLUSTER_SHARD_NUMBERS_H_
 #define CLUSTER_SHARD_NUMBERS_H_
 
@@ -11,7 +11,7 @@
 
 namespace cluster {
 
-// Fills in the groups of `shards`, from above `used` on, and writes their rows.
+// Assigns group numbers above `used` to `shards`, and writes their rows.
 runtime::Task<absl::Status> TakeShardNumbers(txn::Transaction* transaction, storage::GroupId used,
                                              std::vector<ShardRecord>* shards);
 

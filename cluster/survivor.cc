@@ -23,8 +23,8 @@ constexpr size_t kRecentOutcomes = 1024;
 
 Slot SlotAfter(Slot slot) { return Slot(slot.value() + 1); }
 
-// Whether every outcome in `command` agrees with `state`. A disagreement means that an earlier entry
-// was accepted here but never chosen. ShardState would stop the process for it.
+// Whether every outcome in `command` agrees with `state`. A disagreement means that an earlier
+// entry was accepted here but never chosen. ShardState would abort the process on it.
 absl::StatusOr<bool> OutcomesFit(const txn::ShardCommand& command, txn::ShardState* state) {
   for (const auto& [id, outcome] : OutcomesIn(command)) {
     if (const auto at = state->prepared().find(id); at != state->prepared().end()) {

@@ -1,8 +1,8 @@
 // Survivor: the data directory of a stopped node, read for recovery (recovery.h).
 //
-// Open() replays each replica's log from its last checkpoint, in memory. The replay includes entries
-// that the replica only accepted: the lost leader may have acknowledged them. No row, log entry or
-// vote in the directory changes.
+// Open() replays each replica's log from its last checkpoint, in memory. The replay includes
+// entries that the replica only accepted: the lost leader may have acknowledged them. No row, log
+// entry or vote in the directory changes.
 //
 // Concurrency: one loop, which it blocks on the disk. The world outlives it.
 #ifndef CLUSTER_SURVIVOR_H_
@@ -56,7 +56,7 @@ struct SurvivingReplica {
 
 class Survivor {
  public:
-  // Returns whether to read on.
+  // Returns true to continue reading.
   using EntryVisitor = std::function<absl::StatusOr<bool>(const paxos::AcceptedEntry&)>;
 
   // Locks the directory. Call Close() afterwards, even after an error.
@@ -66,7 +66,7 @@ class Survivor {
   const DataDirectory& data() const { return *data_; }
   // Replicas that were waiting for a snapshot are left out.
   const std::vector<SurvivingReplica>& replicas() const { return replicas_; }
-  // The highest shard number that the node has heard of.
+  // The highest shard number that the node knows.
   storage::GroupId last_group() const { return last_group_; }
 
   runtime::Task<absl::Status> ReadLog(storage::GroupId group, storage::Slot first,

@@ -45,7 +45,7 @@ absl::StatusOr<JoinSecrets> ReadSecrets(runtime::World* world, const std::string
       absl::StrCat("the join secret file ", path, " is invalid: ", valid.message()));
 }
 
-// Those that the operator gives, or else those that the node has kept.
+// Returns the secrets given by the operator, or else those saved in the data directory.
 absl::StatusOr<JoinSecrets> FindSecrets(runtime::World* world, const RealNodeOptions& options) {
   if (!options.join_secret_file.empty()) return ReadSecrets(world, options.join_secret_file);
   if (options.tls.join_secrets.empty() &&
@@ -77,7 +77,7 @@ absl::StatusOr<uint32_t> ReadEdition(runtime::World* world, const std::string& d
   return kEdition;
 }
 
-// The node's own log is not open yet.
+// Uses a temporary logger, because the node's own log is not open yet.
 void LogWaiting(const RealNodeOptions& options, const absl::Status& reason) {
   constexpr runtime::Severity kSeverity = runtime::Severity::kWarning;
   const absl::StatusOr<std::unique_ptr<real::TextLog>> log =

@@ -1,4 +1,4 @@
-// Admission: decides, before a node starts, what its peers have to prove.
+// Admission: decides, before a node starts, how its peers must authenticate.
 //
 // A node that listens beyond its own machine needs certificates or a join secret. A node that
 // founds a cluster and has neither generates a secret. The data directory keeps the secret, and the
@@ -26,12 +26,13 @@ inline constexpr uint32_t kEdition = 1;
 struct Admission {
   uint32_t edition = kEdition;
   std::vector<std::string> join_secrets;
-  bool secret_generated = false;  // By this start; the operator has yet to see it.
-  bool unprotected = false;       // Other machines can connect as nodes without proving anything.
+  // This start generated the secret, so it must be shown to the operator.
+  bool secret_generated = false;
+  bool unprotected = false;  // Other machines can connect as nodes without authenticating.
 };
 
-// For a node that its peers reach at `host`. A joining node waits here until a member answers.
-// Writes to the data directory only if it succeeds.
+// `host` is the node's advertised host. A joining node blocks here until a member answers. Writes
+// to the data directory only on success.
 absl::StatusOr<Admission> DecideAdmission(runtime::World* world, const RealNodeOptions& options,
                                           const std::string& host);
 

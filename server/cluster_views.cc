@@ -38,7 +38,8 @@ namespace {
 
 constexpr Duration kCallTimeout = 1s;
 
-// A clock that is to be better than it was lets the old promise pass first (TT-MONOTONE).
+// The largest epsilon that can be set, and how long to wait for it to take effect. An interval
+// narrows only gradually, because its bounds never move back (TT-MONOTONE).
 constexpr Duration kEpsilonMax = 200ms;
 constexpr Duration kSettles = 2s;
 
@@ -80,7 +81,7 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Read(const sql::Table* view
   co_return rows;
 }
 
-// --- What nodes know of themselves ---
+// --- Per-node views ---
 
 Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfNode(NodeId node, const sql::Table* view) {
   wire::ShowRequest request;
@@ -102,7 +103,7 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfNode(NodeId node, const s
                           sql::FromText(view->columns[column].type, in.values(i).text(), {}));
       row.push_back(std::move(value));
     }
-    row.resize(view->columns.size());  // Of an older version.
+    row.resize(view->columns.size());  // An older release may send fewer columns.
   }
   co_return rows;
 }
@@ -219,7 +220,7 @@ Task<absl::StatusOr<wire::SetEpsilonReply>> ClusterViews::AnswerSetEpsilon(
     truetime_.Inject({.epsilon = epsilon});
   }
   const runtime::MonotonicTime until = runtime::Executor::Current().Now() + kSettles;
-  // Other sources are never better than they are.
+  // The wait is bounded: a real time source may be unable to reach the requested epsilon.
   while (runtime::Executor::Current().Now() < until) {
     const Duration now = truetime_.Now().epsilon();
     if (now >= epsilon && now <= epsilon + epsilon / 10 + 1us) break;

@@ -1,9 +1,11 @@
 // ClusterViews: the views and functions of schema isochron that are about nodes and shards.
 //
-// What a node knows of itself it is asked for, all nodes side by side; those that do not answer in time are
-// missing, which isochron.nodes shows. What is about shards as a whole is in shard_views.h and shard_functions.h.
+// Per-node rows are fetched from all nodes in parallel. A node that does not answer in time
+// contributes none, and isochron.nodes shows it as down. Cluster-wide shard views are in
+// shard_views.h, and the functions in shardmaster/functions.h.
 //
-// Place:       one per node, on its loop, below its SQL database. All outlive it.
+// Place:       one per node, on its loop, below its SQL database. The constructor's arguments
+//              outlive it.
 #ifndef SERVER_CLUSTER_VIEWS_H_
 #define SERVER_CLUSTER_VIEWS_H_
 
@@ -29,16 +31,16 @@ namespace server {
 
 class ClusterViews final : public sql::SystemViews {
  public:
-  // `experiments`: whether this node's clock may be made worse.
+  // `experiments` allows SQL functions to change this node's clock uncertainty.
   ClusterViews(runtime::World* world, truetime::TrueTime* truetime,
                cluster::ShardDirectory* directory, shardmaster::ShardMaster* master, NodeViews* own,
                bool experiments);
-  // Ends the answers under way.
+  // Stops serving, and cancels requests in progress.
   void Close() { answering_.clear(); }
 
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Read(
       const sql::Table* view, const sql::SessionFacts* session) override;
-  // isochron.set_epsilon(node, '7ms'), and those of shard_functions.h.
+  // Runs isochron.set_epsilon(node, '7ms') or a function of shardmaster/functions.h.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Call(
       std::string function, sql::Row arguments, const sql::SessionFacts* session) override;
 

@@ -13,7 +13,7 @@
 namespace server {
 
 struct ConnectionBudget {
-  size_t sessions;  // Without the reserved ones. Fewer than wanted if descriptors are short.
+  size_t sessions;  // Excludes reserved sessions. Lower than requested if descriptors are scarce.
   size_t sql;       // All sessions, and clients that are logging in or cancelling a statement.
   size_t peers;
   size_t http;

@@ -1,4 +1,4 @@
-// Front: what clients see of a node: SQL over PostgreSQL's protocol, and pages over HTTP.
+// Front: a node's client interfaces: SQL over PostgreSQL's protocol, and pages over HTTP.
 //
 // Place:       the upper half of a Node, on its loop; the lower half outlives it.
 #ifndef SERVER_FRONT_H_
@@ -26,7 +26,7 @@ struct FrontOptions {
   HttpServerOptions http;
 };
 
-// What it stands on.
+// The lower parts of the node that Front uses.
 struct FrontBase {
   runtime::World* world;
   truetime::TrueTime* truetime;
@@ -34,7 +34,7 @@ struct FrontBase {
   shardmaster::ShardMaster* master;
   txn::ShardServer* shards;
   txn::Gateway* gateway;
-  // Whether the node is open.
+  // Returns OK if the node is ready for clients.
   std::function<absl::Status()> ready;
 };
 
@@ -42,9 +42,9 @@ class Front {
  public:
   Front(FrontBase base, FrontOptions options);
 
-  // Null while there is none.
+  // Pass null while the node has no open host.
   void SetHost(paxos::Host* host) { own_views_.SetHost(host); }
-  // Serves those who connect there, until Close(). Both outlive it.
+  // These accept clients until Close(). The listeners must outlive this object.
   void ServeSql(runtime::StreamListener* listener) { clients_.Serve(listener); }
   void ServeHttp(runtime::StreamListener* listener) { http_.Serve(listener); }
   // Clients with an open transaction have `grace` to end it.

@@ -19,10 +19,11 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kServingMax = std::chrono::seconds(30);
-constexpr int kNodesMax = 9;  // The tenth would have the first one's second port.
+// More nodes could collide with the fallback ports, which are ten apart.
+constexpr int kNodesMax = 9;
 constexpr int kPortsTried = 1000;
 
-// The usual port, or the next one in steps of ten that nobody has.
+// Returns an address with the first free port among `port`, `port` + 10, and so on.
 absl::StatusOr<std::string> FreeAddress(int port) {
   for (int tried = port; tried < port + kPortsTried; tried += 10) {
     std::string address = absl::StrCat("127.0.0.1:", tried);
@@ -54,7 +55,7 @@ absl::Status CheckSizes(const LocalClusterOptions& options) {
   return absl::OkStatus();
 }
 
-// How many nodes there are, after this at the latest.
+// Founds the cluster unless it exists. Returns its number of nodes.
 absl::StatusOr<int> Found(const LocalClusterOptions& options) {
   ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody({}));
   leveldb::Env* const files = &nobody->files();
@@ -69,7 +70,7 @@ absl::StatusOr<int> Found(const LocalClusterOptions& options) {
   runtime::Random random = nobody->RunUntilDone(NewRandom(nobody.get()));
   const cluster::Founding founding =
       cluster::PlanFounding(&random, options.nodes, options.shards, /*replicas=*/3);
-  // Node 1 last: without it, nothing has begun.
+  // Node 1 is created last, because its identity file marks the founding as complete.
   for (int node = options.nodes; node >= 1; --node) {
     RETURN_IF_ERROR(WriteEdition(nobody.get(), DirectoryOf(options, node), kEdition));
     RETURN_IF_ERROR(cluster::MakeFoundingNode(files, DirectoryOf(options, node),
@@ -111,7 +112,7 @@ absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Start(
   return cluster;
 }
 
-// Those that go first leave the others a majority for as long as there is one.
+// Closes the nodes one at a time, without hand-overs.
 LocalCluster::~LocalCluster() {
   for (const std::unique_ptr<RealNode>& node : nodes_) node->Close(Node::Leaving::kWithAll);
 }

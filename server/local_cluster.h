@@ -1,10 +1,10 @@
-// LocalCluster: a whole cluster in one process, on this machine, with durable data: for demonstrations,
-// tests and measurements. Its nodes talk over the loopback interface, as those of any cluster do.
+// LocalCluster: a whole cluster with durable data in one process, for demos, tests and benchmarks.
+// Its nodes use the normal network code, over loopback.
 //
-// The first start founds it, later ones go on with what is there. All nodes read one clock, so epsilon is
-// what is declared.
+// The first start founds the cluster, and later starts reuse its data. All nodes read the same
+// clock, so epsilon is simply a configured value.
 //
-// Concurrency: made, used and ended by a thread that runs no loop.
+// Concurrency: created, used and destroyed by a thread that runs no loop.
 #ifndef SERVER_LOCAL_CLUSTER_H_
 #define SERVER_LOCAL_CLUSTER_H_
 
@@ -20,29 +20,29 @@
 namespace server {
 
 struct LocalClusterOptions {
-  // Each node has a directory of its own in it.
+  // The parent of the nodes' data directories.
   std::string data = "isochron-data";
-  // Of a cluster that is founded.
+  // The size of a newly founded cluster.
   int nodes = 3;
   int shards = 6;
   int zones = 3;
   runtime::Duration epsilon = std::chrono::microseconds(100);
-  // Whether clocks may be made worse.
+  // Allows SQL functions to change the clock uncertainty.
   bool experiments = false;
 };
 
-// What the nodes of a local cluster are started with, node 1 first: with the usual ports, or others where
-// these are taken. The first call founds the cluster. One sentence about what is wrong.
+// Returns the options for each node, node 1 first, using the default ports where they are free.
+// Founds the cluster if it does not exist yet. Errors are worded for the user.
 absl::StatusOr<std::vector<RealNodeOptions>> PrepareLocalCluster(
     const LocalClusterOptions& options);
 
 class LocalCluster {
  public:
-  // One sentence about what is wrong. All shards answer when it is back.
+  // Returns once all shards are serving. Errors are worded for the user.
   static absl::StatusOr<std::unique_ptr<LocalCluster>> Start(LocalClusterOptions options);
-  // The same, of what PrepareLocalCluster() has given.
+  // Starts the nodes returned by PrepareLocalCluster().
   static absl::StatusOr<std::unique_ptr<LocalCluster>> Start(std::vector<RealNodeOptions> nodes);
-  ~LocalCluster();  // Stops it.
+  ~LocalCluster();  // Stops all nodes.
   LocalCluster(const LocalCluster&) = delete;
   LocalCluster& operator=(const LocalCluster&) = delete;
 

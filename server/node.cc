@@ -31,17 +31,17 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Between two looks at what the replicas here know.
+// How often the local replicas' state is published to the directory.
 constexpr Duration kTellEvery = 500ms;
-// What changes by and by is written once.
+// The delay that batches several directory changes into one write.
 constexpr Duration kSavePause = 200ms;
-// Between two attempts to open a full or failing disk.
+// The delay between attempts to open a full or failing disk.
 constexpr Duration kDiskPause = 1s;
 constexpr Duration kHandOverMax = 2s;
 constexpr Duration kLastWords = 500ms;
 constexpr Duration kServingPause = 20ms;
 
-// Later than that of the last start, whatever the clock says.
+// Builds this node's record. Its start time exceeds the previous one even if the clock went back.
 cluster::NodeRecord OwnRecord(runtime::World* world, const cluster::DataDirectory& data,
                               cluster::NodeRecord self) {
   self.node = data.identity().node;
@@ -57,7 +57,7 @@ Task<absl::Status> HandOverGroup(std::shared_ptr<paxos::Group> group, paxos::Rep
   co_return co_await group->Abdicate(successor);
 }
 
-// Those who lead the shard's requests here hear of a new range at once, and all others by and by.
+// `range_changed` updates local routing immediately. Other nodes learn of the change by gossip.
 txn::ShardServerOptions ShardOptionsWith(std::function<void(GroupId)> range_changed,
                                          txn::ShardServerOptions options) {
   options.range_changed = std::move(range_changed);
@@ -113,7 +113,7 @@ FrontBase Node::Base() {
 
 Node::~Node() { world_.network().SetClockStamper(nullptr); }
 
-// --- Beginning ---
+// --- Startup ---
 
 Task<absl::Status> Node::Open() {
   if (!data_->known_error().ok()) {
@@ -185,16 +185,17 @@ Task<absl::Status> Node::WaitUntilServing() {
   }
 }
 
-// --- End ---
+// --- Shutdown ---
 
 Task<void> Node::Close(Leaving leaving) {
-  // It reads the catalog.
+  // The master closes first because it reads the catalog, which `front_` owns.
   co_await master_.Close();
   co_await front_.Close(leaving == Leaving::kHandsOver ? options_.grace : Duration(0));
   front_.SetHost(nullptr);
   if (leaving == Leaving::kHandsOver && host_ != nullptr) {
     co_await runtime::WithTimeout(kHandOverMax, HandOver());
-    // Otherwise those who were prepared for such a commit would keep others from their keys until they ask.
+    // Finish sending commit outcomes. Otherwise prepared participants would hold their locks until
+    // they ask for the outcome themselves.
     co_await runtime::WithTimeout(kLastWords, shards_.AwaitIdle());
   }
   co_await scope_.Close();

@@ -1,16 +1,16 @@
-// Node: one node of a cluster, put together from its parts: clock, replicas, shards, gateway and, above
-// them, SQL. It knows its World only, so it is the same on a machine and in the simulator.
+// Node: assembles one node from its clock, replicas, shards, gateway and SQL layer. It reaches the
+// outside only through its World, so the same code runs on a machine and in the simulator.
 //
 //   Node node(&world, std::move(source), std::move(data), options);
 //   CO_RETURN_IF_ERROR(co_await node.Open());
 //   ...
 //   co_await node.Close(Node::Leaving::kHandsOver);
 //
-// Place:       made, used and ended on loop 0 of its world, which outlives it.
-// Beginning:   Open() makes the founding replicas that the data directory names, each once in its life, and
-//              recovers the others. A clock that does not know the time yet is waited for.
-// End:         Close() has ended, or the node has crashed: what was acknowledged is there again after the
-//              next Open() on the same directory.
+// Place:       created, used and destroyed on loop 0 of its world, which outlives it.
+// Startup:     Open() waits until the clock is synchronized, recovers the existing replicas, and
+//              creates any founding replicas that were never created.
+// Crash:       after Close() or a crash, the next Open() on the same directory restores everything
+//              that was acknowledged.
 #ifndef SERVER_NODE_H_
 #define SERVER_NODE_H_
 
@@ -40,22 +40,23 @@
 namespace server {
 
 struct NodeOptions {
-  // The locks of a gateway's transactions outlive it by `silence_max` (TX-ALIVE), and others wait for them.
+  // `silence_max` is kept short, because a dead gateway's locks block other transactions for that
+  // time (TX-ALIVE).
   NodeOptions() {
     shards.participant.silence_max = std::chrono::seconds(3);
     gateway.keep_alive_every = std::chrono::milliseconds(500);
   }
 
-  // Its addresses and its zone, as others are told.
+  // The node's advertised addresses and zone.
   cluster::NodeRecord self;
   truetime::TrueTimeOptions truetime;
-  paxos::HostOptions host;  // The directories are the node's own.
+  paxos::HostOptions host;  // The node sets the directory paths itself.
   txn::ShardServerOptions shards;
   txn::GatewayOptions gateway;
   cluster::ShardDirectoryOptions directory;
   shardmaster::ShardMasterOptions master;
   FrontOptions front;
-  // For clients that are in a transaction when the node stops.
+  // How long open transactions may continue when the node stops.
   runtime::Duration grace = std::chrono::seconds(5);
 };
 
@@ -70,11 +71,11 @@ class Node {
   // Waits for the clock, and for a disk that is full or fails, until it is cancelled. After any
   // other error of paxos::Host::Open() the node is closed again.
   runtime::Task<absl::Status> Open();
-  // Until the shards answer that are known here.
+  // Waits until all shards in the local directory respond.
   runtime::Task<absl::Status> WaitUntilServing();
 
   enum class Leaving : uint8_t {
-    kHandsOver,  // Others go on: they get the lead of what is led here.
+    kHandsOver,  // Only this node stops, so it hands its shards over first.
     kWithAll,    // The whole cluster stops.
   };
   runtime::Task<void> Close(Leaving leaving);
@@ -86,7 +87,7 @@ class Node {
   txn::Gateway& gateway() { return gateway_; }
   Front& front() { return front_; }
   shardmaster::ShardMaster& master() { return master_; }
-  // Null while it is not open.
+  // Null unless the node is open.
   paxos::Host* host() { return host_.get(); }
 
  private:
@@ -96,13 +97,14 @@ class Node {
   runtime::Task<absl::Status> OpenHost();
   runtime::Task<void> HandOver();
   void Tell(storage::GroupId group);
-  // Tells the directory what the replicas here know, and makes those that it knows of and are not here.
+  // Periodically publishes the local replicas' state to the directory, and creates missing founding
+  // replicas.
   runtime::Task<void> TellDirectory();
-  // Keeps what the directory says, and tells those who need to know the nodes.
+  // Saves the directory after changes, and passes the node list to the components that use it.
   runtime::Task<void> FollowDirectory();
 
   runtime::RelayNetwork relay_;
-  runtime::World& world_;  // With `relay_` as its network.
+  runtime::World& world_;  // Uses `relay_` as its network.
   const NodeOptions options_;
   const std::unique_ptr<cluster::DataDirectory> data_;
   truetime::TrueTime truetime_;

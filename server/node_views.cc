@@ -18,14 +18,14 @@ using txn::ToText;
 
 namespace {
 
-// More would tell nobody more.
+// Limits on the size of the lock views. Longer lists would not help a reader.
 constexpr size_t kLocksMax = 10'000;
 constexpr size_t kWaitsMax = 10'000;
 constexpr size_t kWaitsForMax = 100;
 
 Datum GroupNumber(storage::GroupId group) { return Datum(static_cast<int64_t>(group.value())); }
 
-// What keeps reads at the present from being answered at once.
+// Names the cause that holds back the safe time: the log or a prepared transaction.
 std::string HeldBackBy(const txn::ShardMachine& machine, runtime::Timestamp paxos_safe) {
   if (machine.prepared().SafeTime() >= paxos_safe) return "the log";
   const auto& entries = machine.prepared().entries();
@@ -123,7 +123,7 @@ std::vector<Row> NodeViews::LockWaits() const {
   return rows;
 }
 
-// Those that hold or want locks here, and those that are prepared.
+// Lists the transactions that hold locks, wait for locks or are prepared on this node.
 std::vector<Row> NodeViews::Transactions() const {
   struct Seen {
     std::string state;

@@ -1,7 +1,8 @@
-// NodeViews: what a node shows of itself, as rows of the views of schema isochron: groups, truetime, locks,
-// lock_waits, transactions, sessions. Their columns are declared in sql/catalog/system_view_columns.h.
+// NodeViews: this node's rows in the views groups, truetime, locks, lock_waits, transactions and
+// sessions of schema isochron. sql/catalog/system_view_columns.h declares the columns.
 //
-// Place:       one per node, on its loop; what it looks at outlives it, the host but for SetHost(nullptr).
+// Place:       one per node, on its loop. The objects that it reads outlive it, except the host,
+//              which SetHost(nullptr) detaches.
 #ifndef SERVER_NODE_VIEWS_H_
 #define SERVER_NODE_VIEWS_H_
 
@@ -27,9 +28,9 @@ class NodeViews {
       : world_(*world), truetime_(*truetime), shards_(*shards) {}
 
   void SetHost(paxos::Host* host) { host_ = host; }
-  // Whose sessions it shows.
+  // Sets the database whose sessions are listed.
   void SetDatabase(const sql::Database* database) { database_ = database; }
-  // None: the node has no rows of this view.
+  // Returns this node's rows of the view, if it has any.
   std::vector<sql::Row> Show(const std::string& view) const;
 
  private:
@@ -40,7 +41,7 @@ class NodeViews {
   Rows Locks() const;
   Rows LockWaits() const;
   Rows Transactions() const;
-  // Of the shards that are led here.
+  // Calls `take` with the lock table of each shard that this node leads.
   template <typename Take>
   void ForEachLockTable(Take take) const;
 

@@ -28,7 +28,7 @@ using runtime::Task;
 
 namespace {
 
-// Between two looks whether it is to stop.
+// How often options.stopped is polled.
 constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(100);
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
@@ -37,7 +37,7 @@ truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
   return chrony;
 }
 
-// A clock that will come to know the time is waited for; one that is not there is a mistake.
+// Fails if chronyd is absent. An unsynchronized chronyd is fine: the node waits for it later.
 Task<absl::Status> CheckTime(runtime::World* world, RealNodeOptions options) {
   if (options.fixed_epsilon) co_return absl::OkStatus();
   truetime::ChronySource source(world, ChronyOptions(options));
@@ -119,10 +119,10 @@ std::string Join(const std::string& host, int port) {
   return absl::StrCat(ipv6 ? "[" : "", host, ipv6 ? "]:" : ":", port);
 }
 
-// It listens on all addresses of the machine, so that one tells nobody where it is.
+// Whether `host` is a wildcard address, which cannot be advertised to peers.
 bool IsAnyAddress(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
-// Where others reach a node that listens there.
+// Returns the address to advertise for a node that listens on `port`.
 absl::StatusOr<std::string> AddressToTell(const RealNodeOptions& options, int port) {
   if (!options.advertise.empty()) return options.advertise;
   ASSIGN_OR_RETURN(const real::HostAndPort listen, real::ParseHostAndPort(options.listen));
@@ -134,7 +134,8 @@ absl::StatusOr<std::string> AddressToTell(const RealNodeOptions& options, int po
   return Join(listen.host, port);
 }
 
-// Listens for clients, and says where; `node`: the node's own address, as it is told.
+// Opens a client listener and stores its public address in `*told`. `node` is the node's advertised
+// address.
 absl::StatusOr<std::unique_ptr<real::ClientListener>> ListenForClients(const std::string& address,
                                                                        const real::TlsOptions& tls,
                                                                        size_t connections_max,
@@ -168,7 +169,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   ASSIGN_OR_RETURN(const real::HostAndPort listen, real::ParseHostAndPort(options.listen));
   ASSIGN_OR_RETURN(const std::string address, AddressToTell(options, listen.port));
   RETURN_IF_ERROR(CheckSizes(options));
-  // Before anything is left behind.
+  // Check the addresses before any file is created.
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));
   }

@@ -1,14 +1,15 @@
-// RealNode: a node on this machine: its World, its Node, and where clients reach it.
+// RealNode: a node on a real machine: its World, its Node and its client listeners.
 //
 //   ASSIGN_OR_RETURN(std::unique_ptr<RealNode> node, RealNode::Create(options));
 //   RETURN_IF_ERROR(node->Open({}));
 //   ...
 //   node->Close(Node::Leaving::kHandsOver);
 //
-// Create() finds out who the node is: what its data directory says; or else it joins a cluster, or founds
-// one. What people got wrong is one sentence, and leaves nothing behind.
+// Create() reads the node's identity from its data directory, or else joins or founds a cluster. A
+// configuration mistake yields a one-sentence error and leaves no files behind.
 //
-// Concurrency: made, used and ended by a thread that runs no loop. A process may have several.
+// Concurrency: created, used and destroyed by a thread that runs no loop. A process may have
+//              several.
 #ifndef SERVER_REAL_NODE_H_
 #define SERVER_REAL_NODE_H_
 
@@ -31,80 +32,82 @@
 
 namespace server {
 
-// Where nodes, SQL clients and browsers find a node unless it is told otherwise. PostgreSQL's own port, 5432,
-// is often taken.
+// The default ports for peers, SQL and HTTP. PostgreSQL's port, 5432, is often in use already.
 inline constexpr int kNodePort = 6433;
 inline constexpr int kSqlPort = 5433;
 inline constexpr int kHttpPort = 8433;
 
 struct RealNodeOptions {
   std::string data = "isochron-data";
-  // Where other nodes reach it; port 0 takes a free one.
+  // The listen address for peers. Port 0 picks a free port.
   std::string listen = "127.0.0.1:6433";
-  // What they are told; empty: where it listens.
+  // The address that peers connect to. Defaults to `listen`.
   std::string advertise;
   std::string zone;
-  // Where SQL clients and browsers find it; port 0 takes a free one. Empty: nowhere.
+  // The listen addresses for clients. Port 0 picks a free port; an empty address disables the
+  // listener.
   std::string sql_listen = "127.0.0.1:5433";
   std::string http_listen = "127.0.0.1:8433";
-  // Nodes of the cluster to join, if the data directory is new. Empty: it founds one.
+  // Addresses of nodes in the cluster to join. If empty, a new node founds a cluster.
   std::vector<std::string> join;
 
-  // The half width of the host's clock, which is declared to be right; none: chronyd is asked.
+  // If set, the system clock is assumed to be accurate within this bound. Otherwise chronyd is
+  // used.
   std::optional<runtime::Duration> fixed_epsilon;
-  std::string chrony;  // Its socket, or address and port; empty: the usual ones.
+  std::string chrony;  // chronyd's socket path or host:port. Empty for the defaults.
 
   real::TlsOptions tls;
   // Read instead of tls.join_secrets: one secret per line.
   std::string join_secret_file;
-  // Whom SQL clients are let in as, and how.
+  // The authentication rules for SQL clients.
   sql::wire::AccessRules access;
-  // As in ClientServerOptions. Empty: the default of the cluster's edition.
+  // See ClientServerOptions. If empty, the default of the cluster's edition applies.
   std::vector<std::string> database_names;
   int max_connections = 1000;
-  // They share the process's file descriptors.
+  // The number of nodes that share this process's file descriptors.
   size_t nodes_in_process = 1;
-  // Of a cluster that is founded.
+  // The numbers of shards and of replicas per shard for a new cluster.
   int shards = 6;
   int replicas = 3;
-  // How fast copies of shards come here, in megabytes a second; 0: as fast as they can.
+  // The rate limit for incoming shard copies in MB/s, or 0 for no limit.
   int copy_rate = 60;
-  // Whether clocks may be made worse, for commit-wait to be seen.
+  // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
-  // Asked now and then while the node waits for its clock: whether to give up.
+  // Polled during long waits. Returns true to stop the node.
   std::function<bool()> stopped = [] { return false; };
-  // Where the log goes; empty: to standard error.
+  // If empty, the log goes to standard error.
   std::string log_file;
 };
 
-// A world that is no node of any cluster, for what comes before there is one.
+// Creates a world without a node identity, for work that precedes a node's start.
 absl::StatusOr<std::unique_ptr<real::RealWorld>> MakeNobody(const real::TlsOptions& tls);
 
 class RealNode {
  public:
-  // Listens to other nodes.
+  // Determines the node's identity and starts listening for peers.
   static absl::StatusOr<std::unique_ptr<RealNode>> Create(RealNodeOptions options);
-  ~RealNode();  // Closes it.
+  ~RealNode();  // Closes the node.
   RealNode(const RealNode&) = delete;
   RealNode& operator=(const RealNode&) = delete;
 
-  // `news`: what is known of other nodes besides what the data directory says.
+  // `news` holds records of other nodes, in addition to those cached in the data directory.
   absl::Status Open(const cluster::Directory& news);
-  // Until all shards answer.
+  // Blocks until all shards respond.
   absl::Status WaitUntilServing(runtime::Duration timeout);
-  // Until options.stopped says so. FAILED_PRECONDITION: the others have removed this node.
+  // Blocks until options.stopped returns true. Fails with FAILED_PRECONDITION if the cluster
+  // removes this node.
   absl::Status WaitUntilStopped();
   void Close(Node::Leaving leaving);
 
   real::RealWorld& world() { return *world_; }
-  // Null while it is not open. Of the node's loop.
+  // Null unless open. Use the result only on the node's loop.
   Node* node() { return node_.get(); }
-  // Its time source and the state of its clock, in words.
+  // Describes the time source and the clock's state for the user.
   std::string DescribeTime();
-  // As others are told.
+  // The record that this node advertises.
   const cluster::NodeRecord& self() const { return self_; }
   const Admission& admission() const { return admission_; }
-  // What the operator should know about this configuration. It is in the log too.
+  // Warnings about the configuration. They are also logged.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
@@ -125,7 +128,8 @@ class RealNode {
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;
   std::unique_ptr<Node> node_;
-  std::unique_ptr<runtime::TaskScope> certificate_watch_;  // While it is open with certificates.
+  // Set only while the node is open and uses certificates.
+  std::unique_ptr<runtime::TaskScope> certificate_watch_;
 };
 
 }  // namespace server

@@ -33,7 +33,7 @@ constexpr runtime::Duration kCountTimeout = std::chrono::seconds(5);
 
 struct RowCounts::Question {
   wire::CountRowsRequest request;
-  std::vector<size_t> ranges;  // Of which its parts are.
+  std::vector<size_t> ranges;  // For each part of the request, the index of its input range.
 };
 
 void RowCounts::Start(paxos::Host* host) {

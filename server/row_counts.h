@@ -1,8 +1,8 @@
-// RowCounts: about how many rows ranges of keys have, for the planner of SQL (sql/session/counted_tables.h).
+// RowCounts: estimates the rows in key ranges for the SQL planner (sql/session/counted_tables.h).
 //
-// Any replica can tell. This node's own are asked first, and others for the shards that it has none of.
+// Any replica can give an estimate. Other nodes are asked only for shards without a local replica.
 //
-// Place:       one per node, on its loop. All outlive it.
+// Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef SERVER_ROW_COUNTS_H_
 #define SERVER_ROW_COUNTS_H_
 
@@ -30,16 +30,16 @@ class RowCounts final : public sql::RowCounter {
  public:
   RowCounts(runtime::World* world, const txn::ShardMap* map) : world_(*world), map_(*map) {}
 
-  // Begins to answer. The host is there until Close().
+  // Starts serving requests. `host` must stay alive until Close().
   void Start(paxos::Host* host);
   void Close();
 
-  // UNAVAILABLE: a node that was asked did not answer. The next time it may be another one.
+  // Fails with UNAVAILABLE if a node does not answer. A retry may pick another replica.
   runtime::Task<absl::StatusOr<std::vector<uint64_t>>> Count(
       std::vector<storage::KeyRange> ranges) override;
 
  private:
-  // Parts of ranges that one node is asked for.
+  // The request for one node, with the subranges that it should count.
   struct Question;
 
   absl::StatusOr<std::map<runtime::NodeId, Question>> MakeQuestions(

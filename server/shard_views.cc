@@ -54,7 +54,7 @@ std::string Boundary(const sql::Catalog& catalog, const storage::Key& key, const
   return key.empty() ? empty : sql::NameKey(catalog, key);
 }
 
-// "shard 7: split at accounts (1000)"
+// Formats an order like "shard 7: split at accounts (1000)".
 std::string OrderOf(const sql::Catalog& catalog, const wire::Operation& operation) {
   if (operation.at().empty()) return operation.order();
   return absl::StrCat(operation.order(), " at ", sql::NameKey(catalog, operation.at()));
@@ -116,7 +116,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
   Rows rows;
   for (const Picture::Node& seen : picture.nodes) {
     const auto record = directory_.known().nodes().find(seen.node);
-    if (record == directory_.known().nodes().end()) continue;  // It was removed just now.
+    if (record == directory_.known().nodes().end()) continue;  // The node was just removed.
     const cluster::NodeRecord& node = record->second;
     Datum drained;
     if (wishes.ok()) {
@@ -143,7 +143,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::SessionFact
   Rows rows;
   for (const auto& [group, shard] : directory_.known().shards()) {
     const storage::KeyRange& range = shard.descriptor.range;
-    if (range.empty()) continue;  // It has become a part of its neighbour.
+    if (range.empty()) continue;  // The shard was merged into its neighbour.
     sql::Array nodes;
     for (const paxos::Member& member : shard.configuration.members()) {
       nodes.elements.push_back(ToNumber(member.node.value()));

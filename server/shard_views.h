@@ -1,7 +1,7 @@
-// ShardViews: the views of schema isochron that show who has which shards, and what the shard master does about it: nodes,
-// shards, placements, operations.
+// ShardViews: the views nodes, shards, placements and operations of schema isochron. They show
+// where shards are placed and what the shard master is doing.
 //
-// Place:       one per node, on its loop. All outlive it.
+// Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef SERVER_SHARD_VIEWS_H_
 #define SERVER_SHARD_VIEWS_H_
 
@@ -23,7 +23,7 @@ class ShardViews {
       : world_(*world), directory_(*directory), master_(*master) {}
 
   static bool Has(const std::string& view);
-  // CHECKs that it has the view.
+  // CHECKs that Has(view) is true.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Read(std::string view,
                                                             const sql::SessionFacts* session);
 
@@ -34,7 +34,7 @@ class ShardViews {
   runtime::Task<absl::StatusOr<Rows>> Shards(const sql::SessionFacts* session);
   runtime::Task<absl::StatusOr<Rows>> Placements(const sql::SessionFacts* session);
   runtime::Task<absl::StatusOr<Rows>> Operations(const sql::SessionFacts* session);
-  // Of the one that is at work; nothing if none answers.
+  // Fetches the active shard master's status. Returns an empty reply if no master answers.
   runtime::Task<isochron::server::HealthReply> AskMaster(const shardmaster::Picture* picture);
 
   runtime::World& world_;

@@ -1,4 +1,4 @@
-// Times as SQL has them.
+// Converts timestamps and durations to SQL values.
 #ifndef SERVER_SQL_VALUES_H_
 #define SERVER_SQL_VALUES_H_
 
@@ -10,7 +10,7 @@
 
 namespace server {
 
-// The ends of time are infinite.
+// Timestamp:   Min() and Max() become -infinity and infinity.
 inline sql::Datum ToTimestamptz(runtime::Timestamp time) {
   constexpr int64_t kYear2000 = 946'684'800'000'000;  // Microseconds since 1970.
   if (time == runtime::Timestamp::Min()) return sql::Datum(std::numeric_limits<int64_t>::min());

@@ -12,7 +12,7 @@ using sql::Row;
 
 namespace {
 
-// The columns, as sql/catalog/system_view_columns.h has them.
+// Column indexes, matching sql/catalog/system_view_columns.h.
 namespace transactions {
 enum : size_t { kTransaction = 1, kSession = 2, kState = 3, kCoordinator = 6, kQuery = 7 };
 }
@@ -20,7 +20,7 @@ namespace sessions_view {
 enum : size_t { kSession = 1, kQuery = 7, kTransaction = 8 };
 }
 
-// How near its end a transaction is where it is in this state.
+// Ranks a transaction state. A higher rank is closer to completion.
 ptrdiff_t Progress(const std::string& state) {
   static constexpr const char* kStates[] = {"open", "waits for a lock", "commits", "prepared"};
   return std::find(std::begin(kStates), std::end(kStates), state) - std::begin(kStates);

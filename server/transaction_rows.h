@@ -1,4 +1,4 @@
-// The rows of isochron.transactions: what several nodes know of the same transaction, as one row.
+// Builds isochron.transactions by merging the nodes' reports into one row per transaction.
 #ifndef SERVER_TRANSACTION_ROWS_H_
 #define SERVER_TRANSACTION_ROWS_H_
 
@@ -8,8 +8,8 @@
 
 namespace server {
 
-// `rows`: as the leaders of the shards have them, who do not know sessions; `sessions`: those of
-// isochron.sessions. By transaction.
+// `rows` come from the shard leaders and lack session details, which are filled in from `sessions`
+// (the rows of isochron.sessions). The result is sorted by transaction.
 std::vector<sql::Row> MergeTransactions(const std::vector<sql::Row>& rows,
                                         const std::vector<sql::Row>& sessions);
 

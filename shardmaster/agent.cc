@@ -33,7 +33,7 @@ Task<absl::Status> Carry(std::shared_ptr<paxos::Group> group, wire::ChangeReques
     case wire::ChangeRequest::REMOVE:
       co_return co_await group->Remove(replica, since);
     case wire::ChangeRequest::LEAD:
-      // Whoever gets it keeps it only as a voter: nothing else has to hold.
+      // A hand-over needs no fencing: the only requirement is that the target is a voter.
       co_return co_await group->Abdicate(replica);
     default:
       co_return absl::InvalidArgumentError("no such change is known");

@@ -1,4 +1,5 @@
-// ShardAgent: tells the shard master what this node leads, and carries out its orders there (SH-FENCE).
+// ShardAgent: reports the shards that this node leads to the shard master, and executes the
+// master's orders for them (SH-FENCE).
 //
 // Place:       one per node, on its loop.
 #ifndef SHARDMASTER_AGENT_H_
@@ -25,7 +26,7 @@ class ShardAgent {
  public:
   explicit ShardAgent(runtime::World* world) : world_(*world), gauge_(world) {}
 
-  // Begins to answer. The host, and the shards, which are its, are there until Close() has ended.
+  // Starts serving requests. `host` and its `shards` must stay alive until Close() completes.
   void Start(paxos::Host* host, txn::ShardServer* shards);
   runtime::Task<void> Close();
 

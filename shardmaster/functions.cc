@@ -28,10 +28,10 @@ using storage::GroupId;
 
 namespace {
 
-// A shard has no leader for as long as a lease lasts, at most.
+// How long to wait for a leader. A shard is normally leaderless for at most one lease.
 constexpr runtime::Duration kLeaderMax = std::chrono::seconds(10);
 constexpr runtime::Duration kLookAgain = std::chrono::milliseconds(100);
-// A node that starts again is silent for a few seconds.
+// The minimum must exceed the few seconds that a restart takes.
 constexpr runtime::Duration kReplaceAfterMin = std::chrono::seconds(10);
 constexpr runtime::Duration kReplaceAfterMax = std::chrono::days(30);
 
@@ -39,7 +39,7 @@ absl::Status Reject(const std::string& why) {
   return sql::SqlError(sql::sqlstate::kInvalidParameter, why);
 }
 
-// What the floors below refuse, as SQL does.
+// Converts an error from a lower layer to an SQL error.
 absl::Status ToSql(const absl::Status& status) {
   if (status.ok()) return status;
   const std::string message(status.message());
@@ -47,7 +47,7 @@ absl::Status ToSql(const absl::Status& status) {
   return sql::SqlError(sql::sqlstate::kNotInPrerequisiteState, message);
 }
 
-// Whether to look again: a shard without a leader gets one.
+// Whether to retry: the shard has no leader yet and the deadline has not passed.
 bool MayChange(const absl::Status& found, runtime::MonotonicTime end) {
   return absl::IsUnavailable(found) && runtime::Executor::Current().Now() < end;
 }
@@ -68,7 +68,7 @@ absl::StatusOr<GroupId> ReadShard(const std::string& text) {
   return GroupId(number);
 }
 
-// Where a shard begins whose first row has these values: "1000", or "(1000, 'x')" for several columns.
+// Parses primary key values into a shard boundary: "1000", or "(1000, 'x')" for several columns.
 absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_view name,
                                      const std::string& values) {
   absl::ConsumePrefix(&name, "public.");
@@ -187,7 +187,7 @@ Task<ShardFunctions::Lines> ShardFunctions::SplitAt(Arguments arguments,
   CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan([key](const Picture& picture) {
                         return shardmaster::SplitAt(picture, key);
                       }));
-  // First, so that it is not merged away at once.
+  // Pin the boundary first, so that the master does not undo the split with a merge.
   CO_RETURN_IF_ERROR(co_await SetCut(key, /*wanted=*/true));
   const absl::Status done = co_await Give(planned);
   if (!done.ok()) {
@@ -225,7 +225,7 @@ Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
   co_return Arguments{absl::StrCat("node ", node.value(), " leads shard ", group.value())};
 }
 
-// --- Wishes ---
+// --- Stored requests ---
 
 Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments,
                                                         const sql::SessionFacts*) {
@@ -238,7 +238,7 @@ Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments,
   }));
   CO_RETURN_IF_ERROR(co_await master_.rows().ChangeWishes([=](MasterRows::Wishes* wishes) {
     auto* const moves = wishes->mutable_moves();
-    // The newest wish for a shard counts.
+    // A new move replaces any earlier one for the same shard.
     moves->erase(
         std::remove_if(moves->begin(), moves->end(),
                        [group](const auto& move) { return move.group() == group.value(); }),

@@ -1,6 +1,6 @@
-// ShardFunctions: what people ask of the shard master through SQL: isochron.split_at() and its kin.
+// ShardFunctions: the SQL functions for shard administration, such as isochron.split_at().
 //
-// Arguments come as text. What cannot be is refused with one sentence that says what would work
+// Arguments arrive as text. An invalid request fails with one sentence that suggests an alternative
 // (shardmaster/kernel/by_hand.h).
 //
 // Place:       one per node, on its loop.
@@ -21,13 +21,13 @@ namespace shardmaster {
 
 class ShardFunctions {
  public:
-  // It outlives this.
+  // `master` must outlive this object.
   explicit ShardFunctions(ShardMaster* master) : master_(*master) {}
 
-  // What they are called, with their arguments; one line for each.
+  // Lists the functions with their arguments, one per line.
   static std::string Usage();
 
-  // A line for each row of the result. None: there is no such function with so many arguments.
+  // Returns one line per result row, or nullopt if no function has this name and argument count.
   runtime::Task<std::optional<absl::StatusOr<std::vector<std::string>>>> Call(
       std::string function, std::vector<std::string> arguments, const sql::SessionFacts* session);
 
@@ -61,15 +61,15 @@ class ShardFunctions {
   using Planner = std::function<absl::StatusOr<Order>(const Picture& picture)>;
   using Checker = std::function<absl::Status(const Picture& picture)>;
 
-  // Both look at the cluster again while it is found UNAVAILABLE: a shard that was just split off, or whose leader was
-  // lost, has one in a moment.
+  // Both retry with a fresh picture while the callback returns UNAVAILABLE. A shard that was just
+  // split off or lost its leader will elect one shortly.
   runtime::Task<absl::StatusOr<Planned>> Plan(Planner planner);
   runtime::Task<absl::Status> Check(Checker checker);
-  // Whether there is such a shard, led or not; after a look at the cluster.
+  // Checks that the shard exists, with or without a leader. Call it after taking a picture.
   absl::Status CheckKnown(storage::GroupId group) const;
-  // Has it done at the shard's leader.
+  // Sends the order to the shard's leader.
   runtime::Task<absl::Status> Give(Planned planned);
-  // Whether shards are to stay apart at this key.
+  // Adds or removes a pinned boundary, which prevents automatic merges at `key`.
   runtime::Task<absl::Status> SetCut(storage::Key key, bool wanted);
 
   ShardMaster& master_;

@@ -24,9 +24,9 @@ using storage::RangeSurvey;
 namespace {
 
 constexpr Duration kLookEvery = std::chrono::seconds(2);
-// After each step it rests for so many times as long as that took.
+// After each scan step, the gauge pauses for this multiple of the step's duration.
 constexpr int kRest = 4;
-// A size is good until this share of it was written anew, and at least so many bytes.
+// A shard is measured again once 1/kShare of its size, and at least kBytesMin, has been written.
 constexpr uint64_t kShare = 5;
 constexpr uint64_t kBytesMin = 64 << 10;
 
@@ -49,7 +49,7 @@ ShardLoad ShardGauge::LoadOf(paxos::Group* group) {
   meter.Look(runtime::Executor::Current().Now());
   ShardLoad load{
       .requests = meter.requests(), .writes = meter.writes(), .settled = meter.settled()};
-  // Nobody asks where an idle shard could be halved.
+  // An idle shard is never split for load, so it needs no split keys.
   if (load.requests >= 1) {
     txn::LoadMeter::Halves halves = meter.FindHalves();
     load.half = std::move(halves.at);

@@ -1,7 +1,7 @@
-// ShardGauge: how much the shards that are led here have to do, how large they are, and where they could be cut.
+// ShardGauge: measures the load, size and possible split keys of the shards that this node leads.
 //
-// Requests are counted by the shards themselves (txn/kernel/load_meter.h). Sizes are measured by reading: in the
-// background, one shard at a time, with pauses, and again only after a good part was written since.
+// The shards count their own requests (txn/kernel/load_meter.h). Sizes come from a throttled
+// background scan of one shard at a time, repeated only after substantial writes.
 //
 // Place:       one per node, on the loop of its host.
 #ifndef SHARDMASTER_GAUGE_H_
@@ -22,24 +22,25 @@ class ShardGauge {
  public:
   explicit ShardGauge(runtime::World* world);
 
-  // The host is there until Close() has ended.
+  // `host` must stay alive until Close() completes.
   void Start(paxos::Host* host);
   runtime::Task<void> Close() { return scope_.Close(); }
 
-  // Of a group of the host, whose state machine is a shard.
+  // `group` must belong to the host and have a shard as its state machine.
   ShardLoad LoadOf(paxos::Group* group);
 
  private:
   struct Size {
     uint64_t bytes = 0;
     storage::Key middle = {};
-    // What had been written in all when it was measured.
+    // The shard's total of written bytes at the time of the measurement.
     uint64_t written = 0;
   };
 
   runtime::Task<void> Work();
   runtime::Task<void> Measure(std::shared_ptr<paxos::Group> group);
-  // What was written since it was measured; of a shard that never was, all.
+  // Whether the shard needs measuring, judged by the bytes written since its last measurement, if
+  // any.
   bool IsOutdated(paxos::Group* group) const;
 
   runtime::World& world_;

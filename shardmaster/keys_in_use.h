@@ -1,5 +1,6 @@
-// KeysInUse: the keys that belong to the system or to an index in the catalog. All other keys belong
-// to dropped tables, dropped indexes or the old contents of truncated tables. Ids are never reused.
+// KeysInUse: the keys that belong to the system or to an index in the catalog. All other keys
+// belong to dropped tables, dropped indexes or the old contents of truncated tables. Ids are never
+// reused.
 #ifndef SHARDMASTER_KEYS_IN_USE_H_
 #define SHARDMASTER_KEYS_IN_USE_H_
 

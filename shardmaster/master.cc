@@ -31,9 +31,9 @@ using storage::GroupId;
 
 namespace {
 
-// Whoever leads it is at work.
+// The leader of this shard is the active shard master.
 constexpr GroupId kFirstShard(1);
-// One in a hundred million silences of a node that lives is as long.
+// The suspicion threshold. A live node reaches it once in a hundred million heartbeats.
 constexpr double kSilentPhi = 8;
 
 using runtime::Now;
@@ -81,7 +81,7 @@ Task<void> ShardMaster::Close() {
   co_await scope_.Close();
 }
 
-// --- At work ---
+// --- The active master ---
 
 bool ShardMaster::AtWork() const {
   const std::shared_ptr<paxos::Group> first = host_->FindGroup(kFirstShard);
@@ -105,7 +105,8 @@ Task<void> ShardMaster::Work() {
 }
 
 Task<absl::Status> ShardMaster::Rest(runtime::Duration pause, runtime::Duration looked) {
-  // What ends at about the same time is looked after together, and whoever has many shards is not asked all the time.
+  // A minimum pause batches steps that finish close together, and limits the polling of nodes with
+  // many shards.
   constexpr int kTimesAsLong = 4;
   const runtime::Duration least =
       std::min(pause, std::max(options_.look_soon, kTimesAsLong * looked));
@@ -128,7 +129,7 @@ Task<bool> ShardMaster::LookAfterAll() {
     if (HasCome(*picture, move)) done.push_back(move);
   }
   if (!done.empty()) co_await EndMoves(std::move(done));
-  // After an error, the next look finds the same work again.
+  // After an error, the next round finds the same work again.
   (co_await ForgetCuts(picture->obsolete_cuts)).IgnoreError();
   (co_await BridgeGap(&*picture)).IgnoreError();
   std::vector<Order> orders = Decide(*picture);
@@ -138,7 +139,7 @@ Task<bool> ShardMaster::LookAfterAll() {
 }
 
 void ShardMaster::BeginOrders(std::vector<Order> orders, const Picture& picture) {
-  if (scope_.closed()) return;  // While it looked at the cluster.
+  if (scope_.closed()) return;  // Close() was called during this round.
   std::set<OrderKey> wanted;
   for (const Order& order : orders) wanted.emplace(order.group, order.kind);
   std::erase_if(under_way_, [&wanted](const auto& one) {
@@ -173,12 +174,12 @@ Task<void> ShardMaster::CarryOut(Order order, NodeId leader) {
   }
   UnderWay& one = found->second;
   one.waits = false;
-  // Who has to catch up is asked again at once: the question itself takes a while. And a leader that is to go has
-  // handed over first.
+  // Two orders are retried immediately: a promotion, whose call already waits for the learner, and
+  // the removal of a leader, which hands over before it refuses.
   const bool at_once = order.kind == Order::Kind::kPromote ||
                        (order.kind == Order::Kind::kRemove && order.node == leader);
   one.again_at = Now() + (at_once ? runtime::Duration(0) : options_.refused_pause);
-  // Said once, however often it is tried.
+  // Log a repeated refusal only once.
   if (one.operation.state() == done.message()) co_return;
   one.operation.set_state(std::string(done.message()));
   world_.log().Write(runtime::Severity::kInfo, "server.order_refused",
@@ -198,7 +199,7 @@ Task<void> ShardMaster::EndMoves(std::vector<Picture::Move> done) {
     moves->erase(std::remove_if(moves->begin(), moves->end(), is_done), moves->end());
     return absl::OkStatus();
   });
-  changed.IgnoreError();  // The next look finds them again.
+  changed.IgnoreError();  // The next round retries.
 }
 
 // --- Dropped tables ---
@@ -232,7 +233,7 @@ Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
                                        .descriptor = {.range = gap, .generation = 1},
                                        .configuration = paxos::Configuration::Initial(nodes)},
                   &bridge);
-  // SH-COVER: if two masters race, the first record stands. TakeWholePicture() publishes it.
+  // SH-COVER: if two masters race, the first record wins. TakeWholePicture() publishes it.
   co_return co_await rows_.ChangeWishes([&bridge](wire::ShardWishes* wishes) {
     if (wishes->bridge().empty()) wishes->set_bridge(bridge.SerializeAsString());
     return absl::OkStatus();
@@ -264,7 +265,7 @@ Task<absl::Status> ShardMaster::Give(Order order, NodeId leader) {
                      {{"order", operation.order()}, {"reason", operation.reason()}});
   operation.set_ended(world_.clocks().Realtime().nanoseconds());
   operation.set_state("done");
-  // It is done, whether that can be written down or not.
+  // The order has succeeded even if recording it fails.
   (co_await rows_.Record(std::move(operation))).IgnoreError();
   co_return absl::OkStatus();
 }
@@ -276,7 +277,7 @@ bool ShardMaster::Knows(GroupId group) const {
 }
 
 Task<absl::Status> ShardMaster::RemoveNode(NodeId node) {
-  // Written down first: nodes tell it each other, and whoever was asked may go before it has told anybody.
+  // Store the removal first, because this node could fail before gossip has spread it.
   CO_RETURN_IF_ERROR(co_await rows_.ChangeWishes([node](wire::ShardWishes* wishes) {
     auto* const drained = wishes->mutable_drained();
     drained->erase(std::remove(drained->begin(), drained->end(), node.value()), drained->end());
@@ -307,7 +308,7 @@ Task<Picture> ShardMaster::TakePicture() {
   Picture picture{.rules = options_.rules, .requests_max = options_.requests_max};
   for (size_t i = 0; i < nodes.size(); ++i) {
     const auto record = directory_.known().nodes().find(nodes[i]);
-    if (record == directory_.known().nodes().end()) continue;  // It was removed just now.
+    if (record == directory_.known().nodes().end()) continue;  // The node was just removed.
     const bool answers = replies[i].ok();
     picture.nodes.push_back(
         {.node = nodes[i],
@@ -318,7 +319,7 @@ Task<Picture> ShardMaster::TakePicture() {
       const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());
       if (!shard.ok()) continue;
       directory_.Learn(*shard);
-      if (shard->descriptor.range.empty()) continue;  // It has given its keys away, and will end.
+      if (shard->descriptor.range.empty()) continue;  // The shard was merged away.
       picture.shards.push_back({.group = shard->group,
                                 .range = shard->descriptor.range,
                                 .generation = shard->descriptor.generation,
@@ -341,7 +342,8 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> catalog, co_await catalog_());
   if (wire::Shard bridge; !wishes.bridge().empty() && bridge.ParseFromString(wishes.bridge())) {
     CO_ASSIGN_OR_RETURN(const cluster::ShardRecord record, cluster::Decode(bridge));
-    // Its nodes create their replicas when they hear of it. Later, a merge has covered its keys.
+    // Publishing the bridge shard makes its nodes create their replicas. Skip that once any shard
+    // covers its keys.
     const auto covers = [&record](const auto& shard) {
       return shard.second.descriptor.range.Contains(record.descriptor.range.start);
     };
@@ -374,7 +376,7 @@ Task<void> ShardMaster::Beat() {
 }
 
 Task<void> ShardMaster::AskHealth(NodeId node) {
-  // Who is slow answers late, and is learned to be slow.
+  // The long timeout lets the detector learn a slow node's response times.
   const bool answered =
       (co_await runtime::Call(&world_.network(), cluster::kHealth, node, wire::HealthRequest(),
                               10 * options_.beat_every, runtime::Lane::kShared))

@@ -1,11 +1,12 @@
-// ShardMaster: takes the picture of the cluster, has Decide() make orders of it, and gives them (SH-MASTER).
+// ShardMaster: collects a picture of the cluster, runs Decide() on it and sends the resulting
+// orders (SH-MASTER).
 //
-// Place:       one per node, on its loop; that of the node that leads the first shard is at work. The others can take
-//              pictures and give orders that people ask for.
-// Crash:       nothing is lost that matters: what people want stands in rows, and what is half done shows in the next
-//              picture. Two at work at a time do no harm (SH-FENCE).
-// Health:      while at work it asks every node every second whether it lives, and suspects by accrual
-//              (shardmaster/kernel/failure_detector.h).
+// Place:       one per node, on its loop. Only the one on the first shard's leader is active. The
+//              others can take pictures and send an operator's manual orders.
+// Crash:       operators' requests are stored in rows, and the next picture shows unfinished work.
+//              Two masters may safely be active at once (SH-FENCE).
+// Health:      the active master sends every node a heartbeat each second and feeds an accrual
+//              failure detector (shardmaster/kernel/failure_detector.h).
 // Concurrency: one loop.
 #ifndef SHARDMASTER_MASTER_H_
 #define SHARDMASTER_MASTER_H_
@@ -41,55 +42,57 @@ class LeadsReply;
 namespace shardmaster {
 
 struct ShardMasterOptions {
-  // Unless people want otherwise.
+  // The default rules, which operators can override.
   Rules rules = {};
   double requests_max = Picture().requests_max;
-  // Between two looks; shorter after there was something to do, and when a replica is ready for its next step.
+  // The pause between rounds: when idle, after a round with orders, and when a replica is ready for
+  // its next step.
   runtime::Duration look_every = std::chrono::seconds(5);
   runtime::Duration look_again = std::chrono::milliseconds(500);
   runtime::Duration look_soon = std::chrono::milliseconds(20);
-  // Between two questions whether a node lives, and how long it may be silent until it is replaced.
+  // The heartbeat interval, and how long a node may be unreachable before it is replaced.
   runtime::Duration beat_every = std::chrono::seconds(1);
   runtime::Duration replace_after = std::chrono::minutes(10);
   runtime::Duration call_timeout = std::chrono::seconds(1);
-  // A learner has to have caught up before it is promoted, so that may be refused for a while.
+  // The timeout for an order. A promotion may have to wait for the learner to catch up.
   runtime::Duration change_timeout = std::chrono::seconds(10);
-  // An order that was refused is not given again before.
+  // The delay before a refused order is retried.
   runtime::Duration refused_pause = std::chrono::seconds(5);
 };
 
 class ShardMaster {
  public:
   using Picture = Picture;
-  // The newest one.
+  // Returns the latest catalog.
   using CatalogSource =
       std::function<runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>>()>;
 
-  // All outlive it.
+  // All pointer arguments must outlive this object.
   ShardMaster(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
               ShardMasterOptions options);
 
-  // Begins to work and to answer. The host is there until Close() has ended.
+  // Starts the background work and serves requests. `host` must stay alive until Close() completes.
   void Start(paxos::Host* host, CatalogSource catalog);
   runtime::Task<void> Close();
 
-  // Asks all nodes, side by side, what they lead.
+  // Asks all nodes in parallel for the shards that they lead.
   runtime::Task<Picture> TakePicture();
-  // The same with what people want.
+  // Like TakePicture(), but adds the operators' settings and requests.
   runtime::Task<absl::StatusOr<Picture>> TakeWholePicture();
-  // Has the leader of the shard carry it out, and records it. The leader's refusal otherwise.
+  // Sends the order to the shard's leader and records its completion, or returns the leader's
+  // error.
   runtime::Task<absl::Status> Give(Order order, runtime::NodeId leader);
-  // Whether there is such a shard with keys, as far as this node has heard.
+  // Whether the local directory lists this shard with a non-empty range.
   bool Knows(storage::GroupId group) const;
-  // The node does not come back: it is forgotten, and its replicas are made elsewhere.
+  // Removes the node permanently. Its replicas are then rebuilt on other nodes.
   runtime::Task<absl::Status> RemoveNode(runtime::NodeId node);
   MasterRows& rows() { return rows_; }
 
  private:
-  // An order under way, or refused a moment ago.
+  // An order that is running or was recently refused.
   struct UnderWay {
     MasterRows::Operation operation;
-    bool waits = true;  // For the leader's answer.
+    bool waits = true;  // True until the leader replies.
     runtime::MonotonicTime again_at = runtime::MonotonicTime::Min();
   };
   using OrderKey = std::pair<storage::GroupId, Order::Kind>;
@@ -101,13 +104,14 @@ class ShardMaster {
 
   bool AtWork() const;
   runtime::Task<void> Work();
-  // For so long, or until shortly after a replica is ready for its next step. The last look took `looked`.
+  // Sleeps for `pause`, or until shortly after a replica is ready for its next step. `looked` is
+  // the duration of the last round.
   runtime::Task<absl::Status> Rest(runtime::Duration pause, runtime::Duration looked);
-  // Whether there was something to do.
+  // Runs one round. Returns true if it produced orders.
   runtime::Task<bool> LookAfterAll();
   void BeginOrders(std::vector<Order> orders, const Picture& picture);
   runtime::Task<void> CarryOut(Order order, runtime::NodeId leader);
-  // Forgets wishes for moves that have come true.
+  // Deletes the stored requests for completed moves.
   runtime::Task<void> EndMoves(std::vector<Picture::Move> done);
   runtime::Task<absl::Status> ForgetCuts(std::vector<storage::Key> cuts);
   // No shard has the keys between the founding shards and the first table with shards of its own.
@@ -131,9 +135,9 @@ class ShardMaster {
   CatalogSource catalog_;
   std::map<OrderKey, UnderWay> under_way_;
   KnownLoads loads_;
-  runtime::Event stepped_;                    // A replica was added or promoted.
-  std::map<runtime::NodeId, Health> health_;  // Since it began to work.
-  runtime::Duration replace_after_;           // As people want it.
+  runtime::Event stepped_;                    // Set when a replica is added or promoted.
+  std::map<runtime::NodeId, Health> health_;  // Collected since this master became active.
+  runtime::Duration replace_after_;           // The operator's setting, or the default.
   runtime::Network::Registration answering_;
   runtime::TaskScope scope_;
 };

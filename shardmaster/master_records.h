@@ -1,4 +1,4 @@
-// Records of the shard master to and from their wire forms (cluster/master.proto).
+// Converts the shard master's records to and from protobuf (cluster/master.proto).
 #ifndef SHARDMASTER_MASTER_RECORDS_H_
 #define SHARDMASTER_MASTER_RECORDS_H_
 
@@ -15,9 +15,9 @@ namespace wire = ::isochron::server;
 void Encode(const ShardLoad& load, wire::Load* out);
 ShardLoad Decode(const wire::Load& in);
 
-// What the leader of the order's shard is told (SH-FENCE).
+// Builds the request for the leader of the order's shard (SH-FENCE).
 wire::ChangeRequest ToRequest(const Order& order);
-// As it is shown, begun at that time.
+// Builds the record that views show for an order started at `began`.
 wire::Operation ToOperation(const Order& order, runtime::Timestamp began);
 
 }  // namespace shardmaster

@@ -1,4 +1,5 @@
-// MasterRows: what the shard master keeps, in rows of the first shard: what people want of it, and what it did lately.
+// MasterRows: the shard master's persistent state in the first shard: the operators' requests
+// ("wishes") and the recent operations.
 //
 // Place:       one per node, on the loop of its gateway: any node may read and write them.
 #ifndef SHARDMASTER_MASTER_ROWS_H_
@@ -23,12 +24,13 @@ class MasterRows {
   explicit MasterRows(txn::Gateway* gateway) : gateway_(*gateway) {}
 
   runtime::Task<absl::StatusOr<Wishes>> ReadWishes();
-  // `change` may run more than once, each time on the newest. An error of it changes nothing, and is given.
+  // Applies `change` in a transaction, which may retry it on the latest value. If `change` fails,
+  // nothing is written and its error is returned.
   runtime::Task<absl::Status> ChangeWishes(std::function<absl::Status(Wishes*)> change);
 
-  // The last ones, the oldest first.
+  // Returns the recent operations, oldest first.
   runtime::Task<absl::StatusOr<std::vector<Operation>>> ReadOperations();
-  // Adds one, with the next number. Old ones are forgotten.
+  // Appends an operation under the next number, and drops old ones.
   runtime::Task<absl::Status> Record(Operation operation);
 
  private:

@@ -27,7 +27,7 @@ using storage::GroupId;
 namespace {
 
 constexpr runtime::Duration kTellTimeout = std::chrono::seconds(5);
-// Of which the nodes are told at a time.
+// The maximum number of new shards announced in one request.
 constexpr size_t kToldMax = 256;
 
 }  // namespace

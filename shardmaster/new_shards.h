@@ -1,10 +1,10 @@
-// NewShards: founds shards for tables that are to have their own, and tells the shard master where tables want theirs
-// (sql/schema/table_shards.h).
+// NewShards: creates dedicated shards for tables, and passes the tables' placement settings to the
+// shard master (sql/schema/table_shards.h).
 //
-// Their numbers are taken and their rows written in one transaction. Then all nodes are told, and those that
-// are to have replicas make them; who is down does so when it hears of it.
+// One transaction allocates the shard numbers and writes their rows. All nodes are then notified
+// and create their replicas. A node that is down does so when gossip reaches it.
 //
-// Place:       one per node, on its loop. All outlive it.
+// Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef SHARDMASTER_NEW_SHARDS_H_
 #define SHARDMASTER_NEW_SHARDS_H_
 
@@ -33,7 +33,7 @@ class NewShards final : public sql::TableShards {
   NewShards(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
             ShardMaster* master, cluster::Founder* founder);
 
-  // Begins to answer. The host is there until Close().
+  // Starts serving requests. `host` must stay alive until Close().
   void Start(paxos::Host* host);
   void Close() { answering_ = {}; }
 
@@ -41,9 +41,9 @@ class NewShards final : public sql::TableShards {
   runtime::Task<absl::Status> Place(sql::TableId table, sql::TablePlacement placement) override;
 
  private:
-  // Ends when a majority of each has been made.
+  // Notifies all nodes. Succeeds if a majority of each shard's replicas has been created.
   runtime::Task<absl::Status> TellAll(std::vector<cluster::ShardRecord> shards);
-  // Whether it has made what it is to have.
+  // Notifies one node. Succeeds once that node has created its replicas.
   runtime::Task<absl::Status> Tell(runtime::NodeId node, std::vector<cluster::ShardRecord> shards);
   runtime::Task<absl::StatusOr<isochron::server::FoundReply>> Answer(
       isochron::server::FoundRequest request);

@@ -1,4 +1,5 @@
-// Orders of service.proto that change which keys a shard has, for the leader of the shard (txn/leader/reshaping.h).
+// Executes split and merge orders (cluster/service.proto) at the shard's leader. See
+// txn/leader/reshaping.h.
 #ifndef SHARDMASTER_RESHAPE_H_
 #define SHARDMASTER_RESHAPE_H_
 
@@ -9,9 +10,9 @@
 
 namespace shardmaster {
 
-// Whether it is a split or a merge.
+// Whether the request is a split or a merge.
 bool ChangesKeys(const isochron::server::ChangeRequest& request);
-// Carries it out. `shards` outlives the task.
+// Executes the split or merge. `shards` must outlive the task.
 runtime::Task<absl::Status> Reshape(txn::ShardServer* shards,
                                     isochron::server::ChangeRequest request);
 

@@ -16,8 +16,8 @@ namespace wire = ::isochron::server;
 
 namespace {
 
-// Where shards may begin that a cluster was founded with: tables are spread over them by their ids, and a cluster
-// without any tables is to keep them.
+// Pins the possible boundaries of the founding shards. Tables are spread over these shards by id,
+// so even an empty cluster must keep them.
 void AddFoundingCuts(std::vector<storage::Key>* cuts) {
   for (const storage::KeyRange& range : sql::FoundingRanges(sql::kFoundingShardsMax)) {
     if (!range.start.empty()) cuts->push_back(range.start);
@@ -27,14 +27,14 @@ void AddFoundingCuts(std::vector<storage::Key>* cuts) {
 void AddTableCuts(const sql::Catalog& catalog, std::vector<storage::Key>* cuts) {
   for (const std::shared_ptr<const sql::Table>& table : catalog.tables()) {
     const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, *table);
-    // What cannot be read any more was written for other columns.
+    // Split points that no longer parse were written for an earlier set of columns.
     if (!ranges.ok()) continue;
-    // The table's end is not kept: what follows is another such table, or a dropped one.
+    // The table's end is not pinned: the next keys belong to another such table or a dropped one.
     for (const storage::KeyRange& range : *ranges) cuts->push_back(range.start);
   }
 }
 
-// A shard is cut between rows with all that is interleaved in them, or not at all.
+// Adjusts the split keys so that no split separates a row from its interleaved children.
 void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
   ShardLoad& load = shard->load;
   for (storage::Key& cut : load.eighths) cut = sql::FamilyStart(catalog, cut);
@@ -64,7 +64,7 @@ Rules RulesOf(const wire::ShardWishes::Table& wish, Rules all) {
   if (!wish.leader_zone().empty()) all.leader_zone = wish.leader_zone();
   if (wish.max_shard_size() != 0) all.bytes_max = wish.max_shard_size();
   if (wish.min_shard_size() != 0) all.bytes_min = wish.min_shard_size();
-  // Or else what was split would be merged again.
+  // A higher minimum would merge the halves of a split again.
   all.bytes_min = std::min(all.bytes_min, all.bytes_max / 2);
   return all;
 }
@@ -104,7 +104,7 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
   }
   for (const wire::ShardWishes::Table& wish : wishes.tables()) {
     const Rules rules = RulesOf(wish, picture->rules);
-    // It may have been dropped, or have nothing of its own any more.
+    // Skip a table that was dropped or whose rules equal the defaults.
     if (catalog.FindTable(sql::TableId(wish.table())) == nullptr || rules == picture->rules)
       continue;
     picture->places.push_back({sql::TableRange(sql::TableId(wish.table())), rules});

@@ -1,5 +1,5 @@
-// What people want of the shards, as the shard master's picture has it: from the settings of tables, and from the wishes that
-// stand in a row of their own (master_rows.h).
+// Adds the tables' settings and the operators' stored requests (master_rows.h) to the shard
+// master's picture.
 #ifndef SHARDMASTER_WANTS_H_
 #define SHARDMASTER_WANTS_H_
 
@@ -10,9 +10,9 @@
 
 namespace shardmaster {
 
-// What is wanted of a table, where `all` is what is wanted of the others.
+// Returns the default rules `all`, overridden by the table's settings.
 Rules RulesOf(const isochron::server::ShardWishes::Table& wish, Rules all);
-// Puts what is given in place of what stood there; what the table has then.
+// Overwrites the settings given in `placement`, and returns the table's resulting settings.
 isochron::server::ShardWishes::Table ChangeTable(sql::TableId table,
                                                  const sql::TablePlacement& placement,
                                                  isochron::server::ShardWishes* wishes);

@@ -17,7 +17,7 @@ namespace http = boost::beast::http;
 constexpr unsigned kHttp11 = 11;
 constexpr uint32_t kHeadBytesMax = 16384;
 
-// The head, and the body unless the client asked for the head only.
+// Serializes the headers and, unless `head_only`, the body.
 std::string Serialize(http::response<http::string_body> response, bool head_only) {
   std::string bytes;
   http::response_serializer<http::string_body> serializer(response);
@@ -38,7 +38,7 @@ std::string Serialize(http::response<http::string_body> response, bool head_only
 }  // namespace
 
 absl::StatusOr<std::optional<HttpRequest>> HttpRequestReader::Next() {
-  // The parser looks at a head only when all of it is there, so it need not be kept.
+  // The parser consumes headers only when they are complete, so each call can use a new one.
   http::request_parser<http::empty_body> parser;
   parser.header_limit(kHeadBytesMax);
   parser.eager(true);

@@ -1,4 +1,4 @@
-// Requests and responses of HTTP/1.1, from and to bytes.
+// Parses HTTP/1.1 requests and formats responses.
 #ifndef SERVER_HTTP_HTTP_MESSAGES_H_
 #define SERVER_HTTP_HTTP_MESSAGES_H_
 
@@ -12,9 +12,9 @@ namespace server {
 
 struct HttpRequest {
   std::string method = "GET";
-  std::string path = {};   // "/status"
-  std::string query = {};  // What stands behind the question mark.
-  bool keep_alive = true;  // More may follow on this connection.
+  std::string path = {};   // For example "/status".
+  std::string query = {};  // The text after the question mark.
+  bool keep_alive = true;  // More requests may follow on this connection.
 };
 
 struct HttpResponse {
@@ -23,19 +23,20 @@ struct HttpResponse {
   std::string body = {};
 };
 
-// Cuts what a client sends into requests. They have no bodies, and heads of 16 KB at most.
+// Splits a client's bytes into requests. A request has no body and at most 16 KB of headers.
 class HttpRequestReader {
  public:
   void Append(absl::string_view bytes) { bytes_.append(bytes.data(), bytes.size()); }
 
-  // None: more must come. INVALID_ARGUMENT: this is no such request, and nothing behind it can be one.
+  // Returns nullopt if more bytes are needed. INVALID_ARGUMENT means a malformed request, after
+  // which the stream is unusable.
   absl::StatusOr<std::optional<HttpRequest>> Next();
 
  private:
   std::string bytes_;
 };
 
-// As the answer to `request`.
+// Serializes `response` as the reply to `request`.
 std::string FormatHttpResponse(const HttpRequest& request, HttpResponse response);
 
 }  // namespace server

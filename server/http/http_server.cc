@@ -16,7 +16,7 @@ using runtime::ByteStream;
 using runtime::Task;
 
 constexpr size_t kReadBytesMax = 16384;
-// Before trying again when the system has no more connections to give.
+// The delay before retrying a failed accept, as when file descriptors run out.
 constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
 
 }  // namespace
@@ -86,7 +86,7 @@ Task<HttpResponse> HttpServer::Answer(HttpRequest request) {
     for (const auto& [path, other] : pages_) absl::StrAppend(&response.body, path, "\n");
     co_return response;
   }
-  // No page goes while the server serves.
+  // `page` stays valid across the wait, because pages are never removed.
   co_return co_await runtime::WithTimeout(options_.page_timeout, page->second(std::move(request)));
 }
 

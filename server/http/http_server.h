@@ -6,7 +6,7 @@
 //   ...
 //   co_await http.Close();
 //
-// GET and HEAD only. How many clients there may be is for the listener to say.
+// Supports only GET and HEAD. The listener limits the number of connections.
 //
 // Place:       one loop, which outlives it, as does the listener.
 #ifndef SERVER_HTTP_HTTP_SERVER_H_
@@ -28,9 +28,9 @@ namespace server {
 struct HttpServerOptions {
   // Whether clients speak TLS from the first byte on.
   bool tls = false;
-  // A client that has asked nothing for so long is sent away.
+  // A connection is closed after this time without a request.
   runtime::Duration idle_timeout = std::chrono::seconds(60);
-  // What a page may take.
+  // The time limit for producing a page.
   runtime::Duration page_timeout = std::chrono::seconds(10);
 };
 
@@ -42,16 +42,16 @@ class HttpServer {
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  // CHECKs that the path has no page yet. Before Serve().
+  // Call before Serve(). CHECKs that the path has no page yet.
   void AddPage(std::string path, Page page);
   void Serve(runtime::StreamListener* listener);
-  // Ends all connections where they stand.
+  // Closes all connections immediately.
   runtime::Task<void> Close() { return scope_.Close(); }
 
  private:
   runtime::Task<void> Accept(runtime::StreamListener* listener);
   runtime::Task<void> Talk(std::unique_ptr<runtime::ByteStream> stream);
-  // None: the client has nothing more to ask, or what it said is no HTTP.
+  // Fails if the client sends no further request, or a malformed one.
   runtime::Task<absl::StatusOr<HttpRequest>> NextRequest(runtime::ByteStream* stream,
                                                          HttpRequestReader* reader);
   runtime::Task<HttpResponse> Answer(HttpRequest request);

@@ -12,16 +12,16 @@
 
 namespace server {
 
-// What the node says of itself, asked on the server's loop.
+// The data sources of the pages. They are called on the server's loop.
 struct NodePages {
   runtime::Metrics* metrics = nullptr;
-  // Whether clients should be sent here; otherwise one sentence that says what is missing.
+  // Returns OK if the node should receive clients, or else the reason why not.
   std::function<absl::Status()> ready;
-  // A JSON object.
+  // Returns the body of /status, a JSON object.
   std::function<runtime::Task<std::string>()> status;
 };
 
-// /healthz says 200 as long as the loop turns, /readyz also that the node is ready, or else 503.
+// /healthz returns 200 while the event loop runs. /readyz returns 200 if the node is ready, or 503.
 void AddNodePages(HttpServer* server, NodePages pages);
 
 }  // namespace server

@@ -21,7 +21,7 @@ constexpr char kByHand[] = "it was asked for";
 
 absl::Status Refuse(const std::string& why) { return absl::InvalidArgumentError(why); }
 
-// "1, 2 and 5"
+// Formats a list like "1, 2 and 5".
 template <typename Names>
 std::string List(const Names& names) {
   const std::vector<std::string> all(names.begin(), names.end());

@@ -1,7 +1,7 @@
-// What people ask for by hand: whether it can be, and the order that does it.
+// Validates an operator's manual requests and turns them into orders.
 //
-// Errors: INVALID_ARGUMENT, one sentence that says what would work instead; UNAVAILABLE: the shard has no leader now,
-// and will have one in a moment.
+// Errors:      INVALID_ARGUMENT with one sentence that suggests an alternative; UNAVAILABLE if the
+//              shard is temporarily without a leader.
 #ifndef SHARDMASTER_KERNEL_BY_HAND_H_
 #define SHARDMASTER_KERNEL_BY_HAND_H_
 
@@ -14,19 +14,19 @@
 
 namespace shardmaster {
 
-// The shard that has the key gives up those from there on.
+// Splits the shard that contains `key`. The new shard starts at `key`.
 absl::StatusOr<Order> SplitAt(const Picture& picture, const storage::Key& key);
-// The shard that begins at the key becomes one with the one before.
+// Merges the shard that starts at `key` into its left neighbour.
 absl::StatusOr<Order> MergeAt(const Picture& picture, const storage::Key& key);
 absl::StatusOr<Order> TransferLeader(const Picture& picture, storage::GroupId group,
                                      runtime::NodeId to);
 
-// Wishes, which the master then sees to.
+// These validate requests that are stored for the master to execute later.
 absl::Status CheckMove(const Picture& picture, const Picture::Move& move);
 absl::Status CheckDrain(const Picture& picture, runtime::NodeId node);
-// Whether the node has gone, so that it can be forgotten.
+// Checks that the node is down and may be removed permanently.
 absl::Status CheckRemoveNode(const Picture& picture, runtime::NodeId node);
-// Whether there are nodes and zones for what is wanted of a table, or of all.
+// Checks that the cluster has the nodes and zones that `rules` require.
 absl::Status CheckRules(const Picture& picture, const Rules& rules);
 
 }  // namespace shardmaster

@@ -19,7 +19,7 @@ using storage::GroupId;
 
 namespace {
 
-// The shard's replicas as they will be when it is done. Empty: there is nothing to do any more.
+// Returns the shard's nodes after the move, or an empty list if the move is complete.
 std::vector<NodeId> MembersAfter(const Picture::Shard& shard, const Picture::Move& move) {
   std::vector<NodeId> nodes;
   bool begun = false;
@@ -55,7 +55,7 @@ class Round {
     }
   }
 
-  // Each says of what it was computed (SH-FENCE).
+  // Returns the orders, each stamped with the shard state that it was computed from (SH-FENCE).
   std::vector<Order> Take(const Picture& picture) {
     std::map<GroupId, const Picture::Shard*> ordered;
     for (const Order& order : orders_) ordered[order.group] = nullptr;
@@ -88,7 +88,8 @@ std::vector<Order> Decide(const Picture& picture) {
       return move == moves.end() ? std::nullopt : MoveByHand(ledger, shard, move->second);
     });
   }
-  // Before the members are repaired: who is on its way to those of its neighbour looks as if it had one too many.
+  // Merges come before repairs: a shard that is moving to its neighbour's nodes would appear to
+  // have a surplus replica.
   round.ForEachIdle(MergeWithNext);
   round.ForEachIdle(RepairMembers);
   round.ForEachIdle(SplitShard);
@@ -100,7 +101,7 @@ std::vector<Order> Decide(const Picture& picture) {
 
 std::vector<std::vector<NodeId>> PlaceNew(const Picture& picture, size_t count) {
   const Ledger ledger(&picture);
-  std::set<std::tuple<double, NodeId, size_t>> nodes;  // The lightest first.
+  std::set<std::tuple<double, NodeId, size_t>> nodes;  // Least loaded first.
   for (const Picture::Node& node : picture.nodes) {
     const Ledger::Node* const found = ledger.FindNode(node.node);
     if (found->takes()) nodes.emplace(found->replicas, found->id, found->zone);

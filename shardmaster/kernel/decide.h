@@ -1,17 +1,18 @@
-// Decide: what the shard master wants done next (SH-MASTER): a picture in, orders out.
+// Decide: computes the shard master's next orders from a picture of the cluster (SH-MASTER).
 //
-// Remembers nothing: each order is one step, and what is missing then shows in the next picture. So a master can
-// begin anew after each crash, and another one can go on.
+// It is stateless. Each order is one step, and the next picture shows the remaining work. A
+// restarted master, or another node, can therefore continue at any point.
 //
-// At most one order for each shard:
-//   by hand     replicas go where people wanted them
-//   members     every shard has its replicas, spread over zones, none on a node that is gone or drained
-//   sizes       what is too large or too busy is split; small and idle neighbours become one
-//   leads       are levelled by load; where each is too heavy to be moved, one is split for that
-//   replicas    are levelled by load
+// Each shard gets at most one order, for one of these goals:
 //
-// Rest:        a step is taken only if it makes things better by more than a margin, so under a steady load the
-//              orders end (tests/shardmaster/decide_test.cc follows them on drawn pictures).
+// Manual:      move replicas as an operator requested.
+// Members:     keep every shard fully replicated, spread over zones, and off dead or drained nodes.
+// Sizes:       split large or busy shards; merge small, idle neighbours.
+// Leaders:     balance leaders by load; split a shard if all are too heavy to move.
+// Replicas:    balance replicas by load.
+//
+// A step must improve the balance by more than a margin, so the orders stop under a steady load.
+// tests/shardmaster/decide_test.cc checks this on random pictures.
 #ifndef SHARDMASTER_KERNEL_DECIDE_H_
 #define SHARDMASTER_KERNEL_DECIDE_H_
 
@@ -25,7 +26,7 @@ namespace shardmaster {
 
 std::vector<Order> Decide(const Picture& picture);
 
-// On which nodes `count` new shards are to begin. None of a shard if no node is alive.
+// Chooses the nodes for each of `count` new shards. The lists are empty if no node is alive.
 std::vector<std::vector<runtime::NodeId>> PlaceNew(const Picture& picture, size_t count);
 
 }  // namespace shardmaster

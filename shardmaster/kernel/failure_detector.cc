@@ -11,7 +11,7 @@ using runtime::MonotonicTime;
 
 namespace {
 
-// What one new interval counts.
+// The weight of a new interval in the moving averages.
 constexpr double kWeight = 0.05;
 
 double InSeconds(Duration length) { return std::chrono::duration<double>(length).count(); }
@@ -20,10 +20,10 @@ double InSeconds(Duration length) { return std::chrono::duration<double>(length)
 
 FailureDetector::FailureDetector(Duration expected, MonotonicTime now)
     : heard_at_(now),
-      // Who answers like a clock is not suspected for one beat that is late.
+      // A minimum deviation keeps one late heartbeat from making a punctual node suspect.
       spread_min_(InSeconds(expected) / 4),
       mean_(InSeconds(expected)),
-      // Nothing is known of it yet.
+      // Start with a wide variance, because there are no samples yet.
       variance_(mean_ * mean_) {}
 
 void FailureDetector::Heard(MonotonicTime now) {

@@ -1,12 +1,13 @@
-// FailureDetector: how sure it is that a node is dead, as a number that grows while it is silent.
+// FailureDetector: a suspicion level for one node, which grows while the node does not answer.
 //
-// Not a time-out: it learns how regularly the node answers, so one that is slow, or far, is suspected later
-// than one that never missed a beat. The number is phi: if the node lives, the chance of a silence this long is
-// 10^-phi. Who reads it decides from where on to act.
+// It learns the distribution of heartbeat intervals, so a slow or distant node is suspected later
+// than a punctual one. The level is phi: a live node stays silent this long with probability
+// 10^-phi. The caller chooses the threshold.
 //
-// Concurrency: none of its own; it is told the time.
-// Paper:       Hayashibara et al. 2004, The phi accrual failure detector. Differences: mean and spread are moving
-//              averages, and the tail of the normal distribution is its logistic approximation.
+// Concurrency: no synchronization; the caller passes in the time.
+// Paper:       Hayashibara et al. 2004, The phi accrual failure detector. Differences: mean and
+//              variance are moving averages, and a logistic function approximates the tail of the
+//              normal distribution.
 #ifndef SHARDMASTER_KERNEL_FAILURE_DETECTOR_H_
 #define SHARDMASTER_KERNEL_FAILURE_DETECTOR_H_
 
@@ -16,11 +17,11 @@ namespace shardmaster {
 
 class FailureDetector {
  public:
-  // `expected`: between two answers of a node that is well.
+  // `expected` is the heartbeat interval of a healthy node.
   FailureDetector(runtime::Duration expected, runtime::MonotonicTime now);
 
   void Heard(runtime::MonotonicTime now);
-  // From 0 on; at most kPhiMax.
+  // Returns the suspicion level, from 0 to kPhiMax.
   double Phi(runtime::MonotonicTime now) const;
   runtime::Duration silence(runtime::MonotonicTime now) const { return now - heard_at_; }
 
@@ -28,7 +29,7 @@ class FailureDetector {
 
  private:
   runtime::MonotonicTime heard_at_;
-  const double spread_min_;  // In seconds, as the others.
+  const double spread_min_;  // All three statistics are based on seconds.
   double mean_;
   double variance_;
 };

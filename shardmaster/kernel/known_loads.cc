@@ -9,7 +9,7 @@ using storage::KeyRange;
 
 namespace {
 
-// Of what is ascending, those that have keys in common with `range`.
+// Returns the elements of the sorted list `all` that overlap `range`.
 template <typename Ranged>
 std::span<const Ranged> Overlapping(const std::vector<Ranged>& all, const KeyRange& range) {
   const auto begin = std::ranges::partition_point(all, [&range](const Ranged& one) {
@@ -39,7 +39,7 @@ void KnownLoads::Complete(Picture* picture) {
 KnownLoads::Known KnownLoads::Recall(const Picture& picture, const KeyRange& range) const {
   Known sum;
   for (const Known& known : Overlapping(known_, range)) {
-    // Two may say for a moment that they lead the same keys.
+    // Two leaders may briefly report the same keys.
     const size_t parts = std::max<size_t>(Overlapping(picture.shards, known.range).size(), 1);
     sum.requests += known.requests / static_cast<double>(parts);
     sum.writes += known.writes / static_cast<double>(parts);
@@ -49,7 +49,7 @@ KnownLoads::Known KnownLoads::Recall(const Picture& picture, const KeyRange& ran
 }
 
 void KnownLoads::Remember(const Picture& picture) {
-  // A shard that nobody leads at the moment is not in the picture, and comes back.
+  // Keep the entries of shards that are missing from the picture: they only lack a leader for now.
   std::erase_if(known_, [&picture](const Known& known) {
     return !Overlapping(picture.shards, known.range).empty();
   });

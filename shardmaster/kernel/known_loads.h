@@ -1,11 +1,10 @@
-// KnownLoads: what shards cost when it was known last.
+// KnownLoads: remembers each shard's last known load. Call Complete() on every picture before
+// passing it to Decide().
 //
-//   known.Complete(&picture);   // Each picture, before anything is decided by it.
-//
-// A leader that has only begun counts anew, and has not looked yet how large its shard is. Until it has, all nodes with a
-// replica of a busy shard would seem to have little to do, and be sent others, which go back a moment later. So what a young
-// leader cannot know is taken from the pictures before. A shard that was split has given each part as much as the others; one
-// that took over its neighbour has the load of both.
+// A new leader starts its counters at zero and has not measured its shard's size. The nodes of a
+// busy shard would then look idle and receive replicas that would soon move back. Complete()
+// therefore fills in the missing figures from earlier pictures. A split divides the load evenly
+// among the parts, and a merge adds the loads.
 //
 // Cost:        a copy of the keys where shards begin and end.
 // Concurrency: one loop.
@@ -32,11 +31,11 @@ class KnownLoads {
     uint64_t bytes = 0;
   };
 
-  // The part that this shard has in what was known of its keys.
+  // Returns the share of the remembered load that falls to `range`.
   Known Recall(const Picture& picture, const storage::KeyRange& range) const;
   void Remember(const Picture& picture);
 
-  std::vector<Known> known_;  // Ascending, and without overlaps.
+  std::vector<Known> known_;  // Sorted by range, without overlaps.
 };
 
 }  // namespace shardmaster

@@ -11,15 +11,16 @@ using Seat = Ledger::Seat;
 
 namespace {
 
-// As for replicas (members.cc). A lead costs less to move, and differences are seen by clients.
+// Balancing margins, like those for replicas (members.cc). The minimum is lower because leadership
+// is cheap to move and clients notice an imbalance.
 constexpr double kLeadMarginMin = 0.5;
 constexpr double kLeadMarginShare = 0.05;
 
-// A shard with fewer requests than this share of those that it is split for anyway is not worth a cut.
+// A shard is split for balance only if its request rate reaches this fraction of requests_max.
 constexpr double kSplitShare = 0.05;
-// Parts with about as many requests each, of which as many are split off as level two nodes.
+// A split for balance chooses its key among this number of equally loaded parts.
 constexpr size_t kParts = 8;
-// Nodes whose leads differ by less than this share of the mean are level.
+// Nodes count as balanced if their leader loads differ by less than this fraction of the mean.
 constexpr double kUnlevelShare = 0.2;
 
 double Margin(const Ledger& ledger) {
@@ -31,7 +32,8 @@ bool InPlace(const Ledger& ledger, size_t shard, const Ledger::Node& node) {
   return !zone || node.zone == *zone;
 }
 
-// Who could lead it instead: in the zone that is wanted, then who leads least. Null: nobody.
+// Returns the best alternative leader, or null. Prefers the requested zone, then the lowest leader
+// load.
 const Seat* FindLeader(const Ledger& ledger, size_t shard) {
   const Seat* best = nullptr;
   for (const Seat& seat : ledger.seats(shard)) {
@@ -87,7 +89,7 @@ std::optional<Order> LevelLead(Ledger* ledger, size_t shard) {
 }
 
 std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard) {
-  // One at a time, after all that can be levelled without.
+  // Split at most one shard per round, and only if no hand-over was ordered.
   if (ledger->leads_moved() > 0) return std::nullopt;
   const Picture::Shard& whole = ledger->shard(shard);
   const ShardLoad& load = whole.load;
@@ -103,7 +105,7 @@ std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard) {
       difference <= kUnlevelShare * ledger->mean_leads()) {
     return std::nullopt;
   }
-  // As many of the upper parts as make both nodes equal; some stay.
+  // Split off enough of the upper parts to equalize the two nodes, but keep at least one.
   const double part = LeadWeight(load) / kParts;
   const size_t parts =
       static_cast<size_t>(std::clamp<double>(std::round(difference / 2 / part), 1, kParts - 1));
@@ -116,7 +118,7 @@ std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard) {
   std::string reason = absl::StrCat(Compare(*from, to), ", and ", parts, " of ", kParts,
                                     " parts of this shard level that");
   ledger->SetBusy(shard);
-  // As it will be when they have moved.
+  // Account for the hand-over that will follow the split.
   ledger->MoveLead(ledger->IndexOf(from->id), best->node, weight);
   return Order{
       .kind = Order::Kind::kSplit, .group = whole.group, .at = at, .reason = std::move(reason)};

@@ -1,4 +1,4 @@
-// Who is to lead a shard.
+// Decides which replica should lead each shard.
 #ifndef SHARDMASTER_KERNEL_LEADS_H_
 #define SHARDMASTER_KERNEL_LEADS_H_
 
@@ -10,11 +10,11 @@
 
 namespace shardmaster {
 
-// Away from a node that is drained, into the zone that is wanted, and to a node that leads less. None: it is as it
-// should be, or nearly so.
+// Moves leadership off a drained node, into the preferred zone, or to a less loaded node. Returns
+// nullopt if the current leader is good enough.
 std::optional<Order> LevelLead(Ledger* ledger, size_t shard);
-// Where no lead can be moved to make nodes more level, since all are too heavy: a part of this one could. None: it could
-// not, or it has too few requests to be cut for that.
+// Splits the shard so that a part can move, when every whole shard is too heavy to improve the
+// balance of leaders. Returns nullopt if that would not help or the shard has too few requests.
 std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard);
 
 }  // namespace shardmaster

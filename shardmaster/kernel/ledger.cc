@@ -26,7 +26,7 @@ Ledger::Ledger(const Picture* picture) : picture_(*picture) {
 
 void Ledger::AddNodes() {
   for (const Picture::Node& node : picture_.nodes) zones_.push_back(node.zone);
-  zones_.emplace_back();  // Of nodes that nobody knows.
+  zones_.emplace_back();  // The zone of unknown nodes.
   std::sort(zones_.begin(), zones_.end());
   zones_.erase(std::unique(zones_.begin(), zones_.end()), zones_.end());
   lightest_.resize(zones_.size());
@@ -37,7 +37,7 @@ void Ledger::AddNodes() {
                       .standing = node.standing,
                       .drained = node.drained});
   }
-  // A member on a node that no record is left of is gone.
+  // A member's node counts as dead if the picture has no record of it.
   std::vector<NodeId> members;
   for (const Shard& shard : picture_.shards) {
     for (const paxos::Member& member : shard.configuration.members()) {
@@ -74,7 +74,7 @@ void Ledger::AddShards() {
            places[place].range.end <= shard.range.start) {
       ++place;
     }
-    // One that reaches out of its place is to be split first.
+    // A shard that crosses the boundary of a Place keeps the default rules until it is split.
     const bool inside = place < places.size() && places[place].range.Contains(shard.range);
     wants_of_.push_back(inside ? place + 1 : 0);
   }
@@ -90,7 +90,7 @@ Ledger::Wants Ledger::MakeWants(const Rules& rules) const {
     wants.zones[zone] = rules.zones.empty() || named != rules.zones.end();
     if (!rules.leader_zone.empty() && zones_[zone] == rules.leader_zone) wants.leader_zone = zone;
   }
-  // Those that are gone count: a shard does not become smaller because a node died.
+  // Dead nodes count too, so that a failure does not lower the target replica count.
   const auto can_have = [&wants](const Node& node) {
     return !node.drained && wants.zones[node.zone];
   };

@@ -1,8 +1,8 @@
-// Ledger: who carries what, kept up to date while orders are being made of a picture, so that each one knows what
-// those before it will change.
+// Ledger: tracks each node's load while orders are computed, so that each order takes the effects
+// of the earlier ones into account.
 //
 // Place:       made for one Decide(); the picture outlives it.
-// Cost:        everything is looked up once and then found by number: a picture may have 100,000 shards.
+// Cost:        references are resolved to indexes once, since a picture may have 100,000 shards.
 #ifndef SHARDMASTER_KERNEL_LEDGER_H_
 #define SHARDMASTER_KERNEL_LEDGER_H_
 
@@ -27,13 +27,13 @@ class Ledger {
     size_t zone = 0;
     Picture::Standing standing = Picture::Standing::kAlive;
     bool drained = false;
-    // Weights: see shard_load.h.
+    // The total weights of the node's replicas and leaders; see shard_load.h.
     double replicas = 0;
     double leads = 0;
 
     bool alive() const { return standing == Picture::Standing::kAlive; }
     bool gone() const { return standing == Picture::Standing::kGone; }
-    // Whether it may get something new.
+    // Whether the node may receive more replicas or leaders.
     bool takes() const { return alive() && !drained; }
   };
   // A member of a shard.
@@ -41,12 +41,12 @@ class Ledger {
     const paxos::Member* member;
     size_t node;
   };
-  // Rules, looked up.
+  // Placement rules, resolved against the cluster's nodes and zones.
   struct Wants {
     const Rules* rules;
-    // Replicas that there can be, an odd number.
+    // The achievable replica count; always odd.
     size_t replicas = 1;
-    std::vector<bool> zones = {};  // Allowed; by zone.
+    std::vector<bool> zones = {};  // Whether each zone is allowed, by zone index.
     std::optional<size_t> leader_zone = {};
   };
 
@@ -56,13 +56,13 @@ class Ledger {
   const Node& node(size_t index) const { return nodes_[index]; }
   size_t zones() const { return zones_.size(); }
   const std::string& zone_name(size_t zone) const { return zones_[zone]; }
-  // Nodes that take replicas, and what each of them carries on average.
+  // The number of nodes that accept replicas, and their mean loads.
   size_t taking() const { return taking_; }
   double mean_replicas() const { return mean_replicas_; }
   double mean_leads() const { return mean_leads_; }
-  // Of a node that is there.
+  // The node must be in the ledger.
   size_t IndexOf(runtime::NodeId id) const;
-  // Null: nobody knows the node.
+  // Returns null for an unknown node.
   const Node* FindNode(runtime::NodeId id) const;
 
   const Shard& shard(size_t index) const { return picture_.shards[index]; }
@@ -71,23 +71,23 @@ class Ledger {
   }
   const Wants& wants(size_t shard) const { return wants_[wants_of_[shard]]; }
   const Wants& default_wants() const { return wants_.front(); }
-  // None: the shard has no order yet in this round.
+  // A busy shard gets no further order in this round.
   bool busy(size_t shard) const { return busy_[shard]; }
   void SetBusy(size_t shard) { busy_[shard] = true; }
-  // Whether the member is to go: its node is gone, drained, or where the shard may not be.
+  // Whether the member must leave because its node is dead, drained or in a disallowed zone.
   bool Leaving(size_t shard, const Seat& seat) const;
-  // Members that stay, in that zone.
+  // Counts the shard's members in `zone` that are not leaving.
   size_t CountInZone(size_t shard, size_t zone) const;
 
-  // The lightest node of a zone that takes replicas and has none of these seats.
+  // Returns the least loaded node in `zone` that accepts replicas and hosts none of `without`.
   std::optional<size_t> LightestIn(size_t zone, absl::Span<const Seat> without) const;
 
-  // Copies under way, with those that are ordered.
+  // The number of replica copies in progress, including those ordered in this round.
   size_t copies() const { return copies_; }
   void AddReplica(size_t node, double weight);
   void RemoveReplica(size_t node, double weight) { Weigh(node, -weight); }
-  // The member that goes when the one that was copied for it votes. Its node is as light already as it will be, or
-  // else more would be copied than makes nodes level.
+  // The member that will be removed once its replacement votes. Its weight is already subtracted
+  // from its node; otherwise balancing would copy too many replicas.
   const Seat* spare(size_t shard) const { return spares_[shard]; }
   void SetSpare(size_t shard, const Seat* seat);
   size_t leads_moved() const { return leads_moved_; }
@@ -100,12 +100,13 @@ class Ledger {
   void Weigh(size_t node, double change);
 
   const Picture& picture_;
-  std::vector<std::string> zones_;                             // Ascending.
-  std::vector<Node> nodes_;                                    // Ascending by id.
-  std::vector<std::set<std::pair<double, size_t>>> lightest_;  // By zone; those that take replicas.
-  std::vector<Seat> seats_;                                    // Of all shards, in their order.
+  std::vector<std::string> zones_;  // Sorted by name.
+  std::vector<Node> nodes_;         // Sorted by id.
+  // For each zone, the nodes that accept replicas, ordered by load.
+  std::vector<std::set<std::pair<double, size_t>>> lightest_;
+  std::vector<Seat> seats_;  // The members of all shards, in shard order.
   std::vector<size_t> first_seat_;
-  std::vector<Wants> wants_;  // The first is the picture's, then those of its places.
+  std::vector<Wants> wants_;  // The default rules, then one entry per Picture::Place.
   std::vector<size_t> wants_of_;
   std::vector<bool> busy_;
   std::vector<const Seat*> spares_;

@@ -13,8 +13,8 @@ using Seat = Ledger::Seat;
 
 namespace {
 
-// Nodes that differ by less are left alone: that of an idle shard, or this share of the mean. So what was moved is
-// not moved back, and load that only trembles moves nothing.
+// Load differences are ignored below a margin: the weight of an idle shard or this fraction of the
+// mean, whichever is larger. This keeps small fluctuations from moving replicas back and forth.
 constexpr double kMarginMin = 1;
 constexpr double kMarginShare = 0.05;
 
@@ -36,7 +36,7 @@ Order Add(Ledger* ledger, size_t shard, size_t node, std::string reason) {
 }
 
 std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
-  // Whoever is left has to be a majority by itself.
+  // A majority of the remaining voters must be alive.
   size_t voters = 0;
   size_t alive = 0;
   for (const Seat& other : ledger->seats(shard)) {
@@ -58,7 +58,7 @@ std::string WhyLeaving(const Ledger& ledger, const Seat& seat) {
   return absl::StrCat("it is not to be in zone ", ledger.zone_name(node.zone));
 }
 
-// A learner becomes a voter, or goes: it counts for nothing yet, and must not keep others from being copied.
+// Promotes or removes a learner. It adds no fault tolerance yet, and must not block other copies.
 std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) {
   if (ledger->Leaving(shard, learner)) {
     return Remove(ledger, shard, learner, WhyLeaving(*ledger, learner));
@@ -69,7 +69,7 @@ std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) 
   return Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
 }
 
-// Where a new replica is best: where the shard is least dense, then on the node that has least to do.
+// A candidate node for a new replica, ranked by the shard's replicas in its zone, then by load.
 struct Spot {
   size_t in_zone;
   double weight;
@@ -90,7 +90,8 @@ std::optional<Spot> FindSpot(const Ledger& ledger, size_t shard) {
   return best;
 }
 
-// Of those that vote: who is leaving first, then where the shard is densest, then who has most to do; the leader rather stays.
+// Picks the voter to remove: a leaving one first, then one in the most crowded zone, then the most
+// loaded. On a tie the leader stays.
 const Seat& FindSpare(const Ledger& ledger, size_t shard) {
   const Seat* spare = nullptr;
   std::tuple<bool, bool, size_t, double, bool, NodeId> most;
@@ -116,8 +117,8 @@ std::string WhySpare(const Ledger& ledger, size_t shard, const Seat& spare) {
                       FormatWeight(ledger.node(spare.node).replicas));
 }
 
-// A voter that is nowhere never comes back as itself. Without it the others bear as much as before, and its node can
-// get a new one.
+// Removes a voter whose node no longer has the replica. It can never return, so removing it costs
+// no fault tolerance and lets the node receive a new replica.
 std::optional<Order> RemoveAbsent(Ledger* ledger, size_t shard) {
   const std::vector<NodeId>& absent = ledger->shard(shard).absent;
   for (const Seat& seat : ledger->seats(shard)) {
@@ -175,7 +176,8 @@ std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
                leaving != nullptr ? WhyLeaving(*ledger, *leaving)
                                   : absl::StrCat("it has ", staying, " of ", wanted, " replicas"));
   }
-  // Nobody can take its place. Without it the others bear more: three of three, not three of five.
+  // No node can replace the dead member. Removing it improves fault tolerance: three live voters of
+  // three survive a failure, three of five do not.
   if (gone == nullptr || staying < 3 || staying % 2 == 0) return std::nullopt;
   ledger->SetBusy(shard);
   return Remove(ledger, shard, *gone,
@@ -211,7 +213,7 @@ std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const std::vector
 }
 
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
-  // Below strength there are more important things, and soon more nodes.
+  // Skip balancing while there are too few nodes for full replication; more will probably join.
   const Ledger::Wants& wants = ledger->wants(shard);
   if (wants.replicas + 1 < wants.rules->replicas ||
       ledger->copies() >= ledger->picture().copies_max)
@@ -227,7 +229,7 @@ std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
   for (const Seat& seat : ledger->seats(shard)) {
     const Ledger::Node& node = ledger->node(seat.node);
     const size_t dense = ledger->CountInZone(shard, node.zone);
-    // Nearly all are neither too dense nor too heavy, which is seen at once.
+    // Fast path: most replicas are neither in a crowded zone nor on an overloaded node.
     if (dense < 2 && node.replicas < ledger->mean_replicas()) continue;
     for (size_t zone = 0; zone < ledger->zones(); ++zone) {
       if (!wants.zones[zone]) continue;

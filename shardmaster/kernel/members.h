@@ -1,7 +1,7 @@
-// Who is to be a member of a shard: what is missing, who is to go, and where load is to be levelled.
+// Decides a shard's membership: adds missing replicas, removes surplus ones and balances load.
 //
-// Each step keeps a majority: a new replica comes, catches up and votes before an old one goes (SH-MOVE). Nothing is
-// remembered between the steps; what is half done shows in the next picture.
+// Every step preserves a majority: a new replica catches up and votes before an old one is removed
+// (SH-MOVE). No state is kept between steps; the next picture shows any unfinished move.
 #ifndef SHARDMASTER_KERNEL_MEMBERS_H_
 #define SHARDMASTER_KERNEL_MEMBERS_H_
 
@@ -14,20 +14,22 @@
 
 namespace shardmaster {
 
-// Of all shards that have a replica too many, or will have when it is copied: which is to go. To be called first.
+// Picks the replica to remove from each shard that has a surplus, or will have one after a running
+// copy. Call this first.
 void FindSpares(Ledger* ledger);
 
-// What the shard needs to be as strong as it can be, in the places where it may be. Takes the shard for busy if it
-// has to be left alone.
+// Returns the next step towards full replication in the allowed zones. Marks the shard busy if it
+// must get no other order.
 std::optional<Order> RepairMembers(Ledger* ledger, size_t shard);
 
-// One step from the members that there are to those on `nodes`, as many or one more or less. None: it is done, or has to wait.
+// Returns the next step that moves the shard's replicas to `nodes`, whose count may differ by one.
+// Returns nullopt if the move is complete or must wait.
 std::optional<Order> StepTowards(Ledger* ledger, size_t shard,
                                  const std::vector<runtime::NodeId>& nodes,
                                  const std::string& reason);
 
-// A new replica on a node with less to do, or in a zone where the shard is not: RepairMembers() then removes the one
-// that is too much. None if that would not bring them nearer to each other by more than a little.
+// Adds a replica on a less loaded node or in a zone that the shard lacks. RepairMembers() later
+// removes the surplus one. Returns nullopt if the gain would be within the margin.
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard);
 
 }  // namespace shardmaster

@@ -1,4 +1,4 @@
-// Order: one step of one shard that the shard master wants, and why.
+// Order: one change to one shard that the shard master requests, with its reason.
 #ifndef SHARDMASTER_KERNEL_ORDER_H_
 #define SHARDMASTER_KERNEL_ORDER_H_
 
@@ -26,26 +26,27 @@ struct Order {
 
   Kind kind;
   storage::GroupId group;
-  // Where the replica is, or is to be. Not of kSplit and kMerge.
+  // The node of the affected replica. Unused for kSplit and kMerge.
   runtime::NodeId node = {};
-  paxos::ReplicaId replica = {};  // Of kPromote, kRemove and kLead.
-  storage::Key at = {};           // Of kSplit: the new shard begins here.
-  storage::GroupId other = {};    // Of kMerge: the right neighbour, which `group` takes over.
+  paxos::ReplicaId replica = {};  // For kPromote, kRemove and kLead.
+  storage::Key at = {};           // For kSplit: the first key of the new shard.
+  storage::GroupId other = {};    // For kMerge: the right neighbour that `group` absorbs.
   uint64_t other_generation = 0;
-  // In the words of whoever reads the log: what was seen, with its figures.
+  // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
-  // SH-FENCE: of the shard as it was seen. The order is refused if it has changed since.
+  // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.
   uint64_t generation = 0;
   storage::Slot configured_at = {};
 
   friend bool operator==(const Order&, const Order&) = default;
-  // Without the reason.
+  // Prints the order without its reason.
   friend std::ostream& operator<<(std::ostream& out, const Order& order);
 };
 
-// "shard 7: split at accounts (1000)". `at`: the key of kSplit as its reader knows it; it may be left out.
+// Formats an order like "shard 7: split at accounts (1000)". `at` is the optional readable form of
+// the split key.
 std::string ToText(const Order& order, absl::string_view at = {});
-// "add replica", "split": as views show it.
+// Returns the name shown in views, such as "add replica" or "split".
 const char* KindName(Order::Kind kind);
 
 // A weight with one decimal, for the reason of an order.

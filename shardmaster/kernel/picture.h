@@ -1,8 +1,8 @@
-// Picture: a cluster as the shard master sees it at one moment, and what people want of it. Decide() makes orders
-// of it (decide.h).
+// Picture: the shard master's snapshot of the cluster and of the operators' settings. It is the
+// input of Decide() (decide.h).
 //
-// It comes from what nodes answered just now, so it may have holes (a shard without a leader is missing) and may
-// be out of date: each order names what it was computed from (SH-FENCE).
+// It is built from the nodes' replies, so it may be stale, and it omits shards without a leader.
+// Each order therefore names the state that it was computed from (SH-FENCE).
 #ifndef SHARDMASTER_KERNEL_PICTURE_H_
 #define SHARDMASTER_KERNEL_PICTURE_H_
 
@@ -19,15 +19,15 @@
 
 namespace shardmaster {
 
-// What is wanted of the shards of a table, or of all.
+// The placement rules for one table's shards, or the cluster's defaults.
 struct Rules {
-  // Odd, or the next odd number below counts: one more replica would not bear more failures.
+  // An even count is rounded down, because the extra replica would tolerate no more failures.
   size_t replicas = 3;
-  // Where they may be; empty: anywhere.
+  // The zones allowed for replicas. If empty, all are allowed.
   std::vector<std::string> zones = {};
-  // Where the leader is to be, if a replica there can lead; empty: anywhere.
+  // The preferred zone for the leader, or empty for no preference.
   std::string leader_zone = {};
-  // A larger shard is split. Two neighbours that have less than `bytes_min` together become one.
+  // A shard above `bytes_max` is split. Neighbours that total less than `bytes_min` are merged.
   uint64_t bytes_max = uint64_t{256} << 20;
   uint64_t bytes_min = uint64_t{32} << 20;
 
@@ -37,14 +37,14 @@ struct Rules {
 struct Picture {
   enum class Standing : uint8_t {
     kAlive,
-    kSilent,  // It gets nothing new, and keeps what it has.
-    kGone,    // It has been silent for so long that it gets replaced.
+    kSilent,  // Not answering. The node keeps its replicas but receives no new ones.
+    kGone,    // Considered dead. The node's replicas are replaced.
   };
   struct Node {
     runtime::NodeId node;
     std::string zone = {};
     Standing standing = Standing::kAlive;
-    // It is to have no replicas.
+    // All replicas must move off this node.
     bool drained = false;
   };
   struct Shard {
@@ -55,17 +55,17 @@ struct Picture {
     storage::Slot configured_at = {};
     runtime::NodeId leader;
     ShardLoad load = {};
-    // Nodes that live and do not have the replica that votes there: its disk was lost, or it was never made.
+    // Live nodes that lack their voting replica, because it was lost or never created.
     std::vector<runtime::NodeId> absent = {};
     // None of its keys belongs to an existing table or index.
     bool unused = false;
   };
-  // Keys with rules of their own, which get shards of their own.
+  // A key range with its own rules, which therefore gets its own shards.
   struct Place {
     storage::KeyRange range;
     Rules rules;
   };
-  // Asked for by hand: the replica of `group` on node `from` is to be on `to`.
+  // An operator's request to move the replica of `group` from one node to another.
   struct Move {
     storage::GroupId group;
     runtime::NodeId from;
@@ -73,23 +73,24 @@ struct Picture {
   };
 
   std::vector<Node> nodes = {};
-  // Ascending by range.
+  // Sorted by range.
   std::vector<Shard> shards = {};
   Rules rules = {};
-  // Ascending; they do not overlap.
+  // Sorted by range, without overlaps.
   std::vector<Place> places = {};
   std::vector<Move> moves = {};
-  // Where people wanted shards to begin, ascending: these are not merged away.
+  // Requested shard boundaries, sorted. Automatic merges never remove them.
   std::vector<storage::Key> cuts = {};
   // Requested cuts whose table was dropped or truncated.
   std::vector<storage::Key> obsolete_cuts = {};
 
-  // Shards that are copied to a new replica at the same time, and leads that change hands at once.
+  // Limits on concurrent replica copies and on leader hand-overs per round.
   size_t copies_max = 4;
   size_t leads_max = 16;
-  // Whether neighbours can become one (SH-MERGE).
+  // Whether merges are enabled (SH-MERGE).
   bool merges = true;
-  // A shard with more requests a second is split if it is a large part of what its node leads, and there are others.
+  // A shard above this rate (requests per second) is split if it is a large part of a node's leader
+  // load and other nodes can take a share.
   double requests_max = 5000;
 };
 

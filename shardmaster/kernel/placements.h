@@ -1,4 +1,4 @@
-// Placements: for each shard what is wanted of it, and what is missing of that, in words.
+// Placements: reports each shard's placement rules, and explains those that are not met.
 #ifndef SHARDMASTER_KERNEL_PLACEMENTS_H_
 #define SHARDMASTER_KERNEL_PLACEMENTS_H_
 
@@ -12,13 +12,13 @@ namespace shardmaster {
 struct Placement {
   storage::GroupId group;
   Rules rules;
-  // Why it is not as it is wanted. Empty: it is.
+  // Why the rules are not met. Empty if they are.
   std::string unmet = {};
-  // Why it is not split although it is too large or too busy. Empty: it is neither, or will be.
+  // Why a shard that is too large or too busy cannot be split. Otherwise empty.
   std::string whole = {};
 };
 
-// In the order of the picture's shards.
+// Returns one entry per shard, in the picture's order.
 std::vector<Placement> ListPlacements(const Picture& picture);
 
 }  // namespace shardmaster

@@ -1,4 +1,4 @@
-// ShardLoad: what a shard costs, as its leader reports it, and where it could be cut.
+// ShardLoad: a shard's load, size and possible split keys, as reported by its leader.
 #ifndef SHARDMASTER_KERNEL_SHARD_LOAD_H_
 #define SHARDMASTER_KERNEL_SHARD_LOAD_H_
 
@@ -11,26 +11,26 @@
 namespace shardmaster {
 
 struct ShardLoad {
-  double requests = 0;  // A second: reads and writes.
-  double writes = 0;    // Of these, a second.
-  uint64_t bytes = 0;   // In the store, roughly.
-  // Its leader has counted for a while. Before, rates are little more than a guess, and no reason to do anything.
+  double requests = 0;  // Reads and writes per second.
+  double writes = 0;    // Writes per second.
+  uint64_t bytes = 0;   // Approximate size in the store.
+  // Whether the leader has counted long enough for the rates to be reliable.
   bool settled = true;
-  // It has looked how large the shard is.
+  // Whether the leader has measured the shard's size.
   bool sized = true;
-  // About half of the bytes are below it. Empty: it is not known, or there is none.
+  // The key that roughly halves the bytes. Empty if none is known.
   storage::Key middle = {};
-  // About half of the requests are below it. Empty: there is none, and `why_whole` says why.
+  // The key that roughly halves the requests. If empty, `why_whole` gives the reason.
   storage::Key half = {};
-  // With it: seven keys, in their order. About an eighth of the requests is below the first, and between two.
+  // Seven ascending keys that divide the requests into eighths. Set together with `half`.
   std::vector<storage::Key> eighths = {};
   std::string why_whole = {};
 
   friend bool operator==(const ShardLoad&, const ShardLoad&) = default;
 };
 
-// What a replica costs its node, and what the lead costs besides. An idle shard weighs 1, so that nodes without
-// load are levelled by count, and others by what is done there.
+// The load that a replica puts on its node, and the extra load of leading. An idle shard weighs 1,
+// so idle nodes are balanced by shard count and busy ones by their work.
 inline double ReplicaWeight(const ShardLoad& load) {
   constexpr double kBytes = 64 << 20;
   constexpr double kWrites = 100;

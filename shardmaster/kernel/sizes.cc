@@ -14,15 +14,15 @@ using storage::KeyRange;
 
 namespace {
 
-// Of what a node leads on average: a shard that is less can be led elsewhere as it is.
+// A shard below this fraction of the mean leader load per node can be balanced without a split.
 constexpr double kLevelShare = 0.25;
-// Of the requests that a shard is split for, neighbours that become one have at most this share together. It is half of
-// what a shard has that is split to level leads (leads.cc).
+// Neighbours are merged only if their combined request rate is below this fraction of requests_max.
+// It is half of kSplitShare in leads.cc.
 constexpr double kIdleShare = 0.025;
 
 std::string Megabytes(uint64_t bytes) { return absl::StrCat((bytes + (1 << 19)) >> 20, " MB"); }
 
-// Whether the key is where a new shard could begin.
+// Whether `key` is a valid split key for `range`.
 bool Cuts(const KeyRange& range, const Key& key) {
   return !key.empty() && key > range.start && range.Contains(key);
 }
@@ -31,7 +31,7 @@ bool IsTooBusy(const Picture& picture, const ShardLoad& load) {
   return load.settled && load.requests > picture.requests_max;
 }
 
-// The first edge of a place that lies inside of the range; none is empty.
+// Returns the first boundary of a Place inside `range`, or an empty key.
 Key FindEdge(const Picture& picture, const KeyRange& range) {
   const auto place = std::partition_point(
       picture.places.begin(), picture.places.end(), [&range](const Picture::Place& one) {
@@ -51,7 +51,7 @@ bool IsKept(const Picture& picture, const Key& cut) {
 
 bool IsKnown(const ShardLoad& load) { return load.settled && load.sized; }
 
-// Whether it has all that it needs, and nothing more.
+// Whether the shard has exactly its target number of replicas, all voting and none leaving.
 bool IsSettled(const Ledger& ledger, size_t shard) {
   const absl::Span<const Ledger::Seat> seats = ledger.seats(shard);
   return seats.size() == ledger.wants(shard).replicas &&

@@ -1,9 +1,9 @@
-// Where shards begin and end: which are to be split, and which neighbours to become one.
+// Decides which shards to split and which neighbours to merge.
 //
-// Busy:        a split for load costs something: transactions then have to commit in two shards. So it is made only where the
-//              load cannot be levelled without: while a shard is more than a quarter of what a node leads.
-// What was split is not merged soon: two halves have half of the bytes and of the requests each, and are merged only
-// when together they have far less than what a shard is split for.
+// Load:        a split makes some transactions commit in two shards. A shard is therefore split for
+//              load only if it exceeds a quarter of a node's leader load and so hinders balancing.
+// Hysteresis:  the thresholds for merging are far below those for splitting, so a split is not soon
+//              undone.
 #ifndef SHARDMASTER_KERNEL_SIZES_H_
 #define SHARDMASTER_KERNEL_SIZES_H_
 
@@ -16,13 +16,13 @@
 
 namespace shardmaster {
 
-// Where a place with rules of its own begins or ends (Picture::places), where it is too large, or where it is too busy.
+// Splits a shard that crosses a boundary in Picture::places, is too large, or is too busy.
 std::optional<Order> SplitShard(Ledger* ledger, size_t shard);
-// Why a shard that is too large or too busy cannot be split. Empty: it is neither, or can be.
+// Explains why a shard that is too large or too busy cannot be split. Otherwise returns "".
 std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load);
 
-// The shard with the one after it: a merge, or a step of the second one towards the members of the first, which a merge
-// asks for (SH-MERGE). None: they are to stay apart.
+// Merges the shard with its right neighbour, or first moves the neighbour one step towards the same
+// nodes, as SH-MERGE requires. Returns nullopt if they should stay separate.
 std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard);
 
 }  // namespace shardmaster

@@ -1,4 +1,4 @@
-// The chart of columns.
+// Tests the terminal column chart.
 #include "cli/chart.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-"""What a person sees who gets the command line wrong: one sentence, exit status 2, nothing left behind.
+"""A wrong command line prints one sentence, exits with status 2 and leaves no files behind.
 
 Usage: command_line_test.py ISOCHRON
 """
@@ -17,13 +17,15 @@ MISSING = os.path.join(HISTORIES, "timestamps-missing.edn")
 
 
 def run(*arguments, cwd=None):
-    """The finished process, with its output as text."""
-    return subprocess.run([ISOCHRON, *arguments], capture_output=True, text=True, timeout=60, cwd=cwd,
-                          stdin=subprocess.DEVNULL)
+    """Runs isochron and returns the finished process, with its output as text."""
+    return subprocess.run(
+        [ISOCHRON, *arguments], capture_output=True, text=True, timeout=60, cwd=cwd,
+        stdin=subprocess.DEVNULL,
+    )
 
 
 class WrongInput(unittest.TestCase):
-    """Each row: the arguments, and what the one sentence must say."""
+    """Each row holds the arguments and the text expected in the error message."""
 
     ROWS = [
         ([], "a command is missing"),
@@ -33,11 +35,17 @@ class WrongInput(unittest.TestCase):
         (["truetime", "surplus"], "surplus"),
         (["truetime", "--source", "gps"], "there is no time source 'gps': it is chrony or fixed"),
         (["truetime", "--source"], "--source"),
-        (["truetime", "--source", "fixed", "--epsilon", "abc", "--once"], "'abc' is not a duration"),
+        (
+            ["truetime", "--source", "fixed", "--epsilon", "abc", "--once"],
+            "'abc' is not a duration",
+        ),
         (["truetime", "--source", "fixed", "--epsilon=-1ms", "--once"], "'-1ms' is negative"),
         (["truetime", "--source", "fixed", "--epsilon", "-1ms", "--once"], "-1ms"),
         (["truetime", "--source", "fixed", "--epsilon", "10", "--once"], "'10' has no unit"),
-        (["truetime", "--once", "--chrony", "/nonexistent/chronyd.sock"], "/nonexistent/chronyd.sock"),
+        (
+            ["truetime", "--once", "--chrony", "/nonexistent/chronyd.sock"],
+            "/nonexistent/chronyd.sock",
+        ),
         (["truetime", "--once", "--json", "--chrony", "127.0.0.1:1"], "127.0.0.1:1"),
         (["truetime", "--once", "--chrony", "nowhere"], "nowhere"),
         (["truetime", "--once", "--chrony", "127.0.0.1:99999"], "127.0.0.1:99999"),
@@ -55,18 +63,44 @@ class WrongInput(unittest.TestCase):
         (["demo", "--data", "/proc/nosuch"], "cannot make the directory /proc/nosuch"),
         (["start", "--time", "sundial"], "there is no time source 'sundial'"),
         (["start", "--time", "fixed:1"], "'1' has no unit"),
-        (["start", "--time", "fixed:1ms", "--listen", "nowhere"], "\"nowhere\" is not an address"),
+        (["start", "--time", "fixed:1ms", "--listen", "nowhere"], '"nowhere" is not an address'),
         (["start", "--time", "fixed:1ms", "--listen", "0.0.0.0:0"], "--advertise HOST:PORT"),
-        (["start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "", "--http", "", "--shards", "0"], "not 0"),
-        (["start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "", "--http", "", "--replicas", "99"], "not 99"),
-        (["start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "", "--http", "", "--copy-rate=-1"], "not at -1"),
-        (["start", "--time", "chrony:/nonexistent/chronyd.sock", "--listen", "127.0.0.1:0", "--sql", "", "--http", ""],
-         "no chronyd answers"),
+        (
+            [
+                "start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "",
+                "--http", "", "--shards", "0",
+            ],
+            "not 0",
+        ),
+        (
+            [
+                "start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "",
+                "--http", "", "--replicas", "99",
+            ],
+            "not 99",
+        ),
+        (
+            [
+                "start", "--time", "fixed:1ms", "--listen", "127.0.0.1:0", "--sql", "",
+                "--http", "", "--copy-rate=-1",
+            ],
+            "not at -1",
+        ),
+        (
+            [
+                "start", "--time", "chrony:/nonexistent/chronyd.sock", "--listen", "127.0.0.1:0",
+                "--sql", "", "--http", "",
+            ],
+            "no chronyd answers",
+        ),
         (["start", "--config", "/nonexistent/isochron.toml"], "/nonexistent/isochron.toml"),
         (["bench"], "what to measure is missing"),
         (["bench", "nosuch"], "nosuch"),
         (["bench", "paxos", "surplus"], "surplus"),
-        (["bench", "paxos", "--only", "nosuch"], "there is no figure 'nosuch': the figures are commit"),
+        (
+            ["bench", "paxos", "--only", "nosuch"],
+            "there is no figure 'nosuch': the figures are commit",
+        ),
         (["bench", "paxos", "--only", "idle,"], "empty name"),
         (["bench", "paxos", "--seconds", "0"], "--seconds is from 0.1 to 600"),
         (["bench", "paxos", "--groups", "0"], "--groups is from 1 to 20000"),
@@ -81,24 +115,41 @@ class WrongInput(unittest.TestCase):
         (["sim", "--scenario", "truetime,"], "empty name"),
         (["sim", "--scenario", "truetime", "--seeds", "9-1"], "'9-1' is an empty range of seeds"),
         (["sim", "--scenario", "truetime", "--seeds", "x"], "'x' is not a range of seeds"),
-        (["sim", "--scenario", "truetime", "--without", "TT-NOSUCH"], "no switch for a rule 'TT-NOSUCH'"),
-        (["sim", "--scenario", "truetime", "--seeds", "1-2", "--trace", "t"], "one scenario and one seed"),
-        (["sim", "--scenario", "truetime", "--seeds", "1", "--trace", "/nonexistent/t"],
-         "'/nonexistent/t' cannot be written"),
+        (
+            ["sim", "--scenario", "truetime", "--without", "TT-NOSUCH"],
+            "no switch for a rule 'TT-NOSUCH'",
+        ),
+        (
+            ["sim", "--scenario", "truetime", "--seeds", "1-2", "--trace", "t"],
+            "one scenario and one seed",
+        ),
+        (
+            ["sim", "--scenario", "truetime", "--seeds", "1", "--trace", "/nonexistent/t"],
+            "'/nonexistent/t' cannot be written",
+        ),
         (["check"], "check needs the FILE of a history"),
         (["check", "a", "b"], "b"),
         (["check", "/nonexistent/h.edn"], "the history '/nonexistent/h.edn' cannot be read"),
         (["check", "/"], "the history '/' cannot be read"),
         (["check", "/dev/null"], "the history '/dev/null' is empty"),
         (["check", "-"], "-: the history has no transaction"),
-        (["check", GOOD, "--model", "perfect"], "there is no model 'perfect': it is one of strict-serializable"),
+        (
+            ["check", GOOD, "--model", "perfect"],
+            "there is no model 'perfect': it is one of strict-serializable",
+        ),
         (["check", GOOD, "--format", "xml"], "there is no format 'xml'"),
         (["check", GOOD, "--format", "json"], "line 1, column 1: not JSON"),
         (["check", GOOD, "--registers", "fast"], "registers cannot be 'fast'"),
         (["check", GOOD, "--examples", "0"], "--examples is from 1 to 1000"),
         (["check", GOOD, "--examples", "x"], "x"),
-        (["check", GOOD, "--timestamps", "--model", "read-committed"], "which read-committed does not promise"),
-        (["check", GOOD, "--timestamps", "--registers", "sequential"], "--registers is for histories without"),
+        (
+            ["check", GOOD, "--timestamps", "--model", "read-committed"],
+            "which read-committed does not promise",
+        ),
+        (
+            ["check", GOOD, "--timestamps", "--registers", "sequential"],
+            "--registers is for histories without",
+        ),
         (["check", MISSING, "--timestamps"], "T0 of process 0 (w x 1) has no commit-timestamp"),
     ]
 
@@ -116,9 +167,11 @@ class WrongInput(unittest.TestCase):
 
 
 class RightInput(unittest.TestCase):
-
     def test_help_and_version_are_no_errors(self):
-        for arguments in (["--help"], ["truetime", "--help"], ["sim", "--help"], ["check", "--help"], ["--version"]):
+        for arguments in (
+            ["--help"], ["truetime", "--help"], ["sim", "--help"], ["check", "--help"],
+            ["--version"],
+        ):
             with self.subTest(arguments=arguments):
                 done = run(*arguments)
                 self.assertEqual((done.returncode, done.stderr), (0, ""))
@@ -148,8 +201,10 @@ class RightInput(unittest.TestCase):
             for scenario in ("truetime", "truetime-liar", "runtime"):
                 with self.subTest(scenario=scenario):
                     plain = run("sim", "--scenario", scenario, "--seeds", "3", "--verbose")
-                    traced = run("sim", "--scenario", scenario, "--seeds", "3", "--trace",
-                                 os.path.join(folder, "trace.txt"))
+                    traced = run(
+                        "sim", "--scenario", scenario, "--seeds", "3",
+                        "--trace", os.path.join(folder, "trace.txt"),
+                    )
                     self.assertEqual((plain.returncode, traced.returncode), (0, 0), (plain, traced))
                     found = plain.stdout.split("hash ")[1].split()[0]
                     self.assertIn(f"hash {found}", traced.stderr)
@@ -170,8 +225,12 @@ class RightInput(unittest.TestCase):
     def test_check_says_whether_a_history_is_valid(self):
         skew = os.path.join(HISTORIES, "list-g2-item.edn")
         stamped = os.path.join(HISTORIES, "timestamps-good-unknown.edn")
-        for arguments, status in (([GOOD], 0), ([skew], 1), ([skew, "--model", "snapshot-isolation"], 0),
-                                  ([stamped, "--timestamps"], 0)):
+        for arguments, status in (
+            ([GOOD], 0),
+            ([skew], 1),
+            ([skew, "--model", "snapshot-isolation"], 0),
+            ([stamped, "--timestamps"], 0),
+        ):
             with self.subTest(arguments=arguments):
                 done = run("check", *arguments)
                 self.assertEqual((done.returncode, done.stderr), (status, ""), done)
@@ -182,7 +241,9 @@ class RightInput(unittest.TestCase):
     def test_check_shows_the_cycle(self):
         done = run("check", os.path.join(HISTORIES, "list-g-single-realtime.edn"))
         self.assertIn("G-single-realtime\n", done.stdout)
-        self.assertIn("T0 -realtime-> T1: T0 ended (event 1) before T1 began (event 2)", done.stdout)
+        self.assertIn(
+            "T0 -realtime-> T1: T0 ended (event 1) before T1 began (event 2)", done.stdout
+        )
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-// What the command line understands, and the sentence it says where it does not.
+// Tests the parsing of command-line values, and its error messages.
 #include "cli/parse.h"
 
 #include <gmock/gmock.h>

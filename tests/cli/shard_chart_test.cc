@@ -1,4 +1,4 @@
-// The map of shards, as a person sees it.
+// Tests the chart that `isochron shards` prints.
 #include "cli/shard_chart.h"
 
 #include <gmock/gmock.h>

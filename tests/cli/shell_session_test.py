@@ -1,4 +1,4 @@
-"""The SQL shell on a real node, at a terminal and in pipes: it loses nothing and claims nothing false.
+"""Tests the SQL shell on a real node, at a terminal and in pipes, for lost or misreported work.
 
 Usage: shell_session_test.py ISOCHRON [TEST...]
 """

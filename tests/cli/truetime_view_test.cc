@@ -1,4 +1,4 @@
-// What `isochron truetime` shows.
+// Tests the output of `isochron truetime`.
 #include "cli/truetime_view.h"
 
 #include <gmock/gmock.h>

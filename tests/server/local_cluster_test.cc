@@ -1,4 +1,4 @@
-// A cluster of real nodes in one process: what was committed is there after the next start.
+// Tests that a cluster of real nodes in one process keeps committed data across a restart.
 #include "server/local_cluster.h"
 
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ Task<absl::StatusOr<txn::Values>> Read(txn::Gateway* gateway, std::vector<txn::K
   co_return co_await reads->Get(std::move(keys));
 }
 
-// One in each shard.
+// Returns one key in each shard.
 std::vector<txn::Key> Keys(RealNode* node) {
   std::vector<txn::Key> keys;
   for (const auto& [group, shard] : node->node()->directory().known().shards()) {

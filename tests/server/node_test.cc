@@ -1,4 +1,4 @@
-// Nodes in the simulated world: a cluster grows from one node, and bears the loss of one.
+// Tests whole nodes in the simulator: a cluster grows from one node and survives a node's loss.
 #include "server/node.h"
 
 #include <gmock/gmock.h>
@@ -34,7 +34,7 @@ bool Open(Universe* universe, NodeId node) {
   return program != nullptr && program->open();
 }
 
-// Whether each shard has so many voters, as `node` knows it.
+// Whether every shard has exactly `voters` members, all voting, in the directory of `node`.
 bool AllHaveVoters(Universe* universe, NodeId node, size_t voters) {
   if (!Open(universe, node)) return false;
   const auto& shards = FindNode(universe, node)->node()->directory().known().shards();
@@ -81,7 +81,7 @@ TEST(NodeTest, ShardsSpreadOverNodesThatJoin) {
         universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(node), 3); }, kLimit))
         << "node " << node << " " << universe.violation();
   }
-  // The one that founded the cluster is as good as any other.
+  // The cluster does not depend on the node that founded it.
   universe.node(NodeId(1)).Crash();
   universe.RunFor(1s);
   ExpectServes(&universe, NodeId(2));
@@ -91,7 +91,7 @@ TEST(NodeTest, ShardsSpreadOverNodesThatJoin) {
   ExpectServes(&universe, NodeId(1));
 }
 
-// Takes what a statement gives, one text in each row.
+// Collects the first column of each result row as text.
 class Lines final : public sql::ResultSink {
  public:
   Task<absl::Status> Columns(std::vector<sql::OutputColumn>) override { return Done(); }
@@ -133,13 +133,13 @@ std::vector<std::string> RunSql(Universe* universe, NodeId node, std::string tex
 
 TEST(NodeTest, ThePlannerKnowsHowLargeTablesAreWhereverTheyStand) {
   Universe universe(12);
-  Grow(&universe, 4);  // One of them has no replica of the table.
+  Grow(&universe, 4);  // One node has no replica of the table.
   EXPECT_THAT(RunSql(&universe, NodeId(1), "CREATE TABLE notes (id int PRIMARY KEY, text text)"),
               IsEmpty());
   EXPECT_THAT(RunSql(&universe, NodeId(1),
                      "INSERT INTO notes SELECT n, 'a note' FROM generate_series(1, 700) AS n"),
               IsEmpty());
-  universe.RunFor(1s);  // Until all replicas have them.
+  universe.RunFor(1s);  // Let the rows reach all replicas.
   for (uint32_t node = 1; node <= 4; ++node) {
     EXPECT_THAT(RunSql(&universe, NodeId(node), "ANALYZE"), IsEmpty());
     EXPECT_THAT(RunSql(&universe, NodeId(node), "EXPLAIN SELECT * FROM notes"),
@@ -174,7 +174,7 @@ TEST(NodeTest, ANodeThatLeavesHandsOver) {
   };
   FindNode(&universe, NodeId(1))->Spawn(Leave::Run(FindNode(&universe, NodeId(1))->node(), &left));
   ASSERT_TRUE(universe.RunUntil([&] { return left; }, 10s));
-  // Sooner than a lease could have run out.
+  // The shards must serve again sooner than a lease could expire.
   bool done = false;
   FindNode(&universe, NodeId(2))->Spawn(Serve(FindNode(&universe, NodeId(2))->node(), &done));
   EXPECT_TRUE(universe.RunUntil([&] { return done; }, 1s));
@@ -204,7 +204,7 @@ Task<void> Order(Node* node, NodeId leader, wire::ChangeRequest request,
                 .status();
 }
 
-// Gives it to the leader of the group, from node 1.
+// Sends the request from node 1 to the group's leader.
 absl::Status Give(Universe* universe, const wire::ChangeRequest& request) {
   std::optional<absl::Status> result;
   SimulatedNode* const program = FindNode(universe, NodeId(1));
@@ -242,9 +242,9 @@ TEST(NodeTest, AShardIsSplitByOrderAndEverybodyFindsBoth) {
   }
 }
 
-// --- What the shard master does ---
+// --- The shard master ---
 
-// A session without tables, as far as functions of schema isochron ask for one.
+// A stub session with an empty catalog, for calling the functions of schema isochron.
 class NoTables final : public sql::SessionFacts {
  public:
   const sql::FormatOptions& format() const override { return format_; }
@@ -287,7 +287,7 @@ std::string AskNode(Universe* universe, NodeId node, std::string function,
   return answer;
 }
 
-// Whether no shard has a replica on `gone`, as `node` knows it.
+// Whether no shard has a replica on `gone`, in the directory of `node`.
 bool HasNothing(Universe* universe, NodeId gone, NodeId node) {
   const auto& shards = FindNode(universe, node)->node()->directory().known().shards();
   return std::ranges::none_of(shards, [gone](const auto& shard) {
@@ -295,7 +295,7 @@ bool HasNothing(Universe* universe, NodeId gone, NodeId node) {
   });
 }
 
-// Its replicas are made elsewhere.
+// Expects the replicas of node 1 to be rebuilt on other nodes.
 void ExpectNode1IsReplaced(Universe* universe) {
   const auto replaced = [universe] {
     return HasNothing(universe, NodeId(1), NodeId(2)) && AllHaveVoters(universe, NodeId(2), 3);
@@ -309,7 +309,7 @@ TEST(ShardMasterTest, ADrainedNodeGivesAllAwayAndCanBeStopped) {
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
   EXPECT_THAT(AskNode(&universe, NodeId(3), "drain", {"2"}), testing::HasSubstr("the last one of"));
-  // Asked anywhere.
+  // Any node accepts the request.
   EXPECT_THAT(AskNode(&universe, NodeId(3), "drain", {"1"}), testing::HasSubstr("gives all"));
   ExpectNode1IsReplaced(&universe);
   universe.node(NodeId(1)).Crash();
@@ -401,7 +401,7 @@ TEST(ShardMasterTest, ARemovalOutlivesWhoWasAskedForIt) {
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
   universe.node(NodeId(1)).Crash();
-  // It went before it told anybody.
+  // Only store the removal, as if the node that handled it had crashed before gossiping it.
   SimulatedNode* const asked = FindNode(&universe, NodeId(2));
   asked->Spawn(WriteRemovalDown(asked->node()));
   EXPECT_TRUE(universe.RunUntil(
@@ -413,7 +413,7 @@ TEST(ShardMasterTest, ARemovalOutlivesWhoWasAskedForIt) {
       kLimit));
 }
 
-// The shard's members as they were when the order was made are not those that there are now.
+// Sends an order that was computed from an outdated configuration.
 Task<void> GiveLateOrder(Node* node, absl::Status* said) {
   const shardmaster::Picture picture = co_await node->master().TakePicture();
   const shardmaster::Picture::Shard& shard = picture.shards.front();
@@ -448,7 +448,8 @@ TEST(ShardMasterTest, AReplicaGoesWhereItIsSent) {
     universe.RunFor(1s);
   }
   EXPECT_EQ(AskNode(&universe, NodeId(2), "plan_rebalance", {}), rest);
-  // Nodes 1 and 4 are in one zone, so three shards have two replicas on one of them, and one on the other.
+  // Nodes 1 and 4 share a zone, so one of them holds two of the three shards and the other holds
+  // one.
   const auto shards = [&]() -> const std::map<storage::GroupId, cluster::ShardRecord>& {
     return FindNode(&universe, NodeId(2))->node()->directory().known().shards();
   };

@@ -41,7 +41,7 @@ Task<absl::Status> SimulatedNode::Begin() {
   options.front.clients.secret = std::string(32, 's');
   options.self.address = absl::StrCat("node ", identity.node.value());
   options.self.zone = absl::StrCat("zone ", identity.node.value() % 3);
-  // Sooner than on machines, which may come back.
+  // Much shorter than the default, which gives real machines time to return.
   options.master.replace_after = 30s;
   node_ =
       std::make_unique<Node>(&world_, std::make_unique<txn::WideSource>(&universe_, &world_, 1ms),

@@ -1,5 +1,5 @@
-// SimulatedNode: server::Node as the program of a simulated machine. The first machine founds a cluster,
-// the others join it there, and each comes back after a crash with its data.
+// SimulatedNode: runs server::Node on a simulated machine. The first machine founds a cluster and
+// the others join it. After a crash, each restarts with its data.
 #ifndef TESTS_SERVER_SIMULATED_NODE_H_
 #define TESTS_SERVER_SIMULATED_NODE_H_
 
@@ -16,10 +16,10 @@ class SimulatedNode final : public simulated::NodeProgram {
  public:
   SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards);
 
-  // Null while it has not begun.
+  // Null until the node has been created.
   Node* node() { return node_.get(); }
   bool open() const { return open_; }
-  // Why it did not begin.
+  // The startup error, if any.
   const absl::Status& status() const { return status_; }
   void Spawn(runtime::Task<void> task) { scope_.Spawn(std::move(task)); }
 
@@ -36,8 +36,8 @@ class SimulatedNode final : public simulated::NodeProgram {
   runtime::TaskScope scope_;
 };
 
-// Adds a machine. Those after the first join at node 1; the numbers that they get are those of their
-// machines, so each is to be there before the next.
+// Adds a machine. All but the first join through node 1. Let each join before adding the next, so
+// that node numbers match machine numbers.
 simulated::NodeWorld& AddMachine(simulated::Universe* universe, runtime::NodeId node, int shards);
 // Null while the machine is down.
 SimulatedNode* FindNode(simulated::Universe* universe, runtime::NodeId node);

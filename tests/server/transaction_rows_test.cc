@@ -1,4 +1,4 @@
-// isochron.transactions: one row for each, whoever knows of it.
+// Tests that isochron.transactions has one row per transaction, however many nodes report it.
 #include "server/transaction_rows.h"
 
 #include <gmock/gmock.h>

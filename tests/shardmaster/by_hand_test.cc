@@ -1,4 +1,4 @@
-// What people ask for by hand, and what they are told when it cannot be.
+// Tests the validation of operators' manual requests, and its error messages.
 #include "shardmaster/kernel/by_hand.h"
 
 #include <gmock/gmock.h>
@@ -48,7 +48,7 @@ TEST(ByHandTest, AZoneCanBeDrainedUnlessSomeShardNeedsIt) {
   EXPECT_THAT(CheckDrain(picture, NodeId(2)).ToString(), HasSubstr("leader_zone"));
 }
 
-// Who asks waits for its leader.
+// UNAVAILABLE makes the caller retry until the shard has a leader.
 TEST(ByHandTest, AShardWithoutALeaderIsUnavailable) {
   for (size_t lost = 0; lost < Four().shards.size(); ++lost) {
     Picture picture = Four();

@@ -1,4 +1,4 @@
-// Orders are followed until there are none: then the picture is what it should be.
+// Tests Decide() by applying its orders until none remain, then checking the resulting picture.
 #include "shardmaster/kernel/decide.h"
 
 #include <gmock/gmock.h>
@@ -40,7 +40,7 @@ TEST(DecideTest, ALonelyNodeKeepsWhatItHas) {
   Picture picture = FoundedBy({NodeId(1)}, 6);
   picture.nodes = {On(1, "a")};
   EXPECT_THAT(Decide(picture), IsEmpty());
-  // Two bear no more than one.
+  // Two replicas tolerate no more failures than one.
   picture.nodes.push_back(On(2, "b"));
   EXPECT_THAT(Decide(picture), IsEmpty());
 }
@@ -115,7 +115,7 @@ TEST(DecideTest, ANodeThatIsGoneIsReplacedIfThereIsAnother) {
   }
 }
 
-// Its disk was lost, or it was never made: it does not come back as itself (PX-DURABLE).
+// A replica that was lost or never created cannot return under its old id (PX-DURABLE).
 TEST(DecideTest, AVoterThatIsNowhereIsMadeAnew) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
@@ -224,7 +224,7 @@ TEST(DecideTest, AShardThatIsTooHeavyToBeMovedIsSplitForThat) {
   EXPECT_THAT(orders[0].reason, HasSubstr("4 of 8 parts of this shard level that"));
   FollowAll(&picture);
   EXPECT_EQ(picture.shards[0].leader, NodeId(2));
-  // With so little to do it does not matter who does it.
+  // A load this low is not worth balancing.
   picture.shards.resize(1);
   picture.shards[0].load.requests = 200;
   EXPECT_THAT(Decide(picture), IsEmpty());

@@ -1,4 +1,4 @@
-// Suspicion grows with silence, and faster for who used to be regular.
+// Tests that suspicion grows without heartbeats, and faster for a node that used to be punctual.
 #include "shardmaster/kernel/failure_detector.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ using runtime::Duration;
 using runtime::MonotonicTime;
 using namespace std::chrono_literals;
 
-// Answers in turn after one of two intervals; when it answered last.
+// Feeds in heartbeats at two alternating intervals. Returns the time of the last one.
 MonotonicTime Beat(FailureDetector* detector, Duration one, Duration other) {
   MonotonicTime now = MonotonicTime() + 1s;
   for (int i = 0; i < 100; ++i) {

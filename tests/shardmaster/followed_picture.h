@@ -1,4 +1,4 @@
-// Pictures whose orders are followed: what would become of a cluster that does as the shard master says.
+// Test helpers that model a cluster by applying the shard master's orders to a picture.
 #ifndef TESTS_SHARDMASTER_FOLLOWED_PICTURE_H_
 #define TESTS_SHARDMASTER_FOLLOWED_PICTURE_H_
 
@@ -14,24 +14,24 @@ namespace shardmaster {
 
 Picture::Node On(uint32_t node, std::string zone);
 
-// Shards "a", "b", ... next to each other, with replicas on these nodes; the first one leads. People wanted them so.
+// Builds adjacent shards with pinned boundaries and replicas on `nodes`. The first node leads all.
 Picture FoundedBy(std::vector<runtime::NodeId> nodes, uint64_t shards);
-// The key that begins a shard of FoundedBy().
+// Returns the start key of a shard built by FoundedBy().
 storage::Key KeyOf(uint64_t shard);
 
-// What becomes of an order; a leader that is removed is followed by some other voter. Halves have half of the load.
+// Applies one order. Another voter succeeds a removed leader, and a split halves the load.
 void Follow(const Order& order, Picture* picture);
-// Until there are none. What is wrong: with the picture after a round, as `judge` finds it, or that there is no end; empty
-// if nothing is.
+// Applies orders until none remain, calling `judge` after each round. Returns its complaint, an
+// error if the orders never stop, or "" on success.
 std::string FollowToRest(Picture* picture,
                          const std::function<std::string(const Picture&)>& judge = nullptr);
-// The same where nothing may be wrong.
+// Like FollowToRest(), but fails the test on an error.
 void FollowAll(Picture* picture);
 
-// By node, with those that have none.
+// The total weight per node, including empty nodes.
 std::map<runtime::NodeId, double> ReplicaWeights(const Picture& picture);
 std::map<runtime::NodeId, double> LeadWeights(const Picture& picture);
-// Between the most and the least.
+// Returns the largest weight minus the smallest.
 double Spread(const std::map<runtime::NodeId, double>& weights);
 
 }  // namespace shardmaster

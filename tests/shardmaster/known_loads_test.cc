@@ -1,4 +1,5 @@
-// A busy shard is led by another node, split, or merged. Its new leader knows nothing yet, and the master still knows what it costs.
+// Tests that the master remembers a shard's load after a leader change, split or merge, while the
+// new leader has no measurements yet.
 #include "shardmaster/kernel/known_loads.h"
 
 #include <gmock/gmock.h>
@@ -23,7 +24,7 @@ class KnownLoadsTest : public testing::Test {
     known_.Complete(&picture_);
   }
 
-  // What a leader says that has begun a moment ago.
+  // The load that a newly elected leader reports.
   static ShardLoad Young() { return {.settled = false, .sized = false}; }
 
   Picture picture_ = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 3);

@@ -1,5 +1,5 @@
-// Drawn clusters come to rest, whatever has happened to them: on the way no shard loses its majority, and in the end
-// the load is level. ISOCHRON_WALK_SEEDS=FROM-TO draws more.
+// Tests that random clusters converge after random events: no shard loses its majority on the way,
+// and the load ends up balanced. ISOCHRON_WALK_SEEDS=FROM-TO runs more seeds.
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
@@ -87,7 +87,7 @@ TEST(RestWalkTest, TheOrdersEndAndKeepAllMajorities) {
   tests::WalkSeeds(kSeeds, [](uint64_t seed) -> std::string {
     Random random(seed);
     Picture picture = Draw(&random);
-    // Whoever has no majority says nothing to the master.
+    // Stop once a shard lacks a majority: it would have no leader to report it to the master.
     for (int event = 0; event < 5 && HasMajorities(picture); ++event) {
       const std::string wrong = FollowToRest(&picture, FindLostMajority);
       if (!wrong.empty()) return wrong;

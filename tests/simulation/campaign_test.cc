@@ -1,4 +1,4 @@
-// The simulator itself: a campaign stops at what goes wrong, and finds what is not deterministic.
+// Tests that a campaign stops at the first failing seed and detects nondeterminism.
 #include "simulation/campaign.h"
 
 #include <gmock/gmock.h>
@@ -36,13 +36,13 @@ TEST(CampaignTest, EndsWithTheFirstSeedThatFails) {
   EXPECT_THAT(std::string(result.failure->violation.message()), HasSubstr("it is the third"));
 }
 
-// The canary: what it does depends on where the heap put its objects. A run keeps them, so a second
-// one in the same process gets others.
+// A deliberately nondeterministic scenario that depends on heap addresses. It keeps its
+// allocations, so a second run in the same process gets different ones.
 void GoByAddress(simulated::Universe* universe) {
   static std::vector<std::unique_ptr<char[]>> kept;
   std::map<const char*, int> by_address;
   for (int i = 0; i < 8; ++i) {
-    // Of two sizes, so that their order in memory is not that in which they were made.
+    // Mixed sizes make the address order differ from the allocation order.
     kept.push_back(std::make_unique<char[]>(i % 2 == 0 ? 16 : 4096 << (kept.size() % 3)));
     by_address[kept.back().get()] = i;
   }
@@ -61,7 +61,7 @@ TEST(CampaignTest, FindsAnAddressThatDecides) {
   EXPECT_THAT(std::string(result.failure->violation.message()), HasSubstr("determinism"));
 }
 
-// All scenarios: determinism_test.py.
+// determinism_test.py does this for all scenarios.
 TEST(CampaignTest, RunsASeedTwiceAndComparesTheHashes) {
   CampaignOptions options;
   options.last_seed = 5;
@@ -72,7 +72,7 @@ TEST(CampaignTest, RunsASeedTwiceAndComparesTheHashes) {
 
 class RuleSwitchTest : public ::testing::TestWithParam<RuleSwitch> {};
 
-// A rule whose absence nobody notices is not tested: each switch must be caught within 500 seeds.
+// Disabling any switchable rule must cause a failure within 500 seeds, or the rule is untested.
 TEST_P(RuleSwitchTest, ARuleThatIsSwitchedOffIsMissed) {
 #ifdef ISOCHRON_SANITIZED
   GTEST_SKIP()

@@ -1,4 +1,4 @@
-// Nodes that have nothing to say to each other compare their clocks all the same.
+// Tests that nodes compare their clocks even when they exchange no other traffic.
 #include "truetime/clock_exchange.h"
 
 #include <gtest/gtest.h>
@@ -66,7 +66,7 @@ TEST_F(ClockExchangeTest, ALiarIsFoundAmongNodesThatDoNothing) {
   EXPECT_EQ(TrueTimeOf(NodeId(1)).state(), ClockState::kSynchronised);
 }
 
-// A follower of every group calls nobody (paxos-reconfig 934).
+// This matters for a node that leads no group, because it makes no other calls.
 TEST_F(ClockExchangeTest, WhoTellsTheTruthAgainIsTrustedAgain) {
   TrueTimeOf(NodeId(3)).Inject({.offset = 5s});
   universe_.RunFor(20s);

@@ -1,4 +1,4 @@
-"""The same seed does exactly the same thing in two processes, whose addresses differ.
+"""A seed gives the same simulation in two processes with different memory addresses.
 
 Usage: determinism_test.py ISOCHRON FIRST_SEED-LAST_SEED SCENARIO[,SCENARIO]
 
@@ -11,13 +11,20 @@ import sys
 
 
 def hashes(isochron, seeds, scenarios):
-    """By scenario: the hash over all seeds, and one line for each that failed."""
-    done = subprocess.run([isochron, "sim", "--scenario", scenarios, "--seeds", seeds, "--json"],
-                          capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    """Returns each scenario's hash over all seeds, and one line for each scenario that failed."""
+    done = subprocess.run(
+        [isochron, "sim", "--scenario", scenarios, "--seeds", seeds, "--json"],
+        capture_output=True,
+        text=True,
+        stdin=subprocess.DEVNULL,
+    )
     results = [json.loads(line) for line in done.stdout.splitlines()]
     for result in results:
         if not result["ok"]:
-            sys.exit(f"{isochron}: {result['scenario']} seed {result['failed_seed']}: {result['violation']}")
+            sys.exit(
+                f"{isochron}: {result['scenario']} seed {result['failed_seed']}:"
+                f" {result['violation']}"
+            )
     if done.returncode != 0:
         sys.exit(f"{isochron} ended with {done.returncode}: {done.stderr}")
     return {result["scenario"]: result["hash"] for result in results}

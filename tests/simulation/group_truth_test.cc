@@ -1,4 +1,4 @@
-// Who watches the watchers: each thing that cannot be is found, and what can be is not.
+// Tests that GroupTruth detects each kind of violation and accepts valid histories.
 #include "simulation/group_truth.h"
 
 #include <gmock/gmock.h>
@@ -40,7 +40,7 @@ const RegisterCommand kPut{.key = "k", .written = "1"};
 const RegisterCommand kSet{
     .action = RegisterAction::kCompareAndSet, .key = "k", .written = "2", .expected = "1"};
 
-// Slots 1 to 3: k is 1 from 10 on, nothing, k is 2 from 30 on.
+// The log: slot 1 sets k = 1 at time 10, slot 2 is a no-op, and slot 3 sets k = 2 at time 30.
 class GroupTruthTest : public ::testing::Test {
  protected:
   GroupTruthTest()

@@ -1,4 +1,4 @@
-// What a replica has said it must stand by: each way of forgetting it is found.
+// Tests that SentMessages detects a replica that forgets a promise, vote or accepted value.
 #include "simulation/sent_messages.h"
 
 #include <gmock/gmock.h>
@@ -50,7 +50,7 @@ class SentMessagesTest : public ::testing::Test {
     Accepts(kBallot);
   }
 
-  // Replica 1 says that it has what was proposed in slot 1.
+  // Replica 1 acknowledges the proposal in slot 1.
   void Accepts(Ballot ballot) {
     sent_.Sent(NodeId(1), NodeId(2),
                Batch({ReplicaId(1), ReplicaId(2),
@@ -72,7 +72,7 @@ class SentMessagesTest : public ::testing::Test {
                                     .safe_time = {}}}));
   }
 
-  // Replica 1 as its disk has it.
+  // Restarts replica 1 with the given durable state.
   void ComeBack(Ballot promised, std::vector<paxos::AcceptedEntry> accepted) {
     paxos::Recovered recovered;
     recovered.hard_state.self = ReplicaId(1);
@@ -132,7 +132,8 @@ TEST_F(SentMessagesTest, AForgottenValue) {
   EXPECT_THAT(violation(), HasSubstr("came back without what it had accepted in slot 1"));
 }
 
-// It answers a later ballot, whose value can be no other, and saves nothing (paxos-reconfig 1106).
+// A replica may acknowledge a chosen slot in a later ballot without writing it again, because the
+// value cannot differ.
 TEST_F(SentMessagesTest, WhatIsChosenMayBeHeldByTheBallotBefore) {
   chosen_through_ = Slot(1);
   Accepts({4, ReplicaId(2)});

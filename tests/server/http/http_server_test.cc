@@ -1,4 +1,4 @@
-// Pages over HTTP: what clients ask, how connections go on and end, and what a node says of itself.
+// Tests the HTTP server: request parsing, keep-alive, timeouts and the node's pages.
 #include "server/http/http_server.h"
 
 #include <gmock/gmock.h>
@@ -51,7 +51,7 @@ class HttpServerTest : public testing::Test {
     executor_.Do([this] { clients_.push_back(listener_.Connect()); });
     return clients_.back().get();
   }
-  // What the server answers to `bytes`, sent by this client.
+  // Sends `bytes` from `client` and returns the server's response.
   std::string Say(MemoryStream* client, std::string bytes) {
     runtime::TaskScope saying(executor_);
     executor_.Do([&] { saying.Spawn(Write(client, std::move(bytes))); });
