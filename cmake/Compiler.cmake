@@ -11,32 +11,40 @@ endif()
 
 option(ISOCHRON_FUZZ "Build the fuzzers (libFuzzer)" OFF)
 set(ISOCHRON_SANITIZE "" CACHE STRING "Sanitizers: address,undefined or thread")
-set(ISOCHRON_GATHERED 6 CACHE STRING "How many sources of a target are compiled together; 1 makes changes of one faster")
+set(ISOCHRON_GATHERED 6 CACHE STRING "Sources per unity file; 1 rebuilds a single change faster")
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # Relative paths in the cache's keys: every clone, and the copies that scripts/planted builds, share what is compiled.
-  # (Precompiled headers: cmake/Precompiled.cmake.) What is new is compiled once, and not preprocessed before (DEPEND).
-  set(launcher ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
-               CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
+  # Cache keys use relative paths, so all clones and the copies made by scripts/planted share
+  # compiled objects (for precompiled headers, see cmake/Precompiled.cmake). CCACHE_DEPEND avoids a
+  # separate preprocessor run on a cache miss.
+  set(launcher
+      ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
 endif()
 
 add_library(isochron_compile INTERFACE)
-target_include_directories(isochron_compile INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
-# Paths in CHECK messages, sanitizer reports and debug information start at the repository's root, wherever that is;
-# a debugger that is started there finds the sources.
+target_include_directories(
+  isochron_compile
+  INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
+# Paths in CHECK messages, sanitizer reports and debug information are relative to the repository's
+# root. A debugger started there finds the sources.
 target_compile_options(
-  isochron_compile INTERFACE -fPIC -pthread -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
-                             -ffile-prefix-map=../../= -ffile-compilation-dir=.)
+  isochron_compile
+  INTERFACE -fPIC -pthread -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
+            -ffile-prefix-map=../../= -ffile-compilation-dir=.)
 target_link_options(isochron_compile INTERFACE -fuse-ld=lld)
-# Errors are values here (absl::Status). Code that no exception can leave compiles a sixth faster. A target whose
-# libraries speak by exceptions has the property ISOCHRON_EXCEPTIONS, and catches them where they come up.
+# Errors are values (absl::Status), and -fno-exceptions saves a sixth of the compile time. A target
+# whose libraries throw sets the property ISOCHRON_EXCEPTIONS and catches at the call site.
 target_compile_options(
-  isochron_compile INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:ISOCHRON_EXCEPTIONS>>>:-fno-exceptions>)
+  isochron_compile
+  INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:ISOCHRON_EXCEPTIONS>>>:-fno-exceptions>)
 if(ISOCHRON_SANITIZE)
-  target_compile_options(isochron_compile INTERFACE -fsanitize=${ISOCHRON_SANITIZE} -fno-sanitize-recover=all)
+  target_compile_options(
+    isochron_compile
+    INTERFACE -fsanitize=${ISOCHRON_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(isochron_compile INTERFACE -fsanitize=${ISOCHRON_SANITIZE})
   target_compile_definitions(isochron_compile INTERFACE ISOCHRON_SANITIZED=1)
 endif()

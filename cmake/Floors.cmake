@@ -1,9 +1,9 @@
 # add_floor(<folder> [EXCEPTIONS] [SOURCES ...] [PROTOS ...] [FLOORS ...] [PACKAGES ...])
 #
-# Makes one static library for a folder of the house (`runtime/real` becomes target `runtime_real`). It can link
-# only the floors that it names in FLOORS, and those must stand in ISOCHRON_FLOORS before it: a circle, or a look
-# upwards, stops the configuration. tests/house_rules checks the same of the #include lines. EXCEPTIONS is for the
-# commands, since CLI11 throws.
+# Builds a static library for one floor (layer): `runtime/real` becomes the target `runtime_real`.
+# It links only the floors named in FLOORS, which must precede it in ISOCHRON_FLOORS. A cycle or an
+# upward dependency fails the configuration, and tests/house_rules checks #include lines likewise.
+# EXCEPTIONS is for the command line, because CLI11 throws.
 
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
@@ -12,9 +12,9 @@ set(ISOCHRON_FLOORS
 
 # gather_sources(<out> <target> <source> ...)
 #
-# Several sources of a target are compiled as one, since most of the time goes into the headers that they share. So two
-# of them cannot have different things of one name in their anonymous namespaces, which the compiler says. Unlike
-# CMake's UNITY_BUILD this names them by relative paths, so that clones share what ccache keeps.
+# Groups a target's sources into unity files, because parsing their shared headers dominates the
+# compile time. Two sources in a group cannot define the same name in their anonymous namespaces.
+# Unlike CMake's UNITY_BUILD, this uses relative paths, so that clones share ccache entries.
 function(gather_sources out target)
   if(ISOCHRON_GATHERED LESS_EQUAL 1)
     set(${out} ${ARGN} PARENT_SCOPE)
@@ -75,9 +75,9 @@ function(use_exceptions target)
   target_precompile_headers(${target} REUSE_FROM isochron_cli_precompiled)
 endfunction()
 
-# Each header of this folder and of its subfolders compiles alone, with what these libraries bring: the target
-# all_verify_interface_header_sets, which scripts/test builds and the test house_rules.headers demands. What is
-# precompiled is there too; that a header includes it all the same is seen by tests/house_rules/includes.py.
+# Checks that each header of this folder and its subfolders compiles on its own against the given
+# libraries. The test house_rules.headers builds the resulting all_verify_interface_header_sets.
+# Precompiled headers can hide a missing include, so tests/house_rules/includes.py checks for those.
 function(verify_headers precompiled)
   file(GLOB headers CONFIGURE_DEPENDS *.h */*.h)
   # A subfolder with a CMakeLists.txt verifies its own headers.
@@ -97,16 +97,18 @@ function(verify_headers precompiled)
   add_library(${target} INTERFACE)
   target_link_libraries(${target} INTERFACE isochron_compile ${ARGN})
   add_dependencies(${target} ${precompiled}_ready)
-  target_compile_options(
-    ${target} INTERFACE "SHELL:-include-pch ${CMAKE_BINARY_DIR}/CMakeFiles/${precompiled}.dir/cmake_pch.hxx.pch")
+  set(pch ${CMAKE_BINARY_DIR}/CMakeFiles/${precompiled}.dir/cmake_pch.hxx.pch)
+  target_compile_options(${target} INTERFACE "SHELL:-include-pch ${pch}")
   if(precompiled STREQUAL isochron_test_precompiled)
     target_compile_options(${target} INTERFACE ${ISOCHRON_TEST_OPTIONS})
   endif()
-  target_sources(${target} INTERFACE FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR} FILES ${headers})
+  target_sources(
+    ${target}
+    INTERFACE FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR} FILES ${headers})
   set_target_properties(${target} PROPERTIES VERIFY_INTERFACE_HEADER_SETS ON)
 endfunction()
 
-# Generated protobuf code, compiled once into a library of its own. Include it as "folder/name.pb.h".
+# Compiles generated protobuf code into its own library. Include it as "folder/name.pb.h".
 function(add_proto_library target)
   set(generated ${CMAKE_BINARY_DIR}/generated)
   set(outputs)
@@ -126,20 +128,24 @@ function(add_proto_library target)
   target_link_libraries(${target} PUBLIC isochron_compile protobuf::libprotobuf)
 endfunction()
 
-# What the sanitizers of a test read: uninstrumented libraries are excused in files where each line has its reason.
+# Sanitizer options for tests. The suppression files cover uninstrumented libraries, and give a
+# reason for each entry.
 find_program(ISOCHRON_SYMBOLIZER llvm-symbolizer-19 REQUIRED)
+set(symbolizer external_symbolizer_path=${ISOCHRON_SYMBOLIZER})
+set(tsan_suppressions suppressions=${CMAKE_SOURCE_DIR}/tests/tsan.supp)
 set(ISOCHRON_TEST_ENVIRONMENT
-    "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_init_order=1:external_symbolizer_path=${ISOCHRON_SYMBOLIZER}"
+    "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_init_order=1:${symbolizer}"
     "LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/lsan.supp:print_suppressions=0"
-    "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/tsan.supp:second_deadlock_stack=1:external_symbolizer_path=${ISOCHRON_SYMBOLIZER}"
-    "UBSAN_OPTIONS=print_stacktrace=1:external_symbolizer_path=${ISOCHRON_SYMBOLIZER}")
+    "TSAN_OPTIONS=${tsan_suppressions}:second_deadlock_stack=1:${symbolizer}"
+    "UBSAN_OPTIONS=print_stacktrace=1:${symbolizer}")
 
 # add_isochron_test(<name> SOURCES ... LINK ... [LABELS ...] [TIMEOUT seconds] [SERIAL]
 #                   [LONG regex])
 #
-# One GoogleTest binary, each test a CTest entry. Each has its folder under tests/ as a label, besides LABELS; `threads`
-# says that it runs real threads. SERIAL is for tests that measure time or keep both cores busy: CTest runs nothing
-# beside them. Tests whose names match LONG run only in scripts/test --long.
+# Builds a GoogleTest binary and registers each of its tests with CTest. A test's labels are LABELS
+# and its folder under tests/. The label `threads` marks tests that run real threads. SERIAL is for
+# tests that measure time or keep the cores busy: CTest runs them alone. Tests whose names match
+# LONG run only in scripts/test --long.
 function(add_isochron_test name)
   cmake_parse_arguments(TEST "SERIAL" "TIMEOUT;LONG" "SOURCES;LINK;LABELS" ${ARGN})
   if(TEST_UNPARSED_ARGUMENTS)
@@ -161,9 +167,9 @@ function(add_isochron_test name)
   endif()
   list(PREPEND TEST_LABELS ${folder})
   include(GoogleTest)
-  # A test is named by its name: how its parameter is printed may depend on where it is.
+  # Keep parameter values out of test names, because a printed value may contain an address.
   gtest_discover_tests(${name} TEST_PREFIX ${name}. NO_PRETTY_VALUES DISCOVERY_TIMEOUT 60)
-  # gtest_discover_tests splits properties that are lists, so they are set where CTest reads its result.
+  # gtest_discover_tests splits list-valued properties, so a file that CTest includes sets them.
   set(properties ${CMAKE_CURRENT_BINARY_DIR}/${name}_properties.cmake)
   file(WRITE ${properties}
        "set_tests_properties(\${${name}_TESTS} PROPERTIES\n"
@@ -179,7 +185,7 @@ endfunction()
 
 # add_isochron_benchmark(<name> [LIBRARY] SOURCES ... LINK ...)
 #
-# An executable that scripts/bench runs, or a library that `isochron bench` brings.
+# Builds an executable for scripts/bench or, with LIBRARY, a library for `isochron bench`.
 function(add_isochron_benchmark name)
   cmake_parse_arguments(BENCHMARK "LIBRARY" "" "SOURCES;LINK" ${ARGN})
   gather_sources(sources ${name} ${BENCHMARK_SOURCES})
@@ -188,12 +194,16 @@ function(add_isochron_benchmark name)
   else()
     add_executable(${name} ${sources})
   endif()
-  target_link_libraries(${name} PRIVATE isochron_compile isochron_warnings bench_report ${BENCHMARK_LINK})
+  target_link_libraries(
+    ${name}
+    PRIVATE isochron_compile isochron_warnings bench_report ${BENCHMARK_LINK})
   target_precompile_headers(${name} REUSE_FROM isochron_precompiled)
 endfunction()
 
-# add_isochron_fuzzer(<name> LINK ...): a libFuzzer target, in the preset `fuzz` only. <name> ends in _fuzz
-# and is the name of its source, by which scripts/fuzz finds it; tests/fuzz/corpus/<name> may hold inputs to begin with.
+# add_isochron_fuzzer(<name> LINK ...)
+#
+# Builds a libFuzzer target from <name>.cc, in the preset `fuzz` only. <name> must end in _fuzz for
+# scripts/fuzz to find it. tests/fuzz/corpus/<name> may hold seed inputs.
 function(add_isochron_fuzzer name)
   cmake_parse_arguments(FUZZER "" "" "LINK" ${ARGN})
   if(NOT ISOCHRON_FUZZ)

@@ -1,22 +1,22 @@
 # shellcheck shell=bash
-# What every script here shares. Sourced, never run; expects `set -euo pipefail` and a function `usage`.
+# Helpers that every script sources. They expect `set -euo pipefail` and a function `usage`.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 PRESETS=(release profile debug quick asan tsan fuzz)
 
-# Bad input: one sentence, exit status 2.
+# Reports bad input in one sentence and exits with status 2.
 refuse() {
   printf '%s: %s\n' "$(basename "$0")" "$*" >&2
   exit 2
 }
 
-# Something that was asked for did not work: one sentence, exit status 1.
+# Reports a failed operation in one sentence and exits with status 1.
 fail() {
   printf '%s: %s\n' "$(basename "$0")" "$*" >&2
   exit 1
 }
 
-# The answer to the flags that all scripts know; call it first with all arguments.
+# Prints the usage and exits if -h or --help is given. Call it first, with all arguments.
 help_if_asked() {
   local argument
   for argument in "$@"; do
@@ -30,7 +30,8 @@ help_if_asked() {
   done
 }
 
-# value_of FLAG ARGUMENTS...: the value that follows a flag, or a refusal if there is none.
+# value_of FLAG ARGUMENTS...: prints the value after a flag, or exits with status 2 if there is
+# none.
 value_of() {
   [[ $# -ge 3 ]] || refuse "$1 needs a value; see --help."
   printf '%s' "$3"
@@ -53,7 +54,7 @@ check_preset() {
   refuse "there is no preset '$1'; the presets are: ${PRESETS[*]}."
 }
 
-# configure PRESET: once, and again only if the build directory is gone. Ninja sees later changes itself.
+# configure PRESET: runs CMake unless the preset is configured. Ninja detects later changes itself.
 configure() {
   local build=$ROOT/build/$1 log
   [[ -f $build/build.ninja ]] && return 0
@@ -66,8 +67,8 @@ configure() {
   rm -f "$log"
 }
 
-# build PRESET [TARGET ...]: everything, or these targets. Ninja draws one moving line on a terminal and prints
-# plain lines elsewhere, there without the line that says that there was nothing to do.
+# build PRESET [TARGET ...]: builds these targets, or everything. Ninja's "no work to do" line is
+# dropped unless the output is a terminal.
 build() {
   local preset=$1
   shift

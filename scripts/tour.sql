@@ -1,6 +1,7 @@
 \echo
 \echo -- Accounts, whose rows are in three shards, each a Paxos group of its own.
-CREATE TABLE accounts (id integer PRIMARY KEY, owner text NOT NULL, balance numeric(10, 2) CHECK (balance >= 0))
+CREATE TABLE accounts (id integer PRIMARY KEY, owner text NOT NULL,
+                       balance numeric(10, 2) CHECK (balance >= 0))
   WITH (split_at = '(1000), (2000)');
 INSERT INTO accounts VALUES (1, 'Ada', 100), (1001, 'Barbara', 100), (2001, 'Grace', 100);
 SELECT shard, start_key, nodes, leader FROM isochron.shards WHERE tables = 'accounts';

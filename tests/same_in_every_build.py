@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A seed is the same run in every build: compares the hashes that two builds of isochron give.
+"""Checks that a seed gives the same simulation in two builds, by comparing their event hashes.
 
 usage: same_in_every_build.py ISOCHRON ISOCHRON SCENARIO,...:SEEDS ...
 
-Every scenario that there is must be named.
+The arguments must name every scenario.
 """
 
 import json
@@ -11,18 +11,27 @@ import subprocess
 import sys
 
 
-def scenarios(isochron):
-    listed = subprocess.run([isochron, "sim", "--list"], check=True, capture_output=True, text=True).stdout
+def scenarios(isochron: str) -> set[str]:
+    listed = subprocess.run(
+        [isochron, "sim", "--list"], check=True, capture_output=True, text=True
+    ).stdout
     return {line.split()[0] for line in listed.split("\n\n")[0].splitlines()}
 
 
-def hashes(isochron, names, seeds):
-    done = subprocess.run([isochron, "sim", "--json", "--scenario", names, "--seeds", seeds], capture_output=True, text=True)
+def hashes(isochron: str, names: str, seeds: str) -> dict[str, tuple[str, int, int]]:
+    done = subprocess.run(
+        [isochron, "sim", "--json", "--scenario", names, "--seeds", seeds],
+        capture_output=True,
+        text=True,
+    )
     results = [json.loads(line) for line in done.stdout.splitlines()]
-    return {result["scenario"]: (result["hash"], result["events"], result["seeds"]) for result in results}
+    return {
+        result["scenario"]: (result["hash"], result["events"], result["seeds"])
+        for result in results
+    }
 
 
-def main(first, second, *slices):
+def main(first: str, second: str, *slices: str) -> int:
     unnamed = scenarios(first)
     same = True
     for names, seeds in (part.split(":") for part in slices):

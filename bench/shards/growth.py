@@ -1,25 +1,28 @@
-"""A cluster that grows: money moves on it from the first shard on, while nodes come, are drained, and die for good."""
+"""Runs the bank workload, starting with one shard, while nodes join, drain and fail permanently."""
 
 import signal
 import statistics
 import time
+from typing import Callable
 
 from bank import Bank
 from node_process import Node, start_cluster, until
+from reporting import Record, Say
 
 ACCOUNTS = 1_000_000
 CLIENTS = 16
 LEASE = 3  # Seconds.
 QUIET = 15  # Seconds.
-# The shard master looks every five, and a new lead is measured for ten: then it would have found what there is to do.
+# Idle seconds after which rebalancing counts as finished. The shard master plans every 5 s, and
+# measures a new leader's load for 10 s.
 REST = 17
-LOOK = 1  # Seconds between two looks at what is measured, which take processor time from it.
-# What was led by a node that dies is led by others after a lease.
+LOOK = 1  # Seconds between polls. Polling takes CPU time from the cluster under test.
+# The shards of a dead node get new leaders once its leases expire.
 FAIL_OVER = 5  # Seconds.
 
 
-def at_rest(node):
-    """Whether the shard master has found nothing to do for a while."""
+def at_rest(node: Node) -> bool:
+    """Waits until the shard master has planned no work for REST seconds."""
     quiet_since = time.monotonic()
     while time.monotonic() < quiet_since + REST:
         if not node.sql("SELECT isochron.plan_rebalance()")[0].startswith("nothing"):
@@ -28,42 +31,46 @@ def at_rest(node):
     return True
 
 
-def replicas(at, node):
-    return int((at.sql(f"SELECT replicas FROM isochron.nodes WHERE node = {node.number}") or ["0"])[0])
+def replicas(at: Node, node: Node) -> int:
+    return int(
+        (at.sql(f"SELECT replicas FROM isochron.nodes WHERE node = {node.number}") or ["0"])[0]
+    )
 
 
-def unlevel(node):
-    """How far the load of the node that leads most is above the mean."""
-    loads = [float(load) for load in node.sql("SELECT requests FROM isochron.nodes WHERE replicas > 0")]
+def unlevel(node: Node) -> float:
+    """Returns the fraction by which the busiest node's request load exceeds the mean."""
+    loads = [
+        float(load) for load in node.sql("SELECT requests FROM isochron.nodes WHERE replicas > 0")
+    ]
     return max(loads) / statistics.mean(loads) - 1
 
 
 class Story:
-    def __init__(self, isochron, folder, say):
+    def __init__(self, isochron: str, folder: str, say: Say) -> None:
         self._folder, self._say = folder, say
         self._isochron = isochron
         self.nodes = [Node(isochron, folder, number) for number in (1, 2, 3)]
-        self.phases = []  # (name, begin, end)
-        self.unlevel = None
+        self.phases: list[tuple[str, float, float]] = []  # (name, begin, end)
+        self.unlevel = 0.0
 
-    def _add(self, number, zone):
+    def _add(self, number: int, zone: str) -> Node:
         node = Node(self._isochron, self._folder, number, zone=zone)
         node.start("--join", self.nodes[-1].address)
         self.nodes.append(node)
         return node
 
-    def _phase(self, name, work):
+    def _phase(self, name: str, work: Callable[[], object]) -> None:
         begin = time.time()
         work()
         self.phases.append((name, begin, time.time()))
         self._say(f"{name}: {time.time() - begin:.0f} s")
 
-    def _join(self):
+    def _join(self) -> None:
         fourth = self._add(4, "zone1")
         until("replicas on the fourth node", lambda: replicas(fourth, fourth) > 0, every=LOOK)
         at_rest(fourth)
 
-    def _drain(self):
+    def _drain(self) -> None:
         first, other = self.nodes[0], self.nodes[3]
         other.sql("SELECT isochron.drain(1)")
         until("a drained node without replicas", lambda: replicas(other, first) == 0, every=LOOK)
@@ -71,17 +78,24 @@ class Story:
         time.sleep(2)
         other.sql("SELECT isochron.remove_node(1)")
 
-    def _die(self):
+    def _die(self) -> None:
         self.nodes[1].stop(signal.SIGKILL)
         time.sleep(FAIL_OVER)
 
-    def _replace(self):
+    def _replace(self) -> None:
         other = self.nodes[3]
         other.sql("SELECT isochron.remove_node(2)")
-        until("three replicas of each shard", lambda: other.sql(
-            "SELECT count(*) FROM isochron.shards WHERE 2 = ANY(nodes) OR array_length(nodes, 1) <> 3 OR leader IS NULL") == ["0"], every=LOOK)
+        until(
+            "three replicas of each shard",
+            lambda: other.sql(
+                "SELECT count(*) FROM isochron.shards WHERE 2 = ANY(nodes) OR array_length(nodes,"
+                " 1) <> 3 OR leader IS NULL"
+            )
+            == ["0"],
+            every=LOOK,
+        )
 
-    def run(self):
+    def run(self) -> None:
         third = self.nodes[2]
         self._phase("from one shard to rest", lambda: at_rest(third))
         self._phase("quiet", lambda: time.sleep(QUIET))
@@ -94,11 +108,18 @@ class Story:
         self._phase("a dead node's replicas are made elsewhere", self._replace)
 
 
-def p99(latencies):
+def p99(latencies: list[float]) -> float:
     return sorted(latencies)[int(0.99 * (len(latencies) - 1))] if latencies else 0
 
 
-def measure(isochron, folder, record, say, accounts=ACCOUNTS, clients=CLIENTS):
+def measure(
+    isochron: str,
+    folder: str,
+    record: Record,
+    say: Say,
+    accounts: int = ACCOUNTS,
+    clients: int = CLIENTS,
+) -> None:
     story = Story(isochron, folder, say)
     bank = None
     try:
@@ -112,17 +133,35 @@ def measure(isochron, folder, record, say, accounts=ACCOUNTS, clients=CLIENTS):
             bank.end()
         for node in story.nodes:
             node.end()
-    say(f"{result['transfers']} transfers, {result['retries']} retries, {result['audits'] + result['stale_audits']} audits"
-        + ("" if result["ok"] else f": {result['evidence']}"))
+    say(
+        f"{result['transfers']} transfers, {result['retries']} retries,"
+        f" {result['audits'] + result['stale_audits']} audits"
+        + ("" if result["ok"] else f": {result['evidence']}")
+    )
     record("money that was lost, or transfers that failed", 0 if result["ok"] else 1, "", at_most=0)
-    record("requests at the node that leads most, above the mean", 100 * story.unlevel, "%", at_most=20)
+    record(
+        "requests at the node that leads most, above the mean", 100 * story.unlevel, "%", at_most=20
+    )
     quiet = None
     for name, begin, end in story.phases:
         latencies = [latency for when, latency in transfers if begin <= when < end]
         if name.startswith("quiet"):
             quiet = p99(latencies)
-            say(f"{name}: {len(latencies) / (end - begin):.0f} transfers a second, 99 % within {quiet:.0f} ms")
+            say(
+                f"{name}: {len(latencies) / (end - begin):.0f} transfers a second, 99 % within"
+                f" {quiet:.0f} ms"
+            )
         elif name == "a node dies":
-            record("the longest transfer while a node dies", max(latencies) / 1000, "s", at_most=LEASE + 0.5)
+            record(
+                "the longest transfer while a node dies",
+                max(latencies) / 1000,
+                "s",
+                at_most=LEASE + 0.5,
+            )
         elif quiet is not None:
-            record(f"99 % of the transfers while {name}, against quiet", p99(latencies) / quiet, "x", at_most=2)
+            record(
+                f"99 % of the transfers while {name}, against quiet",
+                p99(latencies) / quiet,
+                "x",
+                at_most=2,
+            )

@@ -1,21 +1,23 @@
-"""Nodes that share a machine, each with as much of a processor as if it had one of its own."""
+"""Gives each node on a shared machine a CPU quota, to imitate separate machines."""
 
 import os
+
+from node_process import Node
 
 CGROUPS = "/sys/fs/cgroup"
 PERIOD = 10_000  # Microseconds.
 
 
-def _write(folder, name, value):
+def _write(folder: str, name: str, value: str | int) -> None:
     with open(os.path.join(folder, name), "w", encoding="ascii") as out:
         out.write(str(value))
 
 
 class OwnProcessors:
-    """No node takes more than `part` of a core. OSError: the system lets nobody say so here."""
+    """Limits each node to `part` of a core. Raises OSError if cgroups cannot be changed."""
 
-    def __init__(self, nodes, part):
-        divided = os.path.join(CGROUPS, "cpu")  # Version 1 of cgroups has a folder for each kind of limit.
+    def __init__(self, nodes: list[Node], part: float) -> None:
+        divided = os.path.join(CGROUPS, "cpu")  # cgroups v1 has a directory for each controller.
         parent = divided if os.path.isdir(divided) else CGROUPS
         if parent == CGROUPS:
             _write(parent, "cgroup.subtree_control", "+cpu")
@@ -31,7 +33,7 @@ class OwnProcessors:
                 _write(group, "cpu.max", f"{int(part * PERIOD)} {PERIOD}")
             _write(group, "cgroup.procs", node.process.pid)
 
-    def end(self):
-        """The nodes have ended."""
+    def end(self) -> None:
+        """Removes the cgroups. Call this after the nodes have exited."""
         for group in self._groups:
             os.rmdir(group)

@@ -1,12 +1,13 @@
-"""What splits, moves and failures cost those who use the shards, on clusters of node processes.
+"""Measures how splits, moves and failures affect clients, on clusters of node processes.
 
 Usage: shards_bench.py ISOCHRON [--only NAME,...] [--short] [--json FILE]
 
-  growth  `isochron bank` with a million accounts, which begin in one shard, while nodes join, are drained, and die for good
-  leads   what transfers of money notice of a shard's lead that changes hands
-  hot     whether a range that is used more than others becomes faster when the shard master cuts it
-  idle    what ten thousand shards cost that nobody uses
-  splits  what writers notice while a shard of 256 MB is split, becomes whole again, and a replica of it moves
+  growth  `isochron bank` with a million accounts, initially in one shard, while nodes join, are
+          drained and fail permanently
+  leads   the latency of bank transfers during a leader transfer
+  hot     the throughput of a hot range before and after the shard master splits it
+  idle    the CPU time and memory of ten thousand idle shards
+  splits  writes to a 256 MB shard while it is split and merged, and while a replica moves
 """
 
 import argparse
@@ -14,37 +15,63 @@ import json
 import os
 import sys
 import tempfile
+from typing import Callable
 
-sys.path[:0] = [os.path.dirname(os.path.abspath(__file__)), os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster")]
+sys.path[:0] = [
+    os.path.dirname(os.path.abspath(__file__)),
+    os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster"),
+]
 import changes  # noqa: E402
 import growth  # noqa: E402
 import hot  # noqa: E402
 import idle  # noqa: E402
+from reporting import Record, Say  # noqa: E402
 
-FIGURES = {"growth": growth.measure, "leads": changes.leads, "hot": hot.hot, "idle": idle.idle, "splits": changes.splits_and_moves}
+FIGURES: dict[str, Callable[[str, str, Record, Say], None]] = {
+    "growth": growth.measure,
+    "leads": changes.leads,
+    "hot": hot.hot,
+    "idle": idle.idle,
+    "splits": changes.splits_and_moves,
+}
 
 
 class Report:
-    def __init__(self):
-        self.lines = []
+    def __init__(self) -> None:
+        self.lines: list[dict[str, str | float]] = []
 
-    def record(self, figure, value, unit, at_most=None, at_least=None):
-        met = value <= at_most if at_most is not None else value >= at_least
-        bound = f"at most {at_most:g} {unit}" if at_most is not None else f"at least {at_least:g} {unit}"
-        print(f"{figure:85} {value:7.2f} {unit:5} {bound:18} {'' if met else 'MISSED'}".rstrip(), flush=True)
-        self.lines.append({"figure": figure, "value": value, "unit": unit, "target": bound, "met": met})
+    def record(
+        self,
+        figure: str,
+        value: float,
+        unit: str,
+        at_most: float | None = None,
+        at_least: float | None = None,
+    ) -> None:
+        if at_most is not None:
+            met, bound = value <= at_most, f"at most {at_most:g} {unit}"
+        else:
+            assert at_least is not None
+            met, bound = value >= at_least, f"at least {at_least:g} {unit}"
+        print(
+            f"{figure:85} {value:7.2f} {unit:5} {bound:18} {'' if met else 'MISSED'}".rstrip(),
+            flush=True,
+        )
+        self.lines.append(
+            {"figure": figure, "value": value, "unit": unit, "target": bound, "met": met}
+        )
 
     @staticmethod
-    def say(text):
+    def say(text: str) -> None:
         print(f"  {text}", flush=True)
 
 
-def main():
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("isochron")
     parser.add_argument("--only", default=",".join(FIGURES), help="%(default)s")
-    parser.add_argument("--short", action="store_true", help="little of everything, to see that it works")
-    parser.add_argument("--json", help="a file for the figures")
+    parser.add_argument("--short", action="store_true", help="use small sizes, as a smoke test")
+    parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
     names = flags.only.split(",")
     for name in names:

@@ -6,7 +6,9 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster"))
+sys.path.insert(
+    0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster")
+)
 from node_process import Node, free_port, start_cluster, until  # noqa: E402
 
 AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"]
@@ -15,24 +17,26 @@ AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups
 class Isochron:
     user = "isochron"
 
-    def __init__(self, isochron, folder, count):
+    def __init__(self, isochron: str, folder: str, count: int) -> None:
         self.name = "one node" if count == 1 else f"{count} nodes"
-        # All read this machine's clock, so a commit has little to wait for, as in `isochron demo`.
-        self.nodes = [Node(isochron, folder, number, clock="fixed:100us") for number in range(1, count + 1)]
+        # The nodes share one clock, so commit wait can be short, as in `isochron demo`.
+        self.nodes = [
+            Node(isochron, folder, number, clock="fixed:100us") for number in range(1, count + 1)
+        ]
         if count == 1:
             self.nodes[0].start()
         else:
             start_cluster(self.nodes)
         self.port = self.nodes[0].sql_port
 
-    def processes(self):
+    def processes(self) -> list[int]:
         return [node.process.pid for node in self.nodes]
 
-    def psql(self, statement):
+    def psql(self, statement: str) -> list[str]:
         return self.nodes[0].sql(statement)
 
-    def end(self):
-        """As a person would: a node that is killed writes no profile (scripts/profile)."""
+    def end(self) -> None:
+        """Stops the nodes gracefully, because a killed node writes no profile (scripts/profile)."""
         for node in self.nodes:
             node.stop()
 
@@ -41,8 +45,8 @@ class PostgreSql:
     name = "PostgreSQL"
     user = "postgres"
 
-    def __init__(self, folder, standbys=0):
-        """`standbys`: so many others follow it, and each commit waits until one of them has it on its disk."""
+    def __init__(self, folder: str, standbys: int = 0) -> None:
+        """Starts a primary and `standbys` standbys. A commit waits for one standby's disk."""
         self._folder = os.path.join(folder, "postgres")
         os.chmod(folder, 0o711)
         os.mkdir(self._folder)
@@ -52,57 +56,103 @@ class PostgreSql:
         self._servers = [self._start("primary", self.port)]
         for number in range(standbys):
             name = f"standby{number}"
-            self._run("pg_basebackup", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-D", self._data(name), "-R", "-X", "stream",
-                      "-c", "fast")
+            self._run(
+                "pg_basebackup", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres",
+                "-D", self._data(name), "-R", "-X", "stream", "-c", "fast",
+            )
             source = f"host=127.0.0.1 port={self.port} user=postgres application_name={name}"
             self._servers.append(self._start(name, free_port(), "-c", f"primary_conninfo={source}"))
         if standbys:
-            for change in ("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'", "SELECT pg_reload_conf()"):
+            for change in (
+                "ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'",
+                "SELECT pg_reload_conf()",
+            ):
                 self.psql(change)
-            until("the standbys", lambda: self.psql("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'") == str(standbys))
+            until(
+                "the standbys",
+                lambda: self.psql(
+                    "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"
+                )
+                == str(standbys),
+            )
 
-    def _data(self, name):
+    def _data(self, name: str) -> str:
         return os.path.join(self._folder, name)
 
-    def _run(self, program, *arguments):
-        subprocess.run([*AS_POSTGRES, f"{self.binaries()}/{program}", *arguments], check=True, stdout=subprocess.DEVNULL, cwd="/")
+    def _run(self, program: str, *arguments: str) -> None:
+        subprocess.run(
+            [*AS_POSTGRES, f"{self.binaries()}/{program}", *arguments],
+            check=True,
+            stdout=subprocess.DEVNULL,
+            cwd="/",
+        )
 
-    def _start(self, name, port, *settings):
-        # Of small tables it would read all rows, and so take each transaction for a conflict with any other.
+    def _start(self, name: str, port: int, *settings: str) -> subprocess.Popen[bytes]:
+        # Sequential scans are off: PostgreSQL would use them for small tables, and then every
+        # serializable transaction would conflict with every other.
         process = subprocess.Popen(
-            [*AS_POSTGRES, f"{self.binaries()}/postgres", "-D", self._data(name), "-p", str(port), "-k", "", "-c", "shared_buffers=512MB",
-             "-c", "max_wal_size=4GB", "-c", "max_connections=200", "-c", "default_transaction_isolation=serializable", "-c", "enable_seqscan=off",
-             *settings],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, cwd="/")
+            [
+                *AS_POSTGRES, f"{self.binaries()}/postgres", "-D", self._data(name),
+                "-p", str(port), "-k", "", "-c", "shared_buffers=512MB", "-c", "max_wal_size=4GB",
+                "-c", "max_connections=200", "-c", "default_transaction_isolation=serializable",
+                "-c", "enable_seqscan=off", *settings,
+            ],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            cwd="/",
+        )
         ready = [f"{self.binaries()}/pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)]
         until("PostgreSQL", lambda: subprocess.run(ready, check=False).returncode == 0)
         return process
 
-    def psql(self, statement):
-        return subprocess.run(["psql", "-Atq", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-c", statement, "postgres"],
-                              check=True, capture_output=True, text=True).stdout.strip()
+    def psql(self, statement: str) -> str:
+        return subprocess.run(
+            [
+                "psql", "-Atq", "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres",
+                "-c", statement, "postgres",
+            ],
+            check=True,
+            capture_output=True,
+            text=True,
+        ).stdout.strip()
 
     @staticmethod
-    def binaries():
-        """None: it cannot be run here."""
+    def binaries() -> str | None:
+        """Returns the directory of PostgreSQL's programs, or None if they cannot be run here."""
         versions = "/usr/lib/postgresql"
         if os.geteuid() != 0 or not os.path.isdir(versions) or not os.listdir(versions):
             return None
         return os.path.join(versions, max(os.listdir(versions), key=int), "bin")
 
-    def processes(self):
+    def processes(self) -> list[int]:
         parents = [server.pid for server in self._servers]
-        children = subprocess.run(["pgrep", "-P", ",".join(map(str, parents))], capture_output=True, text=True, check=False).stdout.split()
+        children = subprocess.run(
+            ["pgrep", "-P", ",".join(map(str, parents))],
+            capture_output=True,
+            text=True,
+            check=False,
+        ).stdout.split()
         return [*parents, *map(int, children)]
 
-    def end(self):
-        """At once: clients that are still there do not matter."""
+    def end(self) -> None:
+        """Does a fast shutdown, which does not wait for clients."""
         for server in self._servers:
             server.send_signal(signal.SIGINT)
             server.wait()
 
 
-def pgbench(server, *arguments, port=None):
-    """What it prints."""
-    return subprocess.run(["pgbench", "-h", "127.0.0.1", "-p", str(port or server.port), "-U", server.user, *arguments, server.user],
-                          check=True, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True).stdout
+Server = Isochron | PostgreSql
+
+
+def pgbench(server: Server, *arguments: str, port: int | None = None) -> str:
+    """Runs pgbench and returns its output."""
+    return subprocess.run(
+        [
+            "pgbench", "-h", "127.0.0.1", "-p", str(port or server.port), "-U", server.user,
+            *arguments, server.user,
+        ],
+        check=True,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        text=True,
+    ).stdout

@@ -1,8 +1,8 @@
-"""Runs the benchmark of shards on little of something, and with flags that make no sense.
+"""Runs part of the shards benchmark with small sizes, and with invalid flags.
 
 Usage: shards_test.py ISOCHRON
 
-How large the figures are is not judged here: that takes a quiet machine.
+The values are not checked, because that needs an idle machine.
 """
 
 import json
@@ -13,15 +13,19 @@ import tempfile
 import unittest
 
 ISOCHRON = sys.argv.pop(1)
-BENCH = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../bench/shards/shards_bench.py")
+BENCH = os.path.join(
+    os.path.dirname(os.path.abspath(__file__)), "../../bench/shards/shards_bench.py"
+)
 
 
 def bench(*arguments):
-    return subprocess.run([sys.executable, "-B", BENCH, ISOCHRON, *arguments], capture_output=True, text=True, timeout=240, check=False)
+    return subprocess.run(
+        [sys.executable, "-B", BENCH, ISOCHRON, *arguments], capture_output=True, text=True,
+        timeout=240, check=False,
+    )
 
 
 class Smoke(unittest.TestCase):
-
     def test_leads_change_hands(self):
         with tempfile.TemporaryDirectory() as folder:
             figures = os.path.join(folder, "figures.json")

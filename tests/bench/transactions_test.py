@@ -1,8 +1,8 @@
-"""Runs `isochron bench commit-wait` and `isochron bench transactions` on little of everything, and with flags that make no sense.
+"""Runs `isochron bench commit-wait` and `transactions` with small sizes, and with invalid flags.
 
 Usage: transactions_test.py ISOCHRON
 
-How large the figures are is not judged here: that takes a quiet machine.
+The values are not checked, because that needs an idle machine.
 """
 
 import json
@@ -16,12 +16,16 @@ ISOCHRON = sys.argv.pop(1)
 
 
 def bench(*arguments):
-    return subprocess.run([ISOCHRON, "bench", *arguments], capture_output=True, text=True, timeout=240,
-                          stdin=subprocess.DEVNULL)
+    return subprocess.run(
+        [ISOCHRON, "bench", *arguments],
+        capture_output=True,
+        text=True,
+        timeout=240,
+        stdin=subprocess.DEVNULL,
+    )
 
 
 class Smoke(unittest.TestCase):
-
     def measure(self, *arguments):
         with tempfile.TemporaryDirectory() as folder:
             done = bench(*arguments, "--data", folder, "--json")
@@ -43,9 +47,14 @@ class Smoke(unittest.TestCase):
             self.assertGreater(line["value"], 0, line)
 
     def test_flags_that_make_no_sense_are_refused_with_a_sentence(self):
-        for arguments in (["commit-wait", "--epsilon", "soon"], ["commit-wait", "--epsilon", "2s"],
-                          ["commit-wait", "--commits", "0"], ["transactions", "--clients", "0"],
-                          ["transactions", "--seconds", "0"], ["transactions", "--data", "/nowhere/at/all"]):
+        for arguments in (
+            ["commit-wait", "--epsilon", "soon"],
+            ["commit-wait", "--epsilon", "2s"],
+            ["commit-wait", "--commits", "0"],
+            ["transactions", "--clients", "0"],
+            ["transactions", "--seconds", "0"],
+            ["transactions", "--data", "/nowhere/at/all"],
+        ):
             done = bench(*arguments)
             self.assertNotIn(done.returncode, (0, 1), arguments)
             self.assertEqual(len(done.stderr.strip().splitlines()), 1, done.stderr)

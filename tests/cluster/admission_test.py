@@ -1,4 +1,4 @@
-"""Which nodes a cluster accepts: the procedures of docs/operations.md for secrets and certificates.
+"""Tests node admission, by the procedures of docs/operations.md for secrets and certificates.
 
 Usage: admission_test.py ISOCHRON
 """
@@ -55,7 +55,7 @@ class TwoMachines(Case):
         self.join = ["--join", self.a.address]
 
     def banner(self, node):
-        """Stops the node."""
+        """Stops the node and returns the rest of its standard output."""
         node.process.terminate()
         text = node.process.stdout.read()
         node.stop()
@@ -140,7 +140,7 @@ class OneMachine(Case):
         first = certificate.read_text().strip()
 
         def served():
-            """What the node, SQL and HTTP ports present."""
+            """Returns the set of certificates that the node, SQL and HTTP ports present."""
             return {self.shell(f"openssl s_client -connect 127.0.0.1:{port} {how} </dev/null"
                                " | openssl x509")
                     for port, how in zip(node.ports, ["-alpn h2", "-starttls postgres", ""])}

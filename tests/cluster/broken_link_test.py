@@ -17,12 +17,14 @@ ROWS = 6
 
 def is_relaying(node, peer):
     with open(node.log, encoding="utf-8") as log:
-        events = [line for line in log if "network.relay" in line and f"peer={peer.number} " in line]
+        events = [
+            line for line in log if "network.relay" in line and f"peer={peer.number} " in line
+        ]
     return bool(events) and "network.relayed" in events[-1]
 
 
 def spread_leaders(node):
-    """Asks for the shards to be led by the nodes in turn. Returns whether all have agreed."""
+    """Assigns shard leaders to the nodes round-robin. Returns whether every request succeeded."""
     shards = node.sql("SELECT shard, leader FROM isochron.shards ORDER BY shard")
     try:
         for index, row in enumerate(shards):
@@ -71,7 +73,9 @@ def main():
         return SKIPPED
     with network.Network(NAMES) as net, tempfile.TemporaryDirectory(prefix="isochron-") as folder:
         nodes = [
-            Node(sys.argv[1], folder, number, net.address(name), [6433, 5433, 8433], net.inside(name))
+            Node(
+                sys.argv[1], folder, number, net.address(name), [6433, 5433, 8433], net.inside(name)
+            )
             for number, name in enumerate(NAMES, 1)
         ]
         try:

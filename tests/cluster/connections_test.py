@@ -1,4 +1,4 @@
-"""Limits on connections, database names, and what clients are told at shutdown.
+"""Tests connection limits, database names, and the error that clients receive at shutdown.
 
 Usage: connections_test.py ISOCHRON
 """
@@ -31,7 +31,7 @@ class Connections(unittest.TestCase):
         return self.enterContext(socket.create_connection(("127.0.0.1", port), LIMIT))
 
     def ask(self, client, message):
-        """The answer, up to ReadyForQuery or the end of the connection."""
+        """Sends a message and returns the reply, up to ReadyForQuery or a closed connection."""
         client.sendall(message)
         answer = b""
         while not answer.endswith(b"Z\0\0\0\5I") and (more := client.recv(4096)):
@@ -53,7 +53,8 @@ class Connections(unittest.TestCase):
         self.log_in(client=session)
         for i in range(1000):
             peer, _, _ = map(self.connect, self.node.ports)
-            peer.sendall([b"", b"i", b"\x16"][i % 3])  # Nothing, or the start of either lane.
+            # Send nothing, or only the first byte of either node-to-node handshake.
+            peer.sendall([b"", b"i", b"\x16"][i % 3])
         self.node.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
         self.assertLess(len(os.listdir(f"/proc/{self.node.process.pid}/fd")), 768)
         self.assertIn(b"SELECT 1", self.ask(session, b"Q\0\0\0\x0cTABLE t\0"))

@@ -36,7 +36,7 @@ def wait_for_members(node, members):
         shards = node.sql("SELECT nodes FROM isochron.shards")
         if any(sorted(one.strip("{}").split(",")) != members for one in shards):
             return False
-        # A learner is a member too, until the plan no longer wants to promote it.
+        # The member list includes learners, so also wait until no promotion is planned.
         return "has been copied" not in " ".join(node.sql("SELECT isochron.plan_rebalance()"))
 
     until(f"all shards on nodes {members}", placed, every=0.5)
@@ -93,7 +93,9 @@ class LostDisks(unittest.TestCase):
         c.stop()
 
         old, c.data = c.data, c.data + "-new"
-        self.assertRegex(self.recover(0, "--from", old), r": t\n  1 of 3 replicas left; commits after")
+        self.assertRegex(
+            self.recover(0, "--from", old), r": t\n  1 of 3 replicas left; commits after"
+        )
         self.assertIn("--accept-data-loss", self.recover(2, "--from", old, "--to", c.data))
         flags = ["--from", old, "--to", c.data, "--accept-data-loss"]
         self.recover(0, *flags)
@@ -117,7 +119,9 @@ class LostDisks(unittest.TestCase):
         self.assertIn("LOST, no replica left: t: ", self.recover(0, "--from", a.data))
         self.assertIn("system shard", self.recover(2, "--from", b.data))
         old, a.data = a.data, a.data + "-new"
-        said = self.recover(0, "--from", old, "--from", b.data, "--to", a.data, "--accept-data-loss")
+        said = self.recover(
+            0, "--from", old, "--from", b.data, "--to", a.data, "--accept-data-loss"
+        )
         self.assertNotIn("LOST", said)
         self.assertIn("different clusters", self.recover(2, "--from", old, "--from", a.data))
         a.start()
@@ -129,15 +133,19 @@ class LostDisks(unittest.TestCase):
         node.sql(TABLE)
         node.stop()
         identity, founded, cache = (
-            pathlib.Path(node.data, name) for name in ("identity", "founded", "directory"))
+            pathlib.Path(node.data, name) for name in ("identity", "founded", "directory")
+        )
         sound = {file: file.read_bytes() for file in (identity, founded, cache)}
-        for file, damaged in [(identity, sound[identity].replace(b"node: 1", b"node: 3")),
-                              (founded, sound[founded][:-1] + b"\0"), (founded, b"")]:
+        for file, damaged in [
+            (identity, sound[identity].replace(b"node: 1", b"node: 3")),
+            (founded, sound[founded][:-1] + b"\0"),
+            (founded, b""),
+        ]:
             file.write_bytes(damaged)
             self.assertIn(f"{file} is damaged", self.output(2, *node.command()))
             file.write_bytes(sound[file])
 
-        # The form without checksums opens, and gets them.
+        # Files in the format without checksums are accepted, and rewritten with checksums.
         identity.write_bytes(sound[identity].split(b"checksum")[0])
         for file in (founded, cache):
             file.write_bytes(sound[file][5:])

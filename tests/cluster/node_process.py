@@ -1,23 +1,30 @@
-"""Nodes as processes, for tests and experiments: `isochron start`, which can be stopped, killed and started again."""
+"""Runs `isochron start` processes that tests and benchmarks can stop, kill and restart.
+
+A node that has logged an internal SQL error fails its test when it is stopped or ended.
+"""
 
 import os
 import signal
 import socket
 import subprocess
 import time
+from typing import Callable, Sequence
 
-# Only a cluster that hangs takes so long, in seconds.
+# The timeout in seconds. Only a hung cluster should reach it.
 LIMIT = 60
 
+# Every node process that this program has launched.
+_launched: list[subprocess.Popen[str]] = []
 
-def free_port():
+
+def free_port() -> int:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+        return int(probe.getsockname()[1])
 
 
-def until(what, condition, every=0.1):
-    """`every`: seconds between two looks. A look by SQL takes a fiftieth of a second of a processor."""
+def until(what: str, condition: Callable[[], object], every: float = 0.1) -> None:
+    """Polls `condition` at intervals of `every` seconds. A poll by SQL costs 20 ms of CPU time."""
     deadline = time.monotonic() + LIMIT
     while not condition():
         assert time.monotonic() < deadline, f"never came: {what}"
@@ -25,9 +32,19 @@ def until(what, condition, every=0.1):
 
 
 class Node:
-    """One node with its data in `folder`. `prefix` comes before each of its commands: where it runs."""
+    """A node with its data in `folder`. `prefix` precedes its commands, as in `ip netns exec`."""
 
-    def __init__(self, isochron, folder, number, host="127.0.0.1", ports=None, prefix=(), zone=None, clock="fixed:1ms"):
+    def __init__(
+        self,
+        isochron: str,
+        folder: str,
+        number: int,
+        host: str = "127.0.0.1",
+        ports: list[int] | None = None,
+        prefix: Sequence[str] = (),
+        zone: str | None = None,
+        clock: str = "fixed:1ms",
+    ) -> None:
         self.isochron = isochron
         self.number = number
         self.data = os.path.join(folder, f"data{number}")
@@ -37,70 +54,115 @@ class Node:
         self.host = host
         self.ports = ports or [free_port() for _ in range(3)]
         self.prefix = list(prefix)
-        self.process = None
+        self._process: subprocess.Popen[str] | None = None
+        self._reported_errors: set[str] = set()
 
     @property
-    def address(self):
+    def process(self) -> subprocess.Popen[str]:
+        assert self._process is not None, f"node {self.number} has not been launched"
+        return self._process
+
+    @property
+    def address(self) -> str:
         return f"{self.host}:{self.ports[0]}"
 
     @property
-    def sql_port(self):
+    def sql_port(self) -> int:
         return self.ports[1]
 
     @property
-    def sql_address(self):
+    def sql_address(self) -> str:
         return f"{self.host}:{self.sql_port}"
 
-    def command(self, *flags):
-        arguments = [*self.prefix, self.isochron, "start", "--data", self.data, "--zone", self.zone, "--time", self.clock]
+    def command(self, *flags: str) -> list[str]:
+        arguments = [
+            *self.prefix, self.isochron, "start", "--data", self.data, "--zone", self.zone,
+            "--time", self.clock,
+        ]
         for flag, port in zip(["--listen", "--sql", "--http"], self.ports):
             arguments += [flag, f"{self.host}:{port}"]
         return [*arguments, "--log", self.log, *flags]
 
-    def launch(self, *flags):
-        """Does not wait until it runs."""
-        self.process = subprocess.Popen(self.command(*flags), stdout=subprocess.PIPE, text=True)
+    def launch(self, *flags: str) -> None:
+        """Starts the process without waiting for the node to be ready."""
+        self._process = subprocess.Popen(self.command(*flags), stdout=subprocess.PIPE, text=True)
+        _launched.append(self._process)
 
-    def start(self, *flags):
+    def start(self, *flags: str) -> None:
         self.launch(*flags)
+        assert self.process.stdout is not None
         banner = self.process.stdout.readline()
         assert "is running" in banner, banner
 
-    def stop(self, how=signal.SIGTERM):
-        """The exit status."""
+    def stop(self, how: signal.Signals = signal.SIGTERM) -> int:
+        """Sends the signal, waits for the process to exit, and returns its exit status."""
         self.process.send_signal(how)
         status = self.process.wait(LIMIT)
+        assert self.process.stdout is not None
         self.process.stdout.close()
+        self._check_log()
         return status
 
-    def end(self):
-        """Whatever it is doing."""
-        if self.process is not None and self.process.returncode is None:
+    def end(self) -> None:
+        """Kills the node if it is still running."""
+        if self._process is not None:
             self.stop(signal.SIGKILL)
 
-    def answers(self):
+    def _check_log(self) -> None:
+        """Raises AssertionError if the log has internal errors that were not yet reported."""
+        if not os.path.isfile(self.log):
+            return
+        with open(self.log, encoding="utf-8", errors="replace") as log:
+            errors = {line for line in log if "sql.internal_error" in line} - self._reported_errors
+        if not errors:
+            return
+        self._reported_errors |= errors
+        # The exception may interrupt the caller's cleanup loop, so kill the other nodes first.
+        for process in _launched:
+            process.kill()
+            process.wait()
+        lines = "".join(sorted(errors))
+        raise AssertionError(f"node {self.number} logged internal errors:\n{lines}")
+
+    def answers(self) -> bool:
         try:
             return self.sql("SELECT 1") == ["1"]
         except RuntimeError:
             return False
 
-    def sql(self, text, user="isochron"):
-        """What psql prints, a line for each row."""
+    def sql(self, text: str, user: str = "isochron") -> list[str]:
+        """Runs `text` in psql and returns one line per row. Raises RuntimeError if it fails."""
         done = subprocess.run(
-            [*self.prefix, "psql", "-X", "-q", "-A", "-t", "-h", self.host, "-p", str(self.sql_port), "-U", user, "-v", "ON_ERROR_STOP=1", "-c", text],
-            capture_output=True, text=True, timeout=LIMIT, check=False)
+            [
+                *self.prefix, "psql", "-X", "-q", "-A", "-t", "-h", self.host,
+                "-p", str(self.sql_port), "-U", user, "-v", "ON_ERROR_STOP=1", "-c", text,
+            ],
+            capture_output=True,
+            text=True,
+            timeout=LIMIT,
+            check=False,
+        )
         if done.returncode != 0:
             raise RuntimeError(done.stderr)
         return done.stdout.split("\n")[:-1]
 
 
-def start_cluster(nodes, *flags):
-    """The first founds it and the others join; back when each shard has three replicas and a leader."""
+def start_cluster(nodes: list[Node], *flags: str) -> None:
+    """Creates a cluster on the first node and joins the others to it.
+
+    Returns when every shard has three replicas and a leader.
+    """
     nodes[0].start(*flags)
     secret = os.path.join(nodes[0].data, "join-secret")
     if os.path.exists(secret):
         flags = (*flags, "--join-secret-file", secret)
     for node in nodes[1:]:
         node.start("--join", nodes[0].address, *flags)
-    until("three replicas of each shard", lambda: nodes[-1].sql(
-        "SELECT count(*) FROM isochron.shards WHERE array_length(nodes, 1) <> 3 OR leader IS NULL") == ["0"])
+    until(
+        "three replicas of each shard",
+        lambda: nodes[-1].sql(
+            "SELECT count(*) FROM isochron.shards WHERE array_length(nodes, 1) <> 3 OR leader IS"
+            " NULL"
+        )
+        == ["0"],
+    )

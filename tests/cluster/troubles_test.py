@@ -1,4 +1,4 @@
-"""What people and machines do wrong gets one sentence and loses nothing.
+"""Operator mistakes and machine faults produce a one-sentence error and lose no data.
 
 Usage: troubles_test.py ISOCHRON
 """
@@ -19,9 +19,13 @@ ISOCHRON = sys.argv.pop(1)
 
 
 def refusal(arguments):
-    """The one sentence that a node says which does not start."""
+    """Runs a node that must refuse to start, and returns its one-line error message."""
     done = subprocess.run(arguments, capture_output=True, text=True, timeout=LIMIT, check=False)
-    assert (done.returncode, done.stdout, done.stderr.count("\n")) == (2, "", 1), (done.returncode, done.stdout, done.stderr)
+    assert (done.returncode, done.stdout, done.stderr.count("\n")) == (2, "", 1), (
+        done.returncode,
+        done.stdout,
+        done.stderr,
+    )
     return done.stderr
 
 
@@ -44,19 +48,31 @@ class OneNode(unittest.TestCase):
                 node = Node(ISOCHRON, self.folder.name, 10 + taken)
                 other.bind(("127.0.0.1", node.ports[taken]))
                 other.listen()
-                self.assertIn(f"cannot listen on 127.0.0.1:{node.ports[taken]}: another process uses that port", refusal(node.command()))
-                # What it began does not stand in its way.
+                self.assertIn(
+                    (
+                        f"cannot listen on 127.0.0.1:{node.ports[taken]}: another process uses that"
+                        " port"
+                    ),
+                    refusal(node.command()),
+                )
+                # The failed start leaves nothing that blocks the next one.
                 other.close()
                 node.start()
                 node.stop()
 
     def test_a_cluster_that_does_not_answer(self):
         nobody = f"127.0.0.1:{free_port()}"
-        self.assertIn(f"no cluster to join answers at {nobody}", refusal(self.node.command("--join", nobody)))
+        self.assertIn(
+            f"no cluster to join answers at {nobody}", refusal(self.node.command("--join", nobody))
+        )
 
     def test_a_setting_that_there_is_not(self):
         config = os.path.join(self.folder.name, "isochron.toml")
-        for text, says in [("datta = 'x'", "'datta'"), ("[node]\ndata = 'x'", "[node]"), ("shards = 'many'", "'shards'")]:
+        for text, says in [
+            ("datta = 'x'", "'datta'"),
+            ("[node]\ndata = 'x'", "[node]"),
+            ("shards = 'many'", "'shards'"),
+        ]:
             with self.subTest(text):
                 with open(config, "w") as file:
                     file.write(text)
@@ -83,7 +99,8 @@ class OneNode(unittest.TestCase):
             with self.subTest(name):
                 path = os.path.join(self.node.data, name)
                 os.rename(path, path + ".kept")
-                os.mkdir(path)  # As root all files can be read.
+                # Use a directory, because permissions cannot stop root from reading.
+                os.mkdir(path)
                 self.assertIn(path, refusal(self.node.command()))
                 os.rmdir(path)
                 os.rename(path + ".kept", path)
@@ -96,19 +113,24 @@ class OneNode(unittest.TestCase):
         self.assertIn(self.node.data, refusal(self.node.command()))
 
 
-@unittest.skipUnless(os.geteuid() == 0 and shutil.which("mount"), "only root can mount a small file system")
+@unittest.skipUnless(
+    os.geteuid() == 0 and shutil.which("mount"), "only root can mount a small file system"
+)
 class FullDisk(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.TemporaryDirectory()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=160m", "isochron-test", self.folder.name], check=True)
+        self.addCleanup(self.folder.cleanup)
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", "size=160m", "isochron-test", self.folder.name],
+            check=True,
+        )
+        self.addCleanup(subprocess.run, ["umount", "--lazy", self.folder.name], check=True)
         self.node = Node(ISOCHRON, self.folder.name, 1)
         self.others = []
 
     def tearDown(self):
         for node in [self.node, *self.others]:
             node.end()
-        subprocess.run(["umount", "--lazy", self.folder.name], check=True)
-        self.folder.cleanup()
 
     def fill(self):
         with open(os.path.join(self.folder.name, "ballast"), "wb", buffering=0) as ballast:
@@ -119,11 +141,11 @@ class FullDisk(unittest.TestCase):
                 return
 
     def write_until_refused(self):
-        """The ids that were acknowledged, and what the node said in the end."""
+        """Inserts rows until one fails. Returns the acknowledged ids and the error."""
         written = []
         deadline = time.monotonic() + LIMIT
         while time.monotonic() < deadline:
-            self.fill()  # Files that the node has removed made room.
+            self.fill()  # Fill the space that the node has freed by deleting files.
             try:
                 self.node.sql(f"INSERT INTO t VALUES ({len(written)}, repeat('x', 1000000))")
                 written.append(str(len(written)))
@@ -140,7 +162,7 @@ class FullDisk(unittest.TestCase):
         until("writes again", lambda: self.accepts("INSERT INTO t VALUES (-1, '')"))
         self.node.stop(signal.SIGKILL)
         self.node.start()
-        # The last one may be there too: the node did not know what would come of it, and said so.
+        # The last row may exist too: the node reported that its outcome was unknown.
         rows = self.node.sql("SELECT id FROM t ORDER BY id")
         self.assertEqual(["-1", *written], [row for row in rows if row != str(len(written))])
 
@@ -151,7 +173,12 @@ class FullDisk(unittest.TestCase):
             self.others[0].sql("CREATE TABLE t (id int PRIMARY KEY)")
             self.fill()
             for i in range(10):
-                until("it is written", lambda i=i: self.accepts(f"INSERT INTO t VALUES ({i}) ON CONFLICT DO NOTHING", self.others[0]))
+                until(
+                    "it is written",
+                    lambda i=i: self.accepts(
+                        f"INSERT INTO t VALUES ({i}) ON CONFLICT DO NOTHING", self.others[0]
+                    ),
+                )
             os.remove(os.path.join(self.folder.name, "ballast"))
             until("all nodes answer", self.node.answers)
             self.assertEqual(["10"], self.node.sql("SELECT count(*) FROM t"))

@@ -1,14 +1,17 @@
-# The house rules (README.md here). They read the sources, so one build of them is enough: not under sanitizers.
+# The house rules (see README.md). They check the sources, so sanitizer builds skip them.
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME house_rules.tree COMMAND ${Python3_EXECUTABLE} -B ${here}/check.py)
 add_test(NAME house_rules.rules COMMAND ${Python3_EXECUTABLE} -B ${here}/rules_test.py)
 add_test(NAME house_rules.scripts COMMAND ${Python3_EXECUTABLE} -B ${here}/scripts_test.py)
 add_test(NAME house_rules.format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format --check)
+add_test(NAME house_rules.lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint)
+add_test(NAME house_rules.patches COMMAND ${Python3_EXECUTABLE} -B ${here}/patches_test.py)
 # Every header compiles alone.
 add_test(NAME house_rules.headers COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR}
                                           --target all_verify_interface_header_sets)
 set_tests_properties(
-  house_rules.tree house_rules.rules house_rules.scripts house_rules.format
+  house_rules.tree house_rules.rules house_rules.scripts house_rules.format house_rules.lint
+  house_rules.patches
   PROPERTIES LABELS house_rules TIMEOUT 600)
 set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TIMEOUT 1800
                                                     RUN_SERIAL TRUE)

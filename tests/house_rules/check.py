@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Checks the house rules over every file of the repository; prints `path:line: rule: sentence` and fails if there are any.
+"""Checks the house rules over every file of the repository.
+
+Prints each violation as `path:line: rule: sentence`, and fails if there are any.
 
 usage: check.py [ROOT]
 """
@@ -13,6 +15,7 @@ import coroutines
 import floors
 import includes
 import order
+import prose
 import shape
 import words
 import world
@@ -20,6 +23,8 @@ from exemptions import EXEMPTIONS, without_exempt
 from source import Source, Violation
 
 RULES = [
+    floors.check_txn_rooms,
+    floors.check_kernel_includes,
     world.check_world,
     order.check_pointer_keys,
     order.check_printed_pointers,
@@ -33,12 +38,12 @@ RULES = [
     shape.check_functions,
     shape.check_header,
 ]
-# These state the forbidden words, and break the rules on purpose.
+# The files in this folder quote the forbidden words on purpose.
 OWN_FOLDER = "tests/house_rules/"
 
 
 def our_files(root: Path) -> List[str]:
-    """What git tracks or would: not what it ignores, not what is deleted."""
+    """Returns the existing files that git tracks or does not ignore."""
     listed = subprocess.run(
         ["git", "-C", str(root), "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
         check=True,
@@ -54,10 +59,13 @@ def check_tree(root: Path) -> Iterator[Violation]:
             texts[path] = (root / path).read_text(encoding="utf-8")
         except UnicodeDecodeError:
             continue  # Not text.
-    sources = {path: Source(path, text) for path, text in texts.items() if path.endswith((".h", ".cc"))}
+    sources = {
+        path: Source(path, text) for path, text in texts.items() if path.endswith((".h", ".cc"))
+    }
     floor_names = floors.floors_from_cmake(texts["cmake/Floors.cmake"])
     declared = {
-        floor: floors.declared_floors(texts.get(f"{floor}/CMakeLists.txt", "")) for floor in floor_names
+        floor: floors.declared_floors(texts.get(f"{floor}/CMakeLists.txt", ""))
+        for floor in floor_names
     }
     stated = words.protocol_rules(texts.get("docs/protocol.md", ""))
 
@@ -72,6 +80,7 @@ def check_tree(root: Path) -> Iterator[Violation]:
     yield from floors.check_circles(list(sources.values()))
     yield from includes.check_headers(sources)
     for path, text in texts.items():
+        yield from prose.check_prose(path, text)
         if not path.startswith(OWN_FOLDER):
             yield from words.check_words(path, text)
             if path.endswith(".md"):

@@ -1,5 +1,9 @@
-"""The rules of coroutines that a pattern can see. What a coroutine uses after its first wait must be in its frame:
-parameters by value or pointer, no captures. It is resumed only through its executor, and somebody owns it."""
+"""The coroutine rules that a pattern can check.
+
+Everything that a coroutine uses after it first suspends must be in its frame: parameters are values
+or pointers, and lambdas capture nothing. Every coroutine has an owner, and only its executor
+resumes it.
+"""
 
 import re
 from typing import Iterator, Optional, Tuple
@@ -7,13 +11,15 @@ from typing import Iterator, Optional, Tuple
 from source import Source, Violation, lambdas, matching, own_body, split_top_level
 
 _TASK = re.compile(r"\bTask\s*(?=<)")
-_NAME_AND_PARAMETERS = re.compile(r"\s*((?:[A-Za-z_]\w*(?:\s*<[\w\s,:]*>)?\s*::\s*)*~?[A-Za-z_]\w*)?\s*\(")
+_NAME_AND_PARAMETERS = re.compile(
+    r"\s*((?:[A-Za-z_]\w*(?:\s*<[\w\s,:]*>)?\s*::\s*)*~?[A-Za-z_]\w*)?\s*\("
+)
 _COROUTINE = re.compile(r"\bco_(?:await|return|yield)\b")
 _RETURNS_TASK = re.compile(r"->\s*(?:runtime::)?Task\s*<")
 
 
 def _dangling(parameter: str) -> Optional[str]:
-    """Why a parameter does not live in the coroutine's frame; None if it does."""
+    """Returns why a parameter may dangle, or None if the coroutine's frame owns it."""
     outside = _without_brackets(parameter)
     if "&" in outside:
         return "is a reference"
@@ -39,7 +45,7 @@ def _without_brackets(text: str) -> str:
 
 
 def _parameters_of_tasks(source: Source) -> Iterator[Tuple[int, str]]:
-    """The parameter lists of what returns a Task: functions, function types and lambdas."""
+    """Yields the parameter lists of functions, function types and lambdas that return a Task."""
     code = source.code
     for match in _TASK.finditer(code):
         end = matching(code, match.end())
@@ -70,7 +76,10 @@ def check_parameters(source: Source) -> Iterator[Violation]:
                 source.path,
                 source.line_of(at),
                 "task-parameter",
-                f"'{shown}' {why}, which the task's frame does not keep alive; pass a value or a pointer.",
+                (
+                    f"'{shown}' {why}, which the task's frame does not keep alive; pass a value or"
+                    " a pointer."
+                ),
             )
 
 
@@ -93,7 +102,10 @@ def check_await_in_catch(source: Source) -> Iterator[Violation]:
         end = matching(source.code, brace) if brace >= 0 else None
         if end is not None and re.search(r"\bco_(?:await|yield)\b", source.code[brace:end]):
             yield Violation(
-                source.path, source.line_of(match.start()), "await-in-catch", "waits inside a catch block; leave it first."
+                source.path,
+                source.line_of(match.start()),
+                "await-in-catch",
+                "waits inside a catch block; leave it first.",
             )
 
 
@@ -113,25 +125,48 @@ def check_symmetric_transfer(source: Source) -> Iterator[Violation]:
 
 
 def check_detached(source: Source) -> Iterator[Violation]:
-    """A coroutine without an owner: its own promise type, one that nobody awaits, or a Task started by hand."""
+    """Finds ways to make an unowned coroutine: suspend_never, a new promise type, a raw handle."""
     rules = [
-        (r"\bstd::suspend_never\b", "starts or ends without an owner; background work is TaskScope::Spawn()"),
-        (r"\bpromise_type\b(?!\s*=\s*internal::TaskPromise)", "makes a coroutine type of its own; there is Task<T>"),
-        (r"\bcoroutine_handle\s*<[^;{}()]*>\s*::\s*from_(?:promise|address)\b", "takes a coroutine from its owner"),
+        (
+            r"\bstd::suspend_never\b",
+            "starts or ends without an owner; background work is TaskScope::Spawn()",
+        ),
+        (
+            r"\bpromise_type\b(?!\s*=\s*internal::TaskPromise)",
+            "makes a coroutine type of its own; there is Task<T>",
+        ),
+        (
+            r"\bcoroutine_handle\s*<[^;{}()]*>\s*::\s*from_(?:promise|address)\b",
+            "takes a coroutine from its owner",
+        ),
     ]
     for pattern, sentence in rules:
         for match in re.finditer(pattern, source.code):
-            yield Violation(source.path, source.line_of(match.start()), "detached-task", f"{sentence}.")
+            yield Violation(
+                source.path, source.line_of(match.start()), "detached-task", f"{sentence}."
+            )
 
 
 def check_kernel(source: Source) -> Iterator[Violation]:
-    """A kernel/ folder decides: event and time in, effects out."""
+    """Code in a kernel/ folder maps events and time to effects. It never waits or does I/O."""
     if "/kernel/" not in source.path or source.path.startswith("tests/"):
         return
     for match in re.finditer(r"\bco_(?:await|return|yield)\b|\bTask\s*<", source.code):
         yield Violation(
-            source.path, source.line_of(match.start()), "kernel", "a kernel decides and never waits; its driver does that."
+            source.path,
+            source.line_of(match.start()),
+            "kernel",
+            "a kernel decides and never waits; its driver does that.",
         )
     for include in source.includes:
-        if re.match(r"runtime/(?:world|executor|network|blocking|datagrams|clocks|task\w*|real/.*|simulated/.*)\.h$", include.path):
-            yield Violation(source.path, include.line, "kernel", f"a kernel has no door to the world: {include.path}.")
+        if re.match(
+            r"runtime/(?:world|executor|network|blocking|datagrams|clocks|task\w*|"
+            r"real/.*|simulated/.*)\.h$",
+            include.path,
+        ):
+            yield Violation(
+                source.path,
+                include.line,
+                "kernel",
+                f"a kernel has no door to the world: {include.path}.",
+            )

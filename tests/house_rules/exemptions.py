@@ -1,4 +1,4 @@
-"""The places that may break a rule, each with its reason. One that nothing needs any more is itself a violation."""
+"""The files that may break a rule, each with a reason. An unused exemption is a violation."""
 
 from fnmatch import fnmatchcase
 from typing import Iterable, Iterator, List, NamedTuple, Set
@@ -14,55 +14,145 @@ class Exemption(NamedTuple):
 
 EXEMPTIONS: List[Exemption] = [
     Exemption("runtime/blocking.h", {"thread"}, "work that takes long lets other threads go first"),
-    Exemption("runtime/metrics.cc", {"lock"}, "metrics are made from any loop; the lock guards their registry only"),
-    Exemption("runtime/random.h", {"randomness"}, "an engine that is all seed; the seed comes from the World"),
+    Exemption(
+        "runtime/metrics.cc",
+        {"lock"},
+        "metrics are made from any loop; the lock guards their registry only",
+    ),
+    Exemption(
+        "runtime/random.h",
+        {"randomness"},
+        "an engine that is all seed; the seed comes from the World",
+    ),
     Exemption("runtime/task.h", {"detached-task"}, "where Task and its promise are made"),
-    Exemption("truetime/kernel/contradiction_detector.h", {"kernel"}, "ClockStamp, a value, is declared with the network"),
-    Exemption("simulation/ledger_node.cc", {"libraries"}, "checks the simulated disk with a store, LevelDB itself"),
-    Exemption("cli/terminal.cc", {"file", "sleep"}, "waits for keys and reads them from the person's terminal"),
-    Exemption("cli/node_processes.cc", {"file", "thread"}, "starts nodes as processes, each of which has a World"),
-    Exemption("cli/check_command.cc", {"file"}, "the history that a person names, outside any World"),
-    Exemption("cli/sim_command.cc", {"file"}, "--trace FILE is written for a person, outside any World"),
-    Exemption("cli/bank_command.cc", {"file"}, "--history FILE is written for a person, outside any World"),
-    Exemption("cli/commit_wait_command.cc", {"file"}, "--svg FILE is drawn for a person, outside any World"),
+    Exemption(
+        "truetime/kernel/contradiction_detector.h",
+        {"kernel"},
+        "ClockStamp, a value, is declared with the network",
+    ),
+    Exemption(
+        "simulation/ledger_node.cc",
+        {"libraries"},
+        "checks the simulated disk with a store, LevelDB itself",
+    ),
+    Exemption(
+        "cli/terminal.cc",
+        {"file", "sleep"},
+        "waits for keys and reads them from the person's terminal",
+    ),
+    Exemption(
+        "cli/node_processes.cc",
+        {"file", "thread"},
+        "starts nodes as processes, each of which has a World",
+    ),
+    Exemption(
+        "cli/check_command.cc", {"file"}, "the history that a person names, outside any World"
+    ),
+    Exemption(
+        "cli/sim_command.cc", {"file"}, "--trace FILE is written for a person, outside any World"
+    ),
+    Exemption(
+        "cli/bank_command.cc", {"file"}, "--history FILE is written for a person, outside any World"
+    ),
+    Exemption(
+        "cli/commit_wait_command.cc",
+        {"file"},
+        "--svg FILE is drawn for a person, outside any World",
+    ),
     Exemption("cli/recover_command.cc", {"file"}, "sets the umask of the process"),
     Exemption("cli/shell.cc", {"file"}, "scripts that a person names, outside any World"),
-    Exemption("cli/run_shell.cc", {"environment"}, "the history of the shell is in the person's home"),
+    Exemption(
+        "cli/run_shell.cc", {"environment"}, "the history of the shell is in the person's home"
+    ),
     Exemption("cli/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
-    # Tests of what is real stand outside the loops that they watch.
+    # Tests of the real runtime run outside the event loops that they observe.
     Exemption(
         "tests/runtime/real/*",
         {"file", "lock", "socket", "thread"},
         "calls into the loops from the test's threads, and answers them on bare sockets",
     ),
-    Exemption("tests/truetime/real_world_test.cc", {"thread"}, "TT-MONOTONE across real threads is what is tested"),
-    Exemption("tests/truetime/seqlock_test.cc", {"thread"}, "readers and a writer on threads are what is tested"),
-    Exemption("tests/truetime/taint_list_test.cc", {"thread"}, "stamping from several threads is what is tested"),
+    Exemption(
+        "tests/truetime/real_world_test.cc",
+        {"thread"},
+        "TT-MONOTONE across real threads is what is tested",
+    ),
+    Exemption(
+        "tests/truetime/seqlock_test.cc",
+        {"thread"},
+        "readers and a writer on threads are what is tested",
+    ),
+    Exemption(
+        "tests/truetime/taint_list_test.cc",
+        {"thread"},
+        "stamping from several threads is what is tested",
+    ),
     Exemption("tests/told_file.h", {"environment", "file"}, "reads stories and writes them anew"),
-    Exemption("tests/paxos/kernel/walk_test.cc", {"environment"}, "which seeds to walk, more than the test's own"),
-    Exemption("tests/txn/kernel/walk_test.cc", {"environment"}, "which seeds to walk, more than the test's own"),
-    Exemption("tests/walk_seeds.h", {"environment"}, "which seeds to walk, more than the test's own"),
-    Exemption("tests/sql/plan/clients_test.cc", {"file"}, "reads what clients send, from tests/sql/syntax/clients"),
-    Exemption("tests/sql/syntax/clients_test.cc", {"file"}, "reads what clients send, from tests/sql/syntax/clients"),
-    Exemption("tests/workload/checker/known_histories_test.cc", {"file"}, "reads tests/workload/histories"),
-    Exemption("tests/server/local_cluster_test.cc", {"file"}, "removes the real files of its cluster at the end"),
-    Exemption("tests/truetime/host_check_test.cc", {"file"}, "checks configuration files, which it writes first"),
+    Exemption(
+        "tests/paxos/kernel/walk_test.cc",
+        {"environment"},
+        "which seeds to walk, more than the test's own",
+    ),
+    Exemption(
+        "tests/txn/kernel/walk_test.cc",
+        {"environment"},
+        "which seeds to walk, more than the test's own",
+    ),
+    Exemption(
+        "tests/walk_seeds.h", {"environment"}, "which seeds to walk, more than the test's own"
+    ),
+    Exemption(
+        "tests/sql/plan/clients_test.cc",
+        {"file"},
+        "reads what clients send, from tests/sql/syntax/clients",
+    ),
+    Exemption(
+        "tests/sql/syntax/clients_test.cc",
+        {"file"},
+        "reads what clients send, from tests/sql/syntax/clients",
+    ),
+    Exemption(
+        "tests/workload/checker/known_histories_test.cc", {"file"}, "reads tests/workload/histories"
+    ),
+    Exemption(
+        "tests/server/local_cluster_test.cc",
+        {"file"},
+        "removes the real files of its cluster at the end",
+    ),
+    Exemption(
+        "tests/truetime/host_check_test.cc",
+        {"file"},
+        "checks configuration files, which it writes first",
+    ),
     Exemption(
         "bench/*",
         {"clock", "environment", "file", "lock", "sleep", "socket", "thread"},
         "measures the machine from outside any World, bare system calls and bare gRPC beside ours",
     ),
-    # Planted: the test of determinism must notice an address as a key.
-    Exemption("tests/runtime/simulated/determinism_test.cc", {"pointer-key", "randomness"}, "breaks determinism on purpose"),
-    Exemption("tests/simulation/campaign_test.cc", {"pointer-key", "printed-pointer"}, "breaks determinism on purpose"),
+    # These tests use an address as a key, to show that the determinism check detects it.
+    Exemption(
+        "tests/runtime/simulated/determinism_test.cc",
+        {"pointer-key", "randomness"},
+        "breaks determinism on purpose",
+    ),
+    Exemption(
+        "tests/simulation/campaign_test.cc",
+        {"pointer-key", "printed-pointer"},
+        "breaks determinism on purpose",
+    ),
 ]
 
 
-def without_exempt(violations: Iterable[Violation], exemptions: List[Exemption]) -> Iterator[Violation]:
-    """What remains, and the exemptions without use."""
+def without_exempt(
+    violations: Iterable[Violation], exemptions: List[Exemption]
+) -> Iterator[Violation]:
+    """Yields the violations that are not exempt, and a violation for each unused exemption."""
     used = set()
     for violation in violations:
-        excuses = [e for e in exemptions if violation.rule in e.rules and fnmatchcase(violation.path, e.path)]
+        excuses = [
+            e
+            for e in exemptions
+            if violation.rule in e.rules and fnmatchcase(violation.path, e.path)
+        ]
         used |= {(e.path, violation.rule) for e in excuses}
         if not excuses:
             yield violation
@@ -70,5 +160,8 @@ def without_exempt(violations: Iterable[Violation], exemptions: List[Exemption])
         for rule in sorted(exemption.rules):
             if (exemption.path, rule) not in used:
                 yield Violation(
-                    "tests/house_rules/exemptions.py", 1, "exemption", f"nothing in {exemption.path} needs to be free of {rule}."
+                    "tests/house_rules/exemptions.py",
+                    1,
+                    "exemption",
+                    f"nothing in {exemption.path} needs to be free of {rule}.",
                 )

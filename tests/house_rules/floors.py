@@ -1,20 +1,23 @@
-"""Floors look only down, nothing is in a circle, and each library has its home."""
+"""The layering rules: includes point downwards, form no cycle, and use only permitted libraries."""
 
 import re
 from typing import Dict, Iterator, List, Optional, Sequence
 
 from source import Source, Violation
 
-# Floors that do not know each other although one is named first.
+# Pairs of floors that must not include each other, whatever their order.
 STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload")]
 
-# The only floors that may include these, besides tests/.
+# The subfolders (rooms) of txn/, lowest first.
+TXN_ROOMS = ["txn/kernel", "txn/shard", "txn/calls", "txn/leader", "txn/gateway"]
+
+# Each key may be included only by the listed floors, and by tests.
 KNOWN_ONLY_TO = {
     "runtime/real": {"server", "cli"},
     "runtime/simulated": {"simulation", "cli"},
 }
 
-# A library is included only where it lives: prefix of the include, floors. tests/ may include any.
+# Each library's include prefix, and the floors that may use it. Tests may use any library.
 LIBRARY_HOMES = [
     ("leveldb/", {"storage", "runtime/real", "runtime/simulated"}),
     ("grpc/", {"runtime/real", "server"}),
@@ -28,13 +31,16 @@ LIBRARY_HOMES = [
     ("libpq-fe.h", {"cli"}),
     ("editline/", {"cli"}),
 ]
-# Single headers with more homes: World::files() gives a leveldb::Env, so who reads a file needs its face.
+# Further floors that may include one header. World::files() returns a leveldb::Env, so code that
+# reads files needs that interface.
 HEADER_HOMES = {"leveldb/env.h": {"runtime", "truetime"}, "leveldb/status.h": {"truetime"}}
 
 
 def floors_from_cmake(text: str) -> List[str]:
-    """ISOCHRON_FLOORS, the lowest first."""
-    return re.search(r"set\(ISOCHRON_FLOORS\s+([^)]*)\)", text).group(1).split()
+    """Returns ISOCHRON_FLOORS, lowest first."""
+    match = re.search(r"set\(ISOCHRON_FLOORS\s+([^)]*)\)", text)
+    assert match is not None, "ISOCHRON_FLOORS is not set"
+    return match.group(1).split()
 
 
 def declared_floors(text: str) -> List[str]:
@@ -53,7 +59,7 @@ def declared_floors(text: str) -> List[str]:
 
 
 def floor_of(path: str, floors: Sequence[str]) -> Optional[str]:
-    """The floor that a file stands on; tests and libraries stand on none."""
+    """Returns the floor that contains a file, or None for tests and third-party libraries."""
     best = None
     for floor in floors:
         if path.startswith(floor + "/") and (best is None or len(floor) > len(best)):
@@ -67,17 +73,58 @@ def check_floors(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
         return
     for include in source.includes:
         if include.path.startswith("tests/"):
-            yield Violation(source.path, include.line, "floors", f"{own} includes {include.path}, a test.")
+            yield Violation(
+                source.path, include.line, "floors", f"{own} includes {include.path}, a test."
+            )
         other = floor_of(include.path, floors)
         if other is None or other == own:
             continue
         if floors.index(other) > floors.index(own):
-            yield Violation(source.path, include.line, "floors", f"{own} looks up to {other}; floors look only down.")
+            yield Violation(
+                source.path,
+                include.line,
+                "floors",
+                f"{own} looks up to {other}; floors look only down.",
+            )
         elif (other, own) in STRANGERS or (own, other) in STRANGERS:
-            yield Violation(source.path, include.line, "floors", f"{own} and {other} do not know each other.")
+            yield Violation(
+                source.path, include.line, "floors", f"{own} and {other} do not know each other."
+            )
         elif other in KNOWN_ONLY_TO and own not in KNOWN_ONLY_TO[other]:
             known = " and ".join(sorted(KNOWN_ONLY_TO[other]))
-            yield Violation(source.path, include.line, "floors", f"{own} includes {other}, which only {known} may.")
+            yield Violation(
+                source.path,
+                include.line,
+                "floors",
+                f"{own} includes {other}, which only {known} may.",
+            )
+
+
+def check_txn_rooms(source: Source) -> Iterator[Violation]:
+    """A subfolder of txn/ includes only itself and the subfolders below it."""
+    own = floor_of(source.path, TXN_ROOMS)
+    if own is None:
+        return
+    for include in source.includes:
+        other = floor_of(include.path, TXN_ROOMS)
+        if other is not None and TXN_ROOMS.index(other) > TXN_ROOMS.index(own):
+            yield Violation(
+                source.path, include.line, "rooms", f"{own} includes {other}, which is above it."
+            )
+
+
+def check_kernel_includes(source: Source) -> Iterator[Violation]:
+    """No kernel includes the shard master's driver: the part of shardmaster/ outside kernel/."""
+    if "/kernel/" not in source.path or source.path.startswith("tests/"):
+        return
+    for include in source.includes:
+        if re.match(r"shardmaster/(?!kernel/)", include.path):
+            yield Violation(
+                source.path,
+                include.line,
+                "rooms",
+                f"a kernel includes the driver's {include.path}.",
+            )
 
 
 def check_libraries(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
@@ -91,12 +138,17 @@ def check_libraries(source: Source, floors: Sequence[str]) -> Iterator[Violation
             if own not in homes | HEADER_HOMES.get(include.path, set()):
                 home = ", ".join(sorted(homes))
                 yield Violation(
-                    source.path, include.line, "libraries", f"{own} includes <{include.path}>, which lives in {home}."
+                    source.path,
+                    include.line,
+                    "libraries",
+                    f"{own} includes <{include.path}>, which lives in {home}.",
                 )
 
 
-def check_declared(source: Source, floors: Sequence[str], declared: Dict[str, List[str]]) -> Iterator[Violation]:
-    """An include needs the link: the floor, or one that it stands on, is named in add_floor(FLOORS)."""
+def check_declared(
+    source: Source, floors: Sequence[str], declared: Dict[str, List[str]]
+) -> Iterator[Violation]:
+    """An included floor must be linked, directly or transitively, through add_floor(FLOORS)."""
     own = floor_of(source.path, floors)
     if own is None:
         return
@@ -110,12 +162,15 @@ def check_declared(source: Source, floors: Sequence[str], declared: Dict[str, Li
         other = floor_of(include.path, floors)
         if other is not None and other not in reachable:
             yield Violation(
-                source.path, include.line, "floors", f"{own} includes {other} but its add_floor() does not name it."
+                source.path,
+                include.line,
+                "floors",
+                f"{own} includes {other} but its add_floor() does not name it.",
             )
 
 
 def check_circles(sources: Sequence[Source]) -> Iterator[Violation]:
-    """No file includes itself by way of others. Reports each circle once, at the include that closes it."""
+    """Reports each include cycle once, at the include that closes it."""
     by_path = {source.path: source for source in sources}
     done, trail = set(), []
 

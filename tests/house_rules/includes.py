@@ -1,7 +1,7 @@
-"""A header brings what it names.
+"""A header must include the library headers that it uses.
 
-Headers are compiled alone, but with the libraries' common headers precompiled (cmake/Precompiled.cmake), where a missing
-include of one of those stays unseen. This rule sees it.
+Each header is also compiled on its own, but with the common library headers precompiled
+(cmake/Precompiled.cmake), which hides a missing include of one of those. This rule detects it.
 """
 
 import re
@@ -9,7 +9,7 @@ from typing import Dict, Iterator, Set
 
 from source import Source, Violation
 
-# What declares a name: any of these will do.
+# Maps names in std:: to the headers that declare them. Any one of the headers is enough.
 _STANDARD = {
     "any_of all_of none_of sort lower_bound upper_bound find_if min max": "algorithm",
     "array": "array",
@@ -40,20 +40,26 @@ _LIBRARIES = {
     r"absl::StrCat\b|absl::StrAppend\b": "absl/strings/str_cat.h",
     r"absl::StrFormat\b": "absl/strings/str_format.h",
     r"absl::StrJoin\b": "absl/strings/str_join.h",
-    r"absl::string_view\b": "absl/strings/string_view.h absl/strings/str_cat.h absl/status/status.h absl/status/statusor.h",
+    r"absl::string_view\b": (
+        "absl/strings/string_view.h absl/strings/str_cat.h absl/status/status.h"
+        " absl/status/statusor.h"
+    ),
     r"absl::AnyInvocable\b": "absl/functional/any_invocable.h",
     r"boost::intrusive::list\b": "boost/intrusive/list.hpp",
     r"\bu?int(?:8|16|32|64)_t\b": "cstdint string vector chrono",
 }
-_NEEDS = {
-    **{rf"std::(?:{'|'.join(names.split())})\b": set(headers.split()) for names, headers in _STANDARD.items()},
+_PATTERNS = {
+    **{
+        rf"std::(?:{'|'.join(names.split())})\b": set(headers.split())
+        for names, headers in _STANDARD.items()
+    },
     **{pattern: set(headers.split()) for pattern, headers in _LIBRARIES.items()},
 }
-_NEEDS = {re.compile(pattern): headers for pattern, headers in _NEEDS.items()}
+_NEEDS = {re.compile(pattern): headers for pattern, headers in _PATTERNS.items()}
 
 
 def _brought(path: str, sources: Dict[str, Source], known: Dict[str, Set[str]]) -> Set[str]:
-    """All that a header of ours includes, itself or through others of ours."""
+    """Returns a project header's includes, both direct and through other project headers."""
     if path not in known:
         known[path] = set()
         for include in sources[path].includes:
@@ -70,7 +76,7 @@ def check_headers(sources: Dict[str, Source]) -> Iterator[Violation]:
             continue
         brought = _brought(path, sources, known)
         if any(header.endswith(".pb.h") for header in brought):
-            continue  # Generated code brings nearly all of it.
+            continue  # Generated protobuf headers include nearly all of these headers.
         for pattern, headers in _NEEDS.items():
             used = pattern.search(source.code)
             if used is not None and not headers & brought:

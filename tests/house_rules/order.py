@@ -5,22 +5,27 @@ from typing import Dict, Iterator, Optional, Set
 
 from source import Source, Violation, matching, split_top_level
 
-_HASHED = re.compile(r"\b(?:absl::(?:flat|node)_hash_(?:map|set)|std::unordered_(?:multi)?(?:map|set))\s*(?=<)")
-_ORDERED = re.compile(r"\b(?:std::(?:multi)?(?:map|set)|absl::btree_(?:multi)?(?:map|set)|std::priority_queue)\s*(?=<)")
+_HASHED = re.compile(
+    r"\b(?:absl::(?:flat|node)_hash_(?:map|set)|std::unordered_(?:multi)?(?:map|set))\s*(?=<)"
+)
+_ORDERED = re.compile(
+    r"\b(?:std::(?:multi)?(?:map|set)|absl::btree_(?:multi)?(?:map|set)|"
+    r"std::priority_queue)\s*(?=<)"
+)
 _RANGE_FOR = re.compile(r"\bfor\s*(?=\()")
 _ALIAS = re.compile(r"\busing\s+(\w+)\s*=\s*$")
 
 
 def _hashed_names(code: str, aliases: Dict[str, int]) -> Set[str]:
-    """The variables, fields and parameters declared as hash containers; adds to `aliases` the types that are."""
+    """Returns the names declared as hash containers, and adds their type aliases to `aliases`."""
     names = set()
     for match in _HASHED.finditer(code):
         end = matching(code, match.end())
         if end is None:
             continue
-        alias = _ALIAS.search(code[: match.start()])
-        if alias:
-            aliases[alias.group(1)] = 1
+        declared = _ALIAS.search(code[: match.start()])
+        if declared:
+            aliases[declared.group(1)] = 1
             continue
         names |= set(re.findall(r"^\s*[&*]*\s*(?:const\s+)?(\w+)", code[end + 1 : end + 120]))
     for alias in aliases:
@@ -29,13 +34,13 @@ def _hashed_names(code: str, aliases: Dict[str, int]) -> Set[str]:
 
 
 def check_hash_order(source: Source, header: Optional[Source] = None) -> Iterator[Violation]:
-    """`header` is the header of a .cc file: its fields are iterated there."""
+    """Finds iteration over hash containers. For a .cc file, `header` declares its fields."""
     aliases: Dict[str, int] = {}
     names = _hashed_names(header.code, aliases) if header is not None else set()
     names |= _hashed_names(source.code, aliases)
     if not names:
         return
-    any_name = "(?:" + "|".join(sorted(map(re.escape, names))) + ")"
+    any_name = "(?:" + "|".join(sorted(re.escape(name) for name in names)) + ")"
     ends_in_name = re.compile(r"(?:^|[\s.>*(&])" + any_name + r"\s*\)*\s*$")
     found = []
     for match in _RANGE_FOR.finditer(source.code):
@@ -56,7 +61,10 @@ def check_hash_order(source: Source, header: Optional[Source] = None) -> Iterato
         found += [m.start() for m in re.finditer(call, source.code)]
     for line in sorted({source.line_of(at) for at in found}):
         yield Violation(
-            source.path, line, "hash-order", "iterates a hash container, whose order differs in every run; use a btree or sort."
+            source.path,
+            line,
+            "hash-order",
+            "iterates a hash container, whose order differs in every run; use a btree or sort.",
         )
 
 
@@ -66,7 +74,9 @@ def check_pointer_keys(source: Source) -> Iterator[Violation]:
         if end is None:
             continue
         arguments = split_top_level(source.code[match.end() + 1 : end])
-        if arguments and re.search(r"\*(?:\s*const)?$|^(?:std::)?(?:unique|shared|weak)_ptr\s*<", arguments[0]):
+        if arguments and re.search(
+            r"\*(?:\s*const)?$|^(?:std::)?(?:unique|shared|weak)_ptr\s*<", arguments[0]
+        ):
             yield Violation(
                 source.path,
                 source.line_of(match.start()),
@@ -75,14 +85,19 @@ def check_pointer_keys(source: Source) -> Iterator[Violation]:
             )
     for match in re.finditer(r"\bstd::(?:less|greater|hash)\s*<[^<>;{}]*\*\s*>", source.code):
         yield Violation(
-            source.path, source.line_of(match.start()), "pointer-key", "compares or hashes addresses; use an id."
+            source.path,
+            source.line_of(match.start()),
+            "pointer-key",
+            "compares or hashes addresses; use an id.",
         )
 
 
 def check_printed_pointers(source: Source) -> Iterator[Violation]:
     for literal in source.strings:
         if re.search(r"(?<!%)(?:%%)*%p", literal.text):
-            yield Violation(source.path, literal.line, "printed-pointer", "%p prints an address; print an id.")
+            yield Violation(
+                source.path, literal.line, "printed-pointer", "%p prints an address; print an id."
+            )
     patterns = [
         r"<<\s*(?:static_cast|reinterpret_cast)\s*<\s*(?:const\s+)?void\s*(?:const\s*)?\*",
         r"<<\s*this\b(?!\s*->)",

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each rule refuses its bad snippets and accepts its good ones: a check that nobody has seen fail is not a check."""
+"""Checks that each rule rejects its bad snippets and accepts its good ones."""
 
 import subprocess
 import tempfile
@@ -11,13 +11,17 @@ import coroutines
 import floors
 import includes
 import order
+import prose
 import shape
 import words
 import world
 from exemptions import Exemption, without_exempt
 from source import Source, Violation, lambdas
 
-FLOORS = ["runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "server", "workload", "simulation", "cli"]
+FLOORS = [
+    "runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "server", "workload",
+    "simulation", "cli",
+]
 
 
 def rules_of(violations):
@@ -50,9 +54,11 @@ class SourceTest(unittest.TestCase):
     def test_comments_and_literals_are_not_code(self):
         source = Source(
             "a.cc",
-            "int a = 1'000'000; // sleep(1)\n"
-            "/* rand() */ char c = '\"'; char d = '\\'';\n"
-            'auto s = "time(0) \\" // no"; auto r = R"x(getenv("A"))x"; f();\n',
+            (
+                "int a = 1'000'000; // sleep(1)\n"
+                "/* rand() */ char c = '\"'; char d = '\\'';\n"
+                'auto s = "time(0) \\" // no"; auto r = R"x(getenv("A"))x"; f();\n'
+            ),
         )
         self.assertEqual([], list(world.check_world(source)))
         self.assertIn("1'000'000", source.code)
@@ -64,10 +70,15 @@ class SourceTest(unittest.TestCase):
 
     def test_a_violation_names_its_line(self):
         source = Source("a.cc", "/* one\ntwo */\nint x = rand();\n")
-        self.assertEqual(["a.cc:3: randomness"], [str(v).rsplit(": ", 2)[0] for v in world.check_world(source)])
+        self.assertEqual(
+            ["a.cc:3: randomness"], [str(v).rsplit(": ", 2)[0] for v in world.check_world(source)]
+        )
 
     def test_lambdas_are_told_from_subscripts_and_attributes(self):
-        code = "[[nodiscard]] int f() { a[i] = [x](int y) { return y; }(1); return [] { return 2; }(); }"
+        code = (
+            "[[nodiscard]] int f() { a[i] = [x](int y) { return y; }(1); return [] { return 2;"
+            " }(); }"
+        )
         self.assertEqual(["x", ""], [lam.captures for lam in lambdas(code)])
 
 
@@ -80,6 +91,22 @@ class FloorsTest(RuleTest):
         self.assertEqual(["floors"], self.check("runtime/time.h", "truetime/clock.h"))
         self.assertEqual(["floors"], self.check("truetime/clock.h", "tests/truetime/fake.h"))
         self.assertEqual([], self.check("tests/truetime/clock_test.cc", "simulation/cluster.h"))
+
+    def test_the_rooms_of_txn_include_only_downwards(self):
+        rooms = ["kernel", "shard", "calls", "leader", "gateway"]
+        rule = floors.check_txn_rooms
+        for lower, upper in zip(rooms, rooms[1:]):
+            upwards = f'#include "txn/{upper}/a.h"\n'
+            self.refuses(rule, upwards, "rooms", path=f"txn/{lower}/b.h")
+            self.accepts(rule, upwards, path=f"txn/{upper}/b.h")
+            self.accepts(rule, upwards, path=f"tests/txn/{lower}/b.h")
+            self.accepts(rule, f'#include "txn/{lower}/a.h"\n', path=f"txn/{upper}/b.h")
+
+    def test_a_kernel_does_not_include_the_shard_masters_driver(self):
+        rule, kernel = floors.check_kernel_includes, "shardmaster/kernel/decide.cc"
+        self.refuses(rule, '#include "shardmaster/master.h"\n', "rooms", path=kernel)
+        self.accepts(rule, '#include "shardmaster/kernel/order.h"\n', path=kernel)
+        self.accepts(rule, '#include "shardmaster/master.h"\n', path="shardmaster/agent.cc")
 
     def test_strangers_do_not_know_each_other(self):
         self.assertEqual(["floors"], self.check("runtime/simulated/world.h", "runtime/real/loop.h"))
@@ -100,8 +127,13 @@ class FloorsTest(RuleTest):
         self.assertEqual([], list(floors.check_declared(far, FLOORS, declared)))
 
     def test_the_floors_are_read_from_cmake(self):
-        self.assertEqual(["runtime", "txn"], floors.floors_from_cmake("set(ISOCHRON_FLOORS\n    runtime txn)\n"))
-        call = "add_floor(\n  txn\n  SOURCES a.cc # FLOORS x\n  FLOORS runtime paxos\n  PACKAGES absl::status)"
+        self.assertEqual(
+            ["runtime", "txn"], floors.floors_from_cmake("set(ISOCHRON_FLOORS\n    runtime txn)\n")
+        )
+        call = (
+            "add_floor(\n  txn\n  SOURCES a.cc # FLOORS x\n  FLOORS runtime paxos\n  PACKAGES"
+            " absl::status)"
+        )
         self.assertEqual(["runtime", "paxos"], floors.declared_floors(call))
 
     def test_libraries_stay_in_their_homes(self):
@@ -112,7 +144,9 @@ class FloorsTest(RuleTest):
         self.assertEqual([], check_library("truetime/clock.cc", "leveldb/env.h"))
         self.assertEqual([], check_library("storage/store.cc", "leveldb/db.h"))
         self.assertEqual(["libraries"], check_library("storage/store.cc", "grpcpp/grpcpp.h"))
-        self.assertEqual(["libraries"], check_library("truetime/chrony.cc", "boost/asio/ip/udp.hpp"))
+        self.assertEqual(
+            ["libraries"], check_library("truetime/chrony.cc", "boost/asio/ip/udp.hpp")
+        )
         self.assertEqual([], check_library("runtime/real/loop.cc", "boost/asio/ip/udp.hpp"))
         self.assertEqual([], check_library("bench/raw_grpc.cc", "grpcpp/grpcpp.h"))
 
@@ -133,7 +167,12 @@ class WorldTest(RuleTest):
             "int64_t now = ::time(nullptr);",
             "auto t = absl::Now();",
         ],
-        "sleep": ["std::this_thread::sleep_for(1ms);", "usleep(10);", "::nanosleep(&a, nullptr);", "absl::SleepFor(d);"],
+        "sleep": [
+            "std::this_thread::sleep_for(1ms);",
+            "usleep(10);",
+            "::nanosleep(&a, nullptr);",
+            "absl::SleepFor(d);",
+        ],
         "thread": [
             "std::thread worker(Run);",
             "std::jthread worker;",
@@ -142,9 +181,23 @@ class WorldTest(RuleTest):
             "return fork();",
             "if (::fork() == 0) Run();",
         ],
-        "lock": ["std::mutex mutex_;", "absl::Mutex mutex_;", "absl::MutexLock lock(&m);", "#include <mutex>\n"],
-        "randomness": ["int x = rand();", "std::random_device seed;", "std::mt19937_64 engine;", "absl::BitGen gen;"],
-        "socket": ["int fd = socket(AF_INET, SOCK_DGRAM, 0);", "::connect(fd, a, n);", "#include <sys/socket.h>\n"],
+        "lock": [
+            "std::mutex mutex_;",
+            "absl::Mutex mutex_;",
+            "absl::MutexLock lock(&m);",
+            "#include <mutex>\n",
+        ],
+        "randomness": [
+            "int x = rand();",
+            "std::random_device seed;",
+            "std::mt19937_64 engine;",
+            "absl::BitGen gen;",
+        ],
+        "socket": [
+            "int fd = socket(AF_INET, SOCK_DGRAM, 0);",
+            "::connect(fd, a, n);",
+            "#include <sys/socket.h>\n",
+        ],
         "file": [
             'std::ifstream in("x");',
             'FILE* f = fopen(p, "r");',
@@ -195,13 +248,26 @@ class OrderTest(RuleTest):
             "std::vector<int> copy(std::begin(table_), std::end(table_));",
         ]:
             self.refuses(order.check_hash_order, table + use, "hash-order")
-        self.refuses(order.check_hash_order, "void F(const std::unordered_set<int>& ids) { for (int id : ids) {} }", "hash-order")
         self.refuses(
-            order.check_hash_order, "using Ids = absl::flat_hash_set<int>;\nIds ids;\nvoid F() { for (int id : ids) {} }", "hash-order"
+            order.check_hash_order,
+            "void F(const std::unordered_set<int>& ids) { for (int id : ids) {} }",
+            "hash-order",
         )
-        for use in ["table_.find(3);", "if (table_.end() == it) {}", "for (int i : other) {}", "for (int x : table_[3]) {}"]:
+        self.refuses(
+            order.check_hash_order,
+            "using Ids = absl::flat_hash_set<int>;\nIds ids;\nvoid F() { for (int id : ids) {} }",
+            "hash-order",
+        )
+        for use in [
+            "table_.find(3);",
+            "if (table_.end() == it) {}",
+            "for (int i : other) {}",
+            "for (int x : table_[3]) {}",
+        ]:
             self.accepts(order.check_hash_order, table + use)
-        self.accepts(order.check_hash_order, "absl::btree_map<int, int> table_; for (auto& e : table_) {}")
+        self.accepts(
+            order.check_hash_order, "absl::btree_map<int, int> table_; for (auto& e : table_) {}"
+        )
 
     def test_the_fields_of_a_header_are_known_in_its_source(self):
         header = Source("txn/a.h", "class A { absl::flat_hash_set<int> ids_; };")
@@ -217,7 +283,11 @@ class OrderTest(RuleTest):
             "std::hash<Node*> hash;",
         ]:
             self.refuses(order.check_pointer_keys, bad, "pointer-key")
-        for good in ["std::map<int, Node*> nodes;", "absl::flat_hash_map<Node*, int> n;", "std::set<std::pair<int, int>> s;"]:
+        for good in [
+            "std::map<int, Node*> nodes;",
+            "absl::flat_hash_map<Node*, int> n;",
+            "std::set<std::pair<int, int>> s;",
+        ]:
             self.accepts(order.check_pointer_keys, good)
 
     def test_addresses_are_not_shown(self):
@@ -228,7 +298,12 @@ class OrderTest(RuleTest):
             "auto id = reinterpret_cast<uintptr_t>(x);",
         ]:
             self.refuses(order.check_printed_pointers, bad, "printed-pointer")
-        for good in ['printf("100%%p %d", x);', "out << this->id();", "out << x;", "auto* p = static_cast<void*>(x);"]:
+        for good in [
+            'printf("100%%p %d", x);',
+            "out << this->id();",
+            "out << x;",
+            "auto* p = static_cast<void*>(x);",
+        ]:
             self.accepts(order.check_printed_pointers, good)
 
 
@@ -274,16 +349,29 @@ class CoroutinesTest(RuleTest):
             self.accepts(coroutines.check_capturing_lambdas, good)
 
     def test_nothing_waits_in_a_catch_block(self):
-        self.refuses(coroutines.check_await_in_catch, "try { F(); } catch (...) { co_await G(); }", "await-in-catch")
-        self.accepts(coroutines.check_await_in_catch, "try { F(); } catch (...) { bad = true; } co_await G();")
+        self.refuses(
+            coroutines.check_await_in_catch,
+            "try { F(); } catch (...) { co_await G(); }",
+            "await-in-catch",
+        )
+        self.accepts(
+            coroutines.check_await_in_catch,
+            "try { F(); } catch (...) { bad = true; } co_await G();",
+        )
 
     def test_coroutines_are_resumed_by_their_executor(self):
         for bad in [
             "std::coroutine_handle<> await_suspend(std::coroutine_handle<> h) { return next; }",
-            "auto await_suspend(std::coroutine_handle<> h) noexcept -> std::coroutine_handle<> { return next; }",
+            (
+                "auto await_suspend(std::coroutine_handle<> h) noexcept -> std::coroutine_handle<>"
+                " { return next; }"
+            ),
         ]:
             self.refuses(coroutines.check_symmetric_transfer, bad, "symmetric-transfer")
-        self.accepts(coroutines.check_symmetric_transfer, "bool await_suspend(std::coroutine_handle<Promise> h);")
+        self.accepts(
+            coroutines.check_symmetric_transfer,
+            "bool await_suspend(std::coroutine_handle<Promise> h);",
+        )
 
     def test_every_coroutine_has_an_owner(self):
         for bad in [
@@ -298,7 +386,9 @@ class CoroutinesTest(RuleTest):
         kernel = "txn/kernel/lock_table.cc"
         for bad in ["Task<void> F();", "co_await F();", '#include "runtime/world.h"\n']:
             self.refuses(coroutines.check_kernel, bad, "kernel", path=kernel)
-        self.accepts(coroutines.check_kernel, '#include "runtime/time.h"\nint F(Timestamp now);', path=kernel)
+        self.accepts(
+            coroutines.check_kernel, '#include "runtime/time.h"\nint F(Timestamp now);', path=kernel
+        )
         self.accepts(coroutines.check_kernel, "co_await F();", path="txn/leader/participant.cc")
 
 
@@ -309,7 +399,10 @@ class ShapeTest(RuleTest):
         self.accepts(shape.check_length, "\n" * 600)
         for bad in [
             f"void F() {{\n{long_body}\n}}\n",
-            f"namespace a {{\nclass B {{\n public:\n  int F(int x) const {{\n{long_body}\n  }}\n}};\n}}\n",
+            (
+                f"namespace a {{\nclass B {{\n public:\n  int F(int x) const {{\n{long_body}\n "
+                " }\n};\n}\n"
+            ),
             f"A::A(int b)\n    : b_{{b}}, c_(1) {{\n{long_body}\n}}\n",
             f"TEST_F(LockTableTest, Waits) {{\n{long_body}\n}}\n",
             f"struct A a = {{1}};\nTask<int> F() {{\n  if (x) {{\n{long_body}\n  }}\n}}\n",
@@ -324,11 +417,16 @@ class ShapeTest(RuleTest):
 
     def test_a_long_function_is_reported_where_it_begins(self):
         body = "\n".join(["  ++x;"] * 80)
-        found = self.refuses(shape.check_functions, f"int a;\n\nvoid F() {{\n{body}\n}}\n", "function-length")
+        found = self.refuses(
+            shape.check_functions, f"int a;\n\nvoid F() {{\n{body}\n}}\n", "function-length"
+        )
         self.assertEqual([3], [violation.line for violation in found])
 
     def test_headers_say_what_they_are_and_are_guarded(self):
-        good = "// What.\n#ifndef TXN_KERNEL_A_H_\n#define TXN_KERNEL_A_H_\n#endif  // TXN_KERNEL_A_H_\n"
+        good = (
+            "// What.\n#ifndef TXN_KERNEL_A_H_\n#define TXN_KERNEL_A_H_\n#endif  //"
+            " TXN_KERNEL_A_H_\n"
+        )
         path = "txn/kernel/a.h"
         self.accepts(shape.check_header, good, path=path)
         self.accepts(shape.check_header, "int x;", path="txn/kernel/a.cc")
@@ -342,15 +440,21 @@ class WordsTest(unittest.TestCase):
         return rules_of(words.check_words("docs/a.md", text))
 
     def test_no_path_of_one_machine_no_registry_no_promise(self):
-        self.assertEqual(["machine-path"], self.check("see " + "/".join(["", "home", "somebody", "a.h"])))
+        self.assertEqual(
+            ["machine-path"], self.check("see " + "/".join(["", "home", "somebody", "a.h"]))
+        )
         self.assertEqual(["machine-path"], self.check("cd .." + "/shared"))
         self.assertEqual(["registry"], self.check("fetch https://pypi.org/simple"))
         self.assertEqual(["promise"], self.check("// TODO: later"))
         self.assertEqual(["promise"], self.check("# FIXME(somebody)"))
-        self.assertEqual([], self.check("// TODO(12): later\nsee network/home/page and ${DIR}/" + "work/x"))
+        self.assertEqual(
+            [], self.check("// TODO(12): later\nsee network/home/page and ${DIR}/" + "work/x")
+        )
 
     def test_cited_protocol_rules_exist(self):
-        stated = words.protocol_rules("- **TT-BOUND** With chrony\n- **PX-LEASE**, **PX-ONE-VALUE**: and so on\nTT-PLAIN")
+        stated = words.protocol_rules(
+            "- **TT-BOUND** With chrony\n- **PX-LEASE**, **PX-ONE-VALUE**: and so on\nTT-PLAIN"
+        )
         self.assertEqual({"TT-BOUND", "PX-LEASE", "PX-ONE-VALUE"}, stated)
 
         def check_names(text, path="a.cc"):
@@ -361,8 +465,32 @@ class WordsTest(unittest.TestCase):
         self.assertEqual(["protocol-name"], check_names('watch("PX-NOTHING");'))
         self.assertEqual([], check_names('watch("PX-NOTHING");', path="tests/a_test.cc"))
         self.assertEqual([], check_names("int x = PX-NOTHING;"))
-        in_text = rules_of(words.check_protocol_names_in_text("a.md", "See TT-BOUND and TX-NOTHING.", stated))
+        in_text = rules_of(
+            words.check_protocol_names_in_text("a.md", "See TT-BOUND and TX-NOTHING.", stated)
+        )
         self.assertEqual(["protocol-name"], in_text)
+
+
+class ProseTest(unittest.TestCase):
+    def check(self, path, text):
+        return rules_of(prose.check_prose(path, text))
+
+    def test_obscure_phrases_are_refused(self):
+        for bad in ["Whoever asks waits.", "So many rows.", "What came of it.", "Mended: a leak."]:
+            for path, marker in [("a.h", "//"), ("a.py", "#"), ("scripts/a", "#"), ("a.md", "")]:
+                self.assertEqual(["prose"], self.check(path, f"{marker} {bad}"), bad)
+            self.assertEqual([], self.check("a.h", f'Print("{bad}");'))
+
+    def test_a_comment_has_its_own_subject(self):
+        self.assertEqual(["prose"], self.check("a.h", "int size;  // Of each row."))
+        self.assertEqual([], self.check("a.h", "// The cache is full.\n// That is rare."))
+
+    def test_lines_have_at_most_100_columns(self):
+        for path in ["a.h", "a.py", "a.md", "CMakeLists.txt", "scripts/a"]:
+            self.assertEqual([], self.check(path, "// ".ljust(100, "x")))
+            self.assertEqual(["line-length"], self.check(path, "// ".ljust(101, "x")))
+        self.assertEqual([], self.check("a.md", "| cell " * 20))
+        self.assertEqual([], self.check("a.sql", "x" * 101))
 
 
 class ExemptionsTest(unittest.TestCase):
@@ -391,7 +519,9 @@ class TreeTest(unittest.TestCase):
             }
             for path, content in files.items():
                 (root / path).parent.mkdir(parents=True, exist_ok=True)
-                (root / path).write_bytes(content if isinstance(content, bytes) else content.encode())
+                (root / path).write_bytes(
+                    content if isinstance(content, bytes) else content.encode()
+                )
             subprocess.run(["git", "init", "-q", name], check=True)
             found = sorted((v.path, v.line, v.rule) for v in check.check_tree(root))
         self.assertEqual(

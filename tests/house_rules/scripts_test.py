@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What every script promises: --help, one sentence and exit status 2 for bad input, nothing left behind."""
+"""Every script has --help, and rejects bad input with one sentence, status 2 and no stray files."""
 
 import os
 import subprocess
@@ -14,15 +14,23 @@ SCRIPTS = sorted(p for p in (ROOT / "scripts").iterdir() if os.access(p, os.X_OK
 def run(script, *arguments):
     """Runs a script from a directory that is not the repository's."""
     with tempfile.TemporaryDirectory() as elsewhere:
-        done = subprocess.run([script, *arguments], cwd=elsewhere, capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            [script, *arguments], cwd=elsewhere, capture_output=True, text=True, timeout=60
+        )
         return done, os.listdir(elsewhere)
 
 
 class ScriptsTest(unittest.TestCase):
     def refuses(self, script, *arguments):
         done, left = run(ROOT / "scripts" / script, *arguments)
-        self.assertEqual((2, "", 1, []), (done.returncode, done.stdout, done.stderr.count("\n"), left), done.stderr)
-        self.assertTrue(done.stderr.startswith(f"{script}: ") and done.stderr.endswith(".\n"), done.stderr)
+        self.assertEqual(
+            (2, "", 1, []),
+            (done.returncode, done.stdout, done.stderr.count("\n"), left),
+            done.stderr,
+        )
+        self.assertTrue(
+            done.stderr.startswith(f"{script}: ") and done.stderr.endswith(".\n"), done.stderr
+        )
 
     def test_each_explains_itself(self):
         self.assertTrue(SCRIPTS)
@@ -30,7 +38,9 @@ class ScriptsTest(unittest.TestCase):
             with self.subTest(script.name):
                 done, _ = run(script, "--help")
                 self.assertEqual((0, ""), (done.returncode, done.stderr))
-                self.assertTrue(done.stdout.startswith(f"usage: scripts/{script.name}"), done.stdout)
+                self.assertTrue(
+                    done.stdout.startswith(f"usage: scripts/{script.name}"), done.stdout
+                )
 
     def test_each_refuses_what_it_does_not_know(self):
         for script in SCRIPTS:

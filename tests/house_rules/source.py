@@ -1,4 +1,4 @@
-"""A source file as the rules see it: its lines, its code without comments and literals, its includes."""
+"""Splits a C++ file into code, comments, string literals and includes, for the rules to search."""
 
 import re
 from dataclasses import dataclass, field
@@ -43,9 +43,9 @@ _NOT_NEWLINE = re.compile(r"[^\n]")
 
 @dataclass
 class Source:
-    """One file of C++. `code` and `comments` have the length and the lines of `text`: what is not theirs is blank."""
+    """A C++ file. `code` and `comments` are copies of `text` with everything else blanked out."""
 
-    path: str  # From the repository's root.
+    path: str  # Relative to the repository's root.
     text: str
     code: str = field(init=False)
     comments: str = field(init=False)
@@ -53,21 +53,30 @@ class Source:
     includes: List[Include] = field(init=False)
 
     def __post_init__(self) -> None:
-        self.includes = [Include(self.line_of(m.start(1)), m.group(1)) for m in _INCLUDE.finditer(self.text)]
+        self.includes = [
+            Include(self.line_of(m.start(1)), m.group(1)) for m in _INCLUDE.finditer(self.text)
+        ]
         self.strings = []
         code, comments, end = [], [], 0
         for token in _TOKEN.finditer(self.text):
             blank = _NOT_NEWLINE.sub(" ", token.group())
             between = self.text[end : token.start()]
             kind = token.lastgroup if token.lastgroup != "delimiter" else "raw_string"
-            code += [between, token.group() if kind == "number" else _code_of(token.group(), blank, kind)]
-            comments += [_NOT_NEWLINE.sub(" ", between), token.group() if kind.endswith("comment") else blank]
+            assert kind is not None
+            code += [
+                between,
+                token.group() if kind == "number" else _code_of(token.group(), blank, kind),
+            ]
+            comments += [
+                _NOT_NEWLINE.sub(" ", between),
+                token.group() if kind.endswith("comment") else blank,
+            ]
             if kind.endswith("string"):
                 self.strings.append(Literal(self.line_of(token.start()), token.group()))
             end = token.end()
         self.code = "".join(code) + self.text[end:]
         self.comments = "".join(comments) + _NOT_NEWLINE.sub(" ", self.text[end:])
-        # The paths in #include lines are literals or look like code; the rules read them from `includes`.
+        # Blank out #include lines, whose paths can look like code. Rules use `includes` instead.
         self.code = _INCLUDE.sub(lambda m: " " * len(m.group()), self.code)
 
     def line_of(self, offset: int) -> int:
@@ -83,7 +92,7 @@ class Source:
 
 
 def _code_of(token: str, blank: str, kind: str) -> str:
-    """A literal leaves its quotes in the code, so that what surrounds it still parses."""
+    """Blanks a token. A literal keeps its quotes, so that the surrounding code still parses."""
     if kind.endswith("comment") or len(token) < 2:
         return blank
     quote = "'" if kind == "character" else '"'
@@ -121,7 +130,7 @@ def matching(code: str, start: int) -> Optional[int]:
 
 
 def split_top_level(code: str, separator: str = ",") -> List[str]:
-    """`a, b<c, d>, e(f, g)` in its three parts."""
+    """Splits at separators outside brackets: `a, b<c, d>, e(f, g)` has three parts."""
     parts, depth, start = [], 0, 0
     for i, c in enumerate(code):
         if c in "(<[{":
@@ -140,7 +149,6 @@ class Lambda(NamedTuple):
     captures: str
     parameters: str
     body: Tuple[int, int]  # Offsets of its braces.
-
 
 
 def lambdas(code: str) -> Iterator[Lambda]:

@@ -1,4 +1,4 @@
-"""The data of every release opens whole. Each archive here was recorded by make_fixture.py.
+"""This build can read all the data of every release. make_fixture.py recorded the archives.
 
 Usage: releases_test.py ISOCHRON [TEST...]
 """
@@ -20,7 +20,7 @@ ARCHIVES = sorted(Path(__file__).parent.glob("*.tar.xz"))
 
 class Releases(unittest.TestCase):
     def start(self, nodes, *flags):
-        # The ports differ from the recorded ones, so each node is told where another one is.
+        # The ports differ from the recorded ones, so the other nodes need the first node's address.
         nodes[0].launch(*flags)
         for node in nodes[1:]:
             node.launch("--join", nodes[0].address, *flags)

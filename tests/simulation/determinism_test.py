@@ -11,7 +11,7 @@ import sys
 
 
 def hashes(isochron, seeds, scenarios):
-    """Returns each scenario's hash over all seeds, and one line for each scenario that failed."""
+    """Returns each scenario's hash over all seeds. Exits if a seed fails."""
     done = subprocess.run(
         [isochron, "sim", "--scenario", scenarios, "--seeds", seeds, "--json"],
         capture_output=True,

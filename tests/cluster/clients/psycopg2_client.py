@@ -1,4 +1,4 @@
-"""What programs do with psycopg2. Usage: psycopg2_client.py PORT"""
+"""Exercises a node with typical uses of psycopg2. Usage: psycopg2_client.py PORT"""
 
 import datetime
 import decimal
@@ -15,7 +15,9 @@ import psycopg2.extras
 
 
 def connect():
-    return psycopg2.connect(host="127.0.0.1", port=int(sys.argv[1]), user="isochron", dbname="isochron")
+    return psycopg2.connect(
+        host="127.0.0.1", port=int(sys.argv[1]), user="isochron", dbname="isochron"
+    )
 
 
 def expect(wanted, found):
@@ -33,11 +35,16 @@ def expect_error(kind, run):
 def values_come_back_as_they_went(connection):
     psycopg2.extras.register_uuid()
     at = datetime.datetime(2024, 2, 29, 13, 14, 15, 678901, tzinfo=datetime.timezone.utc)
-    row = (True, 7, 2**40, 2.5, decimal.Decimal("12345678901234567890.123"), "it's \\ \u00e4\u20ac\n", b"\x00\xff'", datetime.date(2024, 2, 29),
-           at, datetime.timedelta(days=3, seconds=4), uuid.UUID(int=42), [1, 2, None], ["a", "b,c"], None)
+    row = (
+        True, 7, 2**40, 2.5, decimal.Decimal("12345678901234567890.123"), "it's \\ \u00e4\u20ac\n",
+        b"\x00\xff'", datetime.date(2024, 2, 29), at, datetime.timedelta(days=3, seconds=4),
+        uuid.UUID(int=42), [1, 2, None], ["a", "b,c"], None,
+    )
     with connection.cursor() as cursor:
-        cursor.execute("""CREATE TABLE kinds (b boolean, i integer, l bigint, d double precision, n numeric, t text, y bytea, day date,
-                          at timestamptz, span interval, u uuid, li integer[], lt text[], nothing text)""")
+        cursor.execute(
+            """CREATE TABLE kinds (b boolean, i integer, l bigint, d double precision, n numeric, t text, y bytea, day date,
+                          at timestamptz, span interval, u uuid, li integer[], lt text[], nothing text)"""
+        )
         cursor.execute(f"INSERT INTO kinds VALUES ({', '.join(['%s'] * len(row))})", row)
         cursor.execute("SELECT * FROM kinds")
         found = list(cursor.fetchone())
@@ -50,14 +57,29 @@ def values_come_back_as_they_went(connection):
 
 def many_rows_go_in_and_out(connection):
     with connection.cursor() as cursor:
-        cursor.execute("CREATE TABLE points (id serial PRIMARY KEY, x integer UNIQUE, note varchar(20))")
+        cursor.execute(
+            "CREATE TABLE points (id serial PRIMARY KEY, x integer UNIQUE, note varchar(20))"
+        )
         cursor.executemany("INSERT INTO points (x) VALUES (%s)", [(x,) for x in range(10)])
-        given = psycopg2.extras.execute_values(cursor, "INSERT INTO points (x) VALUES %s RETURNING x", [(x,) for x in range(10, 500)], fetch=True)
+        given = psycopg2.extras.execute_values(
+            cursor,
+            "INSERT INTO points (x) VALUES %s RETURNING x",
+            [(x,) for x in range(10, 500)],
+            fetch=True,
+        )
         expect(490, len(given))
-        cursor.copy_from(io.StringIO("500\tfive hundred\n501\t\\N\n"), "points", columns=("x", "note"))
+        cursor.copy_from(
+            io.StringIO("500\tfive hundred\n501\t\\N\n"), "points", columns=("x", "note")
+        )
         expect(2, cursor.rowcount)
         out = io.StringIO()
-        cursor.copy_expert("COPY (SELECT x, note FROM points WHERE x >= 499 ORDER BY x) TO STDOUT WITH (FORMAT csv, HEADER)", out)
+        cursor.copy_expert(
+            (
+                "COPY (SELECT x, note FROM points WHERE x >= 499 ORDER BY x) TO STDOUT WITH (FORMAT"
+                " csv, HEADER)"
+            ),
+            out,
+        )
         expect("x,note\n499,\n500,five hundred\n501,\n", out.getvalue())
     connection.commit()
     with connection.cursor("from_the_server") as cursor:
@@ -73,11 +95,19 @@ def many_rows_go_in_and_out(connection):
 
 def errors_say_what_was_wrong(connection):
     with connection.cursor() as cursor:
-        error = expect_error(psycopg2.errors.UniqueViolation, lambda: cursor.execute("INSERT INTO points (x) VALUES (1)"))
-        expect(("23505", "points", "points_x_key"), (error.pgcode, error.diag.table_name, error.diag.constraint_name))
+        error = expect_error(
+            psycopg2.errors.UniqueViolation,
+            lambda: cursor.execute("INSERT INTO points (x) VALUES (1)"),
+        )
+        expect(
+            ("23505", "points", "points_x_key"),
+            (error.pgcode, error.diag.table_name, error.diag.constraint_name),
+        )
         expect_error(psycopg2.errors.InFailedSqlTransaction, lambda: cursor.execute("SELECT 1"))
         connection.rollback()
-        error = expect_error(psycopg2.errors.UndefinedColumn, lambda: cursor.execute("SELECT nonesuch FROM points"))
+        error = expect_error(
+            psycopg2.errors.UndefinedColumn, lambda: cursor.execute("SELECT nonesuch FROM points")
+        )
         expect("8", error.diag.statement_position)
         connection.rollback()
         expect_error(psycopg2.errors.DivisionByZero, lambda: cursor.execute("SELECT 1 / %s", (0,)))
@@ -92,13 +122,17 @@ def transactions_are_the_connections(connection):
         cursor.execute("SELECT x, note FROM points WHERE x IN %s ORDER BY x", ((1, 2),))
         expect([(1, "kept"), (2, None)], cursor.fetchall())
         cursor.execute("SAVEPOINT here")
-        expect_error(psycopg2.errors.NotNullViolation, lambda: cursor.execute("UPDATE points SET id = NULL"))
+        expect_error(
+            psycopg2.errors.NotNullViolation, lambda: cursor.execute("UPDATE points SET id = NULL")
+        )
         cursor.execute("ROLLBACK TO SAVEPOINT here")
         cursor.execute("SELECT count(*) FROM points")
         expect((502,), cursor.fetchone())
     connection.set_session(isolation_level="SERIALIZABLE", readonly=True)
     with connection, connection.cursor() as cursor:
-        expect_error(psycopg2.errors.ReadOnlySqlTransaction, lambda: cursor.execute("DELETE FROM points"))
+        expect_error(
+            psycopg2.errors.ReadOnlySqlTransaction, lambda: cursor.execute("DELETE FROM points")
+        )
     connection.set_session(isolation_level="DEFAULT", readonly=False)
 
 
@@ -109,7 +143,10 @@ def fail_within(connection):
 
 
 def a_statement_can_be_cancelled(connection):
-    for endless in ("SELECT pg_sleep(600)", "WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i FROM n) SELECT count(*) FROM n"):
+    for endless in (
+        "SELECT pg_sleep(600)",
+        "WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i FROM n) SELECT count(*) FROM n",
+    ):
         canceller = threading.Timer(0.2, connection.cancel)
         canceller.start()
         with connection.cursor() as cursor:
@@ -138,8 +175,14 @@ def rows_are_what_the_cursor_makes_of_them(connection):
 def main():
     connection = connect()
     expect("UTF8", connection.encoding)
-    for story in (values_come_back_as_they_went, many_rows_go_in_and_out, errors_say_what_was_wrong, transactions_are_the_connections,
-                  a_statement_can_be_cancelled, rows_are_what_the_cursor_makes_of_them):
+    for story in (
+        values_come_back_as_they_went,
+        many_rows_go_in_and_out,
+        errors_say_what_was_wrong,
+        transactions_are_the_connections,
+        a_statement_can_be_cancelled,
+        rows_are_what_the_cursor_makes_of_them,
+    ):
         story(connection)
         print(story.__name__.replace("_", " "))
     connection.close()

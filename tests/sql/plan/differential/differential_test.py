@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Asks PostgreSQL and our planner and executor the same, and compares the answers.
+"""Runs the same statements in PostgreSQL and in our planner and executor, and compares results.
 
 usage: differential_test.py STATEMENT_SHELL FIRST_SEED-LAST_SEED STATEMENTS
 
-Starts a PostgreSQL of its own, which listens on a socket in a temporary folder only. Exit status 77: there is none
-installed.
+Starts its own PostgreSQL on a socket in a temporary folder. Exits with 77 if none is installed.
 """
 
 from __future__ import annotations
@@ -25,10 +24,16 @@ MISTAKES_SHOWN = 5
 
 
 class Asked:
-    """A process that answers each line by some lines and one that begins with ====."""
+    """A process that answers each input line, and ends its answer with a line starting ====."""
 
     def __init__(self, command: List[str]):
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.process = subprocess.Popen(
+            command,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            text=True,
+        )
 
     def send(self, text: str) -> List[str]:
         self.process.stdin.write(text + "\n")
@@ -54,7 +59,9 @@ class Ours(Asked):
 
 class PostgreSql(Asked):
     def __init__(self, folder: str):
-        super().__init__(["psql", "-XqAt", "-P", "null=~", "-h", folder, "-U", "postgres", "postgres"])
+        super().__init__(
+            ["psql", "-XqAt", "-P", "null=~", "-h", folder, "-U", "postgres", "postgres"]
+        )
 
     def ask(self, statement: str) -> List[str]:
         *rows, end = self.send(f"{statement};\n\\echo ==== :SQLSTATE")
@@ -64,25 +71,35 @@ class PostgreSql(Asked):
 
 @contextlib.contextmanager
 def server() -> Iterator[str]:
-    """The folder of a running server's socket; none if PostgreSQL is not installed."""
+    """Starts PostgreSQL and yields its socket directory, or "" if it is not installed."""
     programs = sorted(glob.glob("/usr/lib/postgresql/*/bin/postgres"))
     if not programs or not shutil.which("psql"):
         yield ""
         return
     postgres = programs[-1]
-    # It refuses to run as root.
+    # PostgreSQL refuses to run as root.
     user = "postgres" if os.geteuid() == 0 else None
     with tempfile.TemporaryDirectory() as folder:
         if user:
             shutil.chown(folder, user)
         data = os.path.join(folder, "data")
-        initdb = [os.path.join(os.path.dirname(postgres), "initdb"), "-D", data, "-U", "postgres", "-A", "trust", "--locale=C", "-E", "UTF8"]
+        initdb = [
+            os.path.join(os.path.dirname(postgres), "initdb"), "-D", data, "-U", "postgres",
+            "-A", "trust", "--locale=C", "-E", "UTF8",
+        ]
         subprocess.run(initdb, check=True, user=user, cwd=folder, stdout=subprocess.DEVNULL)
         settings = ["-c", "listen_addresses=", "-c", "fsync=off", "-k", folder]
-        running = subprocess.Popen([postgres, "-D", data, *settings], user=user, cwd=folder, stderr=subprocess.DEVNULL)
+        running = subprocess.Popen(
+            [postgres, "-D", data, *settings], user=user, cwd=folder, stderr=subprocess.DEVNULL
+        )
         try:
             for _ in range(300):
-                if subprocess.run(["pg_isready", "-q", "-t", "1", "-h", folder], check=False).returncode == 0:
+                if (
+                    subprocess.run(
+                        ["pg_isready", "-q", "-t", "1", "-h", folder], check=False
+                    ).returncode
+                    == 0
+                ):
                     break
             yield folder
         finally:
@@ -97,14 +114,16 @@ def is_sorted(query: str) -> bool:
 
 
 def compare(shell: str, folder: str, seed: int, count: int) -> int:
-    """The number of different answers."""
+    """Returns the number of statements whose results differ."""
     ours, theirs = Ours([shell]), PostgreSql(folder)
     made = QueryMaker(seed)
     for name in "abc":
         theirs.ask(f"drop table if exists {name}")
     for create in TABLES:
         theirs.ask(create)
-    statements = [made.row(name, number) for name in "abc" for number in range(made.random.randint(0, 40))]
+    statements = [
+        made.row(name, number) for name in "abc" for number in range(made.random.randint(0, 40))
+    ]
     mistakes = 0
     for number in range(len(statements) + count):
         if number < len(statements):
@@ -113,12 +132,17 @@ def compare(shell: str, folder: str, seed: int, count: int) -> int:
             statement, changed = made.change()
         else:
             statement, changed = made.any_query(), ""
-        asked = [(statement, is_sorted(statement))] + ([(f"select * from {changed}", False)] if changed else [])
+        asked = [(statement, is_sorted(statement))] + (
+            [(f"select * from {changed}", False)] if changed else []
+        )
         for question, in_order in asked:
             mine, right = ours.ask(question), theirs.ask(question)
             if mine == right or (not in_order and sorted(mine) == sorted(right)):
                 continue
-            print(f"seed {seed}, after: {statement}\n{question}\n  ours:       {mine[:5]}\n  PostgreSQL: {right[:5]}")
+            print(
+                f"seed {seed}, after: {statement}\n{question}\n  ours:       {mine[:5]}\n "
+                f" PostgreSQL: {right[:5]}"
+            )
             mistakes += 1
         if mistakes >= MISTAKES_SHOWN:
             break

@@ -2,7 +2,7 @@
 
 usage: whole_node_test.py ISOCHRON postgresql|partition FIRST_SEED-LAST_SEED STATEMENTS
 
-postgresql  Rows, column types and SQLSTATEs equal PostgreSQL's. Exit status 77 if none is installed.
+postgresql  Rows, column types and SQLSTATEs equal PostgreSQL's. Exits with 77 if none is installed.
 partition   The rows of a query are those where a predicate holds, fails, and is null.
 """
 
@@ -31,8 +31,10 @@ def answer(cursor, statement):
     except psycopg2.DatabaseError as error:
         return f"error {error.pgcode}", []
     rows = cursor.fetchall()
-    return ([column.type_code for column in cursor.description],
-            rows if statement.startswith("SELECT") else sorted(rows, key=lambda row: row[0]))
+    return (
+        [column.type_code for column in cursor.description],
+        rows if statement.startswith("SELECT") else sorted(rows, key=lambda row: row[0]),
+    )
 
 
 def compare(database, ours, theirs):
@@ -83,7 +85,9 @@ def main(isochron, judge, seeds, count):
                 if theirs:
                     theirs.execute(statement)
             for _ in range(int(count)):
-                for wrong in compare(database, ours, theirs) if theirs else partition(database, ours):
+                for wrong in (
+                    compare(database, ours, theirs) if theirs else partition(database, ours)
+                ):
                     print(f"seed {seed}: {wrong}")
                     mistakes += 1
     print(f"seeds {seeds}, {count} statements each: {mistakes} wrong answers")
