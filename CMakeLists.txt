@@ -15,7 +15,8 @@ find_package(gRPC CONFIG REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(leveldb REQUIRED)
-# Debian's package names snappy to link, whose development files it does not bring; the shared library finds it alone.
+# Debian's LevelDB package lists snappy as a link dependency without installing its development
+# files. The shared library loads snappy itself, so drop that dependency.
 set_target_properties(leveldb::leveldb PROPERTIES INTERFACE_LINK_LIBRARIES Threads::Threads)
 find_package(nlohmann_json REQUIRED)
 find_package(fmt REQUIRED)
@@ -23,7 +24,7 @@ find_package(spdlog REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
 find_package(CLI11 REQUIRED)
 
-# Lowest floor first: a floor may depend only on floors named before it (cmake/Floors.cmake refuses the rest).
+# The floors (layers). cmake/Floors.cmake defines their order and rejects upward dependencies.
 add_subdirectory(runtime)
 add_subdirectory(server/http)
 add_subdirectory(truetime)

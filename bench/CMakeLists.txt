@@ -1,6 +1,9 @@
-# What all benchmarks share: their table.
+# The command line and result table that all benchmarks share.
 add_library(bench_report STATIC bench_main.cc report.cc)
-target_link_libraries(bench_report PUBLIC isochron_compile PRIVATE isochron_warnings nlohmann_json::nlohmann_json CLI11::CLI11)
+target_link_libraries(
+  bench_report
+  PUBLIC isochron_compile
+  PRIVATE isochron_warnings nlohmann_json::nlohmann_json CLI11::CLI11)
 use_exceptions(bench_report)
 
 add_subdirectory(paxos)

@@ -1,55 +1,20 @@
 add_floor(
   txn
-  SOURCES
-    calls/call_parts.cc
-    calls/group_caller.cc
-    calls/read_rows.cc
-    calls/shard_map.cc
-    gateway/gateway.cc
-    gateway/gateway_core.cc
-    gateway/lock_ledger.cc
-    gateway/nearest.cc
-    gateway/page_maker.cc
-    gateway/read_write.cc
-    gateway/read_write_commit.cc
-    gateway/replica_caller.cc
-    gateway/session_errors.cc
-    gateway/snapshot_reads.cc
-    gateway/timeline.cc
-    gateway/write_buffer.cc
-    kernel/key_times.cc
-    kernel/load_meter.cc
-    kernel/lock_conflict.cc
-    kernel/lock_segments.cc
-    kernel/lock_table.cc
-    kernel/lock_table_views.cc
-    kernel/outcomes.cc
-    kernel/prepared_table.cc
-    kernel/transaction_id.cc
-    leader/coordinator.cc
-    leader/coordinator_commit.cc
-    leader/leader_locks.cc
-    leader/merge_protocol.cc
-    leader/outcome_log.cc
-    leader/outcome_sender.cc
-    leader/participant.cc
-    leader/participant_keys.cc
-    leader/participant_prepare.cc
-    leader/replica_reads.cc
-    leader/reshaping.cc
-    leader/shard.cc
-    leader/shard_server.cc
-    shard/commands.cc
-    shard/errors.cc
-    shard/refusal.cc
-    shard/shard_machine.cc
-    shard/shard_read.cc
-    shard/shard_records.cc
-    shard/shard_state.cc
-    shard/shard_state_merge.cc
-    shard/shard_state_split.cc
-    shard/wire.cc
-    calls/leader_watch.cc
+  SOURCES calls/call_parts.cc calls/group_caller.cc calls/read_rows.cc calls/shard_map.cc
+          gateway/gateway.cc gateway/gateway_core.cc gateway/lock_ledger.cc gateway/nearest.cc
+          gateway/page_maker.cc gateway/read_write.cc gateway/read_write_commit.cc
+          gateway/replica_caller.cc gateway/session_errors.cc gateway/snapshot_reads.cc
+          gateway/timeline.cc gateway/write_buffer.cc kernel/key_times.cc kernel/load_meter.cc
+          kernel/lock_conflict.cc kernel/lock_segments.cc kernel/lock_table.cc
+          kernel/lock_table_views.cc kernel/outcomes.cc kernel/prepared_table.cc
+          kernel/transaction_id.cc leader/coordinator.cc leader/coordinator_commit.cc
+          leader/leader_locks.cc leader/merge_protocol.cc leader/outcome_log.cc
+          leader/outcome_sender.cc leader/participant.cc leader/participant_keys.cc
+          leader/participant_prepare.cc leader/replica_reads.cc leader/reshaping.cc leader/shard.cc
+          leader/shard_server.cc shard/commands.cc shard/errors.cc shard/refusal.cc
+          shard/shard_machine.cc shard/shard_read.cc shard/shard_records.cc shard/shard_state.cc
+          shard/shard_state_merge.cc shard/shard_state_split.cc shard/wire.cc calls/leader_watch.cc
   PROTOS txn.proto service.proto
   FLOORS runtime truetime storage paxos
-  PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor absl::strings)
+  PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor
+           absl::strings)

@@ -1,4 +1,4 @@
-# What `isochron bench paxos` measures; the executable links it.
+# The library behind `isochron bench paxos`.
 add_proto_library(paxos_bench_proto etcd.proto)
 add_isochron_benchmark(
   paxos_bench LIBRARY

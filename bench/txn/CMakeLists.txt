@@ -1,6 +1,6 @@
 add_isochron_benchmark(txn_bench SOURCES txn_bench.cc LINK txn)
 
-# What `isochron bench commit-wait` and `isochron bench transactions` measure; the executable links it.
+# The library behind `isochron bench commit-wait` and `isochron bench transactions`.
 add_isochron_benchmark(
   transactions_bench LIBRARY
   SOURCES commit_wait.cc shard_tenant.cc transactions.cc workloads.cc

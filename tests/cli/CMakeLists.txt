@@ -1,9 +1,14 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-add_isochron_test(cli_test SOURCES chart_test.cc parse_test.cc shard_chart_test.cc shell_test.cc truetime_view_test.cc LINK cli)
+add_isochron_test(
+  cli_test
+  SOURCES chart_test.cc parse_test.cc shard_chart_test.cc shell_test.cc truetime_view_test.cc
+  LINK cli)
 
-add_test(NAME command_line COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_line_test.py
-                                   $<TARGET_FILE:isochron>)
+add_test(
+  NAME command_line
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/command_line_test.py
+          $<TARGET_FILE:isochron>)
 set_tests_properties(command_line PROPERTIES TIMEOUT 600 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
 
 add_node_test(cli.shell_session shell_session_test.py)

@@ -49,7 +49,10 @@ class Access(unittest.TestCase):
         self.node.start(*self.tls, "--allow", *allow)
 
     def connect(self, program, user, password, sslmode):
-        address = f"postgresql://{user}@localhost:{self.node.sql_port}/isochron?sslmode={sslmode}&sslrootcert={self.certificate}"
+        address = (
+            f"postgresql://{user}@localhost:{self.node.sql_port}/isochron"
+            f"?sslmode={sslmode}&sslrootcert={self.certificate}"
+        )
         command = {
             "psql": ["psql", "-X", "-A", "-t", address],
             "shell": [ISOCHRON, "sql", address, "-A", "-t"],

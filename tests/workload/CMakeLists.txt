@@ -1,3 +1,6 @@
-add_isochron_test(workload_test SOURCES linearizability_test.cc sql_bank_test.cc transaction_journal_test.cc LINK workload)
+add_isochron_test(
+  workload_test
+  SOURCES linearizability_test.cc sql_bank_test.cc transaction_journal_test.cc
+  LINK workload)
 
 add_subdirectory(checker)

@@ -42,8 +42,10 @@ def values_come_back_as_they_went(connection):
     )
     with connection.cursor() as cursor:
         cursor.execute(
-            """CREATE TABLE kinds (b boolean, i integer, l bigint, d double precision, n numeric, t text, y bytea, day date,
-                          at timestamptz, span interval, u uuid, li integer[], lt text[], nothing text)"""
+            "CREATE TABLE kinds (b boolean, i integer, l bigint, d double precision, n numeric,"
+            " t text, y bytea, day date,\n"
+            "                          at timestamptz, span interval, u uuid, li integer[],"
+            " lt text[], nothing text)"
         )
         cursor.execute(f"INSERT INTO kinds VALUES ({', '.join(['%s'] * len(row))})", row)
         cursor.execute("SELECT * FROM kinds")

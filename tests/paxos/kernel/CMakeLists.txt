@@ -16,4 +16,6 @@ add_isochron_test(
     watchers.cc
   LINK paxos)
 target_compile_definitions(
-  paxos_kernel_test PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\";ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../scenarios\"")
+  paxos_kernel_test
+  PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""
+          "ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../scenarios\"")

@@ -10,7 +10,9 @@ add_isochron_test(
     scenario_test.cc
   LINK sql_plan)
 target_compile_definitions(
-  sql_plan_test PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\";ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/scenarios\"")
+  sql_plan_test
+  PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""
+          "ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/scenarios\"")
 target_compile_definitions(
   sql_plan_test PRIVATE "ISOCHRON_CLIENTS=\"${CMAKE_CURRENT_SOURCE_DIR}/../syntax/clients\"")
 add_subdirectory(differential)

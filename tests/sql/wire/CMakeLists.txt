@@ -15,4 +15,6 @@ add_isochron_test(
     wire_story.cc
   LINK sql_wire runtime_simulated)
 target_compile_definitions(
-  sql_wire_test PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\";ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/scenarios\"")
+  sql_wire_test
+  PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""
+          "ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/scenarios\"")

@@ -19,4 +19,6 @@ add_isochron_test(
     walk_test.cc
   LINK txn absl::flat_hash_set)
 target_compile_definitions(
-  txn_kernel_test PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\";ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../scenarios\"")
+  txn_kernel_test
+  PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""
+          "ISOCHRON_SCENARIO_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../scenarios\"")

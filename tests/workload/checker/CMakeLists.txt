@@ -7,4 +7,6 @@ add_isochron_test(
     known_histories_test.cc
     recorder_test.cc
   LINK workload_checker)
-target_compile_definitions(checker_test PRIVATE HISTORIES="${CMAKE_SOURCE_DIR}/tests/workload/histories")
+target_compile_definitions(
+  checker_test
+  PRIVATE HISTORIES="${CMAKE_SOURCE_DIR}/tests/workload/histories")
