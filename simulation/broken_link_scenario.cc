@@ -1,8 +1,9 @@
 // Scenario sql-broken-link: single links between complete nodes fail while SQL transfers run.
 //
-// First, links fail and heal among crashes and changes of leader. Then links stay cut, and NET-RELAY
-// demands progress: through every node, a transaction over all shards commits and is read back. When
-// the links heal, all routes become direct again. The transfers are strictly serializable throughout.
+// First, links fail and heal among crashes and leader changes. Then links stay cut, and NET-RELAY
+// requires progress: through every node, a transaction over all shards commits and is read back.
+// When the links heal, all routes become direct again. The transfers are strictly serializable
+// throughout.
 #include <functional>
 #include <memory>
 #include <string>
@@ -145,7 +146,7 @@ void RunBrokenLinkScenario(Universe* universe) {
                        ProcessHarms(universe), LeadHarms(universe)}),
                 kLinkChaos);
   cluster.Settle();
-  // The second round may cut the way to a relay of the first.
+  // The second round may cut the link to a relay chosen in the first.
   for (int round = 0; round < 2; ++round) {
     universe->Heal();
     CutLinksOfOneNode(universe);

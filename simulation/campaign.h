@@ -19,15 +19,15 @@ struct CampaignOptions {
   uint64_t last_seed = 1;
   std::set<std::string> without;  // Protocol rules switched off.
   bool twice = false;             // Runs each seed twice and fails where the hashes differ.
-  // Hears of each seed that ended; false stops the campaign. May be empty.
+  // An optional callback after each seed. Returning false stops the campaign.
   std::function<bool(const SeedResult&)> on_seed;
 };
 
 struct CampaignResult {
-  uint64_t seeds = 0;  // Run, the failing one included.
+  uint64_t seeds = 0;  // The number of seeds run, including a failing one.
   uint64_t events = 0;
   runtime::Duration simulated{};
-  uint64_t hash = 0;  // Over the seeds' hashes, in order.
+  uint64_t hash = 0;  // Combines the seeds' hashes in order.
   std::map<std::string, uint64_t> probes;
   std::optional<SeedResult> failure;  // The first seed that failed; the campaign ends with it.
 };

@@ -14,8 +14,8 @@ using runtime::NodeId;
 
 namespace {
 
-// True time must overtake a promise that was made under a clock stepped by seconds, and the clock's
-// readings must agree again.
+// After a clock step of seconds, true time must pass the bounds that the clock already reported,
+// and its readings must agree again.
 constexpr Duration kHealthyWithin = std::chrono::seconds(90);
 // The nemesis may be asleep between two faults when its time is over.
 constexpr Duration kNemesisEnds = std::chrono::seconds(60);

@@ -61,7 +61,7 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
 }
 
 Duration SnapshotMax(const paxos::HostOptions& host, Duration distance) {
-  // Roughly, of a group at the end.
+  // The approximate size of a group at the end of a run.
   constexpr size_t kSnapshotBytes = 128 << 10;
   return static_cast<int64_t>(kSnapshotBytes / host.snapshot_chunk_bytes_max) * 3 * distance;
 }

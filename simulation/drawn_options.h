@@ -1,5 +1,5 @@
-// Settings that are drawn for a run: extreme ones as well, so that what is rare in production is not
-// rare here.
+// Random settings for a simulation run. They include extreme values, so that paths that are rare in
+// production run often.
 #ifndef SIMULATION_DRAWN_OPTIONS_H_
 #define SIMULATION_DRAWN_OPTIONS_H_
 
@@ -14,22 +14,22 @@
 
 namespace simulation {
 
-// One of the values, drawn.
+// Picks one of the values at random.
 template <typename T>
 T OneOf(runtime::Random* random, const std::vector<T>& values) {
   return values[static_cast<size_t>(random->Uniform(0, static_cast<int64_t>(values.size()) - 1))];
 }
 
-// Leases of seconds, so that a run sees many of them.
+// Leases last only seconds, so that a run spans many of them.
 paxos::HostOptions DrawHostOptions(runtime::Random* random);
 
-// Those of transactions. Locks of who has gone are freed while a run lasts.
+// Transaction settings, with timeouts short enough to free a dead gateway's locks within a run.
 void DrawGatewayOptions(runtime::Random* random, txn::GatewayOptions* gateway);
 void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
                       txn::GatewayOptions* gateway);
 
-// How long a snapshot of a scenario's shard may take where a message takes `distance`: each chunk comes with one there and
-// one back.
+// Returns a time limit for copying a shard when the one-way message delay is `distance`. Each chunk
+// takes a round trip.
 runtime::Duration SnapshotMax(const paxos::HostOptions& host, runtime::Duration distance);
 
 }  // namespace simulation

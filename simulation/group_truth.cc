@@ -90,7 +90,7 @@ void GroupTruth::Append(const paxos::Entry& entry) {
                                      (last_timestamp_ - entry.timestamp).count(),
                                      " ns at or below that of the slot before"));
   }
-  // Whoever called that safe had not applied this slot: it was not known to be chosen.
+  // No replica had applied this slot when it declared a safe time, so the entry must be later.
   if (entry.timestamp <= promised_) {
     Fail("PX-CEILING", absl::StrCat("slot ", slot.value(), " has a timestamp ",
                                     (promised_ - entry.timestamp).count(),

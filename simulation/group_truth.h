@@ -1,12 +1,13 @@
-// GroupTruth: what was chosen in a group of registers, for ever, and all that follows from it: which
-// no node knows as a whole. It is told by watchers and nodes what they see, and fails the universe
-// where that cannot be.
+// GroupTruth: the oracle for one group of registers. It keeps the complete chosen log and the state
+// derived from it. Watchers and nodes report their observations, and any contradiction fails the
+// run.
 //
-// Rules:       PX-ONE-VALUE: what is known to be chosen in a slot is the same everywhere.
-//              PX-MONOTONE: timestamps grow along the log. PX-CEILING: what was promised to be safe
-//              stays as it was, also where clocks lie. PX-PIPELINE: each replica applies every
-//              command, in order, to the same effect. Equal state at equal slots: what a replica
-//              holds at a slot is what the log up to there makes.
+// It checks these rules:
+// - PX-ONE-VALUE: all replicas agree on each slot's chosen entry.
+// - PX-MONOTONE: timestamps increase along the log.
+// - PX-CEILING: data at or below a safe time never changes, even with faulty clocks.
+// - PX-PIPELINE: each replica applies every command, in order, with the same result.
+// - A replica's state at a slot equals the result of the log up to that slot.
 #ifndef SIMULATION_GROUP_TRUTH_H_
 #define SIMULATION_GROUP_TRUTH_H_
 
@@ -27,7 +28,7 @@ class Universe;
 
 namespace simulation {
 
-// What a write left. Without a value it is a deletion.
+// The version created by a write. It is a deletion if it has no value.
 struct TrueVersion {
   runtime::Timestamp timestamp;
   storage::Slot slot;
@@ -37,8 +38,8 @@ struct TrueVersion {
 // Everything that a replica's store holds of the group.
 struct GroupContents {
   storage::Slot applied;
-  uint64_t commands = 0;  // How many it says were applied.
-  // Of the versions at or below it, some that nobody can read may be missing.
+  uint64_t commands = 0;  // The replica's own count of applied commands.
+  // Versions superseded at or below this timestamp may have been garbage collected.
   runtime::Timestamp horizon = runtime::Timestamp::Min();
   struct Version {
     runtime::Timestamp timestamp;
@@ -46,7 +47,7 @@ struct GroupContents {
 
     friend bool operator==(const Version&, const Version&) = default;
   };
-  // By key; oldest first.
+  // Each key's versions, oldest first.
   std::map<std::string, std::vector<Version>> rows = {};
 
   std::vector<Version> Versions(const std::string& key) const;
@@ -54,34 +55,34 @@ struct GroupContents {
 
 class GroupTruth {
  public:
-  // `universe` outlives it.
+  // `universe` must outlive this object.
   GroupTruth(simulated::Universe* universe, storage::GroupId group,
              paxos::Configuration configuration);
   GroupTruth(const GroupTruth&) = delete;
   GroupTruth& operator=(const GroupTruth&) = delete;
 
-  // --- What is seen ---
+  // --- Observations to check ---
 
-  // Somebody knows that `entry` is chosen in `slot`.
+  // Reports that a replica considers `entry` chosen in `slot`.
   void Chosen(storage::Slot slot, const paxos::Entry& entry);
-  // A replica that stands at `before` applies the command in `slot`, next.
+  // Reports that a replica, having applied through `before`, next applies the command in `slot`.
   void Applying(absl::string_view who, storage::Slot before, storage::Slot slot,
                 RegisterResult result);
-  // A replica that has applied all up to `applied` calls `safe` a safe time.
+  // Reports that a replica, having applied through `applied`, declares the safe time `safe`.
   void Promised(absl::string_view who, storage::Slot applied, runtime::Timestamp safe);
-  // A client was told so.
+  // These report the replies that clients received.
   void Acknowledged(storage::Slot slot, runtime::Timestamp timestamp,
                     const RegisterCommand& command, const RegisterResult& result);
   void ReadNewest(const std::string& key, runtime::Timestamp timestamp, const RegisterValue& value);
   void ReadAt(const std::string& key, runtime::Timestamp at, const RegisterValue& value);
-  // A replica's store holds this.
+  // Reports the contents of a replica's store.
   void Holds(absl::string_view who, const GroupContents& contents);
 
-  // --- What is so ---
+  // --- The true state ---
 
   storage::GroupId group() const { return group_; }
   bool IsChosen(storage::Slot slot) const { return chosen_.contains(slot); }
-  // All slots up to here are known.
+  // The end of the gapless prefix of chosen slots.
   storage::Slot known_through() const { return known_through_; }
   // The last configuration that is chosen.
   const paxos::Configuration& configuration() const { return configuration_; }
@@ -100,14 +101,15 @@ class GroupTruth {
   std::map<storage::Slot, paxos::Entry> chosen_;
   storage::Slot known_through_;
   runtime::Timestamp last_timestamp_ = runtime::Timestamp::Min();
-  // The highest safe time that anybody has called so.
+  // The highest safe time that any replica has declared.
   runtime::Timestamp promised_ = runtime::Timestamp::Min();
 
-  // What the chosen log up to known_through_ makes.
-  std::map<std::string, std::vector<TrueVersion>> rows_;  // By key; oldest first.
+  // The state that results from the log up to known_through_.
+  std::map<std::string, std::vector<TrueVersion>> rows_;  // Versions, oldest first.
   uint64_t commands_ = 0;
-  std::map<storage::Slot, uint64_t> commands_through_;  // By the slot of each command.
-  // Of each command, as the first replica that applied it had it, or as it follows.
+  // The running count of commands at each command's slot.
+  std::map<storage::Slot, uint64_t> commands_through_;
+  // Each command's result, as first reported by a replica or computed from the log.
   std::map<storage::Slot, RegisterResult> results_;
 };
 

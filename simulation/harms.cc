@@ -1,4 +1,4 @@
-// The kinds of harm (nemesis.h), and how each is done to a simulated machine.
+// Implements the harms of nemesis.h: process, clock, network and disk faults.
 #include <utility>
 
 #include "simulation/nemesis.h"
@@ -16,7 +16,7 @@ using runtime::operator""s;
 
 void Nothing() {}
 
-// Up to a second, mostly much less; either way.
+// Returns a random clock step in either direction: up to 30 ms half the time, otherwise up to 5 s.
 Duration SomeStep(Random* random) {
   const Duration most = random->Chance(0.5) ? 30ms : 5s;
   return random->Uniform(-most, most);
@@ -26,8 +26,8 @@ enum class Direction { kFrom, kTo };
 
 using Change = std::function<void(simulated::LinkFaults*)>;
 
-// Changes every link of `node` in one direction; returns what changes them back. Changes of several
-// harms may lie over each other, so each takes back only what it did.
+// Changes every link of `node` in one direction, and returns the undo function. Harms may overlap,
+// so each undoes only its own change.
 std::function<void()> Bend(Universe* universe, NodeId node, Direction direction, const Change& bend,
                            Change unbend) {
   std::vector<simulated::LinkFaults*> bent;
@@ -37,7 +37,7 @@ std::function<void()> Bend(Universe* universe, NodeId node, Direction direction,
                                                  : &universe->link(peer, node));
     bend(bent.back());
   }
-  // Links stay where they are for as long as the universe lives.
+  // The pointers stay valid for the lifetime of the universe.
   return [bent, unbend = std::move(unbend)] {
     for (simulated::LinkFaults* faults : bent) unbend(faults);
   };
@@ -67,7 +67,7 @@ void MakeFast(simulated::LinkFaults* faults) {
   faults->bytes_per_second = usual.bytes_per_second;
 }
 
-// Two groups, drawn, with `node` in the first.
+// Partitions the nodes into two random groups, with `node` in the first.
 std::vector<std::vector<NodeId>> SplitAround(Universe* universe, NodeId node) {
   std::vector<std::vector<NodeId>> groups(2);
   for (const auto& [id, other] : universe->nodes()) {
@@ -92,7 +92,7 @@ std::vector<Harm> ProcessHarms(Universe*) {
              if (!node->running() || node->paused()) return nullptr;
              node->Pause();
              return [node] {
-               // Nothing runs on a machine that was suspended meanwhile.
+               // Do not resume a machine that was suspended in the meantime.
                if (node->running() && !node->clock().suspended()) node->Resume();
              };
            }},
@@ -121,7 +121,7 @@ std::vector<Harm> ClockHarms(Universe* universe) {
            }},
           {"slew-realtime",
            [universe](NodeWorld* node) -> std::function<void()> {
-             // As fast as the kernel allows between two polls (TT-BOUND).
+             // Slew at the fastest rate that the kernel allows between two polls (TT-BOUND).
              node->clock().Slew(SomeStep(&universe->random()), 83'000'000);
              return Nothing;
            }},

@@ -13,7 +13,7 @@ namespace {
 
 using runtime::operator""ms;
 
-// Between two attempts of what failed.
+// The delay before a failed step is retried.
 constexpr runtime::Duration kPause = 200ms;
 constexpr runtime::Duration kLookEvery = 100ms;
 
@@ -74,7 +74,7 @@ runtime::Task<void> HostNode::Main() {
       co_await Watch();
       world_.experiments().Probe("simulation.host_reopened");
       Closing();
-      // Whoever asks meanwhile finds no host.
+      // host() returns null while the host is closing.
       const std::unique_ptr<paxos::Host> closing = std::move(host_);
       co_await closing->Close();
       continue;
@@ -115,7 +115,8 @@ runtime::Task<absl::Status> HostNode::CreateGroups() {
     if (foundings_.created.contains({group, world_.node()})) continue;
     if (host_->FindGroup(group) == nullptr) {
       const absl::Status made = (co_await host_->CreateGroup(group, founding)).status();
-      // It was made, and has gone again, if a crash came before that was noted.
+      // ALREADY_EXISTS means that a crash hid the replica's creation, and it has been removed
+      // since.
       if (!absl::IsAlreadyExists(made)) CO_RETURN_IF_ERROR(made);
     }
     foundings_.created.insert({group, world_.node()});

@@ -1,9 +1,9 @@
-// HostNode: a node with a TrueTime and a Host, as the scenarios of Paxos and of transactions have it.
-// It does what the people who run a database do as well: it opens the host, creates the groups of
-// the beginning, opens the host anew after trouble, and wipes a node that lost its log.
+// HostNode: a node with a TrueTime and a paxos::Host, the base of the Paxos and transaction
+// scenarios. It also acts as the operator: it opens the host, creates the initial groups, reopens
+// the host after errors, and wipes a node that has lost its log.
 //
-// A program derives from it, calls Begin() at the end of its constructor, and DropHost() in its
-// destructor, since the host ends before what its groups' machines stand on.
+// A subclass calls Begin() at the end of its constructor and DropHost() in its destructor, because
+// the host must be destroyed before the objects that its state machines use.
 #ifndef SIMULATION_HOST_NODE_H_
 #define SIMULATION_HOST_NODE_H_
 
@@ -27,17 +27,17 @@
 namespace simulation {
 
 struct HostNodeOptions {
-  std::vector<runtime::NodeId> nodes;  // Of the cluster, this one included.
+  std::vector<runtime::NodeId> nodes;  // All nodes, including this one.
   paxos::HostOptions host;
   truetime::TrueTimeOptions truetime;
   // Whether the nodes compare their clocks (TT-CONTRADICTION).
   bool compares_clocks = true;
 };
 
-// The groups of the beginning.
+// The cluster's initial groups.
 struct Foundings {
   std::map<storage::GroupId, paxos::Configuration> groups;
-  // The replicas that were made, and must not be made again.
+  // The replicas that have been created, and must never be created again.
   std::set<std::pair<storage::GroupId, runtime::NodeId>> created;
 };
 
@@ -47,7 +47,7 @@ class HostNode : public HostProgram {
 
   paxos::Host* host() const override { return host_.get(); }
   truetime::TrueTime& truetime() { return truetime_; }
-  // What time it is, as its replicas see it.
+  // The current time, as the node's replicas see it.
   paxos::Moment Now();
   // How often a host was opened by this incarnation.
   uint64_t hosts() const { return hosts_; }
@@ -58,20 +58,20 @@ class HostNode : public HostProgram {
   runtime::NodeId node() const { return world_.node(); }
 
  protected:
-  // All outlive it. `of_host` is the world that the host is opened in: `world`, or one around it.
+  // The arguments must outlive this object. The host runs in `of_host`: `world` or a wrapper of it.
   HostNode(simulated::Universe* universe, simulated::NodeWorld* world, runtime::World* of_host,
            Foundings* foundings, HostNodeOptions options);
 
   void Begin();
-  // No task of the node runs any more.
+  // Destroys the host. The node's tasks must have stopped.
   void DropHost() { host_.reset(); }
 
   virtual paxos::StateMachineFactory Factory() = 0;
-  // The host is open; its groups of the beginning may not be there yet.
+  // Called once the host is open, possibly before its initial groups exist.
   virtual void Opened() {}
-  // The host is about to be closed.
+  // Called before the host is closed.
   virtual void Closing() {}
-  // The log cannot be used any more. The node will be wiped.
+  // Called when the log is unusable, before the node is wiped.
   virtual void LostLog(const absl::Status& why) = 0;
 
   simulated::Universe& universe() const { return universe_; }
@@ -82,7 +82,7 @@ class HostNode : public HostProgram {
   runtime::Task<void> Main();
   runtime::Task<absl::Status> Open();
   runtime::Task<absl::Status> CreateGroups();
-  // Until the host is to be opened anew.
+  // Returns when the host needs to be reopened.
   runtime::Task<void> Watch();
   void WillWipe(const absl::Status& why);
 

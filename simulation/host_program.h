@@ -1,5 +1,5 @@
-// HostProgram: a program of a simulated machine that has a paxos::Host: what harms to leads take hold of
-// (paxos_harms.h).
+// HostProgram: the interface of a simulated node that has a paxos::Host. The leadership faults in
+// paxos_harms.h act through it.
 #ifndef SIMULATION_HOST_PROGRAM_H_
 #define SIMULATION_HOST_PROGRAM_H_
 
@@ -13,15 +13,15 @@ namespace simulation {
 
 class HostProgram : public simulated::NodeProgram {
  public:
-  // Null while it is not open.
+  // Null unless the host is open.
   virtual paxos::Host* host() const = 0;
-  // Whether its clock, its log and its store all work.
+  // Whether the node's clock, log and store all work.
   virtual bool healthy() const = 0;
   // The state of the node and its replicas, for failure messages.
   virtual std::string Describe() = 0;
-  // Ends the host as a planned stop does, and opens it again.
+  // Closes the host cleanly and opens it again.
   virtual void Reopen() = 0;
-  // Runs a task on the node, until its end or the node's.
+  // Runs a task on the node until the task finishes or the node stops.
   virtual void Spawn(runtime::Task<void> task) = 0;
 };
 

@@ -26,9 +26,9 @@ constexpr char kAppend[] = "/isochron.simulation.Ledger/Append";
 constexpr char kIdle[] = "/isochron.simulation.Ledger/Idle";
 constexpr runtime::MessageKind kMessage{1};
 constexpr Duration kCallTimeout = 1s;
-// What a reply may be late by, past its deadline: the turns of the loops.
+// How far a call may overrun its deadline because of event loop scheduling.
 constexpr Duration kCallSlack = 1ms;
-// How long whoever looks after the machine takes to start the program again.
+// The delay before a failed program is restarted.
 constexpr Duration kRestartDelay = 200ms;
 
 absl::Status FromLevelDb(const leveldb::Status& status) {
@@ -55,7 +55,7 @@ runtime::Task<void> RestartNodeLater(simulated::NodeWorld* world) {
 }
 
 struct Opened {
-  // Owned from here on: a crash may come before the task that waits for it goes on.
+  // An owning pointer, because a crash may destroy the waiting task before it resumes.
   std::unique_ptr<leveldb::DB> store;
   absl::StatusOr<std::set<std::string>> entries;
 };
@@ -64,8 +64,8 @@ Opened OpenStore(leveldb::Env* files, bool tiny_buffer) {
   leveldb::Options options;
   options.env = files;
   options.create_if_missing = true;
-  // Not paranoid: then it would refuse the torn tail that a crash leaves in its log.
-  // Small, so that compactions are among what a crash can hit.
+  // paranoid_checks stays off, since it would reject a log tail torn by a crash. The write buffer
+  // is small, so that crashes also hit compactions.
   options.write_buffer_size = tiny_buffer ? 4 << 10 : 64 << 10;
   Opened opened;
   leveldb::DB* store = nullptr;
@@ -139,7 +139,7 @@ runtime::Task<absl::StatusOr<std::string>> LedgerNode::Append(NodeId, std::strin
 }
 
 runtime::Task<absl::StatusOr<std::string>> LedgerNode::Idle(NodeId, std::string) {
-  // Elements of a map stay where they are.
+  // References into a std::map stay valid across the wait.
   int& idlers = truth_.idlers[{world_.node(), world_.incarnation()}];
   ++idlers;
   runtime::Event never;
@@ -188,7 +188,7 @@ runtime::Task<void> LedgerNode::SendMessages() {
   while (co_await Rest(20ms)) {
     const NodeId peer = SomePeer();
     const uint64_t number = ++truth_.messages_sent[{world_.node(), peer}];
-    // A full queue is the network's right; then the number was simply never sent.
+    // The network may reject a message when its queue is full. That number is then skipped.
     world_.network().Send(peer, kMessage, absl::StrCat(number)).IgnoreError();
   }
 }

@@ -1,9 +1,9 @@
-// LedgerNode: a program that uses all of floor 0. It keeps entries in LevelDB, takes them by calls
-// from its peers, and acknowledges one only after it was synced.
+// LedgerNode: a test program that exercises the whole runtime layer. It receives entries from its
+// peers by RPC, stores them in LevelDB, and acknowledges each only after a sync.
 //
-// Place: the program of every node of the runtime scenario. It stands for what the floors above do:
-//        calls with deadlines, one-way messages, blocking work, tasks that a crash destroys
-//        anywhere.
+// Place:       runs on every node of the runtime scenario. It imitates the higher layers: calls
+//              with deadlines, one-way messages, blocking work, and tasks that a crash can destroy
+//              at any point.
 #ifndef SIMULATION_LEDGER_NODE_H_
 #define SIMULATION_LEDGER_NODE_H_
 
@@ -24,18 +24,18 @@ class DB;
 
 namespace simulation {
 
-// What the scenario knows and no node does. Outlives the nodes.
+// The scenario's global record, used for checking. It outlives the nodes.
 struct LedgerTruth {
-  // By node: the entries whose writer was told that they are safe.
+  // The entries that each node has acknowledged as durable.
   std::map<runtime::NodeId, std::set<std::string>> acknowledged;
   uint64_t next_entry = 1;
-  // By sender and receiver: how many messages were given to the network, over all incarnations.
+  // The number of messages sent per (sender, receiver), across restarts.
   std::map<std::pair<runtime::NodeId, runtime::NodeId>, uint64_t> messages_sent;
-  // Handlers that wait for ever and are still waiting, by node and incarnation.
+  // The number of Idle() handlers still waiting, per (node, incarnation).
   std::map<std::pair<runtime::NodeId, uint64_t>, int> idlers;
-  // When each node was last seen to stand still.
+  // When each node was last seen paused.
   std::map<runtime::NodeId, runtime::MonotonicTime> last_paused;
-  // Nodes start nothing new any more.
+  // When set, nodes start no new work.
   bool quiet = false;
 };
 
@@ -45,30 +45,29 @@ class LedgerNode final : public simulated::NodeProgram {
              std::vector<runtime::NodeId> peers);
   ~LedgerNode() override;
 
-  // Whether the store is open and entries are taken.
+  // Whether the store is open and accepts entries.
   bool serving() const { return store_ != nullptr && !failed_; }
-  // Calls to other nodes that were answered with OK by this incarnation.
+  // The number of successful outgoing calls since the last restart.
   uint64_t calls_answered() const { return calls_answered_; }
   uint64_t messages_received() const { return messages_received_; }
 
  private:
   runtime::Task<void> Main();
-  // Opens the store, and holds what it recovered against what was acknowledged.
+  // Opens the store and checks that it contains every acknowledged entry.
   runtime::Task<absl::Status> Open();
   runtime::Task<absl::StatusOr<std::string>> Append(runtime::NodeId caller, std::string entry);
   // Waits until its caller gives up.
   runtime::Task<absl::StatusOr<std::string>> Idle(runtime::NodeId caller, std::string request);
   void TakeMessage(runtime::NodeId sender, const std::string& payload);
 
-  // What it does to its peers, over and over.
+  // Loops that generate traffic to the peers.
   runtime::Task<void> AppendElsewhere();
   runtime::Task<void> CallIdlers();
   runtime::Task<void> SendMessages();
 
-  // A node whose disk failed under it is unsure of what it holds, so it starts again from what is
-  // there.
+  // Restarts the node after a disk error, which leaves the store's contents uncertain.
   void GiveUp(const absl::Status& why);
-  // Lets a random time pass. False when the node is to stop.
+  // Sleeps for a random time. Returns false if the node should stop.
   runtime::Task<bool> Rest(runtime::Duration mean);
   runtime::NodeId SomePeer();
 

@@ -19,7 +19,7 @@ using paxos::Member;
 using runtime::NodeId;
 using runtime::operator""s;
 
-// "1:3:v 2:4:l".
+// Parses a list like "1:3:v 2:4:l" (replica:node:voter or learner).
 std::vector<Member> ParseMembers(const std::string& text) {
   std::vector<Member> members;
   for (const auto word : absl::StrSplit(text, ' ', absl::SkipEmpty())) {
@@ -40,7 +40,8 @@ size_t Voters(const std::vector<Member>& members) {
       std::count_if(members.begin(), members.end(), [](const Member& m) { return m.voter; }));
 }
 
-// Whether a voter lost its log, or its node is open without it: then it never comes back.
+// Whether the member is permanently lost: its log is gone, or it is a voter missing from its open
+// node.
 bool IsGone(const simulated::Universe& universe, const PaxosTruth& truth, storage::GroupId group,
             const Member& member) {
   if (truth.sent.IsLost(group, member.replica)) return true;

@@ -1,6 +1,6 @@
-// MembershipOperator: who looks after the members of the groups, from a machine of its own. While
-// there is unrest it changes them for the sake of it; in calm it brings every group to its size,
-// with replacements for the replicas whose logs were lost, and leaves it there.
+// MembershipOperator: changes the groups' membership from a separate machine. During chaos it makes
+// random changes. Afterwards it restores every group to its target size, and replaces replicas that
+// lost their logs.
 #ifndef SIMULATION_MEMBERSHIP_OPERATOR_H_
 #define SIMULATION_MEMBERSHIP_OPERATOR_H_
 
@@ -17,24 +17,24 @@ namespace simulation {
 
 struct MembershipOperatorOptions {
   RegisterClientOptions client;
-  size_t voters = 3;  // Of every group.
+  size_t voters = 3;  // The target size of every group.
   runtime::Duration rest{std::chrono::milliseconds(700)};
 };
 
 class MembershipOperator final : public simulated::NodeProgram {
  public:
-  // All outlive it. While `*calm` is false it makes unrest.
+  // The arguments must outlive this object. It makes random changes while `*calm` is false.
   MembershipOperator(simulated::Universe* universe, simulated::NodeWorld* world, PaxosTruth* truth,
                      const bool* calm, MembershipOperatorOptions options);
 
-  // Whether a group has the members that it is to have, as far as the truth is known.
+  // Whether the group has reached its target membership, according to `truth`.
   static bool Settled(const simulated::Universe& universe, const PaxosTruth& truth,
                       storage::GroupId group, size_t voters);
 
  private:
   runtime::Task<void> Run();
   runtime::Task<void> LookAfter(storage::GroupId group);
-  // What to do about `members`; a request to read them if nothing.
+  // Returns the next change to `members`, or a request to read them if none is needed.
   RegisterRequest Decide(storage::GroupId group, const std::vector<paxos::Member>& members);
   RegisterRequest Repair(storage::GroupId group, const std::vector<paxos::Member>& members);
   RegisterRequest Stir(storage::GroupId group, const std::vector<paxos::Member>& members);

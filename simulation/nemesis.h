@@ -1,8 +1,8 @@
-// Nemesis: brings harm to a simulated cluster, and takes it back.
+// Nemesis: injects faults (harms) into a simulated cluster and later heals them.
 //
-// Each seed draws which kinds of harm are in use at all (a swarm: what is never done in a run lets
-// other states be reached), then when, to whom and for how long. Several kinds may be at work at
-// once, one of each kind per node. Lives on the universe's executor; the universe outlives it.
+// Each seed enables a random subset of the harms, because omitting some lets a run reach other
+// states (swarm testing). Times, victims and durations are random too. Harms may overlap, with at
+// most one of each kind per node. It runs on the executor of the universe, which outlives it.
 #ifndef SIMULATION_NEMESIS_H_
 #define SIMULATION_NEMESIS_H_
 
@@ -19,28 +19,27 @@
 
 namespace simulation {
 
-// One kind of harm. `inflict` does it to a node and returns what undoes it; null if the node is in
-// no state for it.
+// One kind of fault. `inflict` applies it to a node and returns the undo function, or null if the
+// node's state does not allow it.
 struct Harm {
   const char* name;
   std::function<std::function<void()>(simulated::NodeWorld*)> inflict;
 };
 
-// The kinds there are, by what they strike. `universe` outlives them.
+// The harms, grouped by target. `universe` must outlive them.
 std::vector<Harm> ProcessHarms(simulated::Universe* universe);
-// All within the bounds: TT-CONTAINS must hold.
+// These faults stay within the clock's error bounds, so TT-CONTAINS must hold.
 std::vector<Harm> ClockHarms(simulated::Universe* universe);
 std::vector<Harm> NetworkHarms(simulated::Universe* universe);
-// What a program can see and recover from by itself; not bits that flip, which need a copy
-// elsewhere.
+// Disk faults that a node can recover from alone. Excludes bit flips, which need another replica.
 std::vector<Harm> DiskHarms(simulated::Universe* universe);
 
-// All of these kinds. One that is named twice strikes twice as often.
+// Concatenates the lists. A harm that appears twice is injected twice as often.
 std::vector<Harm> AllOf(std::initializer_list<std::vector<Harm>> kinds);
 
 struct NemesisOptions {
   std::vector<Harm> harms;
-  // From one blow to the next, and how long a harm lasts, in the mean; exponentially distributed.
+  // The mean time between faults, and their mean duration. Both are exponentially distributed.
   runtime::Duration blow_every{std::chrono::milliseconds(1500)};
   runtime::Duration harm_lasts{std::chrono::seconds(3)};
 };
@@ -51,7 +50,7 @@ class Nemesis {
   Nemesis(const Nemesis&) = delete;
   Nemesis& operator=(const Nemesis&) = delete;
 
-  // Strikes the nodes that there are, for `length`, then heals all.
+  // Injects faults for `length`, then heals them all.
   runtime::Task<void> Reign(runtime::Duration length);
 
  private:
@@ -63,7 +62,7 @@ class Nemesis {
   simulated::Universe& universe_;
   NemesisOptions options_;
   runtime::Random random_;
-  // What is at work, by kind and victim, with what undoes it.
+  // The undo functions of the active faults, keyed by kind and victim.
   std::map<std::string, std::function<void()>> at_work_;
 };
 

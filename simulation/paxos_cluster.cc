@@ -30,11 +30,11 @@ constexpr Duration kMembersSettle = 60s;
 constexpr Duration kReplicasSettle = 20s;
 constexpr int kReadAttempts = 5;
 constexpr Duration kPause = 1s;
-// The last operations of the clients end.
+// The time allowed for the clients' last operations.
 constexpr Duration kClientsEnd = 4s;
 constexpr uint32_t kFirstClient = 101;
 constexpr uint32_t kOperator = 91;
-// From these on, clients are no clients of the chaos.
+// Client ids from this value on belong to the liveness checks.
 constexpr uint64_t kProverIds = 1000;
 
 // Clients on a machine of their own.
@@ -166,7 +166,7 @@ bool PaxosCluster::AllSettled() const {
 
 void PaxosCluster::Settle() {
   if (!universe_.violation().ok()) return;
-  // A clock that has lied is found out by its next reading.
+  // Wait for the next readings, which expose a clock that was wrong.
   if (options_.clocks_lie) universe_.RunFor(2 * node_options_.of_host.truetime.poll_period);
   if (!frame_.Settle()) return;
   frame_.Demand([this] { return AllSettled(); }, kMembersSettle,
@@ -251,7 +251,7 @@ void PaxosCluster::DemandEquality() {
   if (!universe_.violation().ok()) return;
   truth_.quiet = true;
   universe_.RunFor(kClientsEnd);
-  // A bit that turned may be found only now, and is repaired then.
+  // Retry, because this read may be the first to detect a flipped bit and trigger its repair.
   for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
     if (!universe_.RunUntil([this] { return AllApplied(); }, kReplicasSettle)) {
       return frame_.FailLiveness("a replica does not catch up long after all has healed");

@@ -1,6 +1,6 @@
-// PaxosCluster: the nodes, groups and clients of a scenario of Paxos, its phases, and what is
-// demanded in each: chaos, in which nothing wrong is ever seen; life, after all has healed; rest, in
-// which all replicas become equal; and judgement of what the clients saw.
+// PaxosCluster: the nodes, groups and clients of a Paxos scenario. A run has four phases: check
+// safety under faults, check liveness after healing, wait for the replicas to converge, and check
+// the clients' history.
 #ifndef SIMULATION_PAXOS_CLUSTER_H_
 #define SIMULATION_PAXOS_CLUSTER_H_
 
@@ -22,11 +22,11 @@ namespace simulation {
 struct PaxosClusterOptions {
   int nodes = 3;
   int groups = 1;
-  // Of each group in the beginning, on the first nodes from a drawn one on.
+  // Each group's initial voter count. The voters are on consecutive nodes, from a random one.
   int voters = 3;
   int client_nodes = 2;
   int clients_per_node = 3;
-  // Whether somebody looks after the members; and changes them for the sake of it.
+  // Whether a MembershipOperator runs, and whether it also makes random changes.
   bool changes_members = false;
   bool stirs = true;
   bool clocks_lie = false;
@@ -34,7 +34,8 @@ struct PaxosClusterOptions {
 
 class PaxosCluster {
  public:
-  // Draws all that is not in `options`. `universe` outlives it, and runs no event after it.
+  // Picks all other settings at random. `universe` must outlive the cluster and run no event after
+  // its destruction.
   PaxosCluster(simulated::Universe* universe, PaxosClusterOptions options);
   PaxosCluster(const PaxosCluster&) = delete;
   PaxosCluster& operator=(const PaxosCluster&) = delete;
@@ -42,19 +43,18 @@ class PaxosCluster {
   PaxosTruth& truth() { return truth_; }
   runtime::Duration lease() const { return node_options_.of_host.host.replica.lease; }
 
-  // Lets `harms` reign for `length`, and heals.
+  // Injects `harms` for `length`, then heals them.
   void Chaos(std::vector<Harm> harms, runtime::Duration length);
-  // Until every node has its clock, its log and its store, and every group the members that it is
-  // to have.
+  // Waits until every node is healthy and every group has its target membership.
   void Settle();
-  // Within three leases a write and a read of every group succeed from every node.
+  // Requires that every node can write and read every group within three leases.
   void DemandLife();
-  // The disk of a node that leads stands still, and all replicas are equal: within three leases a
-  // write and a read of every group succeed from another node (PX-STALL).
+  // Stalls a leader's disk once the replicas have converged. Requires that another node can write
+  // and read every group within three leases (PX-STALL).
   void DemandLifeBesideAStalledDisk();
-  // The clients stop, and all replicas of each group become equal, byte by byte.
+  // Stops the clients, and requires each group's replicas to become identical.
   void DemandEquality();
-  // What the clients saw can have been.
+  // Checks that the clients' history is linearizable.
   void JudgeHistory();
 
  private:
@@ -62,15 +62,15 @@ class PaxosCluster {
   void AddGroups();
   void AddNodes();
   void AddClients();
-  // Begins to write and read every group from `node`, and counts in `proved` what has succeeded; how
-  // many there are.
+  // Starts a write and a read of every group from `node`, counting successes in `*proved`. Returns
+  // the count to expect.
   int BeginProofs(PaxosNode* node, runtime::NodeId id, int* proved);
   bool AllSettled() const;
   bool AllApplied() const;
-  // Reads all replicas, and holds them against the truth; whether each had all of its group.
+  // Checks all replicas against the oracle. Returns whether each could be read completely.
   bool AllReadable();
   RegisterClientOptions ClientOptions(uint64_t id) const;
-  // The programs that run now.
+  // Returns the programs of the running nodes.
   std::vector<PaxosNode*> Programs() const;
 
   simulated::Universe& universe_;
@@ -81,7 +81,7 @@ class PaxosCluster {
   std::vector<runtime::NodeId> nodes_;
   ClusterFrame frame_{&universe_};
   int64_t value_bytes_max_ = 100;
-  bool calm_;  // The operator stirs no more.
+  bool calm_;  // When set, the operator makes no more random changes.
 };
 
 }  // namespace simulation

@@ -17,7 +17,7 @@ using simulated::Universe;
 
 void Nothing() {}
 
-// Another voter of the group, drawn; 0 if there is none.
+// Returns a random other voter of the group, or 0 if there is none.
 paxos::ReplicaId SomeOther(Universe* universe, const paxos::Group& group) {
   std::vector<paxos::ReplicaId> others;
   for (const paxos::Member& member : group.replica().configuration().members()) {
@@ -59,7 +59,7 @@ std::function<void()> BeRestless(Universe* universe, NodeWorld* world) {
   return [over] { *over = true; };
 }
 
-// From now on the replicas on `preferred` are to lead; 0: whoever does.
+// Makes the replicas on `preferred` the preferred leaders. Node 0 clears the preference.
 void Prefer(Universe* universe, runtime::NodeId preferred) {
   for (const auto& [id, world] : universe->nodes()) {
     HostProgram* const node = FindHostProgram(*world);
@@ -83,8 +83,8 @@ runtime::Task<void> MuteLater(Universe* universe, runtime::NodeId node, Duration
   SetMute(universe, node, true);
 }
 
-// What a leader is told comes late, and a little later nobody hears of it any more: votes that it
-// asked for long ago are on their way while the others vote anew.
+// Delays a leader's incoming messages, then cuts its outgoing ones. Old lease votes are thus still
+// in flight while the other replicas elect a new leader.
 std::function<void()> TellLate(Universe* universe, NodeWorld* world) {
   HostProgram* const node = FindHostProgram(*world);
   if (node == nullptr || node->host() == nullptr) return nullptr;
@@ -122,12 +122,12 @@ std::function<void()> CrashAll(Universe* universe) {
   };
 }
 
-// The machine whose disk is bad, whichever one the nemesis has chosen; null if there is none.
+// Returns the machine with the bad disk, or null. It replaces the victim that the nemesis chose.
 NodeWorld* BadOne(Universe* universe, const PaxosTruth& truth) {
   return truth.bad_disks.empty() ? nullptr : &universe->node(*truth.bad_disks.begin());
 }
 
-// It runs, and can be crashed now.
+// Only a running machine that is not suspended can crash.
 bool CanCrash(NodeWorld& node) { return node.running() && !node.clock().suspended(); }
 
 }  // namespace
@@ -184,7 +184,7 @@ std::vector<Harm> DamageHarms(Universe* universe, PaxosTruth* truth) {
              NodeWorld* const bad = BadOne(universe, *truth);
              if (bad == nullptr || !CanCrash(*bad) || !truth->CanSpare(bad->node())) return nullptr;
              bad->Crash();
-             // The crash comes after this event, and the loss after the crash.
+             // The crash takes effect after this event, and the wipe must follow it.
              universe->AfterThisEvent([truth, bad] {
                bad->disk().Wipe();
                truth->LostLog(bad->node());

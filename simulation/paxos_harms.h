@@ -1,4 +1,4 @@
-// The kinds of harm (nemesis.h) that are for nodes with Paxos groups.
+// Faults (nemesis.h) specific to nodes with Paxos groups.
 #ifndef SIMULATION_PAXOS_HARMS_H_
 #define SIMULATION_PAXOS_HARMS_H_
 
@@ -9,17 +9,16 @@
 
 namespace simulation {
 
-// What moves leads about, planned or not. `universe` outlives them.
+// Faults that cause planned or unplanned leader changes. `universe` must outlive them.
 std::vector<Harm> LeadHarms(simulated::Universe* universe);
 
-// Leads that move again and again, in the midst of whatever rests on them. `universe` outlives them.
+// Rapid, repeated hand-overs that interrupt the leaders' work. `universe` must outlive them.
 std::vector<Harm> RestlessLeadHarms(simulated::Universe* universe);
 
-// What destroys what is on a disk, of the machines in PaxosTruth::bad_disks only. `truth` outlives
-// them.
+// Faults that corrupt or wipe the disks in PaxosTruth::bad_disks. `truth` must outlive them.
 std::vector<Harm> DamageHarms(simulated::Universe* universe, PaxosTruth* truth);
 
-// Clocks beyond their bounds.
+// Faults that push clocks beyond their error bounds.
 std::vector<Harm> LyingHarms(simulated::Universe* universe);
 
 }  // namespace simulation

@@ -1,8 +1,8 @@
 // Scenario paxos-liar: clocks beyond their bounds.
 //
-// Leases may overlap then, and order in real time may be lost: linearizability is not demanded.
-// Everything else is (PX-CEILING): one value in a slot, growing timestamps, snapshots that stay as
-// they were, no acknowledged write lost, equal replicas; and when the clocks are right again, life.
+// Leases may overlap and real-time order may be lost, so linearizability is not required. All else
+// must hold (PX-CEILING): one value per slot, increasing timestamps, repeatable snapshots, no lost
+// acknowledged write, equal replicas, and liveness once the clocks are correct.
 #include <utility>
 
 #include "simulation/nemesis.h"

@@ -80,7 +80,7 @@ runtime::Task<void> PaxosNode::ScrubGroup(GroupId group, Contents* contents) {
   absl::StatusOr<GroupContents> found = co_await runtime::RunBlocking(
       &world().blocking(),
       [shared, keys = truth_.group(group).keys()] { return ReadAll(shared.get(), keys); });
-  // What cannot be read is not served either.
+  // A read error is no violation, because unreadable data is not served either.
   if (!found.ok()) co_return;
   truth_.group(group).Holds(absl::StrCat("node ", world().node().value()), *found);
   if (contents != nullptr) (*contents)[{group, world().node()}] = *std::move(found);

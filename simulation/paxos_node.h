@@ -1,5 +1,5 @@
-// PaxosNode: a node with replicas of groups of registers, and the service that clients ask. Who loses
-// its log has its replicas replaced.
+// PaxosNode: a simulated node with replicas of register groups and a service for clients. If it
+// loses its log, its replicas are replaced.
 #ifndef SIMULATION_PAXOS_NODE_H_
 #define SIMULATION_PAXOS_NODE_H_
 
@@ -16,25 +16,25 @@ namespace simulation {
 
 struct PaxosNodeOptions {
   HostNodeOptions of_host;
-  // From one look at all that its replicas hold to the next; exponentially distributed.
+  // The mean interval between checks of all stored data; exponentially distributed.
   runtime::Duration scrub_every{std::chrono::seconds(3)};
 };
 
 class PaxosNode final : public HostNode {
  public:
-  // All outlive it.
+  // The pointer arguments must outlive this object.
   PaxosNode(simulated::Universe* universe, simulated::NodeWorld* world, PaxosTruth* truth,
             PaxosNodeOptions options);
   ~PaxosNode() override { DropHost(); }
 
-  // Holds what its replicas have against the truth, and gives it to `contents` unless that is null.
-  // Skips those that have nothing now.
+  // Scrub() checks the replicas' data against the oracle, and copies it to `contents` unless that
+  // is null. It skips replicas that currently have no state.
   using Contents = std::map<std::pair<storage::GroupId, runtime::NodeId>, GroupContents>;
   runtime::Task<void> Scrub(Contents* contents);
 
  private:
   paxos::StateMachineFactory Factory() override;
-  // The replicas that are to be here must be, and know what they said.
+  // Checks that all expected replicas were recovered, with their promises, votes and entries.
   void Opened() override;
   void LostLog(const absl::Status& why) override;
   runtime::Task<void> ScrubNowAndThen();
@@ -46,7 +46,7 @@ class PaxosNode final : public HostNode {
   RegisterService service_;
 };
 
-// The program of `node`; null while it is down, or if it is no such node.
+// Returns null if the node is down or runs a different program.
 PaxosNode* FindPaxosNode(const simulated::NodeWorld& node);
 
 }  // namespace simulation

@@ -1,8 +1,8 @@
-// Scenario paxos-reconfig: as paxos, and the members of the groups change all the while.
+// Scenario paxos-reconfig: the paxos scenario with continuous membership changes.
 //
-// An operator adds learners, promotes and removes them, in the midst of everything. One machine has
-// a bad disk: its bits turn, or all of it is lost, and its replicas come back as new members or
-// repair themselves from their peers. At last every group has the members that it is to have.
+// An operator adds, promotes and removes members during the faults. One machine's disk flips bits
+// or is wiped, and its replicas are repaired from their peers or rejoin as new members. At the end,
+// every group must have its target membership.
 #include <utility>
 
 #include "simulation/nemesis.h"
@@ -17,7 +17,7 @@ using runtime::operator""s;
 
 constexpr runtime::Duration kChangingChaos = 25s;
 
-// A bad disk shows it several times in a run.
+// The weight of disk damage among the harms, so that it occurs several times per run.
 constexpr int kDamages = 5;
 
 std::vector<Harm> HarmsAndChanges(simulated::Universe* universe, PaxosTruth* truth) {

@@ -1,11 +1,11 @@
-// Scenario paxos: linearizable registers over groups of fixed members, while everything happens to
-// their machines that may.
+// Scenario paxos: linearizable registers on groups with fixed membership, under all tolerated
+// faults.
 //
-// In the chaos nodes crash, one or all, pause and sleep; networks split in all ways, lose,
-// duplicate and reorder; disks stall, fill, fail and lose what was not synced; clocks do what they
-// may within their bounds; leads are handed over. All the time the rules of Paxos are asked of all
-// replicas. Then all heals, and within three leases a write and a read succeed from every node;
-// replicas become equal; and what clients saw is linearizable, key by key.
+// Nodes crash (singly or all at once), pause and suspend. The network partitions, drops, duplicates
+// and reorders. Disks stall, fill, fail and lose unsynced data. Clocks err within their bounds, and
+// leaders hand over. The Paxos invariants are checked throughout. After healing, every node must
+// write and read within three leases, the replicas must converge, and each key's history must be
+// linearizable.
 #include <utility>
 
 #include "simulation/nemesis.h"

@@ -1,4 +1,4 @@
-// PaxosTruth: what the scenarios of Paxos know about a whole cluster, and no node does.
+// PaxosTruth: the oracle of the Paxos scenarios: global state that no single node has.
 #ifndef SIMULATION_PAXOS_TRUTH_H_
 #define SIMULATION_PAXOS_TRUTH_H_
 
@@ -21,7 +21,7 @@ namespace simulation {
 
 class PaxosTruth {
  public:
-  // `universe` outlives it.
+  // `universe` must outlive this object.
   explicit PaxosTruth(simulated::Universe* universe)
       : sent(universe,
              [this](storage::GroupId id, storage::Slot slot) { return group(id).IsChosen(slot); }),
@@ -35,7 +35,8 @@ class PaxosTruth {
   }
   GroupTruth& group(storage::GroupId group) { return *groups.at(group); }
 
-  // Whether each group has a majority without `node`. There are two voters for a moment while one is replaced.
+  // Whether every group has a majority without `node`. A group may briefly have only two voters
+  // during a replacement.
   bool CanSpare(runtime::NodeId node) const {
     return std::ranges::all_of(groups, [node](const auto& one) {
       const paxos::Configuration& members = one.second->configuration();
@@ -44,8 +45,8 @@ class PaxosTruth {
     });
   }
 
-  // The log of `node` is gone. Its replicas must not vote again; one that was a learner still may
-  // come back as the same one, since it never voted.
+  // Records that `node` lost its log. Its voters must never vote again. A learner may return under
+  // the same id, since it never voted.
   void LostLog(runtime::NodeId node) {
     for (const auto& [id, replica] : sent.ReplicasOf(node)) {
       const paxos::Member* const member = group(id).configuration().Find(replica);
@@ -59,11 +60,11 @@ class PaxosTruth {
   Foundings beginning;
   SentMessages sent;
   workload::RegisterHistory history;
-  // The machines whose disks may turn bits: what they lose is not held against the program.
+  // The machines whose disks may be corrupted. Data loss on them is not a violation.
   std::set<runtime::NodeId> bad_disks;
   uint64_t logs_lost = 0;
   uint64_t next_value = 1;
-  // Clients start nothing new any more.
+  // When set, clients start no new operations.
   bool quiet = false;
 
  private:

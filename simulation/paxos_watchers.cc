@@ -37,7 +37,7 @@ void PaxosWatchers::WatchReplica(PaxosNode* node, simulated::NodeWorld* world,
   Seen& seen = seen_[{group.id(), world->node()}];
   if (seen.incarnation != world->incarnation() || seen.host != node->hosts() ||
       seen.self != replica.self()) {
-    // What it had in memory may be gone; what it must still know is SentMessages' to say.
+    // A restarted replica may have lost its volatile state. SentMessages checks the durable part.
     seen = {.incarnation = world->incarnation(), .host = node->hosts(), .self = replica.self()};
   }
   if (replica.hard_state().promised < seen.promised) {
@@ -94,7 +94,7 @@ void PaxosWatchers::WatchLead(const Replica& replica, GroupId group, Seen* seen)
 void PaxosWatchers::CheckBegin(GroupId group, paxos::Ballot ballot) {
   if (clocks_lie_) return;
   for (const auto& [replica, led] : led_[group]) {
-    // Its own last timestamp is no news to a leader that goes on under a higher ballot.
+    // A leader that succeeds itself under a higher ballot need not wait for its own timestamps.
     if (!led.abdicated || replica == ballot.replica) continue;
     if (led.last_timestamp < universe_.true_time()) continue;
     universe_.Fail(absl::StrCat("PX-ABDICATE: replica ", ballot.replica.value(), " of group ",

@@ -1,12 +1,12 @@
-// PaxosWatchers: the invariants of Paxos, asked of all replicas after every event by one who knows
-// the true time.
+// PaxosWatchers: checks the Paxos invariants on all replicas after every event, using true time.
 //
-// Rules:       PX-ONE-VALUE, PX-MONOTONE and PX-CEILING, by telling GroupTruth what each replica
-//              comes to know. PX-DISJOINT: in true time no two replicas of a group lead by their
-//              own count. PX-WITHIN-LEASE: no leader assigns a timestamp past its lease.
-//              PX-ABDICATE: when a replica begins to lead, every timestamp of those that handed
-//              over before has passed. PX-DURABLE: what a replica has promised never goes back.
-// Cost:        a few comparisons for each replica and event; more only where something changed.
+// - PX-ONE-VALUE, PX-MONOTONE, PX-CEILING: checked by reporting to GroupTruth.
+// - PX-DISJOINT: no two replicas of a group consider their leases valid at the same time.
+// - PX-WITHIN-LEASE: no leader assigns a timestamp past its lease.
+// - PX-ABDICATE: after a hand-over, the successor leads only once all old timestamps have passed.
+// - PX-DURABLE: a replica's promised ballot never decreases.
+//
+// Cost:        a few comparisons per replica and event; more only after a change.
 #ifndef SIMULATION_PAXOS_WATCHERS_H_
 #define SIMULATION_PAXOS_WATCHERS_H_
 
@@ -24,21 +24,21 @@ namespace simulation {
 
 class PaxosWatchers {
  public:
-  // Adds itself to the watchers of `universe`. Both outlive its events. Where clocks lie, nothing is
-  // demanded that rests on true time.
+  // Registers itself with `universe`. It and `truth` must outlive the last event. `clocks_lie`
+  // disables the checks that depend on true time.
   PaxosWatchers(simulated::Universe* universe, PaxosTruth* truth, bool clocks_lie);
   PaxosWatchers(const PaxosWatchers&) = delete;
   PaxosWatchers& operator=(const PaxosWatchers&) = delete;
 
  private:
-  // A replica as it was seen last.
+  // A replica's state at the previous check.
   struct Seen {
     uint64_t incarnation = 0;
     uint64_t host = 0;
     paxos::ReplicaId self = {};
     paxos::Ballot promised = {};
     storage::Slot chosen_through = {};
-    storage::Slot last = {};  // Of its window.
+    storage::Slot last = {};  // The last slot of the replica's log window.
     runtime::Timestamp safe_time = runtime::Timestamp::Min();
     std::optional<paxos::Ballot> leading = {};
     bool abdicating = false;
@@ -62,7 +62,7 @@ class PaxosWatchers {
   const bool clocks_lie_;
   std::map<std::pair<storage::GroupId, runtime::NodeId>, Seen> seen_;
   std::map<storage::GroupId, std::map<paxos::ReplicaId, Led>> led_;
-  // Those who hold a leading ballot now, by group: gathered anew after each event.
+  // Each group's replicas that claim to lead. Rebuilt after each event.
   std::map<storage::GroupId, std::vector<std::pair<PaxosNode*, const paxos::Replica*>>> leaders_;
 };
 

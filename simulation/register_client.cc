@@ -19,7 +19,7 @@ using runtime::operator""s;
 using storage::GroupId;
 using workload::RegisterAction;
 
-// Before the same is asked of the same node again.
+// The delay before a retry.
 constexpr Duration kPause = 20ms;
 
 }  // namespace
@@ -66,7 +66,7 @@ std::string RegisterClient::NewValue() {
 
 Duration RegisterClient::SomeOffset() {
   if (world_.random().Chance(0.9)) return {};
-  // As a participant of a transaction has it whose timestamp another group's clock made.
+  // Imitates a transaction participant whose timestamp comes from another group's clock.
   return world_.random().Chance(0.8) ? world_.random().Exponential(20ms)
                                      : world_.random().Uniform(0s, 3s);
 }
@@ -131,7 +131,7 @@ runtime::Task<void> RegisterClient::ReadAsOf(GroupId group, std::string key) {
       co_await Ask(std::move(request), /*harmless=*/true, universe_.now() + 1s);
   if (!reply.has_value() || !reply->ok) co_return;
   world_.experiments().Probe("simulation.read_as_of");
-  // What it was then is what it always was then, wherever it is asked.
+  // A read at a fixed timestamp must always return the same value, on any replica.
   truth_.group(group).ReadAt(key, reply->timestamp, reply->result.found);
 }
 
@@ -179,7 +179,7 @@ runtime::Task<std::optional<RegisterReply>> RegisterClient::Ask(RegisterRequest 
       if (reply->retry == paxos::Retry::kUnknown && !harmless) co_return std::nullopt;
       Turn(*reply);
     } else {
-      // The handler may have run, unless it says that there was none, or no room for it.
+      // The request may have run, unless the peer had no handler or no capacity for it.
       const bool ran =
           !absl::IsUnimplemented(answer.status()) && !absl::IsResourceExhausted(answer.status());
       target_ = NodeId();

@@ -1,8 +1,8 @@
-// RegisterClient: one client of the registers. It tries again where paxos/errors.h allows it, and
-// records what it was told: also that nobody knows what came of a write.
+// RegisterClient: a client of the registers. It retries where paxos/errors.h allows, and records
+// each result in the history, including unknown outcomes.
 //
-// Tells the truth (GroupTruth) of each answer that it got, which fails the universe if the answer
-// cannot be. On one loop of one node; a crash of that node leaves its operation open for ever.
+// It reports every reply to GroupTruth, which fails the run if the reply is impossible. It runs on
+// one loop of one node. If that node crashes, the current operation stays open in the history.
 #ifndef SIMULATION_REGISTER_CLIENT_H_
 #define SIMULATION_REGISTER_CLIENT_H_
 
@@ -22,33 +22,32 @@ namespace simulation {
 
 struct RegisterClientOptions {
   uint64_t id = 0;
-  std::vector<runtime::NodeId> nodes;  // Who may have replicas.
-  int keys = 3;                        // For each group.
-  // From one operation to the next; exponentially distributed.
+  std::vector<runtime::NodeId> nodes;  // The nodes that may have replicas.
+  int keys = 3;                        // Registers per group.
+  // The mean pause between operations; exponentially distributed.
   runtime::Duration rest{std::chrono::milliseconds(80)};
   runtime::Duration call_timeout{std::chrono::milliseconds(600)};
   runtime::Duration operation_max{std::chrono::seconds(3)};
-  // Values are as long as this at most.
   int64_t value_bytes_max = 200;
 };
 
 class RegisterClient {
  public:
-  // All outlive it. `random` is for what it does.
+  // The pointer arguments must outlive this object.
   RegisterClient(simulated::Universe* universe, runtime::World* world, PaxosTruth* truth,
                  RegisterClientOptions options);
 
-  // Works until the truth is quiet.
+  // Runs random operations until PaxosTruth::quiet is set.
   runtime::Task<void> Run();
 
-  // One write and one read of `group`, each until it has succeeded. The status is a cancellation's.
+  // Retries one write and one read of `group` until both succeed. Fails only if cancelled.
   runtime::Task<absl::Status> ProveAlive(storage::GroupId group);
 
-  // Asks until there is an answer that leaves no doubt, or `deadline`. None: nobody knows what came
-  // of it. `harmless`: asking twice does no harm.
+  // Retries until a definite reply arrives or `deadline` passes. Returns nullopt if the outcome is
+  // unknown. `harmless` means that the request is idempotent.
   runtime::Task<std::optional<RegisterReply>> Ask(RegisterRequest request, bool harmless,
                                                   runtime::MonotonicTime deadline);
-  // Of an operation that begins now.
+  // Returns the deadline for an operation that starts now.
   runtime::MonotonicTime Deadline() const;
 
  private:
@@ -67,8 +66,8 @@ class RegisterClient {
   runtime::World& world_;
   PaxosTruth& truth_;
   const RegisterClientOptions options_;
-  runtime::NodeId target_;  // Who is asked next; 0: anybody.
-  // The last value that it saw of each register.
+  runtime::NodeId target_;  // The node to try next, or 0 for a random one.
+  // The last value that this client saw in each register.
   std::map<std::pair<storage::GroupId, std::string>, RegisterValue> seen_;
 };
 

@@ -1,5 +1,5 @@
-// RegisterCommand: what clients want done to a register of a group, as it stands in the group's
-// log, and what comes of it. As text, so that a trace can be read: "cas k3 17 18".
+// RegisterCommand: a register update as stored in a group's log, and its result. The encoding is
+// text, such as "cas k3 17 18", to keep traces readable.
 #ifndef SIMULATION_REGISTER_COMMAND_H_
 #define SIMULATION_REGISTER_COMMAND_H_
 
@@ -17,10 +17,10 @@ using workload::RegisterValue;
 
 // Keys and values are words without blanks.
 struct RegisterCommand {
-  workload::RegisterAction action = workload::RegisterAction::kWrite;  // Not a read.
+  workload::RegisterAction action = workload::RegisterAction::kWrite;  // Never a read.
   std::string key = {};
   RegisterValue written = {};
-  RegisterValue expected = {};  // Of a compare-and-set.
+  RegisterValue expected = {};  // Used only by compare-and-set.
 
   friend bool operator==(const RegisterCommand&, const RegisterCommand&) = default;
 };
@@ -28,21 +28,21 @@ struct RegisterCommand {
 std::string EncodeCommand(const RegisterCommand& command);
 absl::StatusOr<RegisterCommand> DecodeCommand(absl::string_view text);
 
-// "-" is no value.
+// An absent value is encoded as "-".
 std::string EncodeValue(const RegisterValue& value);
 RegisterValue DecodeValue(absl::string_view text);
 
 struct RegisterResult {
   bool took_effect = false;
-  RegisterValue found = {};  // Before the command.
+  RegisterValue found = {};  // The register's value before the command.
 
   friend bool operator==(const RegisterResult&, const RegisterResult&) = default;
 };
 
-// What `command` comes to where `found` is the value.
+// Returns the result of `command` on a register whose value is `found`.
 RegisterResult Perform(const RegisterCommand& command, RegisterValue found);
 
-// The keys of a group's rows, and one of them.
+// The key range of a group's rows, and the row key of one register.
 storage::KeyRange RowsOf(storage::GroupId group);
 storage::Key RowKey(storage::GroupId group, absl::string_view key);
 

@@ -98,7 +98,7 @@ runtime::Task<absl::Status> RegisterMachine::Apply(std::vector<paxos::Command> c
   }
   CHECK(store_ != nullptr) << "Apply() comes after Restored()";
   CO_ASSIGN_OR_RETURN(storage::View view, store_->NewView(group_));
-  std::map<std::string, RegisterValue> changed;  // By this batch.
+  std::map<std::string, RegisterValue> changed;  // The values as of this batch.
   Slot at = at_;
   uint64_t count = commands_;
   for (const paxos::Command& chosen : commands) {

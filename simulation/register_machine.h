@@ -1,8 +1,8 @@
-// RegisterMachine: registers as a group's state machine. Each row of the store is a register, with a
-// version for each write at the timestamp of its log entry.
+// RegisterMachine: registers as a group's state machine. Each row of the store is a register, with
+// a version for each write at the timestamp of its log entry.
 //
-// It keeps nothing in memory but the outcomes of the last commands, for those who proposed them. It
-// also counts commands in the group's own state, which must travel with its snapshots.
+// It keeps only the results of recent commands in memory, for their proposers. It also stores a
+// command count in the group's own state, which snapshots must carry along.
 #ifndef SIMULATION_REGISTER_MACHINE_H_
 #define SIMULATION_REGISTER_MACHINE_H_
 
@@ -22,13 +22,14 @@ namespace simulation {
 
 class RegisterMachine final : public paxos::StateMachine {
  public:
-  // All outlive it. `world` is where it runs.
+  // `world` and `truth` must outlive this object.
   RegisterMachine(runtime::World* world, PaxosTruth* truth, storage::GroupId group);
 
-  // What the command in `slot` came to; none if this replica did not apply it itself, or long ago.
+  // Returns the result of the command in `slot`, or nullopt unless this replica applied it
+  // recently.
   std::optional<RegisterResult> ResultOf(storage::Slot slot) const;
 
-  // All that `view` has of the group. `keys`: those that may be there without a value.
+  // Reads all of the group's data in `view`. `keys` lists the registers to read even if deleted.
   static absl::StatusOr<GroupContents> Read(storage::View* view,
                                             const std::vector<std::string>& keys);
 

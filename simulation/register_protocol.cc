@@ -10,7 +10,7 @@
 namespace simulation {
 namespace {
 
-// The words of a text from its front; the last one may be the rest.
+// Reads a text word by word. The last field may take the whole remainder.
 class Words {
  public:
   explicit Words(absl::string_view text) : words_(absl::StrSplit(text, ' ')) {}

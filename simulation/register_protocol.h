@@ -1,8 +1,7 @@
-// What clients of the registers, and operators of their groups, ask nodes by call, and what they
-// answer. As text, so that a trace can be read.
+// The RPC messages of register clients and membership operators. They are encoded as text, to keep
+// traces readable.
 //
-// An error of paxos/errors.h crosses the network as what it means to the caller: who may try again,
-// and where.
+// An error from paxos/errors.h is sent as retry advice: whether the caller may retry, and where.
 #ifndef SIMULATION_REGISTER_PROTOCOL_H_
 #define SIMULATION_REGISTER_PROTOCOL_H_
 
@@ -21,13 +20,13 @@ namespace simulation {
 inline constexpr char kRegisterCall[] = "/isochron.simulation.Register/Ask";
 
 enum class RegisterAsk : uint8_t {
-  kCommand,     // A write or compare-and-set, at a timestamp not before now and `offset`.
+  kCommand,     // A write or compare-and-set, at a timestamp of at least now + `offset`.
   kRead,        // The newest value, at the leader.
   kReadAt,      // The value `offset` ago, or at the last safe time if 0; at any replica.
-  kReadPinned,  // The value as of now, at the leader, who promises that it stays so.
-  kMembers,     // Who they are, as the replica knows them: "replica:node:v" or ":l" each.
-  kAddLearner,  // On node `id`.
-  kPromote,     // Replica `id`; also the next two.
+  kReadPinned,  // The value as of now, at the leader, which pins that timestamp.
+  kMembers,     // Lists the members as "replica:node:v" (voter) or "replica:node:l" (learner).
+  kAddLearner,  // Adds a learner on node `id`.
+  kPromote,     // This and the next two act on replica `id`.
   kRemove,
   kAbdicate,
 };
@@ -43,14 +42,14 @@ struct RegisterRequest {
 
 struct RegisterReply {
   bool ok = true;
-  // If not ok.
+  // Set on failure.
   paxos::Retry retry = paxos::Retry::kNever;
-  runtime::NodeId leader;  // 0: not known.
-  // If ok.
-  storage::Slot slot;            // Of a command.
-  runtime::Timestamp timestamp;  // Of a command, of the value that was read, or of the read.
-  RegisterResult result;         // Of a command; `found` is what a read gave.
-  std::string text;              // Members; or why not.
+  runtime::NodeId leader;  // 0 if unknown.
+  // Set on success.
+  storage::Slot slot;            // The command's log slot.
+  runtime::Timestamp timestamp;  // The time of the command, the version or the read.
+  RegisterResult result;         // For a read, `found` holds the value.
+  std::string text;              // The member list, or an error message.
 };
 
 std::string EncodeRequest(const RegisterRequest& request);
@@ -58,7 +57,7 @@ absl::StatusOr<RegisterRequest> DecodeRequest(absl::string_view text);
 std::string EncodeReply(const RegisterReply& reply);
 absl::StatusOr<RegisterReply> DecodeReply(absl::string_view text);
 
-// What `error` of paxos/ means to a caller.
+// Converts a Paxos error to a reply with retry advice.
 RegisterReply Refusal(const absl::Status& error);
 RegisterReply Refusal(paxos::Retry retry, absl::string_view why);
 

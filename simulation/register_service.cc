@@ -33,7 +33,7 @@ absl::StatusOr<std::optional<storage::Cell>> CellIn(storage::View* view, std::st
   return view->Get(RowKey(view->group(), key), at);
 }
 
-// A view of what the host's store has of `group`, or why there is none.
+// Returns a view of the group's data in the host's store.
 absl::StatusOr<std::shared_ptr<storage::View>> ViewOf(paxos::Host* host, storage::GroupId group) {
   if (host == nullptr || host->store() == nullptr) {
     return absl::UnavailableError("the store is not open");
@@ -78,7 +78,7 @@ runtime::Task<RegisterReply> RegisterService::Answer(RegisterRequest request) {
 }
 
 runtime::Task<RegisterReply> RegisterService::Command(GroupPtr group, RegisterRequest request) {
-  // TX-COMMIT-TS, as the floors above do it.
+  // Choose the timestamp as the transaction layer does (TX-COMMIT-TS).
   const Timestamp at_least = truetime_.Now().latest + request.offset;
   if (const absl::Status safe = truetime_.CheckSafe(); !safe.ok()) {
     co_return Refusal(Retry::kHere, safe.message());
@@ -107,7 +107,7 @@ runtime::Task<RegisterReply> RegisterService::Read(GroupPtr group, RegisterReque
   if (world_.experiments().Buggify("simulation.slow_read")) {
     (co_await runtime::SleepFor(world_.random().Uniform(1ms, 500ms))).IgnoreError();
   }
-  // PX-STALL: after the last wait, just before the answer leaves.
+  // PX-STALL: check the lease after the last wait, just before replying.
   if (const absl::Status leads = group->CheckLease(*ballot); !leads.ok()) co_return Refusal(leads);
   RegisterReply reply;
   reply.timestamp = newest->has_value() ? (*newest)->timestamp : Timestamp::Min();
@@ -128,7 +128,7 @@ runtime::Task<RegisterReply> RegisterService::ReadPinned(GroupPtr group, Registe
   if (!ballot.ok()) co_return Refusal(ballot.status());
   const Timestamp at = truetime_.Now().latest;
   if (const absl::Status pinned = group->Pin(at); !pinned.ok()) co_return Refusal(pinned);
-  // What was proposed before may still be on its way.
+  // Wait for earlier proposals, which may still be in flight.
   while (group->PaxosSafeTime() < at) {
     if (!(co_await runtime::SleepFor(5ms)).ok()) co_return Refusal(Retry::kHere, "not in time");
   }

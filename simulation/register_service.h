@@ -1,5 +1,5 @@
-// RegisterService: answers clients of the registers, and operators, at one node. It uses the groups
-// of its host as the floors above Paxos do.
+// RegisterService: serves register clients and operators on one node. It uses the host's groups in
+// the same way as the layers above Paxos.
 #ifndef SIMULATION_REGISTER_SERVICE_H_
 #define SIMULATION_REGISTER_SERVICE_H_
 
@@ -18,7 +18,7 @@ namespace simulation {
 
 class RegisterService {
  public:
-  // All outlive it. `*host` is null while none is open.
+  // The arguments must outlive this object. `*host` is null while no host is open.
   RegisterService(runtime::World* world, truetime::TrueTime* truetime,
                   const std::unique_ptr<paxos::Host>* host);
 
@@ -31,7 +31,7 @@ class RegisterService {
   runtime::Task<RegisterReply> Read(GroupPtr group, RegisterRequest request);
   runtime::Task<RegisterReply> ReadAt(GroupPtr group, RegisterRequest request);
   runtime::Task<RegisterReply> ReadPinned(GroupPtr group, RegisterRequest request);
-  // The value at `at`, which is safe at this replica.
+  // Reads the value as of `at`, which must not exceed this replica's safe time.
   runtime::Task<RegisterReply> ReadVersion(GroupPtr group, std::string key, runtime::Timestamp at);
   runtime::Task<RegisterReply> Change(GroupPtr group, RegisterRequest request);
   static RegisterReply Members(const paxos::Group& group);

@@ -16,7 +16,8 @@ using storage::Version;
 
 constexpr size_t kVersionsMax = 10'000;
 
-// Down to the one that is read at `horizon`, unless that is a deletion, which may be gone as well.
+// Returns the versions that garbage collection must keep: those above `horizon`, and the one
+// visible at `horizon` unless it is a deletion.
 std::vector<Version> AtOrAbove(const std::vector<Version>& versions, Timestamp horizon) {
   std::vector<Version> kept;
   for (const Version& version : versions) {

@@ -1,4 +1,4 @@
-// ReplicaContents: all that a replica of a shard holds, to be held against what the others do.
+// ReplicaContents: all data of one shard replica, for comparison with the other replicas.
 #ifndef SIMULATION_REPLICA_CONTENTS_H_
 #define SIMULATION_REPLICA_CONTENTS_H_
 
@@ -14,15 +14,15 @@ namespace simulation {
 struct ReplicaContents {
   storage::Slot applied = {};
   runtime::Timestamp horizon = runtime::Timestamp::Min();
-  // With their versions, newest first; the rows that are there now only.
+  // The versions of each existing row, newest first. Deleted rows are omitted.
   std::map<storage::Key, std::vector<storage::Version>> rows = {};
 };
 
-// May wait for the disk. UNAVAILABLE: nothing was applied.
+// May block on the disk. Fails with UNAVAILABLE if the replica has applied nothing.
 absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage::KeyRange& range);
 
-// In what two replicas differ that have applied the same: a sentence, or empty. What was overwritten
-// at or below a horizon may be gone.
+// Describes a difference between two replicas at the same applied slot, or returns "". Ignores
+// versions that were overwritten at or below either horizon.
 std::string Difference(const ReplicaContents& a, const ReplicaContents& b);
 
 }  // namespace simulation

@@ -1,4 +1,4 @@
-// The protocol rules that can be switched off in the simulator, to see what each is good for.
+// The protocol rules that the simulator can switch off, to show why each is needed.
 #ifndef SIMULATION_RULES_H_
 #define SIMULATION_RULES_H_
 
@@ -10,14 +10,14 @@
 namespace simulation {
 
 struct RuleSwitch {
-  const char* name;      // As in docs/protocol.md.
-  const char* scenario;  // The one that shows it.
-  const char* lets_in;   // What goes wrong without it, in a line.
+  const char* name;      // The rule's name in docs/protocol.md.
+  const char* scenario;  // A scenario that fails without the rule.
+  const char* lets_in;   // A one-line description of that failure.
 };
 
 const std::vector<RuleSwitch>& RuleSwitches();
 
-// INVALID_ARGUMENT, with a sentence, if there is no such switch.
+// Fails with INVALID_ARGUMENT if the rule has no switch.
 absl::Status CheckRuleHasSwitch(absl::string_view rule);
 
 }  // namespace simulation

@@ -1,10 +1,9 @@
-// Scenario runtime: what floor 0 promises to the floors above, under everything that can happen to
-// a machine.
+// Scenario runtime: checks the guarantees of the runtime layer under machine faults.
 //
-// In the chaos there are crashes, pauses, partitions, bad links and bad disks. All the time: what
-// was acknowledged is in the store after every restart; calls end with their deadlines and carry
-// the right replies; no message is invented; a handler whose caller has gone is cancelled. Then all
-// heals: every node must serve, reach every other one, and nothing may be left waiting.
+// The faults are crashes, pauses, partitions, bad links and bad disks. Throughout, acknowledged
+// entries survive restarts, calls meet their deadlines and get the right replies, no message is
+// invented, and a handler is cancelled when its caller is gone. After healing, every node must
+// serve and reach all others, and no handler may be left waiting.
 #include <memory>
 #include <vector>
 
@@ -21,8 +20,7 @@ using runtime::NodeId;
 using runtime::operator""s;
 
 constexpr Duration kChaos = 20s;
-// A restart, the longest deadline of a call, and the network's way of finding out that a peer is
-// back.
+// Allows for a restart, the longest call deadline, and the network's reconnection delay.
 constexpr Duration kHealed = 20s;
 
 LedgerNode* Find(const simulated::NodeWorld& node) {
@@ -41,7 +39,7 @@ bool AllServe(const simulated::Universe& universe) {
   return true;
 }
 
-// Each node has had a call answered, and a message, since `before` was taken.
+// Whether every node has completed a call and received a message since the given counts were taken.
 bool AllProgress(const simulated::Universe& universe, std::map<NodeId, uint64_t> calls_before,
                  std::map<NodeId, uint64_t> messages_before) {
   for (const auto& [id, node] : universe.nodes()) {

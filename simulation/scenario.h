@@ -1,8 +1,7 @@
-// Scenario: a story that the simulator can tell in as many ways as there are seeds.
+// Scenario: a simulated workload with faults. Each seed determines one run of it.
 //
-// A scenario sets up a cluster in a Universe, lets chaos reign (safety: nothing wrong is ever
-// seen), heals it and demands that all goes on (liveness). What goes wrong it reports with
-// Universe::Fail(), naming the rule.
+// A scenario sets up a cluster in a Universe, injects faults while checking safety, then heals them
+// and checks liveness. It reports a violation with Universe::Fail(), naming the rule.
 #ifndef SIMULATION_SCENARIO_H_
 #define SIMULATION_SCENARIO_H_
 
@@ -25,28 +24,27 @@ namespace simulation {
 
 struct Scenario {
   const char* name;
-  const char* summary;  // One line, for people.
+  const char* summary;  // A one-line description for users.
   void (*run)(simulated::Universe* universe);
 };
 
-// All scenarios, in the order of the floors they try.
+// All scenarios, ordered from the lowest layer to the highest.
 const std::vector<Scenario>& Scenarios();
 
-// Null if there is none of that name.
+// Returns null for an unknown name.
 const Scenario* FindScenario(absl::string_view name);
 
-// What one seed did.
+// The result of running one seed.
 struct SeedResult {
   uint64_t seed = 0;
-  uint64_t hash = 0;  // Over every event: equal for equal seeds, in every build.
+  uint64_t hash = 0;  // A hash of all events. A seed yields the same hash in every build.
   uint64_t events = 0;
   runtime::Duration simulated{};  // Virtual time.
   absl::Status violation;         // The first invariant that broke.
   std::map<std::string, uint64_t> probes;
 };
 
-// Tells the story of one seed. `without` names protocol rules that are switched off. `trace` may be
-// null.
+// Runs one seed. `without` names the protocol rules to switch off. `trace` may be null.
 SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without,
                    simulated::TraceSink* trace);
 

@@ -1,4 +1,4 @@
-// The entry points of the scenarios, one file each.
+// The entry points of the scenarios.
 #ifndef SIMULATION_SCENARIO_LIST_H_
 #define SIMULATION_SCENARIO_LIST_H_
 

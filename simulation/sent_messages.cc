@@ -130,7 +130,7 @@ void SentMessages::CameBack(GroupId group, const paxos::Replica& replica) {
                       Show(said.promised)));
   }
   const paxos::Vote& vote = replica.hard_state().vote;
-  // One that was given back is free.
+  // A vote that was released has no holder and does not count as forgotten.
   const bool forgotten =
       vote.holder != paxos::ReplicaId() &&
       (vote.ballot < said.voted || (vote.ballot == said.voted && vote.expiry < said.voted_until));

@@ -1,5 +1,5 @@
-// SentMessages: what the replicas have said to each other, which they must stand by for ever
-// (PX-DURABLE): a promise, a vote, and what was accepted, is on the disk of whoever said so.
+// SentMessages: records the promises, votes and acceptances that replicas send, and checks that
+// each survives the sender's restart (PX-DURABLE).
 #ifndef SIMULATION_SENT_MESSAGES_H_
 #define SIMULATION_SENT_MESSAGES_H_
 
@@ -31,25 +31,25 @@ namespace simulation {
 
 class SentMessages {
  public:
-  // Whether a value is known to be chosen in the slot, by anybody. Who accepts it once more need not
-  // save it: no ballot can bring forth another one.
+  // Whether any replica knows the slot to be chosen. Accepting such a slot again needs no disk
+  // write, because no ballot can propose a different value.
   using IsChosen = std::function<bool(storage::GroupId, storage::Slot)>;
 
-  // `universe` outlives it.
+  // `universe` must outlive this object.
   SentMessages(simulated::Universe* universe, IsChosen is_chosen)
       : universe_(*universe), is_chosen_(std::move(is_chosen)) {}
   SentMessages(const SentMessages&) = delete;
   SentMessages& operator=(const SentMessages&) = delete;
 
-  // A batch of messages (paxos.proto) leaves `node` for `peer`.
+  // Records a batch of messages (paxos.proto) sent from `node` to `peer`.
   void Sent(runtime::NodeId node, runtime::NodeId peer, const std::string& batch);
 
-  // A replica has come back from its disk: it must know what it has said.
+  // Checks a recovered replica's state against the messages that it sent earlier.
   void CameBack(storage::GroupId group, const paxos::Replica& replica);
-  // The replicas of `node` that have said anything and are not lost.
+  // The replicas of `node` that have sent a message and are not lost.
   std::set<std::pair<storage::GroupId, paxos::ReplicaId>> ReplicasOf(runtime::NodeId node) const;
-  // What it had is gone, and it must be silent from now on; or, if it `may_return`, what it said
-  // counts no more.
+  // Records that the replica lost its state and must never send again. If `may_return`, its earlier
+  // messages are forgotten instead.
   void Lost(storage::GroupId group, paxos::ReplicaId replica, bool may_return);
   bool IsLost(storage::GroupId group, paxos::ReplicaId replica) const;
 
@@ -58,13 +58,13 @@ class SentMessages {
     runtime::NodeId node;
     bool lost = false;
     paxos::Ballot promised;
-    // Its latest vote: under which ballot, and until when its holder counts it.
+    // The ballot of the replica's latest lease vote, and the expiry that the leader relies on.
     paxos::Ballot voted;
     runtime::Timestamp voted_until = runtime::Timestamp::Min();
     std::map<storage::Slot, paxos::Ballot> accepted;
   };
 
-  // Votes that were asked for together (paxos/kernel/renewal.h).
+  // A batch of lease renewal requests (paxos/kernel/renewal.h).
   struct Asked {
     struct Voter {
       storage::GroupId group;
@@ -87,9 +87,10 @@ class SentMessages {
   simulated::Universe& universe_;
   const IsChosen is_chosen_;
   std::map<std::pair<storage::GroupId, paxos::ReplicaId>, Said> said_;
-  // By who asked last, and whom.
+  // The latest renewal batch per (sender, receiver).
   std::map<std::pair<runtime::NodeId, runtime::NodeId>, Asked> asked_;
-  // What was proposed: one value in a slot of a ballot (Paxos Made Simple, section 2.2).
+  // All proposals. Each ballot may propose only one value per slot (Paxos Made Simple, section
+  // 2.2).
   std::map<storage::GroupId, std::map<std::pair<storage::Slot, paxos::Ballot>, paxos::Entry>>
       proposed_;
 };

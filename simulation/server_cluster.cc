@@ -22,7 +22,7 @@ using runtime::operator""s;
 namespace {
 
 constexpr int kReplicas = 3;
-// Clients give a connection up after some seconds, and may meet another one that helps as little.
+// A client takes seconds to abandon a dead connection, and its next one may be dead too.
 constexpr Duration kClientsEnd = 60s;
 constexpr int kMessagesInLine = 100;
 // Well below the ten minutes after which any silent node is replaced.
@@ -67,9 +67,9 @@ void ServerCluster::DrawOptions(Master master) {
   node_options_.host = DrawHostOptions(&random);
   DrawGatewayOptions(&random, &node_options_.gateway);
   DrawShardOptions(&random, &node_options_.shards, &node_options_.gateway);
-  // Nobody guesses here.
+  // A fixed secret is enough in simulation.
   node_options_.front.clients.secret = std::string(32, 's');
-  // Between looks at who should lead and have replicas.
+  // The interval between the shard master's rounds.
   node_options_.master.look_every = OneOf<Duration>(&random, {1s, 5s});
   if (master == Master::kUsual) return;
   node_options_.master.look_every = OneOf<Duration>(&random, {200ms, 1s});
@@ -126,7 +126,7 @@ void ServerCluster::Settle() { frame_.Settle(); }
 
 void ServerCluster::DemandRest() {
   const txn::ShardServerOptions& shards = node_options_.shards;
-  // A replica knows what it had before until it has a snapshot.
+  // A lagging replica keeps its stale transactions until a snapshot arrives, so allow time for one.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
                          2 * node_options_.host.replica.lease + 5s +
                          SnapshotMax(node_options_.host, frame_.distance());

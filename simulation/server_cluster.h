@@ -1,5 +1,5 @@
-// ServerCluster: whole nodes, from clock to SQL (server_node.h), through chaos, life and rest. What its clients do,
-// and what has to come of it, is the scenario's.
+// ServerCluster: a simulated cluster of complete nodes (server_node.h), with phases for faults,
+// healing and liveness checks. The scenario supplies the clients and checks their results.
 //
 //   ServerCluster cluster(universe);
 //   cluster.Open();
@@ -26,41 +26,42 @@ namespace simulation {
 
 class ServerCluster {
  public:
-  // How the shard master is to be.
+  // The shard master's settings.
   enum class Master : uint8_t {
     kUsual,
-    kRestless,  // It looks often, and finds small shards too large.
+    kRestless,  // Frequent rounds and tiny shard size limits.
   };
   enum class Copies : uint8_t {
     kDrawn,
-    kEverywhere,  // Every node has a replica of every shard, and keeps as much log as real nodes do.
+    // Every node has a replica of every shard, and keeps as much log as real nodes do.
+    kEverywhere,
   };
-  // Draws how many nodes and shards there are, how far apart, and with which settings. `universe` outlives it, and runs
-  // no event after it.
+  // Picks the node count, shard count, network delay and settings at random. `universe` must
+  // outlive the cluster and run no event after its destruction.
   explicit ServerCluster(simulated::Universe* universe, Master master = Master::kUsual,
                          Copies copies = Copies::kDrawn);
   ServerCluster(const ServerCluster&) = delete;
   ServerCluster& operator=(const ServerCluster&) = delete;
 
   int nodes() const { return static_cast<int>(founding_.plan.nodes.size()); }
-  // Until every node serves.
+  // Waits until every node is serving.
   void Open();
-  // Runs what clients do, on the universe's loop. Its error is a violation: UNAVAILABLE of liveness, any other
-  // one of what SQL promises.
+  // Starts client work on the universe's loop. If it fails, UNAVAILABLE counts as a liveness
+  // violation, and any other error as a violation of SQL's guarantees.
   void Begin(runtime::Task<absl::Status> work);
-  // All that was begun ends within a few leases; otherwise `what` is what is wrong.
+  // Requires all work started by Begin() to finish in time. `what` is the failure message.
   void DemandEnd(absl::string_view what);
-  // Lets `harms` reign for `length`, and heals.
+  // Injects `harms` for `length`, then heals them.
   void Chaos(std::vector<Harm> harms, runtime::Duration length);
-  // Until every node has its clock, its log and its store.
+  // Waits until every node's clock, log and store are healthy.
   void Settle();
-  // When the clients have stopped, all locks become free and nothing stays prepared.
+  // Requires that no locks or prepared transactions remain after the clients have stopped.
   void DemandRest();
 
   // Node `old` loses its disk, and a node with the next number starts at its address. That node
   // must never answer for `old` (SH-ADDRESSEE). Once per run.
   void ReplaceDisk(runtime::NodeId old);
-  // Every shard soon has all its voters on nodes that still exist.
+  // Requires that every shard soon has all its voters on nodes that still exist.
   void DemandFullStrength();
   // All nodes crash. Only node 1 keeps its disk, and is recovered as a new cluster (SH-RECOVER).
   void LoseMajority();

@@ -1,5 +1,6 @@
-// ServerNode: a whole node as users run it (server/node.h) as the program of a simulated machine, and what its
-// operator does: founds it once, starts it again when it does not begin or cannot go on, stops and starts it as planned.
+// ServerNode: runs a production node (server/node.h) on a simulated machine. It also acts as the
+// operator: it initializes the node once, restarts it after failures, and performs planned
+// restarts.
 #ifndef SIMULATION_SERVER_NODE_H_
 #define SIMULATION_SERVER_NODE_H_
 
@@ -17,7 +18,7 @@
 
 namespace simulation {
 
-// The cluster as it was founded, and the nodes that have begun: their data must never be made anew.
+// The cluster's initial layout, and the nodes whose data directories must not be initialized again.
 struct ServerFounding {
   cluster::Founding plan;
   std::set<runtime::NodeId> begun;
@@ -29,7 +30,7 @@ struct ServerFounding {
 
 class ServerNode final : public HostProgram {
  public:
-  // All outlive it.
+  // The pointer arguments must outlive this object.
   ServerNode(simulated::Universe* universe, simulated::NodeWorld* world, ServerFounding* founding,
              server::NodeOptions options);
   ~ServerNode() override = default;
@@ -38,21 +39,21 @@ class ServerNode final : public HostProgram {
   void Reopen() override { reopen_ = true; }
   void Spawn(runtime::Task<void> task) override { scope_.Spawn(std::move(task)); }
 
-  // Null while it is not open.
+  // Null unless the node is open.
   server::Node* node() const { return open_ ? node_.get() : nullptr; }
   bool healthy() const override;
-  // Begins a session at the other end of the line; false: nobody listens.
+  // Starts a session at the server's end of `line`. Returns false if the node is not serving.
   bool Connect(std::shared_ptr<SessionLine> line);
   std::string Describe() override;
-  // What keeps its shards from being at rest; empty if nothing does.
+  // Describes the unfinished transactions on this node's shards, or returns "".
   std::string PendingWork() const;
 
  private:
   runtime::Task<void> Main();
   runtime::Task<absl::Status> Open();
-  // Until the node is to be stopped.
+  // Returns when the node needs to stop.
   runtime::Task<void> Watch();
-  // The process ends, and somebody starts it again.
+  // Simulates a process exit followed by a restart.
   void StartAgain(const absl::Status& why);
 
   simulated::Universe& universe_;
@@ -66,7 +67,7 @@ class ServerNode final : public HostProgram {
   runtime::TaskScope scope_;
 };
 
-// The program of `node`; null while it is down, or if it is no such node.
+// Returns null if the node is down or runs a different program.
 ServerNode* FindServerNode(const simulated::NodeWorld& node);
 
 }  // namespace simulation

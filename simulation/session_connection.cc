@@ -26,18 +26,18 @@ using workload::SqlResult;
 
 namespace {
 
-// Of a message each way, and of the client itself, in the mean.
+// The mean delay, which models both message latency and the client's own time.
 constexpr Duration kDelay = 10ms;
-// A client that hears nothing for so long gives its connection up.
+// A client abandons its connection after this time without a reply.
 constexpr Duration kPatience = 15s;
-// Connections break by themselves, too, most likely while something is under way.
+// The probability that a connection breaks spontaneously during a statement.
 constexpr double kBreaks = 0.005;
-// Somebody loses patience with a statement, and goes on with something else.
+// The probability that the client cancels a statement.
 constexpr double kCancels = 0.01;
 
 absl::Status Broken() { return absl::UnavailableError("the connection to the server is broken"); }
 
-// Keeps what a text gives, as a client reads it.
+// Collects a query's results in the form that a client receives.
 class ResultKeeper final : public sql::ResultSink {
  public:
   explicit ResultKeeper(const sql::Session* session) : session_(*session) {}
@@ -59,13 +59,13 @@ class ResultKeeper final : public sql::ResultSink {
     co_return absl::OkStatus();
   }
   Task<absl::Status> Complete(std::string tag) override {
-    // "INSERT 0 3"
+    // The row count is the last word of a tag such as "INSERT 0 3".
     if (!absl::SimpleAtoi(tag.substr(tag.rfind(' ') + 1), &result_.changed)) result_.changed = 0;
     results_.push_back(std::exchange(result_, {}));
     co_return absl::OkStatus();
   }
 
-  // Nobody copies here.
+  // The simulated workloads do not use COPY.
   Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return sql::NotSupported("COPY"); }
   Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
     co_return sql::NotSupported("COPY");
@@ -81,7 +81,7 @@ class ResultKeeper final : public sql::ResultSink {
   std::vector<SqlResult> results_;
 };
 
-// Says that there is a session, and, when it goes with its task or its node, that there is none.
+// Attaches a session to a line. Marks the line dead when the task ends or the node crashes.
 class Attendance {
  public:
   Attendance(SessionLine* line, sql::Session* session) : line_(*line) {
@@ -106,7 +106,7 @@ Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> li
   sql::Session session(database, {.user = "simulated"});
   const Attendance attendance(line.get(), &session);
   while (!line->client_left && (co_await line->question.Wait()).ok()) {
-    // What a client sent before it left is done all the same.
+    // A query still runs if the client leaves after sending it.
     std::string text = line->question.Take();
     line->question = {};
     ResultKeeper results(&session);
@@ -169,7 +169,7 @@ class SessionConnection final : public workload::SqlConnection {
     });
   }
 
-  // What runs is cancelled, as a server does it whose client has gone.
+  // Disconnects and cancels the running statement, as a real server does when its client is gone.
   void Leave() {
     if (std::exchange(line_->client_left, true)) return;
     Cancel();

@@ -1,8 +1,8 @@
-// SessionConnection: a client's connection to a sql::Session on a simulated node, as a workload sees it.
+// SessionConnection: a workload's connection to a sql::Session on a simulated node.
 //
-// Client and session are on two loops and share a SessionLine, which is what a socket is to real ones: the client
-// puts a text in, the session its answer. Both take a moment to arrive. When the node crashes the line goes dead, and
-// nobody knows what came of what was under way; when the client goes the session is told, and rolls back.
+// Client and session run on different loops and share a SessionLine, which plays the role of a
+// socket. Queries and replies arrive after a short delay. If the node crashes, the line dies and
+// the running statement's outcome is unknown. If the client leaves, the session rolls back.
 #ifndef SIMULATION_SESSION_CONNECTION_H_
 #define SIMULATION_SESSION_CONNECTION_H_
 
@@ -29,17 +29,17 @@ struct SessionLine {
 
   simulated::Completion<std::string> question;
   simulated::Completion<Answer> answer;
-  // Null while there is none at the other end.
+  // Null while no session is attached.
   sql::Session* session = nullptr;
   runtime::Executor* session_loop = nullptr;
   bool client_left = false;
-  bool dead = false;  // There is no session any more, and will not be one.
+  bool dead = false;  // The session has ended permanently.
 };
 
-// The node's end: a session that answers what comes, until the client has left or the task is cancelled.
+// The server's end: runs queries until the client leaves or the task is cancelled.
 runtime::Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> line);
 
-// Connects to one node after the other. Its connections are used on the universe's own loop.
+// Connects to the nodes round-robin. Its connections are used on the universe's own loop.
 class SessionConnector final : public workload::SqlConnector {
  public:
   // `universe` outlives the connector and its connections. `first` is the index of the first node.

@@ -28,7 +28,7 @@ const T& Drawn(Random* random, const std::vector<T>& all) {
   return all[static_cast<size_t>(random->Uniform(0, static_cast<int64_t>(all.size()) - 1))];
 }
 
-// The newest rows of the shard, some of them.
+// Returns the keys of up to 200 current rows of the shard.
 std::vector<storage::Key> KeysOf(paxos::Host* host, const paxos::Group& group,
                                  const storage::KeyRange& range) {
   std::vector<storage::Key> keys;
@@ -155,7 +155,7 @@ bool ShardOperator::IsNowhere(GroupId group, const paxos::Member& member) const 
 Task<void> ShardOperator::Repair(Group group) {
   for (const paxos::Member& member : group->replica().configuration().members()) {
     if (!IsNowhere(group->id(), member)) continue;
-    // It may just be on its way.
+    // Wait and check again, because the replica may be about to be created.
     if (!(co_await runtime::SleepFor(1s)).ok()) co_return;
     if (!IsNowhere(group->id(), member)) continue;
     (co_await runtime::WithTimeout(kChangeMax, group->Remove(member.replica))).IgnoreError();

@@ -1,6 +1,6 @@
-// ShardOperator: who splits and merges shards, moves their replicas and gives their leads to others, for the sake of it, on
-// each node for those that it leads. In calm it only replaces replicas that are nowhere: of a node that lost its log,
-// or that was away for too long when their shard began.
+// ShardOperator: randomly splits, merges, moves and hands over the shards that its node leads.
+// After the chaos phase it only replaces missing replicas: those of a node that lost its log, or
+// was down for too long when the shard was created.
 #ifndef SIMULATION_SHARD_OPERATOR_H_
 #define SIMULATION_SHARD_OPERATOR_H_
 
@@ -21,34 +21,34 @@ namespace simulation {
 class TransactionNode;
 
 struct ShardOperatorOptions {
-  std::vector<runtime::NodeId> nodes;  // That may have replicas.
+  std::vector<runtime::NodeId> nodes;  // The nodes that may have replicas.
   size_t shards_max = 10;
   runtime::Duration rest{std::chrono::milliseconds(500)};
 };
 
 class ShardOperator {
  public:
-  // All outlive it.
+  // The pointer arguments must outlive this object.
   ShardOperator(simulated::Universe* universe, TransactionTruth* truth, TransactionNode* node,
                 ShardOperatorOptions options)
       : universe_(*universe), truth_(*truth), node_(*node), options_(std::move(options)) {}
 
-  // Until the node stops.
+  // Runs until the node stops.
   runtime::Task<void> Run();
 
  private:
   runtime::Task<void> Stir(std::shared_ptr<paxos::Group> group);
   runtime::Task<void> Repair(std::shared_ptr<paxos::Group> group);
   runtime::Task<absl::Status> Split(std::shared_ptr<paxos::Group> group);
-  // With its right neighbour, if that has its replicas on the same nodes.
+  // Merges `left` with its right neighbour, if their replicas are on the same nodes.
   runtime::Task<absl::Status> Merge(std::shared_ptr<paxos::Group> left);
   runtime::Task<absl::Status> Move(std::shared_ptr<paxos::Group> group);
   // Adds a replica on `node`, if that has none, and makes it a voter.
   runtime::Task<absl::Status> Add(std::shared_ptr<paxos::Group> group, runtime::NodeId node);
-  // Gives the last order to split once more, however long ago that was (SH-FENCE).
+  // Repeats the last split order, however stale, to test SH-FENCE.
   runtime::Task<absl::Status> SplitAgain();
   std::vector<std::shared_ptr<paxos::Group>> Led() const;
-  // Whether a member's node is well and has no replica of the group.
+  // Whether the member's node is healthy but has no replica of the group.
   bool IsNowhere(storage::GroupId group, const paxos::Member& member) const;
 
   simulated::Universe& universe_;

@@ -27,7 +27,7 @@ void ShardWatcher::Watch() {
     const Writer& a = writers_[i - 1];
     const Writer& b = writers_[i];
     if (a.group == b.group || !txn::Overlap(a.range, b.range)) continue;
-    // Who has lost the lead may not have noticed.
+    // A participant may not have noticed yet that its replica stopped leading.
     if (!a.replica->leading() || !b.replica->leading()) continue;
     universe_.Fail(absl::StrCat("SH-COVER: groups ", a.group.value(), " and ", b.group.value(),
                                 " both write ",
@@ -50,9 +50,9 @@ void ShardWatcher::WatchNode(TransactionNode* node) {
     }
     txn::Shard* const here = node->shards().FindShard(group->id());
     if (here == nullptr || !here->participant().ballot()) continue;
-    // It reads its log again, and the log says which of its keys it has given away since: nothing is written before.
+    // A leader that is still replaying its log may have a stale range, but writes nothing yet.
     if (!group->current()) continue;
-    // It writes none, whoever has them.
+    // A shard that is merged away, or prepared for that, writes no keys.
     if (shard.range.empty() || machine->prepared().offers_keys()) continue;
     KeyRange range = shard.range;
     if (const auto& closed = here->participant().closed()) range.end = closed->start;
@@ -72,7 +72,7 @@ void ShardWatcher::WatchReplicas(TransactionNode* node, const Groups& groups) {
     universe_.Fail(absl::StrCat("PX-DURABLE: replica ", replica.second.value(), " of group ",
                                 replica.first.value(), " was gone, and is made anew"));
   }
-  // A host that is open lets go only of what is erased.
+  // While a host stays open, a replica disappears only if it was erased.
   if (before.host == host) {
     std::ranges::set_difference(before.replicas, now, std::inserter(gone_, gone_.end()));
   }

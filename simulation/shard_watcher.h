@@ -1,8 +1,8 @@
-// ShardWatcher: the rules of shards that change, asked after every event by one who sees all nodes.
+// ShardWatcher: checks the invariants of splits, merges and moves on all nodes after every event.
 //
-// SH-COVER: no two leaders at the same time write the same key. All replicas that have a shard in one generation have
-// the same keys in it, and what is split off is what the other one gives up. PX-DURABLE: a replica that was gone
-// never comes back as itself.
+// SH-COVER: no two leaders may write the same key at the same time. All replicas agree on a shard's
+// range in each generation, and a split's new shard gets exactly the keys that the old one gives
+// up. PX-DURABLE: a removed replica never returns under the same id.
 #ifndef SIMULATION_SHARD_WATCHER_H_
 #define SIMULATION_SHARD_WATCHER_H_
 
@@ -21,7 +21,7 @@ namespace simulation {
 
 class ShardWatcher {
  public:
-  // `universe` outlives it, and runs no event after it.
+  // `universe` must outlive the watcher and run no event after its destruction.
   explicit ShardWatcher(simulated::Universe* universe);
   ShardWatcher(const ShardWatcher&) = delete;
   ShardWatcher& operator=(const ShardWatcher&) = delete;
@@ -30,7 +30,7 @@ class ShardWatcher {
   using Groups = std::vector<std::shared_ptr<paxos::Group>>;
   using Replica = std::pair<storage::GroupId, paxos::ReplicaId>;
   struct Here {
-    std::pair<uint64_t, uint64_t> host;  // The node's incarnation, and which host of it.
+    std::pair<uint64_t, uint64_t> host;  // The node's incarnation and its count of opened hosts.
     std::set<Replica> replicas;
   };
   struct Writer {
@@ -44,10 +44,11 @@ class ShardWatcher {
   void WatchReplicas(TransactionNode* node, const Groups& groups);
 
   simulated::Universe& universe_;
-  std::map<std::pair<storage::GroupId, uint64_t>, storage::KeyRange> ranges_;  // By generation.
+  // The range of each (group, generation).
+  std::map<std::pair<storage::GroupId, uint64_t>, storage::KeyRange> ranges_;
   std::map<runtime::NodeId, Here> here_;
   std::set<Replica> gone_;
-  std::vector<Writer> writers_;  // Gathered anew after each event.
+  std::vector<Writer> writers_;  // Rebuilt after each event.
 };
 
 }  // namespace simulation

@@ -11,7 +11,7 @@ namespace {
 using runtime::operator""us;
 using runtime::operator""ms;
 
-// One way of the question to the daemon, in the mean.
+// The mean one-way delay to the time daemon.
 constexpr runtime::Duration kWay = 30us;
 
 runtime::Duration OneWay(simulated::NodeWorld* world) {

@@ -9,8 +9,8 @@
 
 namespace simulation {
 
-// Asks as chronyd is asked: question and answer take a moment, during which the clocks run on, and
-// the answer may never come. `world` outlives it.
+// Behaves like a query to chronyd: request and reply take time, and the reply may never arrive.
+// `world` must outlive this object.
 class SimulatedSource final : public truetime::TimeSource {
  public:
   explicit SimulatedSource(simulated::NodeWorld* world) : world_(world) {}

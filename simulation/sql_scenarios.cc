@@ -1,12 +1,12 @@
-// Scenarios sql-bank, sql-rebalance, sql-append and sql-schema: SQL on whole nodes, while everything happens to their machines that may.
+// The SQL scenarios: workloads on complete nodes, under all tolerated faults.
 //
-// Clients are connected to all nodes. Their connections break, with the node at the other end or without, and then they
-// do not know what came of what they said: they say it again, elsewhere.
+// Clients connect to all nodes. A connection may break, with or without a node crash. The client
+// then does not know its statement's outcome, and retries on another node.
 //
-// sql-bank: every snapshot has the exact total; at the end all balances are what the ledger makes of them, and no
-// transfer is missing or there twice. All of it together is strictly serializable.
+// sql-bank: every snapshot has the exact total. At the end, the balances match the ledger and no
+// transfer is missing or duplicated. The history is strictly serializable.
 //
-// sql-rebalance: the same while the shard master splits, merges and moves all the time, and is asked for more.
+// sql-rebalance: sql-bank under constant splits, merges and moves, both automatic and manual.
 //
 // sql-replace: a node loses its disk and rejoins at its address. Its replicas are rebuilt, and the
 // bank then survives the failure of another node.
@@ -14,10 +14,11 @@
 // sql-recover: two of three nodes are lost while some replicas of the third lag. After recovery the
 // total is exact and the balances match the ledger. If the third had caught up, nothing is missing.
 //
-// sql-append: lists are appended to and read, in transactions of every form: strictly serializable.
+// sql-append: transactions of every form append to and read lists. The history is strictly
+// serializable.
 //
-// sql-schema: indexes and a column come and go while rows are written. In every snapshot rows and index agree, and no row
-// has half a column (SC-VERSIONED).
+// sql-schema: indexes and a column are added and dropped during writes. In every snapshot the rows
+// and indexes agree, and no column is partly added (SC-VERSIONED).
 #include <functional>
 #include <optional>
 
@@ -48,10 +49,10 @@ namespace {
 
 constexpr Duration kChaos = 15s;
 constexpr Duration kCalm = 3s;
-// Through all of the chaos, and until the clocks are right again.
+// Clients retry long enough to outlast the faults and the clocks' recovery.
 constexpr Duration kPatience = 150s;
 
-// From chaos to rest, with `Workload` as SqlBank and SqlSchema are.
+// Runs a workload, such as SqlBank or SqlSchema, through faults, healing and the final checks.
 template <typename Workload>
 void Live(
     Universe* universe, ServerCluster* cluster, Workload* workload,
@@ -77,7 +78,8 @@ void Judge(Universe* universe, checker::HistoryRecorder* history) {
 
 runtime::Task<absl::Status> OpenAndWork(workload::SqlSchema* schema) {
   CO_RETURN_IF_ERROR(co_await schema->Open());
-  // All nodes know of the table then, also without SC-VERSIONED: what that lets in is worse.
+  // Let all nodes learn of the table, so that a run without SC-VERSIONED shows real inconsistency
+  // instead of a missing table.
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(3s));
   co_return co_await schema->Work();
 }
@@ -171,7 +173,7 @@ void RunSqlRecoverScenario(Universe* universe) {
   const workload::SqlBankOptions options{
       .accounts = 40, .clients = 4, .auditors = 0, .shards = 3, .patience = kPatience};
   workload::SqlBank bank(random.Fork(), &connector, options);
-  // It audits like `bank`, but does not expect the acknowledged transfers.
+  // `newcomer` audits like `bank`, but does not expect the acknowledged transfers.
   workload::SqlBank newcomer(random.Fork(), &connector, options);
   bool stopped = false;
   cluster.Open();
@@ -228,7 +230,7 @@ void RunSqlSchemaScenario(Universe* universe) {
                               .shards = static_cast<int>(random.Uniform(1, 3)),
                               .patience = kPatience});
   cluster.Open();
-  // Otherwise the table is made in the midst of chaos.
+  // Half of the runs create the table now, and the others during the faults.
   if (random.Chance(0.5)) {
     cluster.Begin(schema.Open());
     cluster.DemandEnd("the table cannot be made although nothing has happened");

@@ -1,10 +1,9 @@
-// Scenario storage: a stored bit turns, and nobody is harmed.
+// Scenario storage: a flipped bit on disk must cause no damage.
 //
-// Replicas work under load, with crashes and disks that fail. Then, again and again, one bit of one
-// drawn file of one node is wrong: of the log, of the store, of what names them; under the running
-// program, or while it is down. It is found or harmless (PX-CHECKSUM): nothing wrong is served or
-// voted on, the log survives it, the replica knows all that it has said, and has all of the group
-// again soon.
+// Replicas first run under load with crashes and disk failures. Then, repeatedly, one bit flips in
+// a random log, store or metadata file of a running or stopped node. The flip must be detected or
+// harmless (PX-CHECKSUM): no wrong data is served or voted on, the log survives, and the replica
+// keeps its promises and soon has all of the group's data again.
 #include <utility>
 
 #include "simulation/nemesis.h"
@@ -21,8 +20,7 @@ using runtime::operator""s;
 constexpr runtime::Duration kUnrest = 6s;
 constexpr int kTrials = 8;
 
-// One bit of the disk turns, and the program starts from what is there: at once, or after it has
-// gone on with it for a while.
+// Flips one bit on the disk and restarts the node. Sometimes the node first runs with the damage.
 void TurnABit(simulated::Universe* universe, simulated::NodeWorld* victim) {
   if (universe->random().Chance(0.3)) {
     victim->disk().FlipRandomBit();

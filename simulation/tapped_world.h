@@ -1,5 +1,5 @@
-// TappedWorld: a simulated node's World in which somebody listens to what the node sends. All else
-// goes straight through, so that the program under test cannot tell.
+// TappedWorld: wraps a simulated node's World and shows its outgoing messages to an observer. The
+// program under test sees no difference.
 #ifndef SIMULATION_TAPPED_WORLD_H_
 #define SIMULATION_TAPPED_WORLD_H_
 
@@ -13,7 +13,7 @@
 
 namespace simulation {
 
-// Hears each one-way message that leaves for another node, `peer`.
+// Called for each one-way message sent to another node.
 using MessageTap = std::function<void(runtime::NodeId peer, runtime::MessageKind kind,
                                       const std::string& payload)>;
 
@@ -58,7 +58,7 @@ class TappedNetwork final : public runtime::Network {
 
 class TappedWorld final : public runtime::ForwardingWorld {
  public:
-  // `node` outlives it.
+  // `node` must outlive this object.
   TappedWorld(simulated::NodeWorld* node, MessageTap tap)
       : ForwardingWorld(node), network_(node, std::move(tap)) {}
 

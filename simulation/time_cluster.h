@@ -1,4 +1,4 @@
-// A cluster of time nodes, and what the truetime scenarios ask of all of them.
+// Builds and inspects a cluster of TimeNodes for the truetime scenarios.
 #ifndef SIMULATION_TIME_CLUSTER_H_
 #define SIMULATION_TIME_CLUSTER_H_
 
@@ -11,8 +11,8 @@ namespace simulation {
 // universe's events.
 void AddTimeNodes(simulated::Universe* universe, TimeWatchers* watchers, int count);
 
-// The program of `node`, or its clock; null while it is down. CHECKs nothing: all nodes must be
-// time nodes.
+// These return the node's program or clock, or null while it is down. The node must run a TimeNode;
+// this is not checked.
 TimeNode* FindTimeNode(const simulated::NodeWorld& node);
 truetime::TrueTime* FindTrueTime(const simulated::NodeWorld& node);
 

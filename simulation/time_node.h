@@ -1,8 +1,7 @@
-// TimeNode: the smallest program that has a TrueTime. It keeps its clock, talks to its peers so
-// that their intervals meet, and waits out commit after commit.
+// TimeNode: a minimal program with a TrueTime. It maintains its clock, calls its peers to compare
+// intervals, and performs one commit wait after another.
 //
-// The program of every node of the truetime scenarios; also a part of larger ones, which need its
-// clock.
+// It runs on every node of the truetime scenarios.
 #ifndef SIMULATION_TIME_NODE_H_
 #define SIMULATION_TIME_NODE_H_
 
@@ -18,9 +17,9 @@
 namespace simulation {
 
 struct TimeNodeOptions {
-  std::vector<runtime::NodeId> peers;  // The own node may be among them.
+  std::vector<runtime::NodeId> peers;  // May include this node.
   truetime::TrueTimeOptions truetime;
-  // From one commit, and one round of calls to all peers, to the next; exponentially distributed.
+  // The mean intervals between commits and between rounds of calls; exponentially distributed.
   runtime::Duration commit_every{std::chrono::milliseconds(700)};
   runtime::Duration round_every{std::chrono::milliseconds(500)};
 };
@@ -32,15 +31,15 @@ class TimeNode final : public simulated::NodeProgram {
   ~TimeNode() override;
 
   truetime::TrueTime& truetime() { return truetime_; }
-  // How many rounds in which a majority of the peers answered have ended.
+  // The number of completed rounds in which a majority answered.
   uint64_t rounds() const { return rounds_; }
   // How many commits got a timestamp.
   uint64_t stamped() const { return stamped_; }
 
  private:
-  // Takes a timestamp as a commit does, waits for it to pass, and says so to who knows the truth.
+  // Repeatedly takes a commit timestamp, waits for it to pass, and reports both to the watchers.
   runtime::Task<void> Commits();
-  // Calls every peer again and again: the stamps on calls and replies are all the news there is.
+  // Repeatedly calls every peer. The calls carry nothing but clock stamps.
   runtime::Task<void> Rounds();
 
   simulated::NodeWorld& world_;

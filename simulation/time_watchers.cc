@@ -9,7 +9,7 @@ namespace {
 
 using truetime::Interval;
 
-// An interval widens by at most one part in so many on each side: a little more than 200 ppm.
+// Each side of an interval widens by at most 1/kDriftPart of the elapsed time: just over 200 ppm.
 constexpr int64_t kDriftPart = 4'990;
 constexpr runtime::Duration kRounding{8};
 
@@ -45,9 +45,9 @@ void TimeWatchers::Watch() {
 
 void TimeWatchers::WatchNode(simulated::NodeWorld& node) {
   truetime::TrueTime* const truetime = find_(node);
-  // A machine that is suspended reads no clock, and until its first reading afterwards its
-  // oscillator is behind (see the limits in truetime.h): what it believes in between it notices
-  // itself, and is not asked for here.
+  // A suspended machine reads no clock. After it wakes, its oscillator lags until the next reading
+  // (see the limits in truetime.h). TrueTime detects that itself, so that period is not checked
+  // here.
   if (truetime == nullptr || node.clock().suspended()) return;
   Seen& seen = seen_[node.node()];
   const Interval now = truetime->Now();
@@ -61,7 +61,7 @@ void TimeWatchers::WatchNode(simulated::NodeWorld& node) {
   if (seen.incarnation != node.incarnation()) seen.trusted_width.reset();
   seen.incarnation = node.incarnation();
   WatchWidth(node, *truetime, &seen);
-  // Before the first reading the interval is all of time, which is right and promises nothing.
+  // Before the first reading the interval is unbounded, and must not constrain later intervals.
   seen.last = truetime->state() == truetime::ClockState::kWaiting
                   ? Interval{runtime::Timestamp::Min(), runtime::Timestamp::Min()}
                   : now;

@@ -1,5 +1,4 @@
-// TimeWatchers: the invariants of protocol.md section 1, asked after every event by one who knows
-// the true time.
+// TimeWatchers: checks the time invariants of docs/protocol.md against true time after every event.
 #ifndef SIMULATION_TIME_WATCHERS_H_
 #define SIMULATION_TIME_WATCHERS_H_
 
@@ -15,7 +14,7 @@ namespace simulation {
 
 class TimeWatchers {
  public:
-  // Where a node's TrueTime is found; null while it has none.
+  // Returns a node's TrueTime, or null while it has none.
   using Find = std::function<truetime::TrueTime*(const simulated::NodeWorld&)>;
 
   // Adds itself to the watchers of `universe`, which it outlives.
@@ -23,16 +22,15 @@ class TimeWatchers {
   TimeWatchers(const TimeWatchers&) = delete;
   TimeWatchers& operator=(const TimeWatchers&) = delete;
 
-  // `node` gives a commit this timestamp, now. Fails TX-COMMIT-TS if that moment has passed
-  // already.
+  // Reports a commit timestamp that `node` has just assigned. Fails TX-COMMIT-TS if it is in the
+  // past.
   void CommitStamped(runtime::NodeId node, runtime::Timestamp commit);
 
   // `node` believes that `commit` has passed. Fails TX-COMMIT-WAIT if it has not.
   void CommitWaitEnded(runtime::NodeId node, runtime::Timestamp commit);
 
-  // From now on `node` is excused from TT-CONTAINS, TT-INTERSECT, TX-COMMIT-TS and TX-COMMIT-WAIT:
-  // its source lies beyond its bound, or its oscillator runs beyond the drift. Nobody is excused
-  // from TT-MONOTONE.
+  // Exempts `node` from TT-CONTAINS, TT-INTERSECT, TX-COMMIT-TS and TX-COMMIT-WAIT, because its
+  // source or oscillator exceeds its error bound. TT-MONOTONE still applies.
   void Excuse(runtime::NodeId node) { seen_[node].excused = true; }
   void HoldAgain(runtime::NodeId node) { seen_[node].excused = false; }
 
@@ -44,8 +42,7 @@ class TimeWatchers {
     std::optional<runtime::Duration> trusted_width;
     runtime::MonotonicTime trusted_at;
     bool excused = false;
-    // The length of all suspensions so far, and the raw clock when the last one was seen to be
-    // over.
+    // The total time spent suspended, and the raw clock when the last wake-up was observed.
     runtime::Duration suspended_for{};
     runtime::MonotonicTime raw_at_wake = runtime::MonotonicTime::Min();
   };

@@ -1,5 +1,4 @@
-// TransactionClient: a client that does what the workload says, again and again, at the gateway of the
-// node on which it lives.
+// TransactionClient: runs a workload's operations in a loop, through its own node's gateway.
 #ifndef SIMULATION_TRANSACTION_CLIENT_H_
 #define SIMULATION_TRANSACTION_CLIENT_H_
 
@@ -11,7 +10,7 @@
 namespace simulation {
 
 struct TransactionClientOptions {
-  // From one thing that it does to the next; exponentially distributed.
+  // The mean pause between operations; exponentially distributed.
   runtime::Duration rest{std::chrono::milliseconds(60)};
 };
 
@@ -24,7 +23,7 @@ class TransactionClient {
   TransactionClient(const TransactionClient&) = delete;
   TransactionClient& operator=(const TransactionClient&) = delete;
 
-  // Works until the truth is quiet.
+  // Runs until TransactionTruth::quiet is set.
   runtime::Task<void> Run();
   bool busy() const { return busy_; }
 

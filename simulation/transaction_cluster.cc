@@ -25,15 +25,15 @@ using simulated::Universe;
 using storage::GroupId;
 
 constexpr Duration kBeginning = 60s;
-// The last things that clients began come to their ends, also those that think for long.
+// The time allowed for the clients' last transactions, including those with long think times.
 constexpr Duration kClientsEnd = 60s;
 constexpr Duration kConcluded = 20s;
 constexpr Duration kReplicasSettle = 20s;
-// Clients that think for long hold their locks meanwhile, one after the other.
+// Extra time for clients that, one after another, hold locks during long think times.
 constexpr Duration kThoughts = 20s;
 constexpr int kMessagesInLine = 100;
 constexpr int kMessagesInTurn = 20;
-// See LyingHarms().
+// The largest clock error that LyingHarms() injects.
 constexpr Duration kLargestLie = 3s;
 constexpr int kReadAttempts = 10;
 constexpr Duration kPause = 200ms;
@@ -51,7 +51,7 @@ bool MayComeLater(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
 }
 
-// A row in each shard that no workload has.
+// Returns one key per shard that no workload uses.
 std::vector<txn::Key> LifeKeys(const TransactionTruth& truth, NodeId node) {
   const workload::KeySpace space(static_cast<int>(truth.shards.size()));
   std::vector<txn::Key> keys;
@@ -145,7 +145,7 @@ std::vector<txn::ShardLocation> TransactionCluster::Shards() const {
   for (const TransactionNode* const program : Programs()) all.Merge(program->known());
   std::vector<txn::ShardLocation> shards;
   for (const auto& [group, shard] : all.shards()) {
-    if (shard.descriptor.range.empty()) continue;  // It has become a part of its neighbour.
+    if (shard.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
     txn::ShardLocation& location = shards.emplace_back();
     location = {
         .group = group, .range = shard.descriptor.range, .generation = shard.descriptor.generation};
@@ -194,10 +194,10 @@ void TransactionCluster::Chaos(std::vector<Harm> harms, Duration length) {
 void TransactionCluster::Settle() {
   if (!universe_.violation().ok()) return;
   truth_.calm = true;
-  // A clock that has lied is found out by its next reading.
+  // Wait for the next readings, which expose a clock that was wrong.
   if (options_.clocks_lie) universe_.RunFor(2 * node_options_.of_host.truetime.poll_period);
   if (!frame_.Settle()) return;
-  // What was committed at a time that is still to come is shown when that has passed.
+  // A commit with a future timestamp becomes visible only once that time has passed.
   if (options_.clocks_lie) universe_.RunFor(kLargestLie);
 }
 
@@ -228,11 +228,11 @@ void TransactionCluster::DemandLife() {
   const auto prove = [this](TransactionNode* node) { return ProveAlive(node); };
   Duration limit = 3 * lease() + node_options_.shards.participant.silence_max;
   if (truth_.workload->locks_ranges()) {
-    // All clients take turns, each with all messages of a transaction.
+    // Range locks serialize the clients, so allow one full transaction for each.
     const auto clients = node_options_.clients * static_cast<int64_t>(nodes_.size());
     limit += kThoughts + clients * kMessagesInTurn * frame_.distance();
   }
-  // Where few entries are under way at a time, and each takes long.
+  // Allow for queueing when the Paxos pipeline is short and the network is slow.
   limit += kMessagesInLine * frame_.distance();
   if (!OnEveryNode(prove, limit)) {
     frame_.FailLiveness(
@@ -287,7 +287,7 @@ void TransactionCluster::DemandRest() {
     return frame_.FailLiveness("outcomes cannot be found out");
   }
   const txn::ShardServerOptions& shards = node_options_.shards;
-  // A replica knows what it had before until it has a snapshot.
+  // A lagging replica keeps its stale transactions until a snapshot arrives, so allow time for one.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
                          2 * lease() + 5s +
                          SnapshotMax(node_options_.of_host.host, frame_.distance());
@@ -306,7 +306,7 @@ Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
   for (const txn::ShardLocation& shard : Shards()) {
     if (node->host() == nullptr || node->host()->store() == nullptr) co_return;
     const std::shared_ptr<paxos::Group> group = node->host()->FindGroup(shard.group);
-    // Before its checkpoint the store has rows that are newer than what it says.
+    // Until the checkpoint catches up, the store has rows newer than its recorded slot.
     if (group == nullptr || group->checkpoint() < group->applied()) continue;
     absl::StatusOr<storage::View> view = node->host()->store()->NewView(shard.group);
     if (!view.ok()) co_return;
@@ -337,7 +337,7 @@ bool TransactionCluster::AllReadable(AllContents* contents) {
 
 void TransactionCluster::DemandEquality() {
   AllContents contents;
-  // A snapshot may have to come first.
+  // A lagging replica may need a snapshot first.
   const int64_t attempts =
       kReadAttempts + SnapshotMax(node_options_.of_host.host, frame_.distance()) / 1s;
   for (int64_t attempt = 0; !AllReadable(&contents); ++attempt) {

@@ -1,7 +1,6 @@
-// TransactionCluster: the nodes, shards and clients of a scenario of transactions, its phases, and what
-// is demanded in each: chaos, in which nothing wrong is ever seen; life, after all has healed; rest,
-// in which nobody holds or waits for anything any more and all replicas are equal; and judgement of
-// what the clients saw.
+// TransactionCluster: the nodes, shards and clients of a transaction scenario. A run has four
+// phases: check safety under faults, check liveness after healing, wait until all locks are free
+// and the replicas converge, and check the clients' history.
 #ifndef SIMULATION_TRANSACTION_CLUSTER_H_
 #define SIMULATION_TRANSACTION_CLUSTER_H_
 
@@ -26,58 +25,62 @@ namespace simulation {
 struct TransactionClusterOptions {
   absl::string_view workload;
   bool clocks_lie = false;
-  // Shards are split and their replicas move, all the time.
+  // Whether shards are continuously split, merged and moved.
   bool reshapes = false;
 };
 
 class TransactionCluster {
  public:
-  // Draws all that is not in `options`. `universe` outlives it, and runs no event after it.
+  // Picks all other settings at random. `universe` must outlive the cluster and run no event after
+  // its destruction.
   TransactionCluster(simulated::Universe* universe, TransactionClusterOptions options);
   TransactionCluster(const TransactionCluster&) = delete;
   TransactionCluster& operator=(const TransactionCluster&) = delete;
 
-  // What there has to be in the beginning is written, and the clients begin.
+  // Writes the workload's initial data and starts the clients.
   void Open();
-  // Lets `harms` reign for `length`, and heals.
+  // Injects `harms` for `length`, then heals them.
   void Chaos(std::vector<Harm> harms, runtime::Duration length);
-  // Until every node has its clock, its log and its store.
+  // Waits until every node's clock, log and store are healthy.
   void Settle();
-  // Within a few leases a transaction over all shards commits from every node, and is read.
+  // Requires that every node commits and reads back a transaction over all shards within a few
+  // leases.
   void DemandLife();
-  // The clients stop. Whose outcome nobody knew gets one; all locks become free, nothing stays
-  // prepared and no outcome waited for; all can be read from every node; replicas become equal.
+  // Stops the clients. Requires that unknown outcomes are resolved, that no locks, prepared
+  // transactions or undelivered outcomes remain, that every node can read all data, and that the
+  // replicas converge.
   void DemandRest();
-  // What the clients saw can have been.
+  // Checks the clients' history for consistency.
   void Judge();
 
  private:
   using AllContents = std::map<std::pair<storage::GroupId, runtime::NodeId>, ReplicaContents>;
 
   void DrawOptions();
-  // The nodes are in one room, or far apart: then what takes several messages takes long, and much
-  // can happen meanwhile.
+  // Picks a short or long network delay. Long delays let more faults hit a protocol exchange
+  // midway.
   void DrawDistances();
   void AddGroups(int count);
   void AddNodes();
-  // As they are now, as far as the nodes know together.
+  // Returns the current shards, from the merged directories of all nodes.
   std::vector<txn::ShardLocation> Shards() const;
-  // SH-COVER, at rest: each key is in one shard.
+  // Checks SH-COVER on the idle cluster: each key is in exactly one shard.
   void DemandCover();
   bool AllIdle() const;
   std::string PendingWork() const;
-  // Runs what `task` gives on every node until all have ended; whether they did within `limit`.
+  // Runs `task` on every node. Returns whether all finished within `limit`.
   bool OnEveryNode(const std::function<runtime::Task<void>(TransactionNode*)>& task,
                    runtime::Duration limit);
   runtime::Task<void> ProveAlive(TransactionNode* node);
   runtime::Task<void> Conclude(TransactionNode* node);
   runtime::Task<void> ReadAll(TransactionNode* node);
   void DemandEquality();
-  // Whether all replicas could be read, and have applied the same.
+  // Whether all replicas are readable and each shard's replicas are at the same applied slot.
   bool AllReadable(AllContents* contents);
   runtime::Task<void> ReadReplicas(TransactionNode* node, runtime::NodeId id,
                                    AllContents* contents);
-  // Where clocks lie, what was lost in real time must have been noticed.
+  // With faulty clocks, requires that the nodes detected a contradiction if real-time order was
+  // lost.
   void JudgeLiars();
   runtime::Task<void> LookForContradictions();
   std::vector<TransactionNode*> Programs() const;

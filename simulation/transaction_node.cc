@@ -16,7 +16,7 @@ using storage::GroupId;
 
 namespace {
 
-// What the replicas here know is told to the map so often, besides what changes.
+// How often the local replicas' state is published to the directory, besides on range changes.
 constexpr runtime::Duration kTellEvery = std::chrono::milliseconds(300);
 
 }  // namespace
@@ -101,7 +101,7 @@ size_t TransactionNode::busy() const {
 
 paxos::StateMachineFactory TransactionNode::Factory() {
   return shards_.Factory([truth = &truth_](GroupId group) {
-    // What was split off later has its state from the shard that it was a part of.
+    // A shard created by a split gets its state from its parent, so it has no founding range.
     if (group.value() > truth->shards.size()) return txn::ShardDescriptor();
     const txn::ShardLocation& shard = truth->shards.at(group.value() - 1);
     return txn::ShardDescriptor{.range = shard.range, .generation = shard.generation};

@@ -1,5 +1,5 @@
-// TransactionNode: a node with shards and a gateway, and with clients that work at that gateway. When
-// the node crashes its clients are gone, and nobody knows what came of what they did.
+// TransactionNode: a simulated node with shards, a gateway and local clients. A crash destroys the
+// clients and leaves the outcomes of their transactions unknown.
 #ifndef SIMULATION_TRANSACTION_NODE_H_
 #define SIMULATION_TRANSACTION_NODE_H_
 
@@ -27,28 +27,28 @@ struct TransactionNodeOptions {
   txn::GatewayOptions gateway;
   int clients = 3;
   TransactionClientOptions client;
-  // Whether shards split and move; none: they stay as they are, and everybody knows them.
+  // If set, shards split, merge and move. Otherwise all nodes use a static shard map.
   std::optional<ShardOperatorOptions> reshaping;
 };
 
 class TransactionNode final : public HostNode {
  public:
-  // All outlive it.
+  // The pointer arguments must outlive this object.
   TransactionNode(simulated::Universe* universe, simulated::NodeWorld* world,
                   TransactionTruth* truth, TransactionNodeOptions options);
   ~TransactionNode() override { DropHost(); }
 
   txn::Gateway& gateway() { return gateway_; }
   txn::ShardServer& shards() { return shards_; }
-  // What is known here of shards that change.
+  // This node's directory. Available only with `reshaping`.
   const cluster::Directory& known() const { return directory_->known(); }
-  // A client of its own, for whoever drives the cluster; on the node's loop.
+  // Creates an extra client for the scenario's own checks. Use it on the node's loop.
   workload::WorkloadClient NewClient();
-  // How many of its clients are in the midst of something.
+  // The number of clients with an operation in progress.
   size_t busy() const;
-  // Null while there is none here.
+  // Returns null if the group has no replica on this node.
   const txn::ShardMachine* FindMachine(storage::GroupId group) const;
-  // What keeps the shards here from being at rest; empty if nothing does.
+  // Describes the unfinished transactions on this node's shards, or returns "".
   std::string PendingWork();
   std::string Describe() override { return HostNode::Describe() + PendingWork(); }
 
@@ -66,14 +66,14 @@ class TransactionNode final : public HostNode {
 
   TransactionTruth& truth_;
   txn::StaticShardMap map_;
-  std::optional<cluster::ShardDirectory> directory_;  // Instead of it, if shards change.
+  std::optional<cluster::ShardDirectory> directory_;  // Replaces `map_` if shards can change.
   txn::ShardServer shards_;
   txn::Gateway gateway_;
   std::vector<std::unique_ptr<TransactionClient>> clients_;
   std::optional<ShardOperator> operator_;
 };
 
-// The program of `node`; null while it is down, or if it is no such node.
+// Returns null if the node is down or runs a different program.
 TransactionNode* FindTransactionNode(const simulated::NodeWorld& node);
 
 }  // namespace simulation

@@ -1,19 +1,17 @@
-// Scenarios bank, append, register, write-skew, long-fork, phantom, external, rebalance and txn-liar:
-// transactions over several shards, while everything happens to their machines that may.
+// Scenarios bank, append, register, write-skew, long-fork, phantom, external, rebalance and
+// txn-liar: multi-shard transactions under all tolerated faults.
 //
-// In the chaos nodes crash, one or all, pause and sleep; networks split in all ways, lose,
-// duplicate and reorder; disks stall, fill, fail and lose what was not synced; clocks do what they
-// may within their bounds; leads are handed over; clients vanish. Then all heals: from every node a
-// transaction over all shards commits; when the clients stop all locks become free, nothing stays
-// prepared, every outcome can be found out, and replicas become equal. What the clients saw is what
-// the workload demands, and is strictly serializable, by what was read and by the timestamps.
+// Nodes crash (singly or all at once), pause and suspend. The network partitions, drops, duplicates
+// and reorders. Disks stall, fill, fail and lose unsynced data. Clocks err within their bounds,
+// leaders hand over, and clients vanish. After healing, every node must commit a transaction over
+// all shards. Once the clients stop, no locks or prepared transactions may remain, every outcome
+// must be known, and the replicas must converge. The history must satisfy the workload's invariants
+// and be strictly serializable, judged both by the values read and by the timestamps.
 //
-// rebalance: a drawn one of bank, append and phantom while shards are split and merged and their replicas move from node
-// to node.
+// rebalance: bank, append or phantom, chosen at random, while shards split, merge and move.
 //
-// txn-liar: a drawn one of them where clocks are beyond their bounds. Order in real time may be lost
-// then, and nothing else; and if it was, the nodes have noticed that their clocks contradict each
-// other.
+// txn-liar: a random workload with clocks beyond their bounds. Only real-time order may be lost,
+// and in that case the nodes must have detected that their clocks contradict each other.
 #include <array>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// TransactionTruth: what a scenario of transactions knows about its whole cluster, and no node does.
+// TransactionTruth: the global state of a transaction scenario, which no single node has.
 #ifndef SIMULATION_TRANSACTION_TRUTH_H_
 #define SIMULATION_TRANSACTION_TRUTH_H_
 
@@ -27,14 +27,14 @@ struct TransactionTruth {
   TransactionTruth& operator=(const TransactionTruth&) = delete;
 
   Foundings beginning;
-  std::vector<txn::ShardLocation> shards;  // Of the beginning; that of group i + 1 is at i.
+  std::vector<txn::ShardLocation> shards;  // The initial shards. Index i holds group i + 1.
   workload::TransactionJournal journal;
   std::unique_ptr<workload::TransactionWorkload> workload;
-  // What there has to be in the beginning has been written: clients may begin.
+  // Set once the initial data is written and clients may start.
   bool open = false;
-  // They start nothing new any more.
+  // When set, clients start no new transactions.
   bool quiet = false;
-  // Of shards that change: nobody changes them any more. And the highest number that was given to one.
+  // `calm` stops the random shard changes. `last_group` is the highest shard number allocated.
   bool calm = false;
   storage::GroupId last_group;
 };

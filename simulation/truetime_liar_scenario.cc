@@ -1,11 +1,15 @@
 // Scenario truetime-liar: a minority of clocks beyond their bounds (TT-CONTRADICTION).
 //
-// First act: some daemons lie from the start. Once every node has read its clock, one round of
-// calls must be enough: each honest node names exactly the liars and stays synchronised, each liar
-// finds that it is one, stops being time-safe, and lists what it has stamped as tainted. Or half of
-// them agree on a false time, and nobody may be named. Second act: a daemon that was right turns to
-// a false time. Third act: an oscillator runs beyond its drift with no daemon to correct it. After
-// the first two they tell the truth again, and all must become well.
+// Phase 1: some time daemons report a false time from the start. Once all nodes have a reading, one
+// round of calls must expose them. Each correct node identifies exactly the faulty ones and stays
+// synchronised. Each faulty node stops being time-safe and lists its timestamps as tainted. In a
+// variant, half of the nodes agree on a false time, and no node may be blamed.
+//
+// Phase 2: a correct daemon switches to a false time.
+//
+// Phase 3: an oscillator exceeds its drift bound, with no daemon to correct it.
+//
+// After phases 1 and 2 the daemons are corrected, and all nodes must recover.
 #include <set>
 #include <string>
 #include <vector>
@@ -26,13 +30,12 @@ using truetime::ClockState;
 using runtime::operator""ms;
 using runtime::operator""s;
 
-// By far more than all bounds together, slow readings included, and than what one round takes.
+// The injected error far exceeds all error bounds combined, slow readings and a round's duration.
 constexpr Duration kClockLieMin = 300ms;
 constexpr Duration kClockLieMax = 5s;
-// The realtime clock is slewed after a lie like this, not stepped, so that only the readings show
-// it.
+// Up to this error the realtime clock is slewed, not stepped, so only the readings reveal it.
 constexpr Duration kLargestSlewedLie = 900ms;
-// Less than three readings take.
+// Shorter than the three readings needed to trust a source.
 constexpr Duration kNotYetTrusted = 1900ms;
 constexpr double kWildDriftPpm = 20'000;
 constexpr Duration kPatience = 60s;
@@ -59,7 +62,7 @@ bool OneRound(simulated::Universe* universe) {
   return universe->RunUntil(
       [&] {
         for (const auto& [id, node] : universe->nodes()) {
-          // The first to end may have begun before.
+          // Wait for two rounds, because the first may have started earlier.
           if (FindTimeNode(*node)->rounds() < begun[id] + 2) return false;
         }
         return true;
@@ -75,7 +78,7 @@ bool AllHaveRead(const simulated::Universe& universe) {
   return true;
 }
 
-// What each node must know by now.
+// Checks that every node has correctly identified the faulty clocks.
 void CheckVerdicts(simulated::Universe* universe, const std::set<NodeId>& liars) {
   for (const auto& [id, node] : universe->nodes()) {
     const truetime::TrueTime& truetime = *FindTrueTime(*node);
@@ -95,7 +98,7 @@ void CheckVerdicts(simulated::Universe* universe, const std::set<NodeId>& liars)
   }
 }
 
-// Who has lied from the start has had no proof: all that it stamped is tainted.
+// A clock that was wrong from the start was never confirmed, so all its timestamps must be tainted.
 void CheckTaints(simulated::Universe* universe, const std::set<NodeId>& liars) {
   for (const NodeId liar : liars) {
     const TimeNode& program = *FindTimeNode(universe->node(liar));
@@ -107,11 +110,12 @@ void CheckTaints(simulated::Universe* universe, const std::set<NodeId>& liars) {
   }
 }
 
-// They tell the truth again, and all must become well.
+// Corrects the faulty daemons and requires all nodes to recover.
 void TurnToTruth(simulated::Universe* universe, TimeWatchers* watchers,
                  const std::set<NodeId>& liars) {
   for (const NodeId liar : liars) universe->node(liar).time_daemon().Lie(Duration::zero());
-  // The daemon sets the realtime clock right with a poll, and that step is a disruption of its own.
+  // The daemon's next poll steps the realtime clock back to true time, which disrupts the node
+  // again.
   universe->RunFor(kDaemonSettles);
   if (!universe->RunUntil([&] { return AllSynchronised(*universe); }, kPatience)) {
     return universe->Fail("TT-STATES: a former liar is not synchronised again");
@@ -137,7 +141,7 @@ void LyingDaemons(simulated::Universe* universe, TimeWatchers* watchers,
   TurnToTruth(universe, watchers, liars);
 }
 
-// Half of the daemons agree on a false time: there is no majority, so nobody is named.
+// Half of the daemons agree on a false time. Without a majority, no node may be blamed.
 void EvenSplit(simulated::Universe* universe, TimeWatchers* watchers, int count) {
   std::set<NodeId> liars;
   const Duration lie = universe->random().Uniform(kClockLieMin, kLargestSlewedLie);
@@ -154,14 +158,14 @@ void EvenSplit(simulated::Universe* universe, TimeWatchers* watchers, int count)
   TurnToTruth(universe, watchers, liars);
 }
 
-// A source that was right turns to a false time. Until its readings have agreed often enough to be
-// trusted, the interval is the hull of what was claimed before and after, and holds true time.
+// A correct source switches to a false time. Until its new readings are trusted, the interval spans
+// both the old and the new time, and so still contains true time.
 void TurningSource(simulated::Universe* universe, TimeWatchers* watchers) {
   const NodeId victim = SomeNode(universe);
   const Duration lie = universe->random().Uniform(kClockLieMin, kLargestSlewedLie);
   universe->node(victim).time_daemon().Lie(universe->random().Chance(0.5) ? lie : -lie);
   universe->RunFor(kNotYetTrusted);
-  // Then it is trusted, the hull is forgotten, and the peers find the node outside.
+  // Once the new readings are trusted, the interval narrows to the false time and peers detect it.
   watchers->Excuse(victim);
   universe->RunFor(kDaemonSettles);
   if (!OneRound(universe)) return universe->Fail("the nodes do not reach each other");
@@ -175,7 +179,7 @@ void WildOscillator(simulated::Universe* universe, TimeWatchers* watchers) {
   NodeWorld& node = universe->node(victim);
   node.time_daemon().SetSilent(true);
   node.clock().SetDrift(universe->random().Chance(0.5) ? kWildDriftPpm : -kWildDriftPpm);
-  // Past this it is off by 400 ms, with an epsilon of some 5 ms.
+  // After 20 s the clock is off by 400 ms, while its epsilon is about 5 ms.
   universe->RunFor(20s);
   if (!OneRound(universe)) return universe->Fail("the nodes do not reach each other");
   CheckVerdicts(universe, {victim});

@@ -1,10 +1,10 @@
 // Scenario truetime: clocks within their bounds, whatever else happens to the machines.
 //
-// In the chaos nodes crash, pause and are suspended; clocks are stepped, slewed and drift to the
-// edge of what they may; daemons fall silent, lose their sources, report wide bounds, and err by as
-// much as they admit. After every event TT-CONTAINS, TT-INTERSECT and TT-MONOTONE are asked of
-// every node, and each commit is checked against the true time. Then all heals, and within a stated
-// time every node must be synchronised again (TT-STATES).
+// Nodes crash, pause and suspend. Clocks are stepped, slewed and drift at the allowed limit.
+// Daemons stop answering, lose their sources, report wide bounds, and err by their full bound.
+// TT-CONTAINS, TT-INTERSECT and TT-MONOTONE are checked on every node after every event, and each
+// commit is checked against true time. After healing, every node must resynchronise in time
+// (TT-STATES).
 #include "absl/strings/str_cat.h"
 #include "simulation/nemesis.h"
 #include "simulation/scenario_list.h"
@@ -18,8 +18,8 @@ using runtime::Duration;
 using runtime::operator""s;
 
 constexpr Duration kChaos = 60s;
-// The promise that was made under a clock stepped by up to 5 s has to be overtaken by true time,
-// then a poll of the daemon and three readings have to agree.
+// True time must pass the bounds reported under a clock stepped by up to 5 s. Then the daemon must
+// poll, and three readings must agree.
 constexpr Duration kHealed = 60s;
 
 std::vector<Harm> Harms(simulated::Universe* universe) {
