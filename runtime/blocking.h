@@ -1,12 +1,11 @@
-// Blocking: runs what would stall an event loop (fsync, LevelDB, name look-up) elsewhere.
+// Blocking: runs work that would stall an event loop (fsync, LevelDB, DNS) off the loop.
 //
-//   absl::Status status = co_await RunBlocking(&world.blocking(), [db, batch] { return Write(db,
-//   batch); });
+//   absl:      Status status =
+//       co_await RunBlocking(&world.blocking(), [db, batch] { return Write(db, batch); });
 //
-// In the real world on helper threads; in the simulated one at once on the simulation's thread,
-// while the time it costs passes before the task goes on. A call that has begun is not interrupted:
-// cancelling the caller changes nothing, it waits for the end. The number of calls that wait is
-// bounded; past that the caller waits for its turn.
+// The real world uses helper threads. The simulated world runs the work immediately, and resumes
+// the task after the virtual time that the work costs. Work is never interrupted: a cancelled
+// caller still waits for it. When all threads are busy, callers wait in order.
 #ifndef RUNTIME_BLOCKING_H_
 #define RUNTIME_BLOCKING_H_
 
@@ -26,20 +25,20 @@ class Blocking {
  public:
   virtual ~Blocking() = default;
 
-  // Ends when `work` has run.
+  // Returns when `work` has run.
   virtual Task<void> Run(absl::AnyInvocable<void()> work) = 0;
 
-  // The same for work that is short unless it has to wait for the disk, such as reading a row that is
-  // mostly in memory. It may be run here and now, which saves two changes of threads; while such work
-  // is seen to take long it is not.
+  // Like Run(), for work that is short unless it waits for the disk, such as reading a row that is
+  // usually cached. It may run inline, which saves two thread switches. It goes to a helper thread
+  // while such work is observed to block.
   virtual Task<void> RunBriefly(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
 
-  // The same for work that goes through many rows, which may take as long as a hundred writes to the log: those do not
-  // wait for it. It calls GiveWay() now and then.
+  // Like Run(), for long work such as a scan of many rows. It has its own threads, so log writes do
+  // not queue behind it. `work` should call GiveWay() periodically.
   virtual Task<void> RunLong(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
 };
 
-// Lets other threads have the processor, if they want it. Costs about a microsecond.
+// Yields the CPU to other runnable threads. Costs about a microsecond.
 inline void GiveWay() { std::this_thread::yield(); }
 
 namespace internal {
@@ -55,8 +54,8 @@ struct BlockingWork {
 
 enum class Blocks : uint8_t { kOften, kSeldom, kLong };
 
-// The result of `work()`, run by `blocking`: by Run(), by RunBriefly() if it seldom blocks, or by RunLong(). What
-// `work` captures must not be touched by others meanwhile.
+// Runs `work` through `blocking` and returns its result. `blocks` selects Run(), RunBriefly() or
+// RunLong(). No other code may touch the captures of `work` meanwhile.
 template <typename Work>
 Task<std::invoke_result_t<Work&>> RunBlocking(Blocking* blocking, Work work,
                                               Blocks blocks = Blocks::kOften) {

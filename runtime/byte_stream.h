@@ -1,8 +1,9 @@
-// ByteStream: a connection to a client that is no node: bytes both ways, in order.
-// StreamListener: where such connections come from.
+// ByteStream: an ordered, two-way connection to a client that is not a node.
+// StreamListener: accepts such connections.
 //
-// Place:       made by a listener (runtime/real/client_listener.h), used on one executor, that of Accept().
-// Concurrency: that executor; one Read() and one Write() at a time, which may run side by side.
+// Place:       created by a listener (runtime/real/client_listener.h).
+// Concurrency: the executor that called Accept(). One Read() and one Write() may be in progress at
+//              the same time.
 #ifndef RUNTIME_BYTE_STREAM_H_
 #define RUNTIME_BYTE_STREAM_H_
 
@@ -18,17 +19,17 @@ namespace runtime {
 
 class ByteStream {
  public:
-  virtual ~ByteStream() = default;  // Closes it.
+  virtual ~ByteStream() = default;  // Closes the connection.
 
-  // What has come, at least one byte and at most `bytes_max`; waits for it. Empty: the client has closed
-  // its side. UNAVAILABLE: the connection broke. Nothing is lost when the wait is cancelled.
+  // Waits for data and returns 1 to `bytes_max` bytes, or an empty string if the client has closed
+  // its side. Returns UNAVAILABLE if the connection broke. A cancelled read loses no data.
   virtual Task<absl::StatusOr<std::string>> Read(size_t bytes_max) = 0;
-  // Ends when the system has taken all of it, so a slow client holds the writer back. After a wait that
-  // was cancelled a part may have gone, and all further writes give UNAVAILABLE.
+  // Returns when the kernel has accepted all bytes, so a slow client delays the writer. A cancelled
+  // write may have sent some of them, and all later writes return UNAVAILABLE.
   virtual Task<absl::Status> Write(std::string bytes) = 0;
 
-  // From now on the bytes are those of TLS; no Read() or Write() is under way. FAILED_PRECONDITION: the
-  // listener has no certificate. UNAVAILABLE: the handshake failed.
+  // Switches the connection to TLS. No Read() or Write() may be in progress. Returns
+  // FAILED_PRECONDITION if the listener has no certificate, and UNAVAILABLE if the handshake fails.
   virtual Task<absl::Status> StartTls() = 0;
   virtual bool tls() const = 0;
   virtual bool can_start_tls() const = 0;
@@ -39,7 +40,7 @@ class ByteStream {
   // Until this is called, a full listener may close the connection to make room for another one.
   virtual void MarkAuthenticated() {}
 
-  // "127.0.0.1:50312"
+  // The client's address, such as "127.0.0.1:50312".
   virtual const std::string& peer() const = 0;
   // Whether the client is on this machine.
   virtual bool local() const = 0;
@@ -49,8 +50,8 @@ class StreamListener {
  public:
   virtual ~StreamListener() = default;
 
-  // The next connection; waits for it, and while too many are open. RESOURCE_EXHAUSTED: the system cannot
-  // open more now; trying again after a while may work.
+  // Waits for the next connection. Also waits while too many are open. Returns RESOURCE_EXHAUSTED
+  // if the system cannot open another socket; a later retry may succeed.
   virtual Task<absl::StatusOr<std::unique_ptr<ByteStream>>> Accept() = 0;
 };
 

@@ -40,7 +40,7 @@ void CancelScope::Cancel(absl::Status reason) {
   CHECK(!reason.ok());
   if (cancelled()) return;
   reason_ = std::move(reason);
-  // A waiter that stays suspended (see Waiter::Cancelled) leaves the list too: it is told once.
+  // Also unlink waiters that stay suspended (see Waiter::Cancelled), so each is notified once.
   while (!waiters_.empty()) {
     Waiter& waiter = waiters_.front();
     waiters_.pop_front();

@@ -1,13 +1,13 @@
-// CancelScope: a part of the task tree that can be told to stop.
+// CancelScope: a subtree of tasks that can be cancelled together.
 //
-// Every task runs under one scope, handed down at each `co_await task`, so cancellation and
-// deadlines need no parameters: each wait below a cancelled scope ends at once with the scope's
-// reason, and the ordinary error path carries that up. (The idea is Trio's cancel scopes.)
+// Every task runs under one scope, which it inherits at `co_await task`, so cancellation and
+// deadlines need no parameters. Each wait under a cancelled scope returns the scope's reason
+// immediately, and ordinary error handling propagates it. (The idea comes from Trio.)
 //
-// States:      open -> cancelled(reason), once. The first reason stays.
-// Guarantees:  Cancel() reaches every wait and every scope beneath, also those made later. It only
-//              makes them ready; nothing runs inside the call.
-// Concurrency: one executor. To cancel from another thread, Post().
+// States:      open -> cancelled(reason), once. The first reason is kept.
+// Guarantees:  Cancel() reaches every wait and child scope, including those created later. It only
+//              makes the waiters ready; nothing runs inside the call.
+// Concurrency: one executor. To cancel from another thread, use Post().
 #ifndef RUNTIME_CANCEL_SCOPE_H_
 #define RUNTIME_CANCEL_SCOPE_H_
 
@@ -18,9 +18,9 @@
 
 namespace runtime {
 
-// One suspended coroutine: what it waits in, and how it is woken. Awaiters derive from it, link
-// `wait_hook` into the thing they wait for and call Suspend(); both hooks unlink on Wake() and on
-// destruction, so an awaiter that dies with its frame leaves nothing behind.
+// The base class of awaiters: one suspended coroutine. An awaiter links `wait_hook` into the object
+// that it waits for and calls Suspend(). Both hooks unlink on Wake() and on destruction, so
+// destroying the coroutine frame leaves no dangling pointer.
 class Waiter : public Runnable {
  public:
   // Makes the coroutine ready with `status` as the result of its wait. Only the first call counts.
@@ -35,8 +35,8 @@ class Waiter : public Runnable {
   Waiter() = default;
   ~Waiter() = default;
 
-  // Arms the waiter, under `cancel` if there is one. If that scope is cancelled already the wait
-  // has ended before it began: returns false, and `status()` is the reason.
+  // Starts the wait under `cancel`, which may be null. Returns false if that scope is already
+  // cancelled; status() then holds the reason.
   bool Suspend(std::coroutine_handle<> coroutine, class CancelScope* cancel);
 
   // The reason the wait ended.
@@ -46,8 +46,8 @@ class Waiter : public Runnable {
   friend class CancelScope;
 
   void Run() final { coroutine_.resume(); }
-  // The scope was cancelled. A wait that must still hear the end of what it started overrides this,
-  // passes the cancellation on, and stays suspended.
+  // Called when the scope is cancelled. A waiter that must wait for its operation to finish
+  // overrides this, forwards the cancellation and stays suspended.
   virtual void Cancelled(const absl::Status& reason) { Wake(reason); }
 
   std::coroutine_handle<> coroutine_;
@@ -56,22 +56,22 @@ class Waiter : public Runnable {
 };
 
 using WaitHook = boost::intrusive::member_hook<Waiter, ListHook, &Waiter::wait_hook>;
-// The waiters of one event, channel or the like, in the order they came.
+// The waiters of an event or channel, in arrival order.
 using WaitList =
     boost::intrusive::list<Waiter, WaitHook, boost::intrusive::constant_time_size<false>>;
 
 class CancelScope : public boost::intrusive::list_base_hook<AutoUnlink> {
  public:
-  // A scope below `parent`, which outlives it; without a parent nothing but Cancel() stops it.
+  // Creates a child of `parent`, which must outlive it. Only Cancel() cancels a parentless scope.
   explicit CancelScope(CancelScope* parent = nullptr);
   CancelScope(const CancelScope&) = delete;
   CancelScope& operator=(const CancelScope&) = delete;
 
-  // Ends all waits beneath with `reason`, which must not be OK.
+  // Ends all waits in this scope and its children with `reason`, which must not be OK.
   void Cancel(absl::Status reason = absl::CancelledError("cancelled"));
 
   bool cancelled() const { return !reason_.ok(); }
-  // OK while open.
+  // Returns OK until the scope is cancelled.
   const absl::Status& reason() const { return reason_; }
 
  private:

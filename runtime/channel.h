@@ -1,10 +1,9 @@
-// Channel<T>: a queue with a bound, between tasks of one executor.
+// Channel<T>: a bounded queue between tasks of one executor.
 //
-// Guarantees:  values come out in the order they went in. Send() waits while `capacity` values are
-//              queued; TrySend() gives RESOURCE_EXHAUSTED instead. Receive() waits while it is
-//              empty.
-// Closing:     Close() makes sends fail with FAILED_PRECONDITION; receivers get what is queued,
-//              then OUT_OF_RANGE.
+// Guarantees:  first in, first out. While `capacity` values are queued, Send() waits and TrySend()
+//              returns RESOURCE_EXHAUSTED. Receive() waits while the queue is empty.
+// Closing:     after Close(), sends fail with FAILED_PRECONDITION. Receivers get the remaining
+//              values, then OUT_OF_RANGE.
 #ifndef RUNTIME_CHANNEL_H_
 #define RUNTIME_CHANNEL_H_
 
@@ -37,7 +36,7 @@ class Channel {
   Task<absl::Status> Send(T value) {
     while (!closed_ && queue_.size() >= capacity_) {
       if (absl::Status waited = co_await Awaiter(&senders_); !waited.ok()) {
-        // The room this sender was woken for goes to the next one.
+        // This sender was cancelled, so offer any free space to the next sender.
         WakeOne(senders_, queue_.size() < capacity_);
         co_return waited;
       }

@@ -19,7 +19,7 @@ CheckFailure::~CheckFailure() {
 
 }  // namespace runtime::internal
 
-// What Boost calls where it would throw: our code is compiled without exceptions.
+// Boost calls these instead of throwing, because the code is compiled without exceptions.
 namespace boost {
 
 void throw_exception(const std::exception& error) {

@@ -1,9 +1,9 @@
 // CHECK: assertions that stay on in every build.
 //
-// For our own mistakes only: bytes from disk, network or users are the world's, and give an
-// absl::Status instead. A failed CHECK prints what it saw and stops the process: a database that is
-// unsure stops. Stream what a reader of the crash needs: CHECK(a < b) << "slot " << slot;
-// DCHECK is for checks that cost more than O(1); it exists only in debug and sanitizer builds.
+// Use CHECK only for programming errors. Bad input from the disk, the network or a user returns an
+// absl::Status instead. A failed CHECK prints a message and aborts, because a database with a
+// broken invariant must not continue. Stream any context: CHECK(a < b) << "slot " << slot;
+// DCHECK is for checks that cost more than O(1). It runs only in debug and sanitizer builds.
 #ifndef RUNTIME_CHECK_H_
 #define RUNTIME_CHECK_H_
 

@@ -1,5 +1,4 @@
-// Clocks: what the machine's clocks say. None of them is the true time; truetime/ makes bounds of
-// them.
+// Clocks: the machine's clocks. None of them shows true time; truetime/ derives bounds from them.
 #ifndef RUNTIME_CLOCKS_H_
 #define RUNTIME_CLOCKS_H_
 
@@ -7,15 +6,15 @@
 
 namespace runtime {
 
-// The length of all suspensions. It lies between the two, which are as far apart as it took to read
-// the clocks it is made from, so a growth of `at_least` past an earlier `at_most` is a suspension
-// for certain, however short.
+// Bounds on the total time that the machine has been suspended. They differ by the time it took to
+// read the underlying clocks. If `at_least` exceeds an earlier `at_most`, the machine was certainly
+// suspended in between, however briefly.
 struct Suspensions {
   Duration at_least{};
   Duration at_most{};
 };
 
-// Readings of the host, in nanoseconds. May be called from any thread.
+// Reads the host's clocks, in nanoseconds. Thread-safe.
 class Clocks {
  public:
   virtual ~Clocks() = default;
@@ -24,7 +23,7 @@ class Clocks {
   // while the machine is suspended. Its rate is within the oscillator's drift of true time.
   virtual MonotonicTime Raw() = 0;
 
-  // The system's idea of the time (CLOCK_REALTIME): slewed and stepped at will by others.
+  // The wall clock (CLOCK_REALTIME). Other processes may slew or step it at any time.
   virtual Timestamp Realtime() = 0;
 
   // How long the machine has been suspended since it booted: true time that Raw() has missed.

@@ -1,5 +1,4 @@
-// Datagrams: ask a local daemon one question, get one answer. chronyd's command protocol needs no
-// more.
+// Datagrams: one request to a local daemon and one reply, as in chronyd's command protocol.
 #ifndef RUNTIME_DATAGRAMS_H_
 #define RUNTIME_DATAGRAMS_H_
 
@@ -15,10 +14,10 @@ class Datagrams {
  public:
   virtual ~Datagrams() = default;
 
-  // Sends `request` to `address` and gives the first answer that comes from there within `timeout`.
-  // `address` is an absolute path of a Unix datagram socket, or "127.0.0.1:323" / "[::1]:323".
-  // NOT_FOUND or PERMISSION_DENIED (the socket), UNAVAILABLE (nobody listens), DEADLINE_EXCEEDED,
-  // INVALID_ARGUMENT (the address); each says which address.
+  // Sends `request` to `address` and returns the first reply that arrives within `timeout`.
+  // `address` is the absolute path of a Unix datagram socket, or like "127.0.0.1:323" or
+  // "[::1]:323". Errors name the address: NOT_FOUND or PERMISSION_DENIED (the socket file),
+  // UNAVAILABLE (no listener), DEADLINE_EXCEEDED, INVALID_ARGUMENT (a malformed address).
   virtual Task<absl::StatusOr<std::string>> Exchange(std::string address, std::string request,
                                                      Duration timeout) = 0;
 };

@@ -1,10 +1,9 @@
-// WithDeadline, WithTimeout and Shielded: bound a task's waits in time, or free them from
-// cancellation.
+// WithDeadline and WithTimeout limit how long a task waits. Shielded protects it from cancellation.
 //
 //   absl::Status status = co_await WithTimeout(2s, Fetch(peer));
 //
-// Past the deadline each wait inside gives DEADLINE_EXCEEDED and the task ends by its own error
-// path; what it returns is returned, so a task that had its result in that moment still gives it.
+// After the deadline, every wait in the task returns DEADLINE_EXCEEDED. The caller always gets the
+// task's own return value, so a task that finishes just then still delivers its result.
 #ifndef RUNTIME_DEADLINE_H_
 #define RUNTIME_DEADLINE_H_
 
@@ -41,8 +40,8 @@ Task<T> WithTimeout(Duration timeout, Task<T> task) {
   return WithDeadline(Executor::Current().Now() + timeout, std::move(task));
 }
 
-// Runs `task` to its end even if the caller is cancelled. For clean-up, which must bound its own
-// waits.
+// Runs `task` to completion even if the caller is cancelled. Meant for clean-up code, which must
+// set its own timeouts.
 template <typename T>
 Task<T> Shielded(Task<T> task) {
   CancelScope scope;

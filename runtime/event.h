@@ -2,10 +2,9 @@
 //
 //   co_await ready.Wait();   // returns at once while the event is set
 //
-// Setting it wakes everybody that waits, in the order they came; it stays set until Reset(). A
-// waiter is woken by a Set() even if a Reset() follows before it runs, so re-check what it stands
-// for. Lives on one executor; must outlive its waiters' waits, or be destroyed with them by a
-// crash.
+// Set() wakes all waiters in arrival order, and the event stays set until Reset(). A waiter wakes
+// even if Reset() is called before it runs, so it must re-check its condition. An event belongs to
+// one executor. It must outlive all waits on it, unless a crash destroys them together.
 #ifndef RUNTIME_EVENT_H_
 #define RUNTIME_EVENT_H_
 
@@ -24,7 +23,7 @@ class Event {
   void Reset() { set_ = false; }
   bool is_set() const { return set_; }
 
-  // Awaitable: absl::Status. OK when the event is set, otherwise why the task was cancelled.
+  // Awaiting this returns OK when the event is set, or the cancellation reason.
   class Awaiter final : public Waiter {
    public:
     explicit Awaiter(Event* event) : event_(event) {}

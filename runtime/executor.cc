@@ -80,8 +80,7 @@ void Executor::AddScope(TaskScope& scope) {
 void Executor::DestroyAllTasks() {
   crashing_ = true;
   Clear();
-  // Destroying a task may destroy scopes that live in its frame, so the list is taken anew each
-  // time.
+  // Destroying a task may destroy scopes in its frame, so an iterator would not stay valid.
   while (scopes_ != nullptr && !scopes_->list.empty()) {
     TaskScope& scope = scopes_->list.front();
     scope.executor_hook_.unlink();

@@ -1,17 +1,15 @@
 // Executor: one event loop, seen from the code that runs on it.
 //
-// Place:       the bottom of everything. A node has one per core; a shard, and every other piece of
-//              state, belongs to exactly one and is touched only from it, so there are no mutexes
-//              above runtime/real.
-// Order:       work that is made ready is run in the order it became ready, one piece at a time,
-//              never from inside the call that made it ready. Timers due at the same moment run in
-//              an order that nobody may rely on (the simulated world draws it).
-// Lifetime:    a Runnable or a Timer is owned by whoever waits (usually it lives in a coroutine
-//              frame) and unlinks itself when destroyed, so destroying a suspended coroutine is
-//              always safe.
-// Crash:       a simulated node's crash calls DestroyAllTasks(): every coroutine goes at whatever
-//              co_await it stands on, and nothing that its destructors make ready is run.
-// Concurrency: everything but Post() is for the executor's own thread.
+// Place:       the lowest layer. Every piece of state, such as a shard, belongs to exactly one
+//              executor and is accessed only from it, so code above runtime/real needs no mutexes.
+// Order:       ready work runs first in, first out, one item at a time, and never inside the call
+//              that made it ready. Timers due at the same moment fire in an unspecified order,
+//              which the simulator randomises.
+// Lifetime:    a Runnable or Timer is owned by its waiter, usually a coroutine frame. It unlinks
+//              itself when destroyed, so destroying a suspended coroutine is always safe.
+// Crash:       a simulated crash calls DestroyAllTasks(). Every coroutine is destroyed at its
+//              current co_await, and work that the destructors make ready never runs.
+// Concurrency: only Post() may be called from other threads.
 #ifndef RUNTIME_EXECUTOR_H_
 #define RUNTIME_EXECUTOR_H_
 
@@ -29,7 +27,7 @@ class TaskScope;
 using AutoUnlink = boost::intrusive::link_mode<boost::intrusive::auto_unlink>;
 using ListHook = boost::intrusive::list_member_hook<AutoUnlink>;
 
-// Something that can stand in a ready queue, at most once at a time.
+// An item of work for a ready queue. It can be queued only once at a time.
 class Runnable {
  public:
   Runnable() = default;
@@ -44,8 +42,8 @@ class Runnable {
   ~Runnable() = default;
 };
 
-// Calls Fire() on its executor at or after a moment. Starting it again moves it; destroying stops
-// it.
+// Calls Fire() on its executor at or after a given time. Restarting a timer reschedules it, and
+// destroying it stops it.
 class Timer : public boost::intrusive::set_base_hook<AutoUnlink> {
  public:
   Timer() = default;
@@ -83,23 +81,23 @@ class Executor {
 
   // Puts `runnable`, which must not be in a queue, at the end of the ready queue.
   void Ready(Runnable& runnable);
-  // The same for who gathers what others bring, to do it at once for all: a busy executor lets more of them run first, though
-  // not for long.
+  // Like Ready(), for a task that batches the work of other tasks. A busy executor delays it
+  // briefly, so that the batch can grow.
   virtual void ReadyLast(Runnable& runnable) { Ready(runnable); }
 
-  // Runs `work` on this executor, later. From any thread. A stopped or crashed executor drops it.
+  // Queues `work` on this executor. Thread-safe. A stopped or crashed executor drops the work.
   virtual void Post(absl::AnyInvocable<void()> work) = 0;
 
-  // The time of this executor's timers.
+  // Reads the clock that this executor's timers use.
   virtual MonotonicTime Now() = 0;
 
-  // Starts `timer`, moving it if it runs already.
+  // Starts `timer`, or reschedules it if it is already running.
   void StartTimer(Timer& timer, MonotonicTime when);
 
   // True while a crash destroys the tasks: nothing that is made ready will run any more.
   bool crashing() const { return crashing_; }
 
-  // Destroys every task of every scope on this executor, wherever it stands.
+  // Destroys every task on this executor at its current suspension point.
   void DestroyAllTasks();
 
  protected:
@@ -123,9 +121,9 @@ class Executor {
   bool has_ready() const { return !ready_.empty(); }
   // Takes the first runnable from the ready queue and runs it. The queue must not be empty.
   void RunOne();
-  // Drops all that is ready and all timers, without running them.
+  // Drops all ready work and all timers without running them.
   void Clear();
-  // When the first timer is due; MonotonicTime::Max() without one.
+  // When the first timer is due, or MonotonicTime::Max() if there are no timers.
   MonotonicTime NextTimer() const;
   // Fires the timers due at or before `now`.
   void FireTimers(MonotonicTime now);
@@ -133,9 +131,9 @@ class Executor {
  private:
   friend class TaskScope;
 
-  // The ready queue went from empty to not empty.
+  // Called when the ready queue stops being empty.
   virtual void BecameReady() {}
-  // Decides between timers that are due at the same nanosecond.
+  // Returns a tie-breaker for timers that are due at the same nanosecond.
   virtual uint64_t TimerTie() { return ++timers_started_; }
 
   void AddScope(TaskScope& scope);
@@ -144,11 +142,11 @@ class Executor {
   boost::intrusive::multiset<Timer, boost::intrusive::constant_time_size<false>> timers_;
   uint64_t timers_started_ = 0;
   struct Scopes;
-  Scopes* scopes_ = nullptr;  // Made with the first scope.
+  Scopes* scopes_ = nullptr;  // Allocated when the first TaskScope is added.
   bool crashing_ = false;
 };
 
-// The time of the timers of the executor that runs here.
+// Reads the clock of the current executor.
 inline MonotonicTime Now() { return Executor::Current().Now(); }
 
 }  // namespace runtime

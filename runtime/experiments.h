@@ -1,13 +1,11 @@
-// Experiments: the hooks by which the simulator, and a cluster started for experiments, bend a
-// node.
+// Experiments: hooks that let the simulator, or an experimental cluster, change a node's behaviour.
 //
-//   if (!world.experiments().Without("TT-MONOTONE")) HoldBack(&interval);   // a rule that can be
-//   switched off if (world.experiments().Buggify("network.tiny_batch")) batch_max = 1;   // a rare
-//   path made common world.experiments().Probe("truetime.contradiction_found");              //
-//   this path was reached
+//   if (!world.experiments().Without("TT-MONOTONE")) HoldBack(&interval);
+//   if (world.experiments().Buggify("network.tiny_batch")) batch_max = 1;
+//   world.experiments().Probe("truetime.contradiction_found");
 //
-// In the real world, unless it was started for experiments, no rule is off, nothing is buggified
-// and probes cost a call. Names are string literals.
+// In production no rule is disabled, Buggify() returns false and Probe() is an empty call. Names
+// are string literals.
 #ifndef RUNTIME_EXPERIMENTS_H_
 #define RUNTIME_EXPERIMENTS_H_
 
@@ -19,13 +17,14 @@ class Experiments {
  public:
   virtual ~Experiments() = default;
 
-  // Whether the protocol rule of that name is switched off, to see what it is good for.
+  // Whether the named protocol rule is disabled, to demonstrate why it is needed.
   virtual bool Without(absl::string_view rule) = 0;
 
-  // A site is enabled in some simulated runs (drawn from the seed) and then often fires.
+  // Whether to force a rare path here. The seed enables a site in some simulated runs, in which it
+  // often returns true.
   virtual bool Buggify(absl::string_view site) = 0;
 
-  // Notes that a path was reached: the coverage list names those that no seed has reached yet.
+  // Counts a visit to a code path. The coverage report lists the paths that no seed has reached.
   virtual void Probe(absl::string_view path) = 0;
 };
 

@@ -1,4 +1,4 @@
-// Values as people read them.
+// Human-readable formatting of values.
 #ifndef RUNTIME_FORMAT_H_
 #define RUNTIME_FORMAT_H_
 

@@ -8,7 +8,7 @@ namespace runtime {
 
 class ForwardingWorld : public World {
  public:
-  // `base` outlives it.
+  // `base` must outlive this object.
   explicit ForwardingWorld(World* base) : base_(*base) {}
 
   NodeId node() const override { return base_.node(); }

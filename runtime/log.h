@@ -1,9 +1,8 @@
-// Log: structured log lines. An event name, one sentence's worth of text, and fields.
+// Log: structured log lines, each with a severity, an event name and fields.
 //
-//   world.log().Write(Severity::kWarning, "truetime.state", {{"state", "holdover"}, {"since_ns",
-//   12}});
+//   world.log().Write(Severity::kWarning, "truetime.state", {{"state", "holdover"}});
 //
-// In the real world to standard error or a file; in the simulated one into the event trace.
+// The real world writes them to standard error or a file, the simulated world to the event trace.
 #ifndef RUNTIME_LOG_H_
 #define RUNTIME_LOG_H_
 
@@ -17,7 +16,7 @@ namespace runtime {
 
 enum class Severity { kDebug, kInfo, kWarning, kError };
 
-// "debug", "info", "warning", "error".
+// Returns "debug", "info", "warning" or "error".
 absl::string_view SeverityName(Severity severity);
 
 // One field of a log line, its value as text.
@@ -35,7 +34,7 @@ struct LogField {
   std::string value;
 };
 
-// Any thread.
+// Thread-safe.
 class Log {
  public:
   virtual ~Log() = default;
@@ -46,7 +45,7 @@ class Log {
                      std::initializer_list<LogField> fields) = 0;
 };
 
-// "severity event name=value name=\"two words\"": one line, without its end and without a time.
+// Formats a line as `severity event name=value name="two words"`, without a timestamp or newline.
 std::string FormatLogLine(Severity severity, absl::string_view event,
                           std::initializer_list<LogField> fields);
 

@@ -74,7 +74,7 @@ class PrometheusLatency final : public LatencyHistogram {
   prometheus::Histogram* const histogram_;
 };
 
-// A metric is found again by its name and labels.
+// Metrics of one kind, keyed by name and labels.
 template <typename Face>
 using Faces = std::map<std::pair<std::string, MetricLabels>, std::unique_ptr<Face>>;
 

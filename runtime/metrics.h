@@ -1,11 +1,10 @@
 // Metrics: counters, gauges and latency histograms of one node, and their Prometheus text.
 //
-//   Counter& sent = world.metrics().GetCounter("isochron_messages_sent_total", "Messages queued",
-//   {});
+//   Counter& sent = metrics.GetCounter("isochron_messages_sent_total", "Messages queued", {});
 //
-// Metrics live as long as the Metrics object; asking again with the same name and labels gives the
-// same one, so ask once and keep the reference. Updates are lock-free and may come from any thread.
-// (Kept over prometheus-cpp.)
+// A metric lives as long as the Metrics object, and the same name and labels return the same
+// metric. Look it up once and keep the reference. Updates are lock-free and thread-safe. The
+// implementation wraps prometheus-cpp.
 #ifndef RUNTIME_METRICS_H_
 #define RUNTIME_METRICS_H_
 
@@ -19,15 +18,15 @@ namespace runtime {
 
 using MetricLabels = std::map<std::string, std::string>;
 
-// Only grows.
+// A value that only increases.
 class Counter {
  public:
   virtual ~Counter() = default;
-  virtual void Add(double amount = 1) = 0;  // amount >= 0.
+  virtual void Add(double amount = 1) = 0;  // Requires amount >= 0.
   virtual double value() const = 0;
 };
 
-// Goes up and down.
+// A value that can increase and decrease.
 class Gauge {
  public:
   virtual ~Gauge() = default;
@@ -36,8 +35,8 @@ class Gauge {
   virtual double value() const = 0;
 };
 
-// Durations in buckets that grow by a quarter power of two from 1 us to over a minute, so a
-// quantile is right within 19 %.
+// A histogram of durations from 1 us to over a minute. Bucket bounds grow by a factor of 2^(1/4),
+// so quantiles are accurate to 19 %.
 class LatencyHistogram {
  public:
   virtual ~LatencyHistogram() = default;
@@ -54,15 +53,15 @@ class Metrics {
   Metrics(const Metrics&) = delete;
   Metrics& operator=(const Metrics&) = delete;
 
-  // `name` as Prometheus wants it ([a-zA-Z_:][a-zA-Z0-9_:]*); counters end in _total, histograms in
-  // _seconds.
+  // `name` must be a valid Prometheus name ([a-zA-Z_:][a-zA-Z0-9_:]*). Counter names end in _total,
+  // histogram names in _seconds.
   Counter& GetCounter(const std::string& name, const std::string& help, const MetricLabels& labels);
   Gauge& GetGauge(const std::string& name, const std::string& help, const MetricLabels& labels);
   LatencyHistogram& GetLatencyHistogram(const std::string& name, const std::string& help,
                                         const MetricLabels& labels);
 
-  // All of them in Prometheus' text format; histograms with a further gauge per quantile
-  // (<name>_quantile{quantile="0.5|0.99|0.999"}).
+  // Returns all metrics in the Prometheus text format. Each histogram has an extra gauge per
+  // quantile (<name>_quantile{quantile="0.5|0.99|0.999"}).
   std::string PrometheusText() const;
 
  private:

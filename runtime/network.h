@@ -1,25 +1,24 @@
-// Network: how nodes talk. Unary calls with deadlines, and batched one-way messages.
+// Network: communication between nodes, by unary calls with deadlines and batched one-way messages.
 //
-// Place:       one per World. Over gRPC in the real world, where a method name is the gRPC path
-//              ("/isochron.txn.Participant/Prepare") and payloads are the serialised messages, so
-//              any gRPC client can call a node. runtime/rpc.h gives typed calls over it.
-// Calls:       Call() ends with the reply, the handler's error, DEADLINE_EXCEEDED, UNAVAILABLE (the
-//              peer cannot be reached or the connection broke: the handler may or may not have
-//              run), UNIMPLEMENTED, or RESOURCE_EXHAUSTED (the peer has too many calls under way).
-//              The handler runs under the caller's deadline, and cancelling the caller cancels the
-//              handler.
-// Lanes:       a call on the shared lane means the same, and any handler serves both; it is cheaper
-//              where calls are many, since it shares batches. It waits in the queue of messages to
-//              the peer (RESOURCE_EXHAUSTED when that is full), and is held back with them by a
-//              receiver that is slow. Calls have no order, on either lane.
-// Messages:    one ordered stream from each node to each other one; all that waits when the stream
-//              is free goes in one batch. A message may be lost, and in the simulated world also
-//              duplicated and reordered: protocols above resend. Memory is bounded: Send() refuses
-//              with RESOURCE_EXHAUSTED when `queue_bytes_max` are waiting, and Writable() waits for
-//              room. A receiver that is slow holds its senders back.
-// Self:        calls and messages to the own node do not touch the network, and are never lost.
-// Concurrency: from any executor of the node; the answer comes back on the caller's executor.
-//              Handlers run on the executor they were registered with.
+// Place:       one per World. Method names have the form of gRPC paths
+//              ("/isochron.txn.Participant/Prepare"), and payloads are serialised messages. A real
+//              node also accepts calls from any gRPC client. runtime/rpc.h adds typed calls.
+// Calls:       Call() returns the reply, the handler's error, DEADLINE_EXCEEDED, UNAVAILABLE (the
+//              peer is unreachable or the connection broke; the handler may or may not have run),
+//              UNIMPLEMENTED, or RESOURCE_EXHAUSTED (the peer has too many calls in progress). The
+//              handler runs under the caller's deadline and is cancelled with the caller.
+// Lanes:       a call travels alone (its own lane) or in the message batches (the shared lane),
+//              with the same semantics and handlers. The shared lane is cheaper for frequent calls.
+//              It uses the peer's message queue, so a slow receiver delays it and a full queue
+//              returns RESOURCE_EXHAUSTED. Calls are unordered on both lanes.
+// Messages:    each node has one ordered stream to each peer. When the stream is free, the queued
+//              messages are sent as one batch. A message may be lost, and in simulation also
+//              duplicated or reordered, so protocols must resend. A slow receiver applies
+//              back-pressure: Send() returns RESOURCE_EXHAUSTED once `queue_bytes_max` bytes are
+//              queued, and Writable() waits for space.
+// Self:        a node's calls and messages to itself bypass the network and are never lost.
+// Concurrency: any executor of the node. Replies arrive on the caller's executor. Handlers run on
+//              the executor they were registered with.
 #ifndef RUNTIME_NETWORK_H_
 #define RUNTIME_NETWORK_H_
 
@@ -39,31 +38,31 @@
 
 namespace runtime {
 
-// What a one-way message is about; each floor that sends them names its own constants.
+// The type of a one-way message. Each layer that sends messages defines its own constants.
 using MessageKind = StrongId<struct MessageKindTag, uint32_t>;
 
-// The sender's clock interval, carried by every call, reply and batch (TT-CONTRADICTION). The
-// network only carries it; truetime/ fills it in and judges it.
+// The sender's clock interval, attached to every call, reply and batch (TT-CONTRADICTION). The
+// network only carries it; truetime/ produces and checks it.
 struct ClockStamp {
   Timestamp earliest = Timestamp::Min();
   Timestamp latest = Timestamp::Max();
 };
 
-// Gives and takes the stamps. Called from any thread.
+// Produces outgoing clock stamps and checks incoming ones. Must be thread-safe.
 class ClockStamper {
  public:
   virtual ~ClockStamper() = default;
 
   virtual ClockStamp Stamp() = 0;
 
-  // `peer` read `stamp` from its clock at some moment before now. With `read_after`, that was after
-  // this moment of this node's raw oscillator: it came with the reply to a call made then.
+  // Reports a stamp that `peer` read from its clock in the past. For a reply, `read_after` is this
+  // node's raw clock at the start of the call; the peer read the stamp after that.
   virtual void Observe(NodeId peer, ClockStamp stamp, std::optional<MonotonicTime> read_after) = 0;
 };
 
-// How a call travels. The simulated world makes no difference.
+// How a call is transported. The simulated world treats both lanes alike.
 enum class Lane : uint8_t {
-  // On its own: the right way for what is large, rare, or comes from no node.
+  // A separate gRPC call. For large or rare calls, and for callers that are not nodes.
   kOwn,
   // For small calls that are made often: the request travels in the batches of messages to the
   // peer, and its reply in batches that come back on the same stream.
@@ -72,16 +71,16 @@ enum class Lane : uint8_t {
 
 class Network {
  public:
-  // `caller` is the calling node, 0 if it is none. `request` is the handler's own.
+  // `caller` is the calling node, or 0 for a client that is not a node.
   using CallHandler =
       std::function<Task<absl::StatusOr<std::string>>(NodeId caller, std::string request)>;
-  // Takes a message on the handler's executor. It does not wait: what takes time goes to a bounded
-  // queue of its owner.
+  // Handles a message on the handler's executor. It must not wait, so it passes slow work to a
+  // bounded queue.
   using MessageHandler = std::function<void(NodeId sender, std::string payload)>;
 
-  // Undoes a registration when destroyed, on the executor of the handler. Calls under way are
-  // cancelled, and their handlers destroyed with the next turn of that executor; so destroy it
-  // before what the handler uses, or after the executor's tasks have ended.
+  // Unregisters a handler when destroyed, which must happen on the handler's executor. Calls in
+  // progress are cancelled, and their tasks are destroyed in the executor's next turn. Destroy it
+  // before the objects that the handler uses, or after the executor's tasks have ended.
   class Registration {
    public:
     Registration() = default;
@@ -103,8 +102,7 @@ class Network {
 
   virtual NodeId self() const = 0;
 
-  // Where a peer listens ("host:port"); replaces what was known. The simulated world needs no
-  // addresses.
+  // Sets or replaces a peer's address ("host:port"). The simulated world ignores addresses.
   virtual void SetPeer(NodeId peer, std::string address) = 0;
 
   // Calls `method` ("/package.Service/Method") at `peer`. `timeout` > 0.
@@ -116,8 +114,8 @@ class Network {
   [[nodiscard]] virtual Registration Serve(std::string method, Executor* executor,
                                            CallHandler handler) = 0;
 
-  // Queues a message for `peer`. OK means queued, not received. RESOURCE_EXHAUSTED: no room.
-  // NOT_FOUND: no such peer.
+  // Queues a message for `peer`. OK means queued, not received. Returns RESOURCE_EXHAUSTED if the
+  // queue is full, and NOT_FOUND if the peer is unknown.
   virtual absl::Status Send(NodeId peer, MessageKind kind, std::string payload) = 0;
 
   // Waits until the queue to `peer` is at most half full.
@@ -128,7 +126,7 @@ class Network {
   [[nodiscard]] virtual Registration Receive(MessageKind kind, Executor* executor,
                                              MessageHandler handler) = 0;
 
-  // Who stamps and judges from now on. Outlives the network, or is replaced by null first.
+  // Installs the clock stamper. It must outlive the network, or be replaced by null first.
   virtual void SetClockStamper(ClockStamper* stamper) = 0;
 };
 

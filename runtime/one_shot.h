@@ -1,5 +1,5 @@
-// OneShot<T>: one value, set once, awaited by one task. How a callback hands its result to a
-// coroutine.
+// OneShot<T>: a value that is set once and awaited by one task. It passes a result from a callback
+// to a coroutine.
 //
 //   OneShot<Reply> reply;
 //   ... reply.Set(value) on the same executor ...
@@ -20,7 +20,7 @@ namespace runtime {
 template <typename T>
 class OneShot {
  public:
-  // Gives the value. CHECKs that there was none.
+  // Sets the value and wakes the waiter. CHECKs that it was not set before.
   void Set(T value) {
     CHECK(!value_.has_value()) << "a one-shot was set twice";
     value_.emplace(std::move(value));
@@ -29,7 +29,7 @@ class OneShot {
 
   bool is_set() const { return set_.is_set(); }
 
-  // The value, or why the wait was cancelled.
+  // Waits for the value and returns it, or the cancellation reason.
   Task<absl::StatusOr<T>> Wait() {
     if (absl::Status waited = co_await set_.Wait(); !waited.ok()) co_return waited;
     co_return *std::move(value_);

@@ -29,8 +29,8 @@ class Random {
   // Exponentially distributed with the given mean; at most 20 times the mean.
   Duration Exponential(Duration mean);
 
-  // A new stream that shares nothing with this one, so that drawing more in one place does not
-  // shift what is drawn in another.
+  // Returns an independent stream, so that extra draws in one place do not change the numbers drawn
+  // in another.
   Random Fork() { return Random(Next()); }
 
  private:

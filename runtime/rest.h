@@ -1,12 +1,12 @@
-// RestAfter: the pause between two looks at all groups or shards of a node. There may be thousands, of which few ever have
-// something to do: so whoever looks rests for so long that the looks take next to nothing.
+// RestAfter: the pause between two periodic scans of a node's groups or shards. There may be
+// thousands, mostly idle, so the pause grows with the scan time to keep the CPU cost negligible.
 //
 //   Duration rest = kLookEvery;
 //   while ((co_await runtime::SleepFor(rest)).ok()) {
 //     const MonotonicTime begin = runtime::Now();
-//     ... looks ...
+//     ... scan ...
 //     rest = runtime::RestAfter(begin, kLookEvery);
-//     ... does what there is to do ...
+//     ... do the work that the scan found ...
 //   }
 #ifndef RUNTIME_REST_H_
 #define RUNTIME_REST_H_
@@ -18,7 +18,7 @@
 
 namespace runtime {
 
-// At least `least`, and 500 times as long as a look has taken that began at `begin`.
+// Returns 500 times the duration of the scan that started at `begin`, but no less than `least`.
 inline Duration RestAfter(MonotonicTime begin, Duration least) {
   constexpr int kTimesAsLong = 500;
   return std::max(least, kTimesAsLong * (Now() - begin));

@@ -1,9 +1,7 @@
-// Typed calls and messages over Network: a Protocol Buffers request in, a Protocol Buffers reply
-// out.
+// Typed calls over Network, with Protocol Buffers requests and replies.
 //
-//   inline constexpr Method<PrepareRequest, PrepareReply>
-//   kPrepare{"/isochron.txn.Participant/Prepare"}; CO_ASSIGN_OR_RETURN(PrepareReply reply, co_await
-//   Call(&network, kPrepare, peer, request, 1s));
+//   constexpr Method<PrepareRequest, PrepareReply> kPrepare{"/isochron.txn.Participant/Prepare"};
+//   CO_ASSIGN_OR_RETURN(PrepareReply reply, co_await Call(&network, kPrepare, peer, request, 1s));
 #ifndef RUNTIME_RPC_H_
 #define RUNTIME_RPC_H_
 

@@ -2,8 +2,8 @@
 //
 //   absl::Status status = co_await RunOn(other_loop, Work(argument));
 //
-// Cancelling the caller cancels the task over there; the caller still waits for its end. Arguments
-// and result cross threads, so they share nothing with what stays behind.
+// Cancelling the caller cancels the task, and the caller still waits for it to finish. Arguments
+// and result cross threads, so they must share no state with the executor that they leave.
 #ifndef RUNTIME_RUN_ON_H_
 #define RUNTIME_RUN_ON_H_
 
@@ -21,19 +21,19 @@ namespace internal {
 template <typename T>
 class RemoteAwaiter;
 
-// Both sides of one RunOn, owned by the caller's frame and by the messages on their way.
+// The shared state of one RunOn(), owned by the caller's frame and by the posted closures.
 template <typename T>
 struct RemoteTask {
-  // The target's: made, used and ended there only.
+  // Created, used and destroyed only on the target executor.
   std::optional<TaskScope> scope;
-  // Written over there, read at home after the task has ended.
+  // Written on the target executor. The caller reads it after the task has ended.
   std::optional<T> result;
-  // Home's: null once the caller has gone, which a crash or the end of its owner may bring about at
-  // any time.
+  // Used only on the caller's executor. Null once the caller's frame is destroyed, which a crash or
+  // its owner may do at any time.
   RemoteAwaiter<T>* awaiter = nullptr;
 };
 
-// Waits for the other side. A cancellation is passed on, and the wait goes on.
+// Waits for the remote task. Forwards a cancellation to it and keeps waiting.
 template <typename T>
 class RemoteAwaiter final : public Waiter {
  public:

@@ -1,6 +1,7 @@
-// SleepFor, SleepUntil, Yield and Gather: waits for time and for a turn of the loop. All give absl::Status:
-// OK, or why the task was cancelled, even if that was after the wait was over and before the task
-// went on: who may go on may also spawn.
+// SleepFor, SleepUntil, Yield and Gather: wait for a time or for a later turn of the loop.
+//
+// All return OK or the cancellation reason. They also report a cancellation that arrives between
+// the wake-up and the resumption, so a task that gets OK may safely spawn into its scope.
 #ifndef RUNTIME_SLEEP_H_
 #define RUNTIME_SLEEP_H_
 
@@ -12,7 +13,7 @@ namespace runtime {
 
 namespace internal {
 
-// A wait that brings nothing, so that a cancellation has the last word.
+// A wait without a result. A cancellation overrides an earlier wake-up.
 class Pause : public Waiter {
  public:
   bool await_ready() const noexcept { return false; }
@@ -30,7 +31,7 @@ class Pause : public Waiter {
   }
 
  private:
-  CancelScope* cancel_ = nullptr;  // Outlives all tasks under it.
+  CancelScope* cancel_ = nullptr;  // The scope outlives all tasks under it.
 };
 
 }  // namespace internal
@@ -51,8 +52,7 @@ class [[nodiscard]] SleepAwaiter final : public internal::Pause, private Timer {
   const MonotonicTime until_;
 };
 
-// Waits until the executor's Now() is at or past `until`. Even a moment that has passed takes a
-// turn.
+// Waits until the executor's Now() reaches `until`. Suspends even if that time has passed.
 inline SleepAwaiter SleepUntil(MonotonicTime until) { return SleepAwaiter(until); }
 
 inline SleepAwaiter SleepFor(Duration length) {
@@ -70,7 +70,7 @@ class [[nodiscard]] Yield final : public internal::Pause {
   }
 };
 
-// Lets others run first, and what they make ready, as Executor::ReadyLast() says.
+// Lets ready tasks, and the tasks that they wake, run first. See Executor::ReadyLast().
 class [[nodiscard]] Gather final : public internal::Pause {
  public:
   template <typename Promise>

@@ -1,8 +1,8 @@
-// StrongId: an integer that is one kind of thing. A NodeId cannot be passed where a slot is wanted.
+// StrongId: an integer with a distinct type, so that a NodeId cannot be passed as a slot.
 //
 //   using NodeId = StrongId<struct NodeIdTag, uint32_t>;
 //
-// Ordered, hashable and printable; no arithmetic, since an identity has none.
+// Ids are ordered, hashable and printable. They have no arithmetic.
 #ifndef RUNTIME_STRONG_ID_H_
 #define RUNTIME_STRONG_ID_H_
 
@@ -32,7 +32,7 @@ class StrongId {
   Rep value_ = 0;
 };
 
-// A node of the cluster. 0 is nobody: clients that are not nodes call as node 0.
+// Identifies a node of the cluster. No node has id 0, which stands for external clients.
 using NodeId = StrongId<struct NodeIdTag, uint32_t>;
 
 }  // namespace runtime

@@ -1,21 +1,21 @@
-// Task<T>: a coroutine that gives one T.
+// Task<T>: a coroutine that returns one T.
 //
 //   Task<absl::StatusOr<std::string>> Ask(Network* network, NodeId peer) {
 //     CO_RETURN_IF_ERROR(co_await SleepFor(10ms));
 //     co_return co_await network->Call(peer, "/isochron.Echo/Echo", "hello", 1s);
 //   }
 //
-// Guarantees:  lazy: it starts when it is awaited (or spawned in a TaskScope), on the executor that
-//              awaits it, and stays there. It is awaited once. It runs under the cancel scope of
-//              who awaits it. Awaiting a task that never waits costs a call; one that waits resumes
-//              its awaiter through the ready queue, never from inside itself, so stacks stay
-//              bounded.
+// Guarantees:  a task is lazy: it starts when it is awaited or spawned in a TaskScope, and stays on
+//              that executor. It is awaited once and inherits its awaiter's cancel scope. Awaiting
+//              a task that never suspends costs a function call. A task that suspends resumes its
+//              awaiter through the ready queue, so stack depth stays bounded.
 // Ownership:   the Task owns the frame. Destroying it, at any co_await, destroys the frame, its
-//              locals and the tasks that they own, and unlinks whatever it waited for.
-// Parameters:  by value, or a pointer that is documented to outlive the task. Never a reference, a
-//              view, or a capture: they are not in the frame (tests/house_rules checks).
-// Errors:      T is absl::Status or absl::StatusOr<> where it can fail. An exception stops the
-// process.
+//              locals and their tasks, and unlinks its pending wait.
+// Parameters:  pass by value, or by a pointer that is documented to outlive the task. Never use a
+//              reference, view or lambda capture, whose data is outside the frame
+//              (tests/house_rules checks this).
+// Errors:      a task that can fail returns absl::Status or absl::StatusOr<>. An exception aborts
+//              the process.
 #ifndef RUNTIME_TASK_H_
 #define RUNTIME_TASK_H_
 
@@ -33,7 +33,7 @@ class Task;
 
 namespace internal {
 
-// Told, on the task's executor, that a task has ended. It may destroy the task.
+// Is notified, on the task's executor, when a task ends. The observer may destroy the task.
 class TaskObserver {
  public:
   virtual void TaskEnded() = 0;
@@ -104,7 +104,8 @@ class [[nodiscard]] Task {
     if (coroutine_) coroutine_.destroy();
   }
 
-  // Runs the task until it first waits. `observer` hears when it ends, perhaps within this call.
+  // Runs the task until it first suspends. Notifies `observer` when the task ends, which may be
+  // within this call.
   void Start(CancelScope* cancel, internal::TaskObserver* observer) {
     CHECK(coroutine_ && coroutine_.promise().observer == nullptr) << "a task is started once";
     coroutine_.promise().cancel = cancel;
@@ -112,7 +113,7 @@ class [[nodiscard]] Task {
     coroutine_.resume();
   }
 
-  // The value, once, after the task has ended.
+  // Moves the result out. Call it once, after the task has ended.
   T TakeResult() { return coroutine_.promise().TakeResult(); }
 
   class Awaiter;

@@ -16,7 +16,7 @@ class TaskScope::Spawned final : public Runnable, public internal::TaskObserver 
 
  private:
   void Run() override { task_.Start(&scope_->cancel_, this); }
-  // The task stands at its final suspension here, so destroying it with *this is allowed.
+  // The task is at its final suspension point, so it can safely be destroyed with *this.
   void TaskEnded() override { scope_->Ended(this); }
 
   TaskScope* const scope_;
@@ -53,8 +53,8 @@ void TaskScope::Ended(Spawned* spawned) {
 }
 
 void TaskScope::DestroyTasks() {
-  // A frame may own the scope itself (see RunOn), which then goes with its last task: nothing of
-  // *this is touched once tasks are being destroyed.
+  // A task's frame may own this scope (see RunOn), so destroying the tasks may destroy *this. Do
+  // not touch any member once the loop has started.
   Spawned* next = std::exchange(first_, nullptr);
   size_ = 0;
   while (next != nullptr) {
@@ -87,8 +87,7 @@ class JoinAwaiter final : public Waiter {
 }  // namespace
 
 Task<void> TaskScope::Join() {
-  // A task that ends wakes the joiner through the ready queue; one spawned in between is waited for
-  // too.
+  // Loop, because a new task may be spawned between this task's wake-up and its resumption.
   while (size_ > 0) co_await JoinAwaiter(this, &joining_);
 }
 

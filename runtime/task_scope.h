@@ -1,12 +1,12 @@
 // TaskScope: the owner of background work.
 //
-// Place:       a member of whatever the work belongs to, or a local of a coroutine that fans out.
-//              There is no other way to run a task in the background.
+// Place:       a member of the object that the work belongs to, or a local of a coroutine that fans
+//              out. There is no other way to run a task in the background.
 // Guarantees:  a spawned task starts from the ready queue, never inside Spawn(). All tasks run
-//              under the scope's CancelScope. The scope cannot end before they do: Close() (or
-//              Join()) is awaited first, and the destructor CHECKs that nothing is left.
-// Crash:       when the executor crashes (simulation only) the tasks are destroyed where they
-// stand. Concurrency: one executor.
+//              under the scope's CancelScope. The scope must outlive them: await Close() or Join()
+//              first. The destructor CHECKs that no task is left.
+// Crash:       a simulated crash destroys the tasks at their current suspension points.
+// Concurrency: one executor.
 #ifndef RUNTIME_TASK_SCOPE_H_
 #define RUNTIME_TASK_SCOPE_H_
 
@@ -26,15 +26,15 @@ class TaskScope {
   TaskScope(const TaskScope&) = delete;
   TaskScope& operator=(const TaskScope&) = delete;
 
-  // Runs `task` in the background. CHECKs that the scope was not closed. Under a cancelled scope
-  // the task still starts, and its first wait tells it.
+  // Runs `task` in the background. CHECKs that the scope is not closed. In a cancelled scope the
+  // task still starts, and its first wait returns the cancellation reason.
   void Spawn(Task<void> task);
 
-  // Ends all waits of the tasks with `reason`. Tasks end in their own time.
+  // Ends all waits of the tasks with `reason`. Does not wait for the tasks to finish.
   void Cancel(absl::Status reason = absl::CancelledError("the scope of this task was cancelled"));
 
-  // Waits until no task is left. Cancelling the caller does not end this wait; what cancels the
-  // tasks is the scope's parent.
+  // Waits until no task is left, even if the caller is cancelled. Cancellation reaches the tasks
+  // through the scope's parent.
   Task<void> Join();
 
   // Cancels, refuses new tasks, and waits until none is left.

@@ -1,10 +1,9 @@
 // The three kinds of time, kept apart by type.
 //
 //   Duration       a length, in nanoseconds.
-//   MonotonicTime  a point on one process's clock that only runs forward; it means nothing
-//   elsewhere. Timestamp      a point in true time, nanoseconds since the Unix epoch; what TrueTime
-//   bounds and
-//                  what commits are stamped with. Leap seconds never step it (TT-BOUND).
+//   MonotonicTime  a point on one process's monotonic clock; meaningless in other processes.
+//   Timestamp      a point in true time, in nanoseconds since the Unix epoch. TrueTime intervals
+//                  and commit timestamps use it. Leap seconds never step it (TT-BOUND).
 #ifndef RUNTIME_TIME_H_
 #define RUNTIME_TIME_H_
 
@@ -22,8 +21,8 @@ using std::chrono_literals::operator""us;
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 
-// A point in time on the clock that `Tag` names. Adding saturates at Min() and Max(), so that
-// "for ever" stays for ever.
+// A point in time on the clock that `Tag` names. Arithmetic saturates at Min() and Max(), so an
+// infinite deadline does not overflow.
 template <typename Tag>
 class TimePoint {
  public:

@@ -10,10 +10,10 @@
 namespace runtime {
 namespace {
 
-// So much is written and synced at a time. Other files of the same disk, which may be more urgent, have their turn in between.
+// Bytes per write and sync. Small steps let more urgent files use the disk in between.
 constexpr size_t kStepBytes = 1 << 20;
 
-// Of "store/000123.log"; none, if it is another kind of file.
+// Returns 123 for "store/000123.log", and nullopt for a file that is not a log.
 std::optional<uint64_t> LogNumber(absl::string_view path) {
   path.remove_prefix(path.rfind('/') + 1);
   uint64_t number = 0;
@@ -24,7 +24,8 @@ std::optional<uint64_t> LogNumber(absl::string_view path) {
 
 }  // namespace
 
-// What LevelDB has of its log. It destroys that when it goes over to the next one, and the rows may be in no table yet.
+// LevelDB's handle to a log. It does not own the data, because LevelDB destroys the handle when it
+// switches logs, possibly before the rows are in a table.
 class UnsyncedLogs::LogFile final : public leveldb::WritableFile {
  public:
   LogFile(UnsyncedLogs* logs, Log* log, std::unique_ptr<leveldb::WritableFile> file)
@@ -34,7 +35,7 @@ class UnsyncedLogs::LogFile final : public leveldb::WritableFile {
     log_.unwritten.append(data.data(), data.size());
     return leveldb::Status::OK();
   }
-  // There is nothing in this file to be flushed; but a simulated one lets LevelDB's compactions have their turn here.
+  // The file has nothing to flush, but the simulated disk runs compactions in this call.
   leveldb::Status Flush() override { return file_->Flush(); }
   leveldb::Status Sync() override { return logs_.Write(logs_.Take()); }
   leveldb::Status Close() override { return file_->Close(); }
@@ -46,7 +47,7 @@ class UnsyncedLogs::LogFile final : public leveldb::WritableFile {
 };
 
 UnsyncedLogs::Backlog::~Backlog() {
-  if (!pieces_.empty()) logs_->failed_ = true;  // What comes later would leave a hole.
+  if (!pieces_.empty()) logs_->failed_ = true;  // Later writes would leave a gap in the log.
 }
 
 leveldb::Status UnsyncedLogs::NewWritableFile(const std::string& path,
@@ -97,7 +98,8 @@ leveldb::Status UnsyncedLogs::Write(Backlog backlog) {
 }
 
 leveldb::Status UnsyncedLogs::WritePiece(const Log& log, const std::string& bytes) {
-  // Once begun it is finished: it may come back with a crash, and half a record at its end would cast doubt on what follows.
+  // Check for removal only before writing. A crash may restore a removed log, and a partial record
+  // at its end would make the later logs suspect.
   if (log.number <= removed_through_) return leveldb::Status::OK();
   for (size_t at = 0; at < bytes.size(); at += kStepBytes) {
     if (failed_) return leveldb::Status::IOError("a log", "could not be written before");

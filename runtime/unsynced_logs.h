@@ -1,19 +1,21 @@
-// UnsyncedLogs: the files of one LevelDB, whose write-ahead log stays in memory until somebody wants it to be durable.
+// UnsyncedLogs: a LevelDB Env that keeps the write-ahead log in memory until a sync is requested.
 //
-//   UnsyncedLogs::Backlog backlog = logs.Take();             // Between two writes.
-//   leveldb::Status synced = logs.Write(std::move(backlog));   // While others are written.
+//   UnsyncedLogs: Backlog backlog = logs.Take();              // Between two LevelDB writes.
+//   leveldb:   Status synced = logs.Write(std::move(backlog));  // May overlap later writes.
 //
-// LevelDB writes everything twice: into its log at once, and into a table when a buffer is full, after which the log is
-// removed. For a store that is synced only now and then, most of the log need never come to a disk.
+// LevelDB writes all data twice: to its log immediately, and to a table when the write buffer is
+// full. It then removes the log. If a store is rarely synced, most of its log need never reach the
+// disk.
 //
-// Guarantee:   what is recovered after a crash is a prefix of what was written, with all that was synced. LevelDB alone does
-//              not promise that: it goes over to a new log without syncing the old one, and then a later, synced write may be
-//              there without an earlier one.
-// Trouble:     after a backlog that was not written, or only in part, nothing more is written to any log.
-// Memory:      LevelDB needs two logs at most, each about as large as its write buffer.
-// Concurrency: as LevelDB uses its files: one thread at a time writes to logs, makes and ends them; Take() is one of its
-//              writes. Others may remove logs and write backlogs meanwhile, one backlog after the other.
-// Owner:       whoever opens the LevelDB, and closes it first. `files` outlives this.
+// Guarantee:   recovery after a crash yields a prefix of the writes that includes all synced ones.
+//              LevelDB alone does not guarantee this: it switches to a new log without syncing the
+//              old one, so a synced write can survive while an earlier write is lost.
+// Errors:      once a backlog is dropped or only partly written, all later log writes fail.
+// Memory:      LevelDB needs at most two logs, each about as large as its write buffer.
+// Concurrency: one thread at a time may create, append to or close logs, or call Take(). Other
+//              threads may meanwhile remove logs and write backlogs, one backlog at a time.
+// Owner:       the owner of the LevelDB database, which must close the database first. `files` must
+//              outlive this object.
 #ifndef RUNTIME_UNSYNCED_LOGS_H_
 #define RUNTIME_UNSYNCED_LOGS_H_
 
@@ -33,7 +35,7 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
   struct Log;
 
  public:
-  // What no log file has yet.
+  // Log data that has not been written to the log files yet.
   class Backlog {
    public:
     Backlog() = default;
@@ -51,7 +53,7 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
   explicit UnsyncedLogs(leveldb::Env* files) : leveldb::EnvWrapper(files) {}
 
   Backlog Take();
-  // Waits for the disk. All that was written before Take() is durable then.
+  // Writes and syncs the backlog, which makes all writes before its Take() durable. Blocks.
   leveldb::Status Write(Backlog backlog);
 
   leveldb::Status NewWritableFile(const std::string& path, leveldb::WritableFile** file) override;
@@ -65,12 +67,12 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
     std::string unwritten = {};
   };
 
-  // Lets go of the logs that LevelDB has removed.
+  // Frees the logs that LevelDB has removed.
   void Forget();
   leveldb::Status WritePiece(const Log& log, const std::string& bytes);
 
-  std::deque<std::shared_ptr<Log>> logs_;  // By number. LevelDB appends to the last one.
-  // LevelDB removes its logs in order: up to this number it needs none.
+  std::deque<std::shared_ptr<Log>> logs_;  // Sorted by number. LevelDB appends to the last log.
+  // LevelDB removes logs in order, and no longer needs those up to this number.
   std::atomic<uint64_t> removed_through_{0};
   std::atomic<bool> failed_{false};
 };

@@ -1,11 +1,10 @@
-// WhenAll and WhenAny: run tasks side by side on this executor and wait for all, or for the first.
+// WhenAll and WhenAny: run tasks concurrently on this executor and wait for all, or for the first.
 //
 //   std::vector<absl::Status> results = co_await WhenAll(std::move(tasks));
 //   auto [index, result] = co_await WhenAny(std::move(tasks));
 //
-// Structured: when they return, no task is left running. WhenAny cancels the losers and waits for
-// their ends, so a loser that does not listen to its cancellation holds it up. The tasks stand
-// under the caller's cancel scope.
+// No task is left running when they return. WhenAny cancels the losers and waits for them, so a
+// loser that ignores cancellation delays it. The tasks run under the caller's cancel scope.
 #ifndef RUNTIME_WHEN_H_
 #define RUNTIME_WHEN_H_
 

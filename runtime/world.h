@@ -1,13 +1,13 @@
-// World: the one door from a node to everything outside it.
+// World: a node's only interface to its environment.
 //
-// Time, randomness, threads, network, disk and logs are asked for here and nowhere else, so that
-// the same code runs on a real machine (runtime/real) and in the simulator (runtime/simulated),
-// where one 64-bit seed decides all that a World answers. Nothing above runtime/real starts a
-// thread, reads a clock, sleeps, opens a file or a socket, or draws a random number by other means;
-// tests/house_rules checks that.
+// All access to time, randomness, threads, network, disk and logging goes through it. The same code
+// thus runs on a real machine (runtime/real) and in the simulator (runtime/simulated), where one
+// 64-bit seed determines every result. No code above runtime/real starts a thread, reads a clock,
+// sleeps, opens a file or socket, or draws a random number by other means; tests/house_rules checks
+// this.
 //
-// One World is one node. It outlives everything the node makes. Its parts may be used from any of
-// its executors, except random(), which belongs to the executor it is asked for.
+// Each node has one World, which outlives all of the node's objects. Its parts may be used from any
+// of its executors, except the stream from random(), which belongs to the calling executor.
 #ifndef RUNTIME_WORLD_H_
 #define RUNTIME_WORLD_H_
 
@@ -35,17 +35,15 @@ class World {
 
   virtual NodeId node() const = 0;
 
-  // The node's event loops: one per core in the real world. At least one. loop(0) is where a node
-  // starts.
+  // The number of event loops, at least one. A node starts on loop(0).
   virtual int loop_count() const = 0;
   virtual Executor& loop(int index) = 0;
 
   virtual Clocks& clocks() = 0;
   virtual Network& network() = 0;
   virtual Datagrams& datagrams() = 0;
-  // A write-ahead log ("*.log") is synced when it is closed, so that what a store recovers is a
-  // prefix of what was written. A segment of a log ("*.segment") that was not closed may have zeros
-  // behind what was written.
+  // The file system. A log segment ("*.segment") that was not closed may have zeros after its data.
+  // To make LevelDB recover a prefix of its writes, wrap this in UnsyncedLogs.
   virtual leveldb::Env& files() = 0;
   virtual Blocking& blocking() = 0;
   virtual Log& log() = 0;

@@ -1,4 +1,4 @@
-// ByLoop: things sorted by the loop they belong to, in order for each loop.
+// ByLoop: groups items by their event loop, and keeps their order within each group.
 #ifndef RUNTIME_REAL_BY_LOOP_H_
 #define RUNTIME_REAL_BY_LOOP_H_
 
@@ -13,7 +13,7 @@ template <typename T>
 class ByLoop {
  public:
   void Add(Loop* loop, T thing) {
-    // Few loops, so a list is searched faster than a table.
+    // There are few loops, so a linear search beats a hash table.
     auto place = loops_.begin();
     while (place != loops_.end() && place->first != loop) ++place;
     if (place == loops_.end()) place = loops_.insert(place, {loop, {}});

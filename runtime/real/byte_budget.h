@@ -1,6 +1,6 @@
-// ByteBudget: bounds what waits in a queue, and tells those who wait for room.
+// ByteBudget: limits the bytes in a queue and wakes the tasks that wait for space.
 //
-// Any thread, except that each wait belongs to the loop it is made on.
+// Thread-safe. Each wait belongs to the loop that started it.
 #ifndef RUNTIME_REAL_BYTE_BUDGET_H_
 #define RUNTIME_REAL_BYTE_BUDGET_H_
 
@@ -20,9 +20,9 @@ class ByteBudget {
  public:
   explicit ByteBudget(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // Takes `bytes` from the budget if they are there.
+  // Reserves `bytes`. Returns false if they exceed the remaining budget.
   bool TryTake(size_t bytes);
-  // Gives them back. Holding no lock.
+  // Releases reserved bytes. The caller must hold no lock.
   void Give(size_t bytes);
 
   // Waits until at most half of the budget is taken. The budget outlives the wait.

@@ -1,7 +1,6 @@
-// CallSlots: bounds the calls from other nodes that are under way here, on whichever lane they came.
+// CallSlots: limits the number of incoming calls in progress, over both lanes.
 //
-// A call keeps its slot until its reply has been written, so that replies are bounded too. Any
-// thread.
+// A call keeps its slot until its reply is written, which also bounds queued replies. Thread-safe.
 #ifndef RUNTIME_REAL_CALL_SLOTS_H_
 #define RUNTIME_REAL_CALL_SLOTS_H_
 
@@ -19,7 +18,7 @@ class CallSlots {
   CallSlots(runtime::NodeId self, int calls_max, NetworkMetrics* metrics)
       : self_(self), calls_max_(calls_max), metrics_(metrics) {}
 
-  // OK takes a slot. RESOURCE_EXHAUSTED: there is none.
+  // Takes a slot, or returns RESOURCE_EXHAUSTED if none is free.
   absl::Status Take() {
     if (taken_.fetch_add(1) < calls_max_) return absl::OkStatus();
     Give();

@@ -1,4 +1,4 @@
-// ChosenExperiments: the rules that whoever started this process switched off; usually none.
+// ChosenExperiments: the protocol rules that the operator disabled at start-up, usually none.
 #ifndef RUNTIME_REAL_CHOSEN_EXPERIMENTS_H_
 #define RUNTIME_REAL_CHOSEN_EXPERIMENTS_H_
 
@@ -19,7 +19,7 @@ class ChosenExperiments final : public runtime::Experiments {
     return std::any_of(without_.begin(), without_.end(),
                        [rule](const std::string& name) { return rule == name; });
   }
-  // Rare paths are made common, and counted, in the simulator only.
+  // Only the simulator forces and counts rare paths.
   bool Buggify(absl::string_view) override { return false; }
   void Probe(absl::string_view) override {}
 

@@ -32,7 +32,7 @@ void ClientCall::Start(std::shared_ptr<ClientCall> call, runtime::Duration timeo
                                      gpr_time_from_nanos(timeout.count(), GPR_TIMESPAN)));
   started_ = shared_->clocks->Raw();
   hand_over_.Give();
-  // One pointer fits into the function without an allocation; self_ keeps it good.
+  // Capturing only `this` avoids an allocation in std::function. self_ keeps the pointer valid.
   grpc::GenericStub(target_->channel)
       .UnaryCall(&context_, kCallMethod, grpc::StubOptions(), &request_, &reply_,
                  [this](grpc::Status status) { Ended(std::move(status)); });
@@ -40,7 +40,7 @@ void ClientCall::Start(std::shared_ptr<ClientCall> call, runtime::Duration timeo
 
 void ClientCall::Ended(grpc::Status status) {
   hand_over_.Take();
-  // gRPC, and the waiting loop through the link, let go at different times.
+  // Hold a reference, because the waiting loop may drop its own before this callback returns.
   std::shared_ptr<ClientCall> self = std::move(self_);
   const runtime::Duration round_trip = shared_->clocks->Raw() - started_;
   status_ = std::move(status);
@@ -56,7 +56,7 @@ void ClientCall::Ended(grpc::Status status) {
   shared_->metrics->call_latency.Record(round_trip);
   Outstanding* const outstanding = shared_->outstanding;
   RemoteWaiter::WakeRemotely(std::move(link_));
-  self.reset();  // Before it is counted out: then the network, and its channels, may end.
+  self.reset();  // Must precede End(), after which the network may be destroyed.
   outstanding->End();
 }
 
@@ -64,14 +64,14 @@ absl::StatusOr<std::string> ClientCall::TakeResult() {
   if (status_.ok()) return ToString(reply_);
   const absl::Status status = ToAbsl(status_);
   if (answered_) return status;
-  // Our own gRPC's words, so say whom they are about.
+  // The error comes from the local gRPC library, so add the peer's number and address.
   return absl::Status(status.code(),
                       absl::StrCat("node ", target_->peer.value(), " at ", target_->address, ": ",
                                    ExplainConnectionError(status.message(), target_->tls)));
 }
 
 absl::StatusOr<std::string> ClientCall::Awaiter::await_resume() {
-  if (!status().ok()) return status();  // It did not begin.
+  if (!status().ok()) return status();  // The call was cancelled before it started.
   absl::StatusOr<std::string> result = call_->TakeResult();
   if (!result.ok() && !reason_.ok()) return reason_;
   return result;

@@ -3,9 +3,9 @@
 //   ClientCall::Awaiter call(stub, peer, method, request, timeout, ...);
 //   absl::StatusOr<std::string> reply = co_await call;
 //
-// Cancelling the waiting task cancels the call on the wire, which the peer's handler hears; the
-// wait then still lasts until gRPC says that the call is over, and gives the reason of the
-// cancellation. Destroying the waiting frame cancels the call too, and nobody waits for its end.
+// Cancelling the waiting task cancels the gRPC call and the peer's handler. The wait lasts until
+// gRPC completes the call, and returns the cancellation reason. Destroying the waiting frame also
+// cancels the call, but does not wait for it.
 #ifndef RUNTIME_REAL_CLIENT_CALL_H_
 #define RUNTIME_REAL_CLIENT_CALL_H_
 
@@ -29,7 +29,7 @@
 
 namespace real {
 
-// What all calls of one node share; outlives them.
+// State shared by all outgoing calls of a node. It outlives them.
 struct ClientCallContext {
   runtime::NodeId self;
   runtime::Clocks* clocks;
@@ -39,7 +39,7 @@ struct ClientCallContext {
   uint64_t cluster;
 };
 
-// Who is called.
+// The called peer and the gRPC channel to it.
 struct ClientCallTarget {
   runtime::NodeId peer;
   std::string address;
@@ -54,34 +54,34 @@ class ClientCall final {
   ClientCall(const ClientCall&) = delete;
   ClientCall& operator=(const ClientCall&) = delete;
 
-  // Sends the request; `link` is woken when the call is over. `call` is this one.
+  // Sends the request, and wakes `link` when the call completes. `call` must point to this object.
   void Start(std::shared_ptr<ClientCall> call, runtime::Duration timeout,
              std::shared_ptr<RemoteWaiter::Link> link);
   void TryCancel() { context_.TryCancel(); }
 
-  // After the end, once.
+  // Returns the reply or error. Call it once, after the call has completed.
   absl::StatusOr<std::string> TakeResult();
 
   class Awaiter;
 
  private:
-  // On one of gRPC's threads.
+  // The completion callback. Runs on a gRPC thread.
   void Ended(grpc::Status status);
 
   const ClientCallContext* const shared_;
   const std::shared_ptr<const ClientCallTarget> target_;
   const std::string method_;
   const grpc::ByteBuffer request_;
-  runtime::MonotonicTime started_;  // By the raw oscillator.
+  runtime::MonotonicTime started_;  // Read from Clocks::Raw().
   grpc::ClientContext context_;
   HandOver hand_over_;
-  std::shared_ptr<ClientCall> self_;  // While gRPC works on it.
+  std::shared_ptr<ClientCall> self_;  // Keeps this object alive while gRPC uses it.
   std::shared_ptr<RemoteWaiter::Link> link_;
 
   // Written by Ended(), then read on the waiting loop.
   grpc::ByteBuffer reply_;
   grpc::Status status_;
-  bool answered_ = false;  // The peer's network layer spoke, rather than our own gRPC.
+  bool answered_ = false;  // Whether status_ came from the peer and not from the local gRPC.
 };
 
 class ClientCall::Awaiter final : public RemoteWaiter {
@@ -95,7 +95,7 @@ class ClientCall::Awaiter final : public RemoteWaiter {
   bool await_ready() const noexcept { return false; }
   template <typename Promise>
   bool await_suspend(std::coroutine_handle<Promise> coroutine) {
-    // What ends the wait before it begins is the scope's reason, in status().
+    // If the scope is already cancelled, nothing is sent and status() holds the reason.
     if (!Suspend(coroutine, coroutine.promise().cancel)) return false;
     call_->Start(call_, timeout_, link());
     return true;

@@ -11,7 +11,7 @@ namespace {
 using runtime::ByteStream;
 using runtime::Task;
 
-// A client that has gone without a word is noticed after about two minutes.
+// TCP keepalive detects a dead client after about two minutes.
 constexpr SilenceLimits kClientSilence = {.silence_seconds = 60, .unanswered_seconds = 120};
 
 }  // namespace

@@ -1,11 +1,10 @@
-// ClientListener: listens for clients that are no nodes, and gives their connections as ByteStreams.
+// ClientListener: accepts connections from clients that are not nodes, as ByteStreams.
 //
-// Sockets are watched by the loop that owns the connection (socket_watch.h), so a message passes no other
-// thread on its way. Small writes are sent at once (TCP_NODELAY), and the kernel asks silent clients
-// whether they are still there.
+// The loop that owns a connection also watches its socket (socket_watch.h), so no other thread
+// handles its data. Connections use TCP_NODELAY and TCP keepalive.
 //
-// Place:       made anywhere; Accept() is called on one loop, which the streams and the end of the listener
-//              belong to. Streams may outlive the listener.
+// Place:       may be created on any thread. Accept(), the streams and the destructor belong to one
+//              loop. Streams may outlive the listener.
 #ifndef RUNTIME_REAL_CLIENT_LISTENER_H_
 #define RUNTIME_REAL_CLIENT_LISTENER_H_
 
@@ -25,7 +24,7 @@ namespace real {
 struct ClientListenerOptions {
   // "host:port"; port 0 takes a free one.
   std::string address;
-  // PEM files: the certificate, followed by the intermediate ones, and its key. Both empty: no TLS.
+  // PEM files with the certificate chain and its key. If both are empty, TLS is off.
   std::string certificate_file = {};
   std::string key_file = {};
   // See connection_limit.h.
@@ -34,15 +33,15 @@ struct ClientListenerOptions {
 
 class ClientListener final : public runtime::StreamListener {
  public:
-  // One sentence if the address cannot be listened on (ALREADY_EXISTS: the port is in use) or a file is
-  // wrong. Looking up a host's name may block.
+  // Opens the port. Fails if the address is unusable (ALREADY_EXISTS for a port in use) or a TLS
+  // file is invalid. May block on DNS.
   static absl::StatusOr<std::unique_ptr<ClientListener>> Open(ClientListenerOptions options);
 
   int port() const { return sockets_->port(); }
 
   runtime::Task<absl::StatusOr<std::unique_ptr<runtime::ByteStream>>> Accept() override;
 
-  // For the connections that are accepted from now on. On the loop of Accept().
+  // Replaces the certificate for future connections. Call it on the loop that calls Accept().
   absl::Status UseCertificate(const TlsFiles& files);
 
  private:

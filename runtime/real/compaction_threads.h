@@ -1,7 +1,7 @@
-// CompactionThreads: where the stores of one world write their tables and merge them.
+// CompactionThreads: the thread pool for the LevelDB flushes and compactions of one World.
 //
-// LevelDB's own Env has one such thread for all of a process, so a store with much to merge holds up
-// the writers of all others: they wait when both their buffers are full.
+// LevelDB's default Env has one such thread per process. One store's long compaction would then
+// stall the writers of all other stores, once both of their write buffers are full.
 #ifndef RUNTIME_REAL_COMPACTION_THREADS_H_
 #define RUNTIME_REAL_COMPACTION_THREADS_H_
 
@@ -16,14 +16,14 @@ namespace real {
 
 class CompactionThreads {
  public:
-  // At most so many at a time. A thread begins when there is work for it.
+  // Starts threads on demand, up to `count_max`.
   explicit CompactionThreads(int count_max);
-  // After all that gave it work have seen that done.
+  // All scheduled work must have finished.
   ~CompactionThreads();
   CompactionThreads(const CompactionThreads&) = delete;
   CompactionThreads& operator=(const CompactionThreads&) = delete;
 
-  // As leveldb::Env::Schedule(). Each store has at most one piece of work here.
+  // Like leveldb: Env::Schedule(). Each store schedules at most one job at a time.
   void Schedule(void (*function)(void*), void* argument);
 
  private:

@@ -1,4 +1,4 @@
-// What both ends of a connection between nodes are set to.
+// The gRPC channel arguments for both ends of a connection between nodes.
 #ifndef RUNTIME_REAL_CONNECTION_SETTINGS_H_
 #define RUNTIME_REAL_CONNECTION_SETTINGS_H_
 
@@ -14,7 +14,7 @@ struct ConnectionSetting {
 };
 
 inline constexpr std::array kConnectionSettings = {
-    // What these do per call we do not use.
+    // Disable unused features that cost time on every call.
     ConnectionSetting{GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0},
     ConnectionSetting{GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0},
     ConnectionSetting{GRPC_ARG_ENABLE_CHANNELZ, 0},

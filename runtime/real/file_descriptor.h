@@ -1,4 +1,4 @@
-// FileDescriptor: owns one, closes it.
+// FileDescriptor: owns a file descriptor and closes it on destruction.
 #ifndef RUNTIME_REAL_FILE_DESCRIPTOR_H_
 #define RUNTIME_REAL_FILE_DESCRIPTOR_H_
 
@@ -23,7 +23,7 @@ class FileDescriptor {
 
   bool open() const { return number_ >= 0; }
   int number() const { return number_; }
-  // Leaves it open, to somebody else.
+  // Passes ownership of the open descriptor to the caller.
   int Release() && { return std::exchange(number_, -1); }
 
  private:

@@ -12,11 +12,11 @@ namespace {
 
 struct Logs {
   Mutex mutex;
-  std::vector<runtime::Log*> logs ABSL_GUARDED_BY(mutex);  // The youngest last.
+  std::vector<runtime::Log*> logs ABSL_GUARDED_BY(mutex);  // The newest log is last.
 };
 
 Logs& AllLogs() {
-  static auto* const all = new Logs;  // gRPC's threads may log until the very end.
+  static auto* const all = new Logs;  // Never freed: gRPC's threads may log during exit.
   return *all;
 }
 

@@ -1,7 +1,7 @@
-// GrpcLog: leads gRPC's own error lines into a node's log instead of to standard error.
+// GrpcLog: redirects gRPC's error messages from standard error to a node's log.
 //
-// gRPC has one log for the process, so with several nodes in it they go to the youngest. Whoever
-// debugs gRPC itself (GRPC_TRACE or GRPC_VERBOSITY is set) gets its lines where gRPC writes them.
+// gRPC has one log per process, so with several nodes in a process the newest node gets them.
+// Nothing is redirected if GRPC_TRACE or GRPC_VERBOSITY is set.
 #ifndef RUNTIME_REAL_GRPC_LOG_H_
 #define RUNTIME_REAL_GRPC_LOG_H_
 

@@ -27,7 +27,7 @@ runtime::MonotonicTime ToMonotonic(gpr_timespec deadline) {
 
 }  // namespace
 
-// What is answered with an error at once.
+// A call that is answered immediately with an error.
 class Refused final : public grpc::ServerUnaryReactor {
  public:
   explicit Refused(const absl::Status& error) {
@@ -43,8 +43,8 @@ class Refused final : public grpc::ServerUnaryReactor {
   HandOver hand_over_;
 };
 
-// What generated code for `rpc Call(bytes) returns (bytes)` comes to. gRPC takes the request of such
-// a method together with the call; its generic service reads it in a step of its own.
+// The equivalent of generated code for `rpc Call(bytes) returns (bytes)`. gRPC delivers the request
+// of such a method with the call, while its generic service needs a separate read.
 class GrpcServer::CallService final : public grpc::Service {
  public:
   explicit CallService(GrpcServer* server) {
@@ -57,7 +57,7 @@ class GrpcServer::CallService final : public grpc::Service {
   }
 };
 
-// A call on its way to its handler and back. Deletes itself when gRPC is done with it.
+// One incoming call. It deletes itself when gRPC is done with it.
 class GrpcServer::CallReactor final : public grpc::ServerUnaryReactor {
  public:
   CallReactor(GrpcServer* server, grpc::CallbackServerContext* call, grpc::ByteBuffer* reply)
@@ -67,7 +67,7 @@ class GrpcServer::CallReactor final : public grpc::ServerUnaryReactor {
     server_->hand_over_.Give();
   }
 
-  // Before gRPC knows this reactor. The answer may be there when it ends.
+  // Starts the handler, before the reactor is returned to gRPC. The handler may reply inline.
   void Begin(std::shared_ptr<ServedMethod> method, runtime::NodeId caller, std::string request) {
     loop_ = method->loop();
     auto served = std::make_shared<ServedCall>(

@@ -1,8 +1,9 @@
-// GrpcServer: the unary calls of other nodes to this one.
+// GrpcServer: serves unary gRPC calls from other nodes.
 //
-// Place:       owned by the network, whose PeerListener gives it its connections. gRPC's threads bring the calls here; they
-//              go to the loops of their handlers and are usually run there and then (Loop::Deliver).
-// Bound:       calls under way, on both lanes; past it a call gets RESOURCE_EXHAUSTED at once.
+// Place:       owned by the network, whose PeerListener passes it connections. A gRPC thread
+//              delivers each call to its handler's loop and usually runs it inline (Loop::Deliver).
+// Bound:       calls in progress are limited over both lanes. Excess calls fail immediately with
+//              RESOURCE_EXHAUSTED.
 #ifndef RUNTIME_REAL_GRPC_SERVER_H_
 #define RUNTIME_REAL_GRPC_SERVER_H_
 
@@ -21,13 +22,14 @@ namespace real {
 
 class GrpcServer final {
  public:
-  // `serving` outlives it.
+  // `serving` must outlive the server.
   static absl::StatusOr<std::unique_ptr<GrpcServer>> Start(const Serving* serving);
-  // Cancels the calls under way and waits for the last of gRPC's callbacks. After the loops have
-  // stopped and dropped what was on them, since until then handlers may run.
+  // Cancels the calls in progress and waits for gRPC's last callback. The loops must have stopped
+  // and dropped their work, so that no handler can still run.
   ~GrpcServer();
 
-  // Serves a connection that came to `listener`. `tls`: it begins like TLS. From any thread.
+  // Serves a connection accepted on `listener`. `tls` says whether it starts with a TLS handshake.
+  // Thread-safe.
   void Take(const FileDescriptor& listener, FileDescriptor connection, bool tls);
 
  private:
@@ -36,7 +38,7 @@ class GrpcServer final {
 
   explicit GrpcServer(const Serving* serving);
 
-  // Says who answers.
+  // Adds this node's number and clock stamp to the reply's metadata.
   void AddSender(grpc::CallbackServerContext* call) const;
   grpc::ServerUnaryReactor* Serve(grpc::CallbackServerContext* call,
                                   const grpc::ByteBuffer& request, grpc::ByteBuffer* reply);

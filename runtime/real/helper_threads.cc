@@ -13,21 +13,22 @@
 namespace real {
 namespace {
 
-// What a loop may stand still for, and for how long it is careful after more.
+// Inline work may stall a loop for kBrief. After a longer stall, such work is monitored or moved to
+// the threads for kCareful.
 constexpr runtime::Duration kBrief = std::chrono::milliseconds(1);
 constexpr runtime::Duration kCareful = std::chrono::milliseconds(100);
 
-// From now on this thread, when it is woken, does not interrupt who runs: a loop that has handed it something to write is
-// about to send what others wait for. Without the right to ask for it nothing changes.
+// Stops this thread from preempting others when it wakes: the loop that gave it a write is about to
+// send messages that peers wait for. Does nothing if the process lacks the permission.
 void LetOthersFinish() {
   const sched_param none{};
   (void)sched_setscheduler(0, SCHED_BATCH, &none);
 }
 
-// Where others want the processor too, a thread as nice as this gets a ninth of what each of them does.
+// Under CPU contention, a thread with this nice value gets a ninth of a normal thread's share.
 constexpr int kLongNiceness = 10;
 
-// How often this thread has waited for something.
+// Returns this thread's number of voluntary context switches.
 int64_t Waits() {
   rusage usage{};
   getrusage(RUSAGE_THREAD, &usage);
@@ -36,7 +37,7 @@ int64_t Waits() {
 
 }  // namespace
 
-// One call, in its caller's frame.
+// One queued or running job. It lives in its caller's coroutine frame.
 class HelperThreads::Call final : public RemoteWaiter, public InLine {
  public:
   Call(HelperThreads* threads, Line* line, absl::AnyInvocable<void()> work)
@@ -51,7 +52,7 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
   bool await_ready() const noexcept { return false; }
   bool await_suspend(std::coroutine_handle<> coroutine) {
     Suspend(coroutine, /*cancel=*/nullptr);
-    HelperThreads* const threads = threads_;  // This may be gone as soon as the lock is.
+    HelperThreads* const threads = threads_;  // *this may be destroyed once the lock is released.
     Condition* rested = nullptr;
     {
       MutexLock lock(&threads->mutex_);
@@ -72,9 +73,9 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
   enum class State { kNew, kInLine, kRunning, kEnded };
 
   HelperThreads* const threads_;
-  Line* const line_;  // Under threads_->mutex_, as well.
+  Line* const line_;  // The queue is guarded by threads_->mutex_.
   absl::AnyInvocable<void()> work_;
-  State state_ = State::kNew;  // Under threads_->mutex_.
+  State state_ = State::kNew;  // Guarded by threads_->mutex_.
 };
 
 HelperThreads::HelperThreads(int count) {
@@ -86,7 +87,8 @@ HelperThreads::HelperThreads(int count) {
 void HelperThreads::StartThread(Line* line, int niceness) {
   Condition* const rested = &rested_.emplace_back();
   threads_.emplace_back([this, line, rested, niceness] {
-    if (niceness != 0) (void)setpriority(PRIO_PROCESS, 0, niceness);  // On Linux, of this thread.
+    // On Linux, this sets the priority of the calling thread only.
+    if (niceness != 0) (void)setpriority(PRIO_PROCESS, 0, niceness);
     ThreadMain(line, rested);
   });
 }
@@ -122,7 +124,7 @@ runtime::Task<void> HelperThreads::RunBriefly(absl::AnyInvocable<void()> work) {
   const runtime::MonotonicTime end = Loop::Current().Now();
   if (end - begin <= kBrief) co_return;
   watched_until_.store(end + kCareful, std::memory_order_relaxed);
-  // It waited for the disk, and so would the next.
+  // If this work blocked on the disk, the next work probably will too.
   if (watched && Waits() > waits) careful_until_.store(end + kCareful, std::memory_order_relaxed);
 }
 
@@ -131,7 +133,7 @@ HelperThreads::Call* HelperThreads::NextCall(Line* line, Condition* rested) {
   while (line->calls.empty() && !stopping_) {
     line->resting.push_back(rested);
     rested->Wait(&mutex_);
-    std::erase(line->resting, rested);  // It ended for no reason.
+    std::erase(line->resting, rested);  // After a spurious wake-up it is still listed.
   }
   if (line->calls.empty()) return nullptr;
   Call* const call = static_cast<Call*>(&line->calls.front());
@@ -148,7 +150,7 @@ void HelperThreads::ThreadMain(Line* line, Condition* rested) {
     const std::shared_ptr<RemoteWaiter::Link> home = call->link();
     {
       MutexLock lock(&mutex_);
-      call->state_ = Call::State::kEnded;  // From here on the frame, and the call in it, may go.
+      call->state_ = Call::State::kEnded;  // From now on the caller may destroy `call`.
     }
     ended_.NotifyAll();
     RemoteWaiter::WakeRemotely(home);

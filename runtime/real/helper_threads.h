@@ -1,11 +1,12 @@
-// HelperThreads: runs what blocks, in the order it was asked for, on the thread that rested last: it
-// is the quickest to be there again. Long work has a line and threads of its own, which yield the processor to
-// everybody else: whoever commits waits for a write to the log and for its event loop, not for somebody who counts all
-// rows.
+// HelperThreads: the thread pool for blocking work.
 //
-// A call stands in line in its caller's own coroutine frame, so the line takes no memory of its own
-// and is as bounded as the callers are. If that frame is destroyed, a call that has not begun
-// leaves the line, and one that has begun is waited for, since it uses what the frame owns.
+// Work starts in request order on the most recently idle thread, which wakes fastest. Long work has
+// a separate queue and low-priority threads, so that a full scan does not delay the log write or
+// the event loop that a commit waits for.
+//
+// A queued call lives in its caller's coroutine frame, so the queue allocates nothing and is
+// bounded by the number of callers. Destroying the frame dequeues a call that has not started. It
+// waits for a running call, which uses the frame's data.
 #ifndef RUNTIME_REAL_HELPER_THREADS_H_
 #define RUNTIME_REAL_HELPER_THREADS_H_
 
@@ -24,12 +25,12 @@ namespace real {
 
 class HelperThreads final : public runtime::Blocking {
  public:
-  // So many threads, and half as many for long work. CHECKs count > 0.
+  // Starts `count` threads, plus half as many for long work. CHECKs that count > 0.
   explicit HelperThreads(int count);
-  // After the tasks that call it are gone.
+  // All tasks that use the pool must have been destroyed.
   ~HelperThreads() override;
 
-  // From a loop.
+  // These must be called on a loop.
   runtime::Task<void> Run(absl::AnyInvocable<void()> work) override;
   runtime::Task<void> RunBriefly(absl::AnyInvocable<void()> work) override;
   runtime::Task<void> RunLong(absl::AnyInvocable<void()> work) override;
@@ -39,24 +40,24 @@ class HelperThreads final : public runtime::Blocking {
   struct InLine : boost::intrusive::list_base_hook<> {};
   struct Line {
     boost::intrusive::list<InLine, boost::intrusive::constant_time_size<false>> calls;
-    // What the threads that rest wait for, in the order in which they began to.
+    // The condition variables of the idle threads, the most recently idle last.
     std::vector<Condition*> resting;
   };
 
   void StartThread(Line* line, int niceness);
-  // `rested` is the thread's own.
+  // `rested` is the condition variable that this thread waits on when idle.
   void ThreadMain(Line* line, Condition* rested);
   Call* NextCall(Line* line, Condition* rested);
 
-  // Until then it is looked at whether brief work that takes long has waited, or was only put aside since others
-  // wanted the processor, which on a thread of ours it would have been as well.
+  // Until this time, RunBriefly() checks whether slow inline work blocked or was only preempted. A
+  // helper thread would not avoid preemption.
   std::atomic<runtime::MonotonicTime> watched_until_ = runtime::MonotonicTime::Min();
-  // It had waited: until then brief work goes to the threads, too.
+  // Until this time, RunBriefly() uses the threads, because recent inline work blocked.
   std::atomic<runtime::MonotonicTime> careful_until_ = runtime::MonotonicTime::Min();
 
   Mutex mutex_;
-  Condition ended_;               // A call did.
-  std::deque<Condition> rested_;  // One for each thread.
+  Condition ended_;               // Notified when a call finishes.
+  std::deque<Condition> rested_;  // One condition variable per thread.
   Line line_ ABSL_GUARDED_BY(mutex_);
   Line long_line_ ABSL_GUARDED_BY(mutex_);
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;

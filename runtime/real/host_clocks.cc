@@ -5,7 +5,7 @@
 namespace real {
 namespace {
 
-// The thread may be put aside between two clocks; then they are read again.
+// The clocks are read again if the thread was preempted between two reads.
 constexpr int kTries = 3;
 constexpr runtime::Duration kNarrow = std::chrono::microseconds(1);
 
@@ -26,8 +26,8 @@ runtime::Timestamp HostClocks::Realtime() {
 }
 
 runtime::Suspensions HostClocks::Suspended() {
-  // The boot-time clock goes on during a suspension and the monotonic one does not; otherwise both
-  // are steered alike.
+  // CLOCK_BOOTTIME advances during a suspension and CLOCK_MONOTONIC does not. Otherwise they run
+  // alike, so their difference is the suspended time.
   runtime::Suspensions narrowest;
   for (int i = 0; i < kTries; ++i) {
     const int64_t before = Nanoseconds(CLOCK_MONOTONIC);

@@ -1,4 +1,4 @@
-// HostClocks: what clock_gettime says.
+// HostClocks: Clocks implemented with clock_gettime().
 #ifndef RUNTIME_REAL_HOST_CLOCKS_H_
 #define RUNTIME_REAL_HOST_CLOCKS_H_
 

@@ -46,7 +46,7 @@ class Keyring {
   // The errors are those of ReadTlsFiles() and DeriveTlsFiles().
   static absl::StatusOr<std::unique_ptr<Keyring>> Load(const TlsOptions& options, bool listens);
 
-  // The best first; never empty.
+  // Returns the keys of all protections, the most preferred first. Never empty.
   std::vector<Keys> All() const;
   // Null if this node does not use `protection`.
   Keys Find(Protection protection) const;

@@ -23,7 +23,7 @@ absl::StatusOr<FileDescriptor> BindAndListen(const addrinfo& target, const std::
     return absl::ResourceExhaustedError(
         absl::StrCat("cannot open a socket for ", address, ": ", std::strerror(errno)));
   }
-  // As gRPC does: connections of a process that ended a moment ago do not keep the port.
+  // Like gRPC, allow binding while a previous process's connections are in TIME_WAIT.
   const int on = 1;
   setsockopt(listening.number(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
   if (bind(listening.number(), target.ai_addr, target.ai_addrlen) == 0 &&

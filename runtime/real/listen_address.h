@@ -1,5 +1,5 @@
-// ListenOn: opens a socket that listens, or says in one sentence why that cannot be.
-// CheckListenAddress: the same sentence before gRPC tries and only says that it failed.
+// ListenOn: opens a listening socket, or returns a readable error.
+// CheckListenAddress: only checks the address. gRPC's own error would not give the cause.
 #ifndef RUNTIME_REAL_LISTEN_ADDRESS_H_
 #define RUNTIME_REAL_LISTEN_ADDRESS_H_
 
@@ -11,12 +11,12 @@
 
 namespace real {
 
-// A socket that does not block, on `address` ("host:port"; port 0 takes a free one). INVALID_ARGUMENT
-// (not an address), NOT_FOUND (no such host), ALREADY_EXISTS (port in use), PERMISSION_DENIED or
-// UNAVAILABLE (not ours to bind). Looking up a host's name may block.
+// Returns a non-blocking socket that listens on `address` ("host:port"; port 0 picks a free port).
+// May block on DNS. Errors: INVALID_ARGUMENT (malformed address), NOT_FOUND (unknown host),
+// ALREADY_EXISTS (port in use), PERMISSION_DENIED or UNAVAILABLE (cannot bind).
 absl::StatusOr<FileDescriptor> ListenOn(const std::string& address);
 
-// OK if ListenOn(address) would be.
+// Returns the status of ListenOn(address) without keeping the socket.
 absl::Status CheckListenAddress(const std::string& address);
 
 }  // namespace real

@@ -25,10 +25,10 @@
 namespace real {
 namespace {
 
-// No UDP or Unix datagram that we ask for is longer.
+// The maximum size of a reply.
 constexpr size_t kAnswerBytesMax = 65536;
 
-// A bound Unix socket's path, removed at the end.
+// The path of a bound Unix socket. The destructor removes it.
 class BoundPath {
  public:
   explicit BoundPath(std::string path) : path_(std::move(path)) {}
@@ -74,7 +74,7 @@ std::string OwnPath(const std::string& folder) {
   return absl::StrCat(folder, "/isochron.", getpid(), ".", ++exchanges, ".sock");
 }
 
-// Binds `socket` where the server at `server_path` can answer to.
+// Binds `socket` to a path that the server at `server_path` can reply to.
 absl::StatusOr<BoundPath> BindForAnswers(const FileDescriptor& socket,
                                          const std::string& server_path) {
   const char* temporary = std::getenv("TMPDIR");
@@ -103,8 +103,8 @@ absl::StatusOr<Connection> Connect(const std::string& address) {
       socket(server.pointer()->sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const int fd = connection.socket.number();
   if (fd < 0) return SocketError(errno, address);
-  // Connected first: a server that is not there is the better error. Being connected also means
-  // that only its answers are heard.
+  // Connect before binding, because a missing server is the more useful error. A connected socket
+  // also receives only that server's datagrams.
   if (connect(fd, server.pointer(), server.length) != 0) return SocketError(errno, address);
   if (is_path) {
     ASSIGN_OR_RETURN(connection.bound, BindForAnswers(connection.socket, address));

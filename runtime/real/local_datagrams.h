@@ -1,9 +1,8 @@
-// LocalDatagrams: one question and its answer over a Unix or UDP socket, on the caller's loop.
+// LocalDatagrams: one request and reply over a Unix or UDP socket, on the caller's loop.
 //
-// A Unix server answers to the path that the client's socket is bound to, so it must be able to
-// reach and write it: the client's path is made in the server's own folder, as chronyc does, or
-// else in the folder for temporary files, open to all for the moment of the exchange. It is gone
-// when the exchange ends, however it ends.
+// A Unix server replies to the path of the client's socket, so it needs write access to that path.
+// The path is created in the server's directory, as chronyc does, or else in the temporary
+// directory. It is world-writable, and is always removed when the exchange ends.
 #ifndef RUNTIME_REAL_LOCAL_DATAGRAMS_H_
 #define RUNTIME_REAL_LOCAL_DATAGRAMS_H_
 

@@ -23,19 +23,19 @@ namespace {
 using runtime::Duration;
 using runtime::MonotonicTime;
 
-// How many pieces of each kind one turn takes.
+// The maximum number of posts, and of ready tasks, that one turn runs.
 constexpr int kPiecesPerTurn = 64;
-// How long a thread that brings an event runs the loop before it leaves the rest to the loop's own
-// thread: gRPC's threads have other connections to poll.
+// How long Deliver() may run the loop before the loop's own thread takes over. It is short because
+// gRPC's threads have other connections to poll.
 constexpr Duration kGuestTurn = std::chrono::microseconds(200);
 // How long the loop's thread runs before it looks at its descriptors again.
 constexpr Duration kOwnTurn = std::chrono::milliseconds(1);
 
-// What epoll gives back for the loop's own descriptors; watches count from 1 up.
+// The epoll tags of the loop's own descriptors. Socket watches are numbered from 1.
 constexpr uint64_t kWakeTag = ~uint64_t{0};
 constexpr uint64_t kTimerTag = kWakeTag - 1;
 
-// What the kernel says of a socket rides with the watch's number, so that its post needs no memory.
+// A socket's event bits and its watch id share one word, so posting them needs no allocation.
 constexpr uint64_t kEventBits = 16;
 constexpr uint64_t kEventMask = (1 << kEventBits) - 1;
 
@@ -60,7 +60,7 @@ absl::Status Loop::Start() {
   epoll_fd_ = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
   wake_fd_ = FileDescriptor(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   timer_fd_ = FileDescriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
-  // Edge-triggered: each write and each expiry is told once, and nobody has to read them away.
+  // Edge-triggered: each write and expiry is reported once, so the descriptors need not be read.
   constexpr uint32_t kEachTime = EPOLLIN | EPOLLET;
   if (!epoll_fd_.open() || !wake_fd_.open() || !timer_fd_.open() ||
       !AddToEpoll(epoll_fd_.number(), wake_fd_.number(), kWakeTag, kEachTime) ||
@@ -100,8 +100,8 @@ void Loop::DropAll(absl::FunctionRef<void()> drop_more) {
 }
 
 void Loop::Post(Work work) {
-  // Dropped work is destroyed after the lock is gone (parameters outlive locals), since its
-  // destructor may post.
+  // The destructor of dropped work may post, so it must run after the lock is released. It does,
+  // because parameters outlive locals.
   MutexLock lock(&mutex_);
   if (stopping_) return;
   inbox_.push_back(std::move(work));
@@ -161,14 +161,14 @@ void Loop::PollDescriptors(int timeout_ms) {
   for (int i = 0; i < count; ++i) {
     const uint64_t tag = events[static_cast<size_t>(i)].data.u64;
     if (tag == kWakeTag) {
-      // Being awake is all it asks for.
+      // This event only wakes the thread.
     } else if (tag == kTimerTag) {
       armed_ = MonotonicTime::Max();
     } else {
       const uint64_t told =
           tag << kEventBits | (events[static_cast<size_t>(i)].events & kEventMask);
       inbox_.push_back([this, told] {
-        // It may have gone since.
+        // The watch may have been destroyed since the event was posted.
         const auto watch = watches_.find(told >> kEventBits);
         if (watch != watches_.end()) watch->second->Told(static_cast<uint32_t>(told & kEventMask));
       });
@@ -192,7 +192,7 @@ bool Loop::EndGathering() {
 
 bool Loop::RunAndRelease(Duration at_most) {
   const RunningHere here(this);
-  // Read late: a guest that finds little to do need not know the time.
+  // The deadline is computed lazily, so that a short run need not read the clock.
   std::optional<MonotonicTime> end;
   while (true) {
     RunTurn();
@@ -203,7 +203,7 @@ bool Loop::RunAndRelease(Duration at_most) {
       const MonotonicTime now = Now();
       if (!end.has_value()) end = now + at_most;
       if (now < *end) continue;
-      EndGathering();  // They have waited for long enough.
+      EndGathering();  // The time slice is over, so stop deferring ReadyLast() work.
     }
     owned_ = false;
     ArmTimer();
@@ -221,7 +221,7 @@ void Loop::RunTurn() {
     batch_.swap(inbox_);
   }
   for (int i = 0; i < kPiecesPerTurn && next_ < batch_.size(); ++i) {
-    // Moved out, so that what it owns is gone before the next piece runs.
+    // Move the closure out, so that its captures are destroyed before the next one runs.
     Work work = std::move(batch_[next_++]);
     work();
   }
@@ -234,7 +234,7 @@ void Loop::ArmTimer() {
   if (next >= armed_) return;
   armed_ = next;
   itimerspec when{};
-  // A time of zero would disarm it, and one before zero is refused: both mean "at once".
+  // A time of zero would disarm the timerfd and a negative time is invalid; 1 fires immediately.
   const int64_t nanoseconds = std::max<int64_t>(next.nanoseconds(), 1);
   when.it_value.tv_sec = nanoseconds / 1'000'000'000;
   when.it_value.tv_nsec = nanoseconds % 1'000'000'000;

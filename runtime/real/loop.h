@@ -1,20 +1,18 @@
 // Loop: one event loop of a real node: ready work, timers, posts and sockets.
 //
-// Place:       one per core, owned by RealWorld. Everything that belongs to a loop is touched only
-//              by the thread that *owns* the loop at that moment.
-// Ownership:   each loop has a thread of its own, but a loop is a strand rather than a thread: a
-//              thread that brings it an event (Deliver) runs it on the spot if it is idle, for a
-//              bounded time, and leaves the rest to the loop's thread. This saves a wake-up, which
-//              costs a fifth of a network call. Ownership passes under `mutex_`, so what one owner
-//              wrote the next one sees.
-// Order:       posts are run in the order they came, ready work in the order it became ready, and a
-//              turn takes a bounded number of each, so that none starves the others.
-// Wake-ups:    an owner looks at the inbox under `mutex_` before it lets go, and the loop's thread
-//              before it sleeps; what arrives while the loop is owned is therefore never left
-//              lying, and what arrives while it is idle either wakes the thread or is run by who
-//              brought it.
-// Stop:        Stop() waits until nobody owns the loop and lets nobody own it again; DropAll() then
-//              destroys all that is left, unrun.
+// Place:       owned by RealWorld, by default one per core. A loop's state is accessed only by the
+//              thread that currently *owns* the loop.
+// Ownership:   each loop has its own thread, but works as a strand. Another thread that delivers an
+//              event (Deliver) runs an idle loop inline for a bounded time, and leaves the rest to
+//              the loop's thread. This saves a wake-up, which costs a fifth of a network call.
+//              Ownership passes under `mutex_`, so each owner sees the previous owner's writes.
+// Order:       posts and ready work each run first in, first out. One turn runs a bounded number of
+//              each, so no kind of work starves.
+// Wake-ups:    an owner checks the inbox under `mutex_` before it releases the loop, and the loop's
+//              thread does so before it sleeps. So work posted to an owned loop is never missed.
+//              Work for an idle loop either wakes the thread or is run by the delivering thread.
+// Stop:        Stop() waits until the loop has no owner and prevents new owners. DropAll() then
+//              destroys the remaining work without running it.
 #ifndef RUNTIME_REAL_LOOP_H_
 #define RUNTIME_REAL_LOOP_H_
 
@@ -42,34 +40,34 @@ class Loop final : public runtime::Executor {
  public:
   using Work = absl::AnyInvocable<void()>;
 
-  // `seed` is that of the loop's own random numbers.
+  // `seed` seeds the loop's random number stream.
   explicit Loop(uint64_t seed) : random_(seed) {}
   ~Loop() override;
 
   // The loop whose work this thread is running. CHECKs that there is one.
   static Loop& Current();
 
-  // Opens what the loop needs of the kernel and starts its thread. RESOURCE_EXHAUSTED if the
-  // kernel has no more to give.
+  // Opens the loop's file descriptors and starts its thread. Returns RESOURCE_EXHAUSTED if they
+  // cannot be opened.
   absl::Status Start();
-  // From outside the loop. After it nothing runs here any more, and posts are dropped.
+  // Stops the loop permanently; later posts are dropped. Call it from outside the loop.
   void Stop();
-  // After Stop(): destroys all tasks where they stand, calls `drop_more` in the loop's name, and
-  // destroys all work that was not run.
+  // Destroys all tasks, calls `drop_more` with this loop as the current executor, and destroys all
+  // pending work. Call it after Stop().
   void DropAll(absl::FunctionRef<void()> drop_more);
 
   void Post(Work work) override;
 
-  // Like Post, from a thread that holds no lock and may spend a little time: if the loop is idle,
-  // runs it here and now. On a thread that runs a loop already it is Post.
+  // Like Post(), but runs an idle loop on the calling thread, which must hold no lock and tolerate
+  // a short delay. On a thread that is already running a loop, it just posts.
   void Deliver(Work work);
 
-  // Like Post, but runs it at once if this thread runs this loop already.
+  // Like Post(), but runs `work` immediately if this thread is running this loop.
   void RunOrPost(Work work);
 
   runtime::MonotonicTime Now() override;
 
-  // Runs it when there is nothing else to do, or the loop is about to look at its descriptors again.
+  // Defers `runnable` until the loop has no other work or is about to poll its descriptors.
   void ReadyLast(runtime::Runnable& runnable) override;
 
   // The loop's own stream of random numbers; for its owner only.
@@ -78,22 +76,22 @@ class Loop final : public runtime::Executor {
  private:
   friend class SocketWatch;
 
-  // For the owner: tells `watch` what the kernel says of `fd` from now on; gives its number.
+  // Reports the epoll events of `fd` to `watch`, and returns an id for Unwatch(). Owner only.
   absl::StatusOr<uint64_t> Watch(int fd, SocketWatch* watch);
   void Unwatch(uint64_t number, int fd);
 
-  // The life of the loop's thread.
+  // The main function of the loop's thread.
   void ThreadMain();
-  // Sleeps until a descriptor, the timer or a wake-up is due (at most `timeout_ms`, -1 for ever),
-  // and posts what it finds.
+  // Sleeps until a descriptor, timer or wake-up is ready, and posts the socket events. Sleeps for
+  // at most `timeout_ms`; -1 means no limit.
   void PollDescriptors(int timeout_ms);
 
-  // Runs turns, as the owner, until there is nothing to do or `at_most` is over; then lets the
-  // loop go. True if it left work behind.
+  // Runs turns until the loop is idle or `at_most` has passed, then releases ownership. Returns
+  // true if work remains.
   bool RunAndRelease(runtime::Duration at_most);
-  // Runs a bounded amount of what is due of each kind.
+  // Runs the due timers and a bounded number of posts and ready tasks.
   void RunTurn();
-  // Makes ready who came by ReadyLast(). True if there were any.
+  // Moves the work deferred by ReadyLast() to the ready queue. Returns true if there was any.
   bool EndGathering();
   bool HasLocalWork() { return next_ < batch_.size() || has_ready() || TimerDue(); }
   bool TimerDue() { return NextTimer() != runtime::MonotonicTime::Max() && NextTimer() <= Now(); }
@@ -113,10 +111,10 @@ class Loop final : public runtime::Executor {
   // NextTimer().
   runtime::MonotonicTime armed_ ABSL_GUARDED_BY(mutex_) = runtime::MonotonicTime::Max();
 
-  // The owner's:
+  // Accessed only by the current owner:
   std::vector<Work> batch_;  // Taken from the inbox; those before next_ have been run.
   size_t next_ = 0;
-  ReadyQueue gathering_;  // Who came by ReadyLast(). Empty while nobody owns a loop that runs.
+  ReadyQueue gathering_;  // Work deferred by ReadyLast(). Empty while a running loop has no owner.
   runtime::Random random_;
   uint64_t watches_made_ = 0;
   absl::flat_hash_map<uint64_t, SocketWatch*> watches_;

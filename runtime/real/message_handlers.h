@@ -1,6 +1,6 @@
-// MessageHandlers: who takes one-way messages of which kind, and the way there.
+// MessageHandlers: dispatches one-way messages to the handler registered for their kind.
 //
-// Any thread, except that handlers are called, and closed, on the loop they were registered with.
+// Thread-safe. A handler is called and removed on the loop that it was registered with.
 #ifndef RUNTIME_REAL_MESSAGE_HANDLERS_H_
 #define RUNTIME_REAL_MESSAGE_HANDLERS_H_
 
@@ -28,12 +28,12 @@ class MessageHandlers {
 
   // CHECKs that `kind` has no handler.
   void Add(runtime::MessageKind kind, Loop* loop, runtime::Network::MessageHandler handler);
-  // On the handler's loop: it is not called any more.
+  // Unregisters the handler, which is never called again. Call this on the handler's loop.
   void Remove(runtime::MessageKind kind);
 
-  // Hands each message to its handler, in order for each loop: by `hand` (Loop::Post, or
-  // Loop::RunOrPost where handlers may run within the call). `done` is destroyed when all of them
-  // have run, or were dropped because their loop has stopped.
+  // Passes each message to its handler, in order within each loop. `hand` is Loop::Post, or
+  // Loop::RunOrPost if handlers may run inline. `done` is released when all messages have been
+  // handled, or dropped by a stopped loop.
   void Dispatch(runtime::NodeId sender, std::vector<IncomingMessage> messages,
                 std::shared_ptr<void> done, void (Loop::*hand)(Loop::Work));
 
@@ -41,7 +41,7 @@ class MessageHandlers {
   struct Handler {
     Loop* const loop;
     const runtime::Network::MessageHandler handle;
-    bool closed = false;  // The loop's.
+    bool closed = false;  // Accessed only on `loop`.
   };
   struct Handed {
     std::shared_ptr<Handler> handler;

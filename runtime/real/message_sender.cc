@@ -23,10 +23,10 @@ using runtime::Task;
 
 constexpr Duration kRetryDelayMin = std::chrono::milliseconds(20);
 constexpr Duration kRetryDelayMax = std::chrono::seconds(1);
-// From the look-up of the name to the peer's Hello.
+// Covers the whole handshake, from the DNS look-up to the peer's Hello.
 constexpr Duration kConnectTimeout = std::chrono::seconds(2);
 
-// What a queued message or request costs beyond its payload: its place in the queue and on the wire.
+// Bytes charged per message or request, beyond its payload, for the queue entry and framing.
 constexpr size_t kMessageOverhead = 64;
 
 // The delay before attempt number `failures` + 1, before jitter.
@@ -124,7 +124,7 @@ void MessageSender::Forget(const SharedCall& call) {
   const bool sent = found->second.sent;
   calls_.erase(found);
   Count(call, /*ok=*/false);
-  // Without room the handler's own deadline must do.
+  // If the queue is full, no cancellation is sent and the handler stops at its deadline.
   if (sent && budget_.TryTake(kMessageOverhead)) Push(CancelledCall{call.number});
 }
 
@@ -169,7 +169,7 @@ Task<absl::Status> MessageSender::WriteBatches(PeerStream* stream) {
   Batch batch;
   while (true) {
     CO_RETURN_IF_ERROR(co_await queued_.Wait());
-    // What else is ready may have something to send, too.
+    // Let other ready tasks add their messages to this batch.
     CO_RETURN_IF_ERROR(co_await runtime::Gather());
     batch.Clear();
     const size_t bytes = FillBatch(&batch);
@@ -192,7 +192,7 @@ size_t MessageSender::FillBatch(Batch* batch) {
     const size_t cost = Cost(queue_.front());
     if (bytes > 0 && bytes + cost > shared_->batch_bytes_max) return bytes;
     bytes += cost;
-    // What is over goes with the batch as far as the budget is concerned.
+    // Items of ended calls are skipped. Their budget is released with that of the batch.
     if (!IsOver(queue_.front())) Add(std::move(queue_.front()), batch);
     queue_.pop_front();
   }
@@ -230,7 +230,7 @@ void MessageSender::Replied(Batch* replies) {
   MonotonicTime started = MonotonicTime(0);
   for (isochron::runtime::Reply& reply : *replies->mutable_replies()) {
     const auto found = calls_.find(reply.call());
-    if (found == calls_.end()) continue;  // Abandoned.
+    if (found == calls_.end()) continue;  // The caller has abandoned this call.
     std::shared_ptr<SharedCall> call = std::move(found->second.call);
     calls_.erase(found);
     if (reply.code() == 0) {
@@ -241,7 +241,7 @@ void MessageSender::Replied(Batch* replies) {
     started = std::max(started, call->started);
     answered.push_back(std::move(call));
   }
-  // The peer read its clock when it had all these requests, so after the last of them was made.
+  // The peer read its clock after it received all these requests, so after the latest start.
   shared_->self->stamps->Observe(runtime::NodeId(replies->sender()), Decode(replies->stamp()),
                                  answered.empty() ? std::nullopt : std::make_optional(started));
   EndCalls(std::move(answered));
@@ -252,12 +252,12 @@ void MessageSender::Ended(const std::string& address, const std::string& reason)
   protection_ = Protection::kUnknown;
   const std::string lost = absl::StrCat("node ", peer_.value(), " at ", address, ": ", reason);
   ++failures_;
-  // Another address than this one was not tried yet.
+  // If the address changed during the attempt, the peer may be reachable at the new one.
   const bool unreached = !was_connected && address == address_;
   if (unreached) unreachable_ = lost;
   Calls calls;
   for (auto one = calls_.begin(); one != calls_.end();) {
-    // A request that no connection has taken can wait for the next one.
+    // An unsent request can wait for the next connection.
     if (!unreached && !one->second.sent) {
       ++one;
       continue;
@@ -269,7 +269,7 @@ void MessageSender::Ended(const std::string& address, const std::string& reason)
   DropWhatIsOver();
   EndCalls(std::move(calls));
   if (was_connected) shared_->metrics->peers_connected.Add(-1);
-  // Further attempts that fail change nothing that was not said.
+  // Log only the first of consecutive failures.
   if (was_connected || failures_ == 1) {
     shared_->log->Write(runtime::Severity::kWarning, "network.disconnected",
                         {{"peer", peer_.value()}, {"address", address}, {"reason", reason}});
@@ -289,7 +289,7 @@ void MessageSender::DropWhatIsOver() {
 }
 
 bool MessageSender::IsOver(const Queued& queued) const {
-  // What was cancelled on a connection ended with it.
+  // A cancellation is obsolete after a disconnect, which cancels all handlers anyway.
   if (std::holds_alternative<CancelledCall>(queued)) return !connected_;
   const auto* const call = std::get_if<std::shared_ptr<SharedCall>>(&queued);
   return call != nullptr && !calls_.contains((*call)->number);

@@ -1,20 +1,22 @@
-// MessageSender: the one-way messages, and the calls of the shared lane, from this node to one peer.
+// MessageSender: sends this node's one-way messages and shared-lane calls to one peer.
 //
-// Place:       one per peer, owned by the network. Each side of a pair sends on a connection that it opened itself, so
-//              each has its own queue, back-pressure and reconnection.
-// States:      idle -> connecting -> connected -> (broken) waiting -> connecting ... The first Send() or Call() leaves
-//              idle; from then on the connection is kept open for good.
-// Order:       as sent, on one connection. What its loop has ready goes first, and what was sent meanwhile goes in the
-//              same batch; so does all that gathers while a batch is being written.
-// Calls:       a request goes with the messages, numbered; the reply comes back on the same connection. So when that
-//              breaks, every call whose request it had taken ends with UNAVAILABLE, and no reply can be lost in any other
-//              way. When an attempt fails, so does every call that waits for it, and every new one until the next attempt.
-// Loss:        messages are written only when the peer has answered, and wait in the queue otherwise. What a connection had
-//              taken when it broke may be lost.
-// Bound:       queued and in flight together; past that Send() and Call() refuse.
-// Reconnects:  after a delay that doubles from kRetryDelayMin to kRetryDelayMax, drawn between half of it and all of it,
-//              so that nodes do not come back in step.
-// Concurrency: the public functions may be called from any thread; the rest is its loop's.
+// Place:       one per peer, owned by the network. Each node sends on a connection that it opened,
+//              so each direction has its own queue, back-pressure and reconnection.
+// States:      idle -> connecting -> connected -> (broken) waiting -> connecting ...
+//              The first Send() or Call() leaves idle. After that the sender always reconnects.
+// Order:       messages on one connection keep their order. The loop's other ready work runs before
+//              a batch is built, so its messages join the batch. Messages queued during a write
+//              form the next batch.
+// Calls:       a numbered request travels with the messages, and its reply returns on the same
+//              connection. A reply is thus lost only if the connection breaks, and then every call
+//              sent on it fails with UNAVAILABLE. A failed connection attempt fails all waiting
+//              calls, and all new calls until the next attempt.
+// Loss:        messages stay queued until the handshake completes. Messages already written to a
+//              connection may be lost when it breaks.
+// Bound:       queued and in-flight bytes share one limit, beyond which Send() and Call() fail.
+// Reconnects:  the delay doubles from kRetryDelayMin to kRetryDelayMax. Jitter shortens it by up to
+//              half, so that nodes do not reconnect in lockstep.
+// Concurrency: the public functions are thread-safe. Everything else runs on the sender's loop.
 #ifndef RUNTIME_REAL_MESSAGE_SENDER_H_
 #define RUNTIME_REAL_MESSAGE_SENDER_H_
 
@@ -46,12 +48,12 @@ class Batch;
 
 namespace real {
 
-// What all senders of one node share; outlives them.
+// State shared by all senders of a node. It outlives them.
 struct MessageSenderContext {
   const Introduction* self;
   NetworkMetrics* metrics;
   runtime::Log* log;
-  runtime::Blocking* blocking;  // Looks up names.
+  runtime::Blocking* blocking;  // Runs DNS look-ups.
   size_t queue_bytes_max;
   size_t batch_bytes_max;
 };
@@ -66,17 +68,16 @@ class MessageSender final {
   absl::Status Send(runtime::MessageKind kind, std::string payload);
   runtime::Task<absl::Status> Writable() { return budget_.HalfFree(); }
 
-  // Sends the call's request. Ends the call, which then wakes its waiter, when its reply comes or
-  // cannot come any more.
+  // Sends the request. Wakes the call's waiter when the reply arrives or can no longer arrive.
   void Call(std::shared_ptr<SharedCall> call);
-  // Nobody waits for the call any more: it need not end, and the peer may stop.
+  // Drops a call whose caller has stopped waiting, and asks the peer to cancel the handler.
   void Abandon(std::shared_ptr<SharedCall> call);
 
   runtime::NodeId peer() const { return peer_; }
-  // Of the current connection; kUnknown while there is none.
+  // The protection of the current connection, or kUnknown while disconnected.
   Protection protection() const { return protection_; }
 
-  // Goes on with the peer at its new address.
+  // Reconnects to the peer at a new address.
   void Redirect(std::string address);
 
  private:
@@ -90,7 +91,7 @@ class MessageSender final {
   using Queued = std::variant<OneWay, std::shared_ptr<SharedCall>, CancelledCall>;
   struct PendingCall {
     std::shared_ptr<SharedCall> call;
-    bool sent = false;  // On the connection that there is.
+    bool sent = false;  // Whether the request was written to the current connection.
   };
   using Calls = std::vector<std::shared_ptr<SharedCall>>;
 
@@ -98,28 +99,28 @@ class MessageSender final {
   absl::Status DoesNotFit(const char* what, size_t bytes) const;
   bool IsHere() const { return runtime::Executor::CurrentOrNull() == loop_; }
 
-  // The loop's:
+  // These run only on the sender's loop.
   void Push(Queued queued);
   void Begin(std::shared_ptr<SharedCall> call);
   void Forget(const SharedCall& call);
 
-  // The life of the sender: one connection after the other.
+  // The sender's main task: connects, and reconnects after each failure.
   runtime::Task<void> Run();
-  // A connection, from its first attempt to its end, and why it ended.
+  // Opens one connection and uses it until it fails. Returns the error.
   runtime::Task<absl::Status> ConnectAndConverse(std::string address);
   runtime::Task<absl::Status> WriteBatches(PeerStream* stream);
   runtime::Task<absl::Status> ReadReplies(PeerStream* stream);
 
-  // What goes in the next batch, and the bytes of the budget that it holds.
+  // Moves queued items into `batch`, and returns the budget bytes that they hold.
   size_t FillBatch(isochron::runtime::Batch* batch);
   void Add(Queued queued, isochron::runtime::Batch* batch);
   void Replied(isochron::runtime::Batch* replies);
-  // The connection, or the attempt to have one, is over: so are the calls that it had taken, or all.
+  // Fails the calls sent on a broken connection, or all calls after a failed connection attempt.
   void Ended(const std::string& address, const std::string& reason);
   void DropWhatIsOver();
-  // Whether it concerns a call that has ended.
+  // Whether `queued` belongs to a call that has already ended.
   bool IsOver(const Queued& queued) const;
-  // Counts the calls, which have their results, and wakes who waits.
+  // Updates the metrics and wakes the callers. The results must already be set.
   void EndCalls(Calls calls);
   void Count(const SharedCall& call, bool ok);
 
@@ -130,17 +131,18 @@ class MessageSender final {
   std::atomic<uint64_t> calls_made_ = 0;
   std::atomic<Protection> protection_ = Protection::kUnknown;
 
-  // The loop's:
+  // Accessed only on the sender's loop:
   std::string address_;
   std::deque<Queued> queue_;
   runtime::Event queued_;  // Set while queue_ is not empty.
-  // Those that have not ended, by their numbers.
+  // The pending calls, by call number.
   absl::btree_map<uint64_t, PendingCall> calls_;
   bool connected_ = false;
-  int failures_ = 0;                         // Attempts since the last connection.
-  std::string unreachable_;                  // Why the last attempt failed, until the next one.
-  runtime::CancelScope* attempt_ = nullptr;  // While there is one.
-  std::optional<runtime::TaskScope> tasks_;  // From the first message on.
+  int failures_ = 0;  // Failures since the last successful connect.
+  // The error of the last connection attempt. Cleared when the next attempt starts.
+  std::string unreachable_;
+  runtime::CancelScope* attempt_ = nullptr;  // Cancels the current connection or attempt, if any.
+  std::optional<runtime::TaskScope> tasks_;  // Created when the first item is queued.
 };
 
 }  // namespace real

@@ -1,4 +1,4 @@
-// MethodTable: the methods this node serves, by name. Any thread.
+// MethodTable: the methods that this node serves, by name. Thread-safe.
 #ifndef RUNTIME_REAL_METHOD_TABLE_H_
 #define RUNTIME_REAL_METHOD_TABLE_H_
 
@@ -26,15 +26,15 @@ class MethodTable {
     MutexLock lock(&mutex_);
     methods_.erase(name);
   }
-  // Null if there is none.
+  // Returns null if the method is not served.
   std::shared_ptr<ServedMethod> Find(const std::string& name) {
     MutexLock lock(&mutex_);
     const auto found = methods_.find(name);
     return found != methods_.end() ? found->second : nullptr;
   }
-  // Destroys the calls under way on `loop`, in its name.
+  // Destroys the calls in progress on `loop`, which must be the current executor.
   void DestroyCallsOn(Loop* loop) {
-    // A copy: what a call's frame owns may undo registrations.
+    // Iterate over a copy, because destroying a call's frame may unregister methods.
     absl::btree_map<std::string, std::shared_ptr<ServedMethod>> methods;
     {
       MutexLock lock(&mutex_);

@@ -53,7 +53,7 @@ class ABSL_SCOPED_LOCKABLE MutexLock {
   bool held_ = true;
 };
 
-// Waits are in a loop over what they wait for: they may end for no reason.
+// A condition variable. Wake-ups may be spurious, so call Wait() in a loop.
 class Condition {
  public:
   void Wait(Mutex* mutex) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {

@@ -1,4 +1,4 @@
-// NetworkMetrics: what the network counts.
+// NetworkMetrics: the real network's metrics for calls, messages and connections.
 #ifndef RUNTIME_REAL_NETWORK_METRICS_H_
 #define RUNTIME_REAL_NETWORK_METRICS_H_
 

@@ -1,4 +1,4 @@
-// What OpenSSL gives to be freed, with owners that do so.
+// Smart pointers for OpenSSL objects.
 #ifndef RUNTIME_REAL_OPENSSL_PARTS_H_
 #define RUNTIME_REAL_OPENSSL_PARTS_H_
 

@@ -1,4 +1,4 @@
-// Outstanding: counts what gRPC still works on, so that the end can wait for it.
+// Outstanding: counts pending gRPC operations, so that shutdown can wait for them.
 #ifndef RUNTIME_REAL_OUTSTANDING_H_
 #define RUNTIME_REAL_OUTSTANDING_H_
 
@@ -14,7 +14,7 @@ class Outstanding {
     MutexLock lock(&mutex_);
     ++count_;
   }
-  // The last thing that a callback does with what the network owns.
+  // A callback must not touch the network's objects after this call.
   void End() {
     MutexLock lock(&mutex_);
     CHECK_GT(count_, 0);

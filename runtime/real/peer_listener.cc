@@ -21,10 +21,10 @@ using runtime::Duration;
 using runtime::Task;
 
 constexpr char kTlsHandshakeRecord = 0x16;
-// The system has no more descriptors: some may be free again by then.
+// The delay before accept() is retried when the system is out of file descriptors.
 constexpr Duration kAcceptAgain = std::chrono::milliseconds(100);
 
-// The first letter that comes on a socket, which stays there for whoever reads next.
+// Waits for the first byte on a socket and returns it without consuming it.
 Task<absl::StatusOr<char>> FirstLetter(int socket) {
   SocketWatch watch(&Loop::Current(), socket);
   CO_RETURN_IF_ERROR(watch.status());

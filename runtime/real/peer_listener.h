@@ -1,7 +1,7 @@
-// PeerListener: the port of a node, to which two kinds of callers come: nodes, whose connections are served here (ServedStream),
-// and gRPC clients, among them nodes with a call on a lane of its own, whose connections go on to gRPC.
+// PeerListener: accepts connections on the node port. A peer stream goes to a ServedStream. Any
+// other connection goes to gRPC, including those for other nodes' own-lane calls.
 //
-// Place:       owned by the network. From Start() on it lives on one loop.
+// Place:       owned by the network. After Start() it belongs to one loop.
 #ifndef RUNTIME_REAL_PEER_LISTENER_H_
 #define RUNTIME_REAL_PEER_LISTENER_H_
 
@@ -29,11 +29,12 @@ struct PeerListenerOptions {
 
 class PeerListener {
  public:
-  // Takes the connection of a gRPC client, which came to `listener`. On the listener's loop.
+  // Takes over a gRPC connection that was accepted on `listener`. Runs on the listener's loop.
   using ForGrpc =
       absl::AnyInvocable<void(const FileDescriptor& listener, FileDescriptor, bool tls)>;
 
-  // On `address`; the errors are those of ListenOn(). Callers wait in the kernel until Start().
+  // Listens on `address`, with the errors of ListenOn(). Connections wait in the kernel's backlog
+  // until Start().
   static absl::StatusOr<std::unique_ptr<PeerListener>> Open(const std::string& address,
                                                             PeerListenerOptions options);
 
@@ -46,7 +47,7 @@ class PeerListener {
       : sockets_(std::move(sockets)), options_(options), limit_(options.connections_max) {}
 
   runtime::Task<void> AcceptAll();
-  // Finds out who calls, and serves them.
+  // Detects the connection's protocol and serves it.
   runtime::Task<void> Admit(SocketListener::Accepted accepted,
                             std::unique_ptr<ConnectionLimit::Slot> slot);
   runtime::Task<absl::Status> Serve(SocketListener::Accepted accepted,

@@ -51,7 +51,7 @@ absl::Status Mismatch(Protection theirs, Protection ours) {
       absl::StrCat("it uses ", NameOf(theirs), ", but this node uses ", NameOf(ours)));
 }
 
-// Tells a rejected certificate, by OpenSSL's words for it, from a connection that merely broke.
+// Uses OpenSSL's error text to distinguish a rejected certificate from a broken connection.
 absl::Status ExplainHandshake(absl::Status error, Protection protection) {
   if (!absl::StrContains(error.message(), "certificate verify failed") &&
       !absl::StrContains(error.message(), " alert ")) {
@@ -209,7 +209,7 @@ absl::StatusOr<bool> PeerStream::Parse(google::protobuf::MessageLite* message) {
       return true;
     }
   }
-  // What is left moves to the front, at most once for each read.
+  // Move the unparsed bytes to the front. This happens at most once per read.
   received_.erase(0, parsed_);
   parsed_ = 0;
   return false;

@@ -8,11 +8,11 @@
 //                                            <- Hello, perhaps with a refusal
 //   batches                                  <->
 //
-// The first letter tells it from a gRPC client, who comes to the same port (peer_listener.h). From Hello on each
-// message follows its length in 4 bytes, little-endian.
+// The first byte distinguishes a peer stream from gRPC on the same port (peer_listener.h). From
+// Hello on, each message has a 4-byte little-endian length prefix.
 //
-// Place:       made by Call() and Answer(); it belongs to the loop that it was made on.
-// Concurrency: that loop; one Read() and one Write() at a time, which may run side by side.
+// Place:       created by Call() or Answer(), and belongs to the loop that created it.
+// Concurrency: that loop. One Read() and one Write() may be in progress at the same time.
 #ifndef RUNTIME_REAL_PEER_STREAM_H_
 #define RUNTIME_REAL_PEER_STREAM_H_
 
@@ -36,13 +36,13 @@ class MessageLite;
 
 namespace real {
 
-// Of connections between nodes.
+// The TCP keepalive settings of connections between nodes.
 inline constexpr SilenceLimits kPeerSilence = {.silence_seconds = 5, .unanswered_seconds = 10};
 
-// What a node says of itself to another. It outlives all streams.
+// The identity, clock and keys that a node presents to its peers. It outlives all streams.
 struct Introduction {
   runtime::NodeId self;
-  uint64_t cluster;  // 0: of none yet.
+  uint64_t cluster;  // 0 if the node has not joined a cluster yet.
   runtime::Clocks* clocks;
   Stamps* stamps;
   const Keyring* keyring;
@@ -51,7 +51,7 @@ struct Introduction {
 
 class PeerStream {
  public:
-  // The first letter of who calls as a node.
+  // The first byte that a connecting node sends.
   static constexpr char kFirstLetter = 'i';
 
   // Connects to `peer` at `address`; `blocking` looks up the name. UNAUTHENTICATED: the two nodes
@@ -60,17 +60,18 @@ class PeerStream {
   static runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> Call(
       const Introduction* self, runtime::Blocking* blocking, runtime::NodeId peer,
       std::string address);
-  // The other end of it. A caller of another cluster is turned away: FAILED_PRECONDITION, here and there.
+  // Runs the accepting side of the handshake. If the caller belongs to another cluster, both sides
+  // get FAILED_PRECONDITION.
   static runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> Answer(
       const Introduction* self, std::unique_ptr<SocketStream> socket);
 
-  // The next message, into `message`, which outlives the task. UNAVAILABLE: the connection ended or broke.
-  // INVALID_ARGUMENT: what came is no such message.
+  // Reads the next message into `message`, which must outlive the task. Returns UNAVAILABLE if the
+  // connection closed or broke, and INVALID_ARGUMENT if the data is malformed.
   runtime::Task<absl::Status> Read(google::protobuf::MessageLite* message);
-  // Ends when the system has taken all of `message`, which is not needed after the call.
+  // Serialises `message` immediately. The task ends when the kernel has accepted all bytes.
   runtime::Task<absl::Status> Write(const google::protobuf::MessageLite* message);
 
-  // Of a stream made by Call().
+  // The results of the handshake. Valid only for a stream created by Call().
   Protection protection() const { return protection_; }
   uint32_t peer_edition() const { return peer_edition_; }
 
@@ -81,14 +82,14 @@ class PeerStream {
   runtime::Task<absl::StatusOr<Protection>> Offer(Protection protection);
   runtime::Task<absl::Status> Greet(const Introduction* self, runtime::NodeId peer);
   runtime::Task<absl::Status> AnswerOffer(const Keyring* keyring);
-  // Exactly so many bytes.
+  // Reads exactly `bytes` bytes.
   runtime::Task<absl::StatusOr<std::string>> ReadBytes(size_t bytes);
-  // Takes the next message out of received_ if it is whole there.
+  // Parses the next message from received_. Returns false if it is still incomplete.
   absl::StatusOr<bool> Parse(google::protobuf::MessageLite* message);
 
   const std::unique_ptr<SocketStream> socket_;
-  size_t longest_;        // That a message may be: little, until both have introduced themselves.
-  std::string received_;  // Those before parsed_ have been taken.
+  size_t longest_;        // The message size limit, which is small until the handshake ends.
+  std::string received_;  // The input buffer. Bytes before parsed_ are consumed.
   size_t parsed_ = 0;
   Protection protection_ = Protection::kUnknown;
   uint32_t peer_edition_ = 0;

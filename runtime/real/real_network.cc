@@ -20,12 +20,12 @@
 namespace real {
 namespace {
 
-// Runs `work` on `loop` before it returns. From the loop itself or from a thread that runs none.
+// Runs `work` on `loop` and waits for it. Call it on that loop or outside all loops.
 void RunOnLoop(Loop* loop, absl::AnyInvocable<void()> work) {
   if (runtime::Executor::CurrentOrNull() == loop) return work();
   CHECK(runtime::Executor::CurrentOrNull() == nullptr)
       << "a registration is undone on its handler's loop, or outside the loops";
-  // Ends when the closure has run, or was dropped because the loop has stopped.
+  // The wait ends when the closure has run, or when a stopped loop has dropped it.
   Outstanding pending;
   pending.Begin();
   std::shared_ptr<void> end(nullptr, [&pending](void*) { pending.End(); });
@@ -84,7 +84,7 @@ RealNetwork::RealNetwork(const RealNetworkOptions& options, const RealNetworkWor
                &metrics_,
                options.queue_bytes_max,
                options.batch_bytes_max} {
-  // Debian's Abseil looks for deadlocks among all locks of gRPC, under one lock of its own.
+  // Debian's Abseil enables deadlock detection, which puts a global lock under all of gRPC's locks.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }
 
@@ -98,17 +98,17 @@ std::shared_ptr<grpc::Channel> RealNetwork::MakeChannel(const std::string& addre
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kWireBytesMax);
   arguments.SetMaxSendMessageSize(kWireBytesMax);
-  // A peer that restarts is found again soon; one that hangs is given up after some seconds.
+  // Reconnect quickly to a restarted peer, and disconnect from a hung peer after some seconds.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 2000);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 5000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5000);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // Between nodes, never through a proxy; and each node of a process has connections of its own.
+  // Never use a proxy between nodes, and do not share connections between nodes in one process.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // Whether to try again is for the caller to say.
+  // The caller decides whether to retry.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   for (const ConnectionSetting& one : kConnectionSettings) arguments.SetInt(one.name, one.value);
   if (!keys.peer_name.empty()) arguments.SetSslTargetNameOverride(keys.peer_name);
@@ -193,7 +193,7 @@ runtime::Task<absl::StatusOr<std::string>> RealNetwork::Call(runtime::NodeId pee
                                                              runtime::Lane lane) {
   CHECK(timeout > runtime::Duration::zero());
   if (peer == self_) return CallSelf(std::move(method), std::move(request), timeout);
-  // What is large would hold up what shares the lane.
+  // A large request uses its own lane, because it would delay the other traffic on the shared one.
   if (lane == runtime::Lane::kShared && request.size() <= senders_.batch_bytes_max) {
     return CallShared(peer, std::move(method), std::move(request), timeout);
   }

@@ -1,12 +1,15 @@
-// RealNetwork: the Network between real nodes. Messages and small calls share connections that the loops serve
-// themselves; calls on a lane of their own go over gRPC, by its callback API.
+// RealNetwork: the Network between real nodes. Messages and small calls share connections that the
+// loops serve directly. Own-lane calls use gRPC's callback API.
 //
-// Reading order: a message goes out (message_sender) on a connection (peer_stream), comes in (peer_listener, served_stream) and
-// is handed out (message_handlers); a call that travels with the messages (shared_call) is served (served_method); one
-// on its own lane goes out (client_call) and comes in (grpc_server). This class knows the peers and ties these together.
+// This class keeps the table of peers and connects these parts:
 //
-// End:         StopCallsOn() for each stopped loop, then the destructor, which breaks all connections
-//              and calls and waits for the last of gRPC's callbacks.
+//   message           message_sender -> peer_stream -> peer_listener -> served_stream
+//                     -> message_handlers
+//   shared-lane call  shared_call -> the path of a message -> served_method
+//   own-lane call     client_call -> grpc_server -> served_method
+//
+// Shutdown:    call StopCallsOn() for each stopped loop. The destructor then ends all connections
+//              and calls, and waits for gRPC's last callback.
 #ifndef RUNTIME_REAL_REAL_NETWORK_H_
 #define RUNTIME_REAL_REAL_NETWORK_H_
 
@@ -35,7 +38,7 @@ namespace real {
 
 struct RealNetworkOptions {
   runtime::NodeId self;
-  std::string listen_address;  // Empty: it does not listen.
+  std::string listen_address;  // If empty, the node does not listen.
   TlsOptions tls;
   int calls_max;
   size_t queue_bytes_max;
@@ -60,12 +63,12 @@ class RealNetwork final : public runtime::Network {
                                                              const RealNetworkWorld& world);
   ~RealNetwork() override;
 
-  // 0 if it does not listen.
+  // The listening port, or 0 if the node does not listen.
   int port() const { return listener_ != nullptr ? listener_->port() : 0; }
   // Destroys the calls that `loop`, which has stopped, was serving.
   void StopCallsOn(Loop* loop) { methods_.DestroyCallsOn(loop); }
   Keyring& keyring() { return *keyring_; }
-  // See RealWorld.
+  // See RealWorld: AskEdition().
   runtime::Task<absl::StatusOr<uint32_t>> AskEdition(std::string address);
 
   runtime::NodeId self() const override { return self_; }
@@ -86,7 +89,7 @@ class RealNetwork final : public runtime::Network {
     // The gRPC channel, made by the first call that needs it, and the keys that it uses.
     std::shared_ptr<const ClientCallTarget> target;
     Keyring::Keys keys;
-    std::shared_ptr<MessageSender> sender;  // Stays as long as the network.
+    std::shared_ptr<MessageSender> sender;  // Lives as long as the network.
   };
 
   RealNetwork(const RealNetworkOptions& options, const RealNetworkWorld& world,
@@ -109,7 +112,7 @@ class RealNetwork final : public runtime::Network {
   runtime::Task<absl::StatusOr<std::string>> CallSelf(std::string method, std::string request,
                                                       runtime::Duration timeout);
   absl::Status SendToSelf(runtime::MessageKind kind, std::string payload);
-  // The loop that `executor` is. CHECKs that it is one of this world's.
+  // Converts `executor` to a Loop. CHECKs that it belongs to this world.
   Loop* ToLoop(runtime::Executor* executor) const;
 
   const runtime::NodeId self_;
@@ -124,7 +127,7 @@ class RealNetwork final : public runtime::Network {
   CallSlots slots_;
   MethodTable methods_;
   MessageHandlers messages_;
-  ByteBudget to_self_;  // Messages to the own node that wait for their loop.
+  ByteBudget to_self_;  // Limits the queued messages from this node to itself.
   const GrpcLog grpc_log_;
   const Serving serving_;
   std::unique_ptr<GrpcServer> server_;

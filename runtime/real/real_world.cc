@@ -30,13 +30,13 @@ int LoopCount(const RealWorldOptions& options) {
 }  // namespace
 
 struct RealWorld::Parts {
-  // A loop has a store at most.
+  // One compaction thread per loop is enough, because a loop has at most one store.
   explicit Parts(RealWorldOptions given) : options(std::move(given)), files(LoopCount(options)) {}
 
-  // Destroying half-made parts is allowed: Create() gives up at the first error.
+  // Must handle partly initialised members, because Create() returns at the first error.
   ~Parts() {
     for (auto& loop : loops) loop->Stop();
-    // Before the helper threads go: tasks that wait for their work need them to end.
+    // Destroy the tasks while the helper threads exist: a task waits for its running blocking work.
     for (auto& loop : loops) {
       loop->DropAll([&] {
         if (network != nullptr) network->StopCallsOn(loop.get());
@@ -81,10 +81,10 @@ class RootTask final : private runtime::internal::TaskObserver {
  public:
   explicit RootTask(runtime::Task<void> task) : task_(std::move(task)) {}
 
-  // On the loop.
+  // Must be called on the loop.
   void Start() { task_.Start(/*cancel=*/nullptr, this); }
 
-  // Off the loop.
+  // Must be called outside the loop.
   void WaitForEnd() {
     MutexLock lock(&mutex_);
     while (!ended_) changed_.Wait(&mutex_);
@@ -92,7 +92,7 @@ class RootTask final : private runtime::internal::TaskObserver {
 
  private:
   void TaskEnded() override {
-    task_ = runtime::Task<void>();  // Its frame belongs to the loop, so it goes here.
+    task_ = runtime::Task<void>();  // The frame must be destroyed on its loop.
     MutexLock lock(&mutex_);
     ended_ = true;
     changed_.NotifyAll();  // Under the lock: the waiter destroys *this.

@@ -3,13 +3,13 @@
 //   ASSIGN_OR_RETURN(std::unique_ptr<RealWorld> world, RealWorld::Create(options));
 //   absl::Status status = world->RunUntilDone(Serve(world.get()));
 //
-// Guarantees:  Create() gives a world whose loops run and whose port is open, or one sentence that
-//              names what is wrong, with nothing left behind.
-// End:         the destructor stops the loops wherever they stand, destroys the tasks that are left
-//              on them, fails the calls under way with UNAVAILABLE and joins every thread. An owner
-//              that wants its tasks to end in their own way closes their scopes first.
-// Concurrency: Create, RunUntilDone and the destructor are for threads that run no loop; the rest
-//              as in runtime/world.h. A process may hold several worlds, one per node.
+// Guarantees:  Create() returns a world with running loops and an open port. On failure it returns
+//              a readable error and releases all resources.
+// Shutdown:    the destructor stops the loops, destroys their remaining tasks, fails the calls in
+//              progress with UNAVAILABLE and joins every thread. To let tasks finish gracefully,
+//              close their scopes first.
+// Concurrency: call Create(), RunUntilDone() and the destructor outside all loops. For the rest see
+//              runtime/world.h. A process may hold several worlds, one per node.
 #ifndef RUNTIME_REAL_REAL_WORLD_H_
 #define RUNTIME_REAL_REAL_WORLD_H_
 
@@ -38,32 +38,32 @@ enum class LogDestination { kNowhere, kStandardError, kFile };
 struct RealWorldOptions {
   runtime::NodeId node{1};
 
-  // Which cluster the node is of. Nodes of different ones do not talk: they number their nodes and groups
-  // alike, and an address may change hands. 0: of none; it may ask any.
+  // The id of the node's cluster. Nodes of different clusters reject each other, because their node
+  // and group numbers overlap and addresses get reused. With 0 the node may call any cluster.
   uint64_t cluster = 0;
-  // Told to nodes that connect: which defaults the cluster was founded with.
+  // Identifies the defaults that the cluster was founded with. Sent to connecting nodes.
   uint32_t edition = 0;
 
-  // How many event loops; 0: one per core.
+  // The number of event loops; 0 means one per core.
   int loops = 0;
-  // How many threads run what blocks.
+  // The number of threads for blocking work.
   int helper_threads = 8;
-  // Where every random number comes from; without it, from the operating system.
+  // Seeds all random streams. If unset, the operating system provides a seed.
   std::optional<uint64_t> seed;
 
-  // Where peers reach this node, "host:port"; port 0 takes a free one. Empty: it does not listen.
+  // The node port, as "host:port"; port 0 picks a free port. If empty, the node does not listen.
   std::string listen_address;
   TlsOptions tls;
-  // Of that port; see connection_limit.h.
+  // The connection limit of the node port; see connection_limit.h.
   size_t connections_max = 4096;
-  // Calls from other nodes beyond this many under way are refused with RESOURCE_EXHAUSTED.
+  // The limit on incoming calls in progress. Excess calls fail with RESOURCE_EXHAUSTED.
   int calls_max = 10'000;
-  // One-way messages waiting for one peer, and how much of them goes in one batch.
+  // The size limits of each peer's send queue and of one batch.
   size_t queue_bytes_max = size_t{16} << 20;
   size_t batch_bytes_max = size_t{1} << 20;
 
   LogDestination log = LogDestination::kStandardError;
-  std::string log_file;  // For kFile.
+  std::string log_file;  // Used if `log` is kFile.
   runtime::Severity log_minimum = runtime::Severity::kInfo;
 
   // Protocol rules to switch off, for a cluster that was started for experiments.

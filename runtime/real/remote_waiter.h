@@ -1,8 +1,8 @@
 // RemoteWaiter: a wait on a loop that another thread ends.
 //
-// The awaiter derives from it, starts the foreign work in await_suspend with its link(), and that
-// work calls Wake(link) when it is done. What the other thread wrote before, the coroutine sees
-// after its wait. The link may outlive the waiting frame: then nobody is woken.
+// An awaiter derives from this class and passes link() to the other thread in await_suspend(). That
+// thread calls WakeRemotely(link) when it is done, and the coroutine then sees its writes. The link
+// may outlive the waiting frame; waking it then does nothing.
 #ifndef RUNTIME_REAL_REMOTE_WAITER_H_
 #define RUNTIME_REAL_REMOTE_WAITER_H_
 
@@ -20,10 +20,10 @@ class RemoteWaiter : public runtime::Waiter {
  public:
   struct Link {
     Loop* const home;
-    RemoteWaiter* waiter;  // Null when that is gone. For the home loop's owner only.
+    RemoteWaiter* waiter;  // Null once the waiter is destroyed. Accessed only on `home`.
   };
 
-  // Ends the wait with `status`. From any thread, holding no lock (see Loop::Deliver).
+  // Ends the wait with `status`. Thread-safe. The caller must hold no lock (see Loop::Deliver).
   static void WakeRemotely(std::shared_ptr<Link> link, absl::Status status = absl::OkStatus()) {
     Loop* const home = link->home;
     if (runtime::Executor::CurrentOrNull() == home) {
@@ -34,7 +34,7 @@ class RemoteWaiter : public runtime::Waiter {
       if (link->waiter != nullptr) link->waiter->Wake(status);
     });
   }
-  // The same for several waits at once: those of one loop go on in one go.
+  // Like WakeRemotely() for several waits, with one delivery per loop.
   static void WakeAllRemotely(std::vector<std::shared_ptr<Link>> links) {
     ByLoop<std::shared_ptr<Link>> by_loop;
     for (auto& link : links) {
@@ -55,7 +55,7 @@ class RemoteWaiter : public runtime::Waiter {
   }
 
  protected:
-  // On `home`, which is where it waits.
+  // Must be constructed and awaited on `home`.
   explicit RemoteWaiter(Loop* home) : link_(std::make_shared<Link>(Link{home, this})) {}
   ~RemoteWaiter() { link_->waiter = nullptr; }
 

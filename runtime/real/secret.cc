@@ -8,7 +8,7 @@ namespace real {
 
 std::string MakeSecret() {
   std::string secret(32, '\0');
-  // So few bytes come whole once the system has started.
+  // Once the kernel's entropy pool is initialised, a request this small is never cut short.
   CHECK_EQ(getrandom(secret.data(), secret.size(), 0), static_cast<ssize_t>(secret.size()));
   return secret;
 }

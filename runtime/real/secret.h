@@ -1,4 +1,5 @@
-// MakeSecret: 32 bytes that nobody can guess, from the operating system. World::random() is not for secrets.
+// MakeSecret: returns 32 cryptographically random bytes from the operating system. Never use
+// World::random() for secrets.
 #ifndef RUNTIME_REAL_SECRET_H_
 #define RUNTIME_REAL_SECRET_H_
 

@@ -13,9 +13,10 @@
 namespace real {
 namespace {
 
-// What is larger costs more than its journal entry, and would write as many zeros again.
+// Only writes below this size add zeros ahead. For larger writes the journal commit is a minor
+// cost, and the zeros would double the I/O.
 constexpr size_t kSmall = 64 << 10;
-// What the buffer may hold before it is written.
+// The buffer is written out when it reaches this size.
 constexpr size_t kBuffer = 1 << 20;
 
 FileDescriptor Open(const std::string& path, int flags) {
@@ -56,10 +57,10 @@ leveldb::Status SegmentFile::Write(size_t zeros, int flags) {
     const ssize_t more =
         pwritev2(file_.number(), &rest, 1, static_cast<off_t>(begin_ + done), flags);
     if (more < 0 && errno == EINTR) continue;
-    // Less than a page is what a full disk had left.
+    // A write of less than a page means that the disk is full.
     if (more >= 0 && more < static_cast<ssize_t>(kPageBytes)) errno = ENOSPC;
     if (more < static_cast<ssize_t>(kPageBytes)) {
-      buffer_.resize(written_);  // Nothing more of it reaches the file later.
+      buffer_.resize(written_);  // Drop the failed data, so that no later write includes it.
       return Failed("write");
     }
     done += static_cast<size_t>(more) / kPageBytes * kPageBytes;
@@ -76,7 +77,7 @@ leveldb::Status SegmentFile::Write(size_t zeros, int flags) {
 leveldb::Status SegmentFile::Sync() {
   const size_t added = buffer_.size() - written_;
   const bool in_place = begin_ + buffer_.size() <= length_;
-  // One call, and on some disks one command, does both.
+  // RWF_DSYNC writes and syncs in one system call, and on some disks in one command.
   if (in_place && added > 0 && !unsynced_) return Write(0, RWF_DSYNC);
   const bool ahead = !in_place && added < kSmall;
   if (leveldb::Status done = Write(ahead ? kZerosAhead - kPageBytes : 0, 0); !done.ok()) {

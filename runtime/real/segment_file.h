@@ -1,15 +1,13 @@
-// SegmentFile: a file for records that are synced one by one, each with as little as a disk can do.
+// SegmentFile: an append-only file that makes frequent small syncs as cheap as possible.
 //
-// A file that grows has a new length with each sync, which makes the file system commit its journal
-// too, and three of them on one disk wait for each other. So it is filled with zeros ahead of small
-// writes, a piece at a time, and is cut to its content when it is closed. After a crash up to
-// kZerosAhead zero bytes may follow what was written.
+// Syncing a file that has grown also commits the file system's journal, and such files on one disk
+// wait for each other. So the file is extended with zeros ahead of small writes, and is truncated
+// to its content on close. After a crash, up to kZerosAhead zero bytes may follow the data.
 //
-// Whole pages are written, past the system's cache (O_DIRECT) where the file system can do that: it
-// takes less of the processor, and nobody reads soon what is in a log. The last page of a write is
-// written again with the next one, as the cache would do it.
+// It writes whole pages, with O_DIRECT where supported: that uses less CPU, and a log is rarely
+// read soon. A partial last page is rewritten by the next write, as it would be by the page cache.
 //
-// One thread at a time, as LevelDB's files are. What was appended is written by Flush() or Sync().
+// Like LevelDB's files, it is not thread-safe. Flush() and Sync() write the appended data.
 #ifndef RUNTIME_REAL_SEGMENT_FILE_H_
 #define RUNTIME_REAL_SEGMENT_FILE_H_
 
@@ -30,7 +28,7 @@ class SegmentFile final : public leveldb::WritableFile {
  public:
   static constexpr size_t kZerosAhead = 256 << 10;
 
-  // Makes the file, or cuts it to nothing.
+  // Creates the file, or truncates an existing one.
   static leveldb::Status Make(const std::string& path, leveldb::WritableFile** file);
   ~SegmentFile() override { Close(); }
 
@@ -45,18 +43,17 @@ class SegmentFile final : public leveldb::WritableFile {
   SegmentFile(FileDescriptor file, std::string path)
       : file_(std::move(file)), path_(std::move(path)) {}
 
-  // Writes what is in the buffer and `zeros` bytes behind it, up to the end of a page; `flags` are
-  // pwritev2's.
+  // Writes the buffer and `zeros` zero bytes, padded to a whole page. Passes `flags` to pwritev2().
   leveldb::Status Write(size_t zeros, int flags);
   leveldb::Status Failed(const char* what) const;
 
-  FileDescriptor file_;  // Not open once it was closed.
+  FileDescriptor file_;  // Invalid after Close().
   const std::string path_;
-  // The content from a page's beginning on.
+  // The tail of the file's content, starting at a page boundary.
   std::vector<char, boost::alignment::aligned_allocator<char, kPageBytes>> buffer_;
   uint64_t begin_ = 0;    // Where in the file the buffer begins.
-  size_t written_ = 0;    // So much of the buffer the file has: a part of a page.
-  uint64_t length_ = 0;   // The file's.
+  size_t written_ = 0;    // Buffer bytes that are already in the file; less than a page.
+  uint64_t length_ = 0;   // The file's length, including the zeros.
   bool unsynced_ = true;  // Something was written and not synced.
 };
 

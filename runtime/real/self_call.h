@@ -1,5 +1,5 @@
-// SelfCallAwaiter: a call from a node to itself. It takes the same way through its handler as one
-// from outside, without gRPC.
+// SelfCallAwaiter: a call from a node to itself. It runs the handler like a remote call, but
+// without gRPC.
 #ifndef RUNTIME_REAL_SELF_CALL_H_
 #define RUNTIME_REAL_SELF_CALL_H_
 
@@ -50,7 +50,7 @@ class SelfCallAwaiter final : public RemoteWaiter {
     ServedCall::Begin(std::move(call));
   }
 
-  // The caller goes on at once, as it would if the handler were far away.
+  // A cancelled caller resumes without waiting for the handler, as in a remote call.
   void Cancelled(const absl::Status& reason) override {
     CancelHandler(reason);
     Wake(reason);
@@ -64,8 +64,8 @@ class SelfCallAwaiter final : public RemoteWaiter {
   std::string request_;
   const runtime::MonotonicTime deadline_;
   std::weak_ptr<ServedCall> call_;
-  // Written by the handler's loop before it wakes us. Shared, since it may answer after we are
-  // gone.
+  // The handler's loop writes the result before it wakes the caller. The result is shared because
+  // the handler may finish after this awaiter is destroyed.
   const std::shared_ptr<absl::StatusOr<std::string>> result_ =
       std::make_shared<absl::StatusOr<std::string>>();
 };

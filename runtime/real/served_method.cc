@@ -77,7 +77,7 @@ void ServedMethod::Close() {
   for (auto call = calls_.begin(); call != calls_.end();) {
     (call++)->cancel_.Cancel(absl::CancelledError(absl::StrCat(name_, " is no longer served")));
   }
-  // A stopped loop drops the closure instead of running it; the calls must go then, too.
+  // Use a destructor, so that the calls are also destroyed if a stopped loop drops the closure.
   struct Destroyer {
     explicit Destroyer(std::shared_ptr<ServedMethod> closed) : method(std::move(closed)) {}
     Destroyer(Destroyer&&) = default;

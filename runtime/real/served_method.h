@@ -1,14 +1,13 @@
-// ServedMethod and ServedCall: the serving side of a call, whoever brings it: the wire or the own
-// node.
+// ServedMethod and ServedCall: the server side of a call, from a peer or from this node.
 //
-// Place:       a ServedMethod lives from Serve() until its registration is undone and its last call
-//              has ended; its calls run on its loop, each as a task under its own cancel scope.
-// Guarantees:  a call answers exactly once: with its handler's result, or, if the handler is
-//              destroyed, the method gone or the loop stopped, with UNAVAILABLE. `answer` is what
-//              carries the answer away; it runs on the method's loop, or on whatever thread drops
-//              the call.
-// Concurrency: Begin() and CancelLater() from any thread; the rest on the method's loop, or in its
-//              name once that has stopped.
+// Place:       a ServedMethod lives from Serve() until it is unregistered and its last call has
+//              ended. Each call runs on the method's loop, as a task with its own cancel scope.
+// Guarantees:  a call invokes its `answer` callback exactly once: with the handler's result, or
+//              with UNAVAILABLE if the handler is destroyed, the method unregistered or the loop
+//              stopped. The callback runs on the method's loop or on the thread that drops the
+//              call.
+// Concurrency: Begin() and CancelLater() are thread-safe. The rest runs on the method's loop, or in
+//              Loop::DropAll() after the loop has stopped.
 #ifndef RUNTIME_REAL_SERVED_METHOD_H_
 #define RUNTIME_REAL_SERVED_METHOD_H_
 
@@ -41,15 +40,15 @@ class ServedCall final : public std::enable_shared_from_this<ServedCall>,
   // Runs the handler on the method's loop.
   static void Begin(std::shared_ptr<ServedCall> call);
 
-  // The same for several calls of methods on `loop`, in one go, and at once if that is the loop that runs here. `done`
-  // is destroyed when all have begun, or were dropped because the loop has stopped.
+  // Like Begin() for several calls on `loop`. Uses one post, or runs inline if `loop` is current.
+  // `done` is released when all calls have started, or were dropped by a stopped loop.
   static void BeginAll(Loop* loop, std::vector<std::shared_ptr<ServedCall>> calls,
                        std::shared_ptr<void> done);
 
-  // Where it runs.
+  // The loop that runs the handler.
   Loop* loop() const;
 
-  // Cancels the call on its loop, if it is still there.
+  // Cancels the call on its loop, unless it has already ended.
   static void CancelLater(Loop* loop, std::weak_ptr<ServedCall> call, absl::Status reason);
 
  private:
@@ -58,7 +57,7 @@ class ServedCall final : public std::enable_shared_from_this<ServedCall>,
   void Run();
   void Fire() override;
   void TaskEnded() override;
-  // Destroys the task, wherever it stands, and answers with `result`.
+  // Destroys the handler's task, even if it is suspended, and replies with `result`.
   void End(absl::StatusOr<std::string> result);
 
   const std::shared_ptr<ServedMethod> method_;
@@ -67,11 +66,11 @@ class ServedCall final : public std::enable_shared_from_this<ServedCall>,
   const runtime::MonotonicTime deadline_;
   Answer answer_;  // Null once it was called.
 
-  // The loop's:
+  // Accessed only on the method's loop:
   runtime::CancelScope cancel_;
   runtime::Task<absl::StatusOr<std::string>> task_;
   runtime::ListHook hook_;            // In the method's list while the handler runs.
-  std::shared_ptr<ServedCall> self_;  // While the handler runs.
+  std::shared_ptr<ServedCall> self_;  // Keeps this call alive while the handler runs.
 };
 
 class ServedMethod final : public std::enable_shared_from_this<ServedMethod> {
@@ -82,9 +81,9 @@ class ServedMethod final : public std::enable_shared_from_this<ServedMethod> {
   const std::string& name() const { return name_; }
   Loop* loop() const { return loop_; }
 
-  // Refuses new calls, cancels those under way, and destroys them with the loop's next turn.
+  // Rejects new calls. Cancels the calls in progress and destroys them in the loop's next turn.
   void Close();
-  // Destroys the calls under way now.
+  // Destroys the calls in progress immediately.
   void DestroyCalls();
 
  private:

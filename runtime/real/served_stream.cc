@@ -19,10 +19,10 @@ namespace {
 using isochron::runtime::Batch;
 using runtime::Task;
 
-// What a reply costs beyond its payload, in the queue and on the wire.
+// Bytes charged per reply, beyond its payload, for the queue entry and framing.
 constexpr size_t kReplyOverhead = 64;
 
-// So that a deadline is a time, whatever the peer says.
+// Caps the timeout that a peer sends, so that the deadline is always finite.
 constexpr runtime::Duration kTimeoutMax = std::chrono::hours(24 * 365);
 
 absl::Status CallerGone() {
@@ -31,12 +31,12 @@ absl::Status CallerGone() {
 
 }  // namespace
 
-// Waits until the loops have taken what was handed to them. On this loop that is at once.
+// Waits until all loops have processed their parts of a batch. This loop does so inline.
 class ServedStream::Begun final : public RemoteWaiter {
  public:
   Begun() : RemoteWaiter(&Loop::Current()) {}
 
-  // Destroyed when nothing is left to take.
+  // Returns a token. The wait ends when its last copy is destroyed.
   std::shared_ptr<void> Token() {
     std::shared_ptr<void> token(nullptr, [link = link()](void*) { WakeRemotely(link); });
     token_ = token;
@@ -123,7 +123,7 @@ std::shared_ptr<ServedCall> ServedStream::Accept(runtime::NodeId caller,
       [self = shared_from_this(), number](absl::StatusOr<std::string> result) {
         self->Answer(number, std::move(result), /*has_slot=*/true);
       });
-  // If the number is taken its destructor answers, which gives the slot back.
+  // A call with a duplicate number is dropped. Its destructor replies, which releases the slot.
   return calls_.emplace(number, UnderWay{loop, call}).second ? call : nullptr;
 }
 
@@ -162,7 +162,7 @@ Task<absl::Status> ServedStream::WriteReplies(PeerStream* connection) {
   Batch batch;
   while (true) {
     CO_RETURN_IF_ERROR(co_await has_replies_.Wait());
-    // What else is ready may be more replies.
+    // Let other ready handlers add their replies to this batch.
     CO_RETURN_IF_ERROR(co_await runtime::Gather());
     batch.Clear();
     const Taken taken = FillBatch(&batch);

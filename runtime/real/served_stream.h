@@ -1,13 +1,15 @@
-// ServedStream: our end of a peer's connection. Messages and the requests of calls on the shared lane come in; the replies
-// go back.
+// ServedStream: the accepting side of a peer's connection. It receives messages and shared-lane
+// requests, and sends the replies.
 //
-// Place:       made by the PeerListener. Each of its calls keeps it, since a handler may end after the connection has.
-// Pressure:    the next batch is read when the handlers of the last one's messages have run, and those of its requests have
-//              begun; and not while too many bytes of replies wait. So a fast sender is held back by its socket.
-// Bound:       a call holds a slot until its reply was written or dropped.
-// End:         when the connection breaks the handlers are cancelled, and what they answer is dropped: the caller has ended
-//              its calls.
-// Concurrency: its loop, but for the answers, which may come from any thread.
+// Place:       created by the PeerListener. Each call holds a reference to it, because a handler
+//              may outlive the connection.
+// Pressure:    the next batch is read only after the previous batch's message handlers have run and
+//              its call handlers have started. Reading also pauses while too many reply bytes are
+//              queued. TCP flow control then slows a fast sender.
+// Bound:       a call holds a slot until its reply is written or dropped.
+// End:         when the connection breaks, the handlers are cancelled and their replies dropped.
+//              The caller fails these calls on its side.
+// Concurrency: the connection's loop. Only Answer() may be called from other threads.
 #ifndef RUNTIME_REAL_SERVED_STREAM_H_
 #define RUNTIME_REAL_SERVED_STREAM_H_
 
@@ -34,16 +36,16 @@ namespace real {
 
 class ServedStream final : public std::enable_shared_from_this<ServedStream> {
  public:
-  // On the connection's loop.
+  // Must be constructed on the connection's loop.
   explicit ServedStream(const Serving* serving) : serving_(serving), loop_(&Loop::Current()) {}
 
-  // Until the connection ends, or the task is cancelled. The connection ends with the task, on its loop, though a handler
-  // on another one may keep `served` for longer.
+  // Serves the connection until it ends or the task is cancelled. The task closes the connection on
+  // its own loop, even if a handler on another loop keeps `served` alive.
   static runtime::Task<void> Serve(std::shared_ptr<ServedStream> served,
                                    std::unique_ptr<PeerStream> connection);
 
  private:
-  // An error is its code and its sentence, since Abseil shares one status among its copies.
+  // Stores an error as code and message, because copies of an absl::Status share their memory.
   struct Reply {
     uint64_t call;
     absl::StatusCode code;
@@ -64,15 +66,15 @@ class ServedStream final : public std::enable_shared_from_this<ServedStream> {
   runtime::Task<absl::Status> WriteReplies(PeerStream* connection);
 
   void HandOut(isochron::runtime::Batch* batch, const std::shared_ptr<void>& done);
-  // The call, known to Cancel(); or null, with an answer on its way.
+  // Creates and registers the call. Returns null if it is rejected; an error reply is then sent.
   std::shared_ptr<ServedCall> Accept(runtime::NodeId caller, isochron::runtime::Request* request);
-  // The caller does not wait for this one any more.
+  // Cancels the handler of a call that the caller has abandoned.
   void Cancel(uint64_t call);
 
-  // From any thread.
+  // Queues the reply to a call. Thread-safe.
   void Answer(uint64_t call, absl::StatusOr<std::string> result, bool has_slot);
   void Push(Reply reply);
-  // Replies for the next batch.
+  // Moves queued replies into `batch`, and returns the bytes and slots that they hold.
   Taken FillBatch(isochron::runtime::Batch* batch);
   void Close();
 
@@ -83,7 +85,7 @@ class ServedStream final : public std::enable_shared_from_this<ServedStream> {
 
   absl::btree_map<uint64_t, UnderWay> calls_;
   std::deque<Reply> replies_;
-  size_t waiting_bytes_ = 0;    // Of replies_ and of the batch that is being written.
+  size_t waiting_bytes_ = 0;    // Bytes in replies_ and in the batch being written.
   runtime::Event has_replies_;  // Set while replies_ is not empty.
   runtime::Event reply_written_;
   bool closed_ = false;

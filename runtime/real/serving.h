@@ -1,4 +1,4 @@
-// Serving: what the serving side of one node consists of. Outlives the server.
+// Serving: the state shared by all incoming connections of a node. It outlives the server.
 #ifndef RUNTIME_REAL_SERVING_H_
 #define RUNTIME_REAL_SERVING_H_
 
@@ -23,8 +23,8 @@ struct Serving {
   MethodTable* methods;
   MessageHandlers* messages;
   NetworkMetrics* metrics;
-  // Of replies on the shared lane: so much goes in one batch, and while more than `queue_bytes_max`
-  // wait for one peer nothing more is read from it.
+  // Size limits for shared-lane replies. Reading from a peer pauses while its queued replies exceed
+  // `queue_bytes_max`.
   size_t queue_bytes_max;
   size_t batch_bytes_max;
 };

@@ -3,10 +3,11 @@
 //   absl::StatusOr<std::string> reply =
 //       co_await SharedCallAwaiter(sender, method, std::move(request), timeout, clocks->Raw());
 //
-// Ends:        by its sender (the reply, or the end of the connection), or by the caller itself (deadline, cancellation,
-//              destruction of the frame). The caller then goes on at once, and the peer is told, if it may have the
-//              request.
-// Concurrency: the awaiter is its loop's. A SharedCall is its sender's, once that has it, until the awaiter was woken.
+// Ends:        the MessageSender ends a call on a reply or a broken connection. The caller ends it
+//              by deadline, cancellation or destruction of its frame. In those cases the caller
+//              does not wait, and the peer gets a cancellation if the request was sent.
+// Concurrency: the awaiter belongs to its loop. The SharedCall belongs to the MessageSender from
+//              submission until the awaiter is woken.
 #ifndef RUNTIME_REAL_SHARED_CALL_H_
 #define RUNTIME_REAL_SHARED_CALL_H_
 
@@ -25,15 +26,15 @@ struct SharedCall {
   std::string method;
   std::string request;
   runtime::MonotonicTime deadline;
-  runtime::MonotonicTime started;  // By the raw oscillator.
+  runtime::MonotonicTime started;  // Read from Clocks::Raw().
   std::shared_ptr<RemoteWaiter::Link> link;
-  uint64_t number = 0;  // Given by its sender.
+  uint64_t number = 0;  // Assigned by the MessageSender.
   absl::StatusOr<std::string> result;
 };
 
 class SharedCallAwaiter final : public RemoteWaiter, private runtime::Timer {
  public:
-  // `started`: now, by the raw oscillator. The sender outlives the call.
+  // `started` is the current Clocks::Raw() time. `sender` must outlive the call.
   SharedCallAwaiter(MessageSender* sender, std::string method, std::string request,
                     runtime::Duration timeout, runtime::MonotonicTime started);
   ~SharedCallAwaiter() {

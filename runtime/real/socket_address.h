@@ -1,4 +1,4 @@
-// SocketAddress: an address as the kernel takes it, made from text.
+// SocketAddress: a sockaddr, and functions that parse one from text.
 #ifndef RUNTIME_REAL_SOCKET_ADDRESS_H_
 #define RUNTIME_REAL_SOCKET_ADDRESS_H_
 
@@ -20,21 +20,21 @@ struct SocketAddress {
   const sockaddr* pointer() const { return reinterpret_cast<const sockaddr*>(&storage); }
 };
 
-// A Unix socket's path. INVALID_ARGUMENT if it is too long for one.
+// Converts a Unix socket path. Returns INVALID_ARGUMENT if the path is too long.
 absl::StatusOr<SocketAddress> UnixAddress(const std::string& path);
 
-// "127.0.0.1:323" or "[::1]:323". INVALID_ARGUMENT says what it should look like.
+// Parses "127.0.0.1:323" or "[::1]:323". Otherwise returns INVALID_ARGUMENT with the expected form.
 absl::StatusOr<SocketAddress> NumericInternetAddress(const std::string& text);
 
-// The two halves of "host:port"; the host may be a name, and an IPv6 one stands in brackets.
+// The parts of "host:port". The host may be a name; an IPv6 address is written in brackets.
 struct HostAndPort {
   std::string host;
   int port = 0;
 };
 absl::StatusOr<HostAndPort> ParseHostAndPort(const std::string& text);
 
-// The addresses that "host:port" may mean, the best first; a name is looked up by `blocking`. INVALID_ARGUMENT: that is no
-// address. NOT_FOUND: no such host.
+// Resolves "host:port" to addresses in order of preference. DNS runs through `blocking`. Returns
+// INVALID_ARGUMENT for malformed text and NOT_FOUND for an unknown host.
 runtime::Task<absl::StatusOr<std::vector<SocketAddress>>> LookUp(runtime::Blocking* blocking,
                                                                  std::string text);
 

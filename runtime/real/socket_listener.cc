@@ -19,7 +19,7 @@ namespace {
 
 using runtime::Task;
 
-// An IPv4 client of a socket for both kinds shows as one of IPv6.
+// Formats a peer's address. An IPv4-mapped address from a dual-stack socket is shown as IPv4.
 SocketPeer Describe(const sockaddr_storage& address) {
   std::array<char, INET6_ADDRSTRLEN> text{};
   const auto& six = reinterpret_cast<const sockaddr_in6&>(address);
@@ -31,7 +31,7 @@ SocketPeer Describe(const sockaddr_storage& address) {
     return {absl::StrCat("[", text.data(), "]:", ntohs(six.sin6_port)),
             IN6_IS_ADDR_LOOPBACK(&six.sin6_addr) != 0};
   }
-  // The port is at the same place in both.
+  // The port has the same offset in sockaddr_in and sockaddr_in6.
   inet_ntop(AF_INET, &four, text.data(), text.size());
   return {absl::StrCat(text.data(), ":", ntohs(six.sin6_port)), (ntohl(four.s_addr) >> 24) == 127};
 }
@@ -86,7 +86,7 @@ absl::StatusOr<std::optional<SocketListener::Accepted>> SocketListener::TryAccep
     case ENOMEM:
       return absl::ResourceExhaustedError(
           absl::StrCat("cannot take a connection: ", std::strerror(errno)));
-    default:  // The connection ended before we came to it.
+    default:  // The connection was closed before it could be accepted.
       return std::nullopt;
   }
 }

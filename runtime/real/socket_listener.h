@@ -1,6 +1,6 @@
-// SocketListener: a port, and the connections that come to it.
+// SocketListener: accepts TCP connections on one port.
 //
-// Place:       made anywhere; Accept() is called on one loop, which its end belongs to.
+// Place:       may be created on any thread. Accept() and the destructor run on one loop.
 #ifndef RUNTIME_REAL_SOCKET_LISTENER_H_
 #define RUNTIME_REAL_SOCKET_LISTENER_H_
 
@@ -19,11 +19,11 @@ namespace real {
 class SocketListener {
  public:
   struct Accepted {
-    FileDescriptor socket;  // It does not block.
+    FileDescriptor socket;  // Non-blocking.
     SocketPeer peer;
   };
 
-  // On `address` ("host:port"; port 0 takes a free one). The errors are those of ListenOn().
+  // Listens on `address` ("host:port"; port 0 picks a free port), with the errors of ListenOn().
   static absl::StatusOr<std::unique_ptr<SocketListener>> Open(const std::string& address);
 
   int port() const { return port_; }
@@ -31,18 +31,18 @@ class SocketListener {
   bool loopback() const;
   const FileDescriptor& socket() const { return socket_; }
 
-  // The next connection; waits for it. RESOURCE_EXHAUSTED: the system cannot open more now; trying again after
-  // a while may work.
+  // Waits for the next connection. Returns RESOURCE_EXHAUSTED if the system cannot open another
+  // socket; a later retry may succeed.
   runtime::Task<absl::StatusOr<Accepted>> Accept();
 
  private:
   SocketListener(FileDescriptor socket, int port) : socket_(std::move(socket)), port_(port) {}
-  // None: nobody waits.
+  // Returns nullopt if no connection is pending.
   absl::StatusOr<std::optional<Accepted>> TryAccept();
 
   const FileDescriptor socket_;
   const int port_;
-  std::optional<SocketWatch> watch_;  // From the first Accept() on.
+  std::optional<SocketWatch> watch_;  // Created by the first Accept().
 };
 
 }  // namespace real

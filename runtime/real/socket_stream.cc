@@ -20,11 +20,11 @@ using runtime::Task;
 
 constexpr size_t kReceiveBytesMax = 65536;
 
-// So often the kernel asks a silent peer before it gives it up.
+// The number of keepalive probes before the kernel drops a silent peer.
 constexpr int kProbes = 6;
 
 void SetOption(int fd, int level, int name, int value) {
-  // What the kernel does not know (a Unix socket, an older version) it goes without.
+  // Errors are ignored: a Unix socket or an older kernel may not support the option.
   setsockopt(fd, level, name, &value, sizeof(value));
 }
 
@@ -57,7 +57,7 @@ SocketStream::~SocketStream() {
     session_->Close();
     TrySend(session_->TakeOutput()).IgnoreError();
   }
-  // With unread bytes the kernel would answer by a reset, which can overtake our last words.
+  // Drain the input. Closing with unread bytes sends a reset, which can discard our final data.
   shutdown(socket_.number(), SHUT_WR);
   std::array<char, kReceiveBytesMax> unread;
   for (int i = 0; i < 8; ++i) {
@@ -82,7 +82,7 @@ Task<absl::StatusOr<std::unique_ptr<SocketStream>>> SocketStream::Connect(Socket
   }
   auto stream = std::make_unique<SocketStream>(std::move(socket), std::move(peer), std::move(tls));
   CO_RETURN_IF_ERROR(stream->status());
-  // Writable or broken, when the kernel has made up its mind.
+  // The socket becomes writable when connect() has succeeded or failed.
   stream->watch_.Filled();
   CO_RETURN_IF_ERROR(co_await stream->watch_.Writable());
   int error = 0;
@@ -114,7 +114,7 @@ Task<absl::Status> SocketStream::StartTls() {
   }
   while (true) {
     const absl::StatusOr<bool> done = session_->Handshake();
-    // The peer hears of a failure too.
+    // Send the output even after a failure, so that the peer gets the TLS alert.
     const absl::Status sent = co_await Send(session_->TakeOutput());
     CO_RETURN_IF_ERROR(done.status());
     CO_RETURN_IF_ERROR(sent);
@@ -128,7 +128,7 @@ Task<absl::Status> SocketStream::StartTls() {
 Task<absl::StatusOr<std::string>> SocketStream::ReadTls(size_t bytes_max) {
   while (true) {
     CO_ASSIGN_OR_RETURN(std::optional<std::string> read, session_->Read(bytes_max));
-    // What TLS itself has to answer goes with the next write.
+    // Any TLS protocol response is sent with the next write.
     if (read.has_value()) co_return *std::move(read);
     CO_ASSIGN_OR_RETURN(const std::string bytes, co_await Receive(kReceiveBytesMax));
     if (bytes.empty()) co_return bytes;

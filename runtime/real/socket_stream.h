@@ -1,7 +1,8 @@
-// SocketStream: a TCP connection, with TLS once that was started.
+// SocketStream: a TCP connection with optional TLS.
 //
-// Place:       made for a socket that was accepted (client_listener, peer_listener), or by Connect(). It stays on the
-//              loop that it was made on. Its end says farewell to the peer without waiting for it.
+// Place:       wraps an accepted socket (client_listener, peer_listener) or is created by
+//              Connect(). It stays on the loop that created it. The destructor shuts the connection
+//              down gracefully, without waiting for the peer.
 #ifndef RUNTIME_REAL_SOCKET_STREAM_H_
 #define RUNTIME_REAL_SOCKET_STREAM_H_
 
@@ -20,44 +21,45 @@
 
 namespace real {
 
-// Who is at the other end.
+// The remote end of a connection.
 struct SocketPeer {
   std::string text;  // "127.0.0.1:50312"
   bool local = false;
 };
 
-// What the connection does when TLS is started.
+// The settings that StartTls() uses.
 struct SocketTls {
-  std::shared_ptr<const TlsContext> context;  // Null: there is no TLS.
-  std::string server_name;                    // Whose client we are; empty: we are the server.
+  std::shared_ptr<const TlsContext> context;  // Null if TLS is unavailable.
+  // The name expected in the server's certificate. Empty if this side is the server.
+  std::string server_name;
 };
 
-// How long the kernel lets a connection live without a word from the other end: it asks after `silence_seconds`, and
-// gives up when nothing was answered for `unanswered_seconds`, be it the question or what was sent.
+// TCP keepalive settings. The kernel probes after `silence_seconds` of inactivity. It closes the
+// connection when probes or data stay unacknowledged for `unanswered_seconds`.
 struct SilenceLimits {
   int silence_seconds;
   int unanswered_seconds;
 };
 
-// Small writes go at once, and a peer that has gone without a word is noticed.
+// Enables TCP_NODELAY and TCP keepalive.
 void PrepareConnection(const FileDescriptor& socket, SilenceLimits limits);
 
 class SocketStream final : public runtime::ByteStream {
  public:
-  // `socket` does not block. `slot` is released when the connection has ended.
+  // `socket` must be non-blocking. `slot` is released when the connection has ended.
   SocketStream(FileDescriptor socket, SocketPeer peer, SocketTls tls,
                std::unique_ptr<ConnectionLimit::Slot> slot = nullptr);
   ~SocketStream() override;
 
-  // A connection to `address`, which is `peer`. UNAVAILABLE: there is none.
+  // Connects to `address`, which `peer` describes. Returns UNAVAILABLE on failure.
   static runtime::Task<absl::StatusOr<std::unique_ptr<SocketStream>>> Connect(SocketAddress address,
                                                                               SocketPeer peer,
                                                                               SocketTls tls,
                                                                               SilenceLimits limits);
 
-  // Of the watch: without it the stream is of no use.
+  // An error if the socket could not be added to epoll. The stream is then unusable.
   const absl::Status& status() const { return watch_.status(); }
-  // Before StartTls().
+  // Must be called before StartTls().
   void set_tls(SocketTls tls) { tls_ = std::move(tls); }
 
   runtime::Task<absl::StatusOr<std::string>> Read(size_t bytes_max) override;
@@ -75,12 +77,12 @@ class SocketStream final : public runtime::ByteStream {
   bool local() const override { return peer_.local; }
 
  private:
-  // As of the socket, below TLS.
+  // Raw socket I/O, below TLS.
   runtime::Task<absl::StatusOr<std::string>> Receive(size_t bytes_max);
   runtime::Task<absl::Status> Send(std::string bytes);
-  // None: nothing is there yet.
+  // Returns nullopt if no data is available yet.
   std::optional<absl::StatusOr<std::string>> TryReceive(size_t bytes_max);
-  // How many bytes went; 0: none fit.
+  // Returns the number of bytes sent, which is 0 if the socket's buffer is full.
   absl::StatusOr<size_t> TrySend(absl::string_view bytes);
 
   runtime::Task<absl::StatusOr<std::string>> ReadTls(size_t bytes_max);
@@ -92,7 +94,7 @@ class SocketStream final : public runtime::ByteStream {
   SocketTls tls_;
   SocketWatch watch_;
   std::optional<TlsSession> session_;
-  bool cut_off_ = false;  // A write ended half-way.
+  bool cut_off_ = false;  // Whether a write was interrupted part-way.
 };
 
 }  // namespace real

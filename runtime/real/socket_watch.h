@@ -3,12 +3,12 @@
 //   co_await watch.Readable();
 //   if (recv(...) < 0 && errno == EAGAIN) watch.Drained();  // and wait again
 //
-// The kernel is told once and speaks up once for each change (epoll, edge-triggered), so a wait costs no
-// system call of its own. Hence the rule: who finds the socket empty or full says so, and only then
-// will a wait be one. Both waits begin as over.
+// The socket is registered once with edge-triggered epoll, so a wait needs no system call. It
+// initially counts as readable and writable. A task that finds it empty or full must call Drained()
+// or Filled(); only then does the next wait suspend.
 //
-// Place:       made, used and destroyed on its loop; the socket stays open as long as it lives.
-// Concurrency: one reader and one writer, who may wait side by side.
+// Place:       created, used and destroyed on one loop. The socket must outlive the watch.
+// Concurrency: one reader and one writer may wait at the same time.
 #ifndef RUNTIME_REAL_SOCKET_WATCH_H_
 #define RUNTIME_REAL_SOCKET_WATCH_H_
 
@@ -27,25 +27,25 @@ class SocketWatch {
   SocketWatch(const SocketWatch&) = delete;
   SocketWatch& operator=(const SocketWatch&) = delete;
 
-  // RESOURCE_EXHAUSTED: the kernel did not take the watch, so the waits would not end.
+  // RESOURCE_EXHAUSTED if epoll rejected the socket. Waits would then never end.
   const absl::Status& status() const { return status_; }
 
-  // Awaitable: absl::Status, as of an Event.
+  // Awaiting these returns OK or the cancellation reason, like Event::Wait().
   [[nodiscard]] runtime::Event::Awaiter Readable() { return readable_.Wait(); }
   [[nodiscard]] runtime::Event::Awaiter Writable() { return writable_.Wait(); }
 
-  // The last read gave EAGAIN, or less than was asked for. (Data and the end behind it may be told of
-  // together, so once the end is known the socket stays readable.)
+  // Call this after a short read or EAGAIN. After a hang-up the socket stays readable, because
+  // epoll may report the last data and the end of the stream in one event.
   void Drained() {
     if (!hung_up_) readable_.Reset();
   }
-  // The last write gave EAGAIN.
+  // Call this after a write returned EAGAIN.
   void Filled() { writable_.Reset(); }
 
  private:
   friend class Loop;
 
-  // `events`: as epoll has them.
+  // Called by the loop with the socket's epoll event mask.
   void Told(uint32_t events);
 
   Loop* const loop_;

@@ -1,8 +1,7 @@
-// Stamps: puts this node's clock interval on what leaves and shows what arrives to the judge
-// (TT-CONTRADICTION).
+// Stamps: supplies this node's clock interval for outgoing traffic, and passes incoming intervals
+// to the ClockStamper for checking (TT-CONTRADICTION).
 //
-// Any thread. The stamper may be replaced at any time; once Set() has returned the old one is not
-// called any more, so it may be destroyed.
+// Thread-safe. Once Set() returns, the previous stamper is no longer called and may be destroyed.
 #ifndef RUNTIME_REAL_STAMPS_H_
 #define RUNTIME_REAL_STAMPS_H_
 
@@ -21,13 +20,13 @@ class Stamps {
     stamper_ = stamper;
   }
 
-  // The node's interval now; all of time without a stamper.
+  // Returns the node's current interval, or an unbounded interval if no stamper is set.
   runtime::ClockStamp Now() {
     MutexLock lock(&mutex_);
     return stamper_ != nullptr ? stamper_->Stamp() : runtime::ClockStamp();
   }
 
-  // `node` showed `stamp`. Callers that are no nodes (0), and nodes without a clock, say nothing.
+  // Reports a stamp received from `node`. Ignores external clients (node 0) and unbounded stamps.
   void Observe(runtime::NodeId node, runtime::ClockStamp stamp,
                std::optional<runtime::MonotonicTime> read_after) {
     if (node == runtime::NodeId() || stamp.earliest == runtime::Timestamp::Min()) return;
@@ -36,7 +35,7 @@ class Stamps {
   }
 
  private:
-  Mutex mutex_;  // Held during the calls, which only compute.
+  Mutex mutex_;  // Held during calls to the stamper, which never block.
   runtime::ClockStamper* stamper_ ABSL_GUARDED_BY(mutex_) = nullptr;
 };
 

@@ -27,7 +27,7 @@ std::shared_ptr<spdlog::logger> MakeLogger(spdlog::sink_ptr sink) {
   return logger;
 }
 
-// spdlog's own sink for files says by exception what it cannot open.
+// Replaces spdlog's file sink, which throws an exception if it cannot open the file.
 class FileSink final : public spdlog::sinks::base_sink<std::mutex> {
  public:
   explicit FileSink(std::ofstream file) : file_(std::move(file)) {}
@@ -36,7 +36,7 @@ class FileSink final : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& line) override {
     spdlog::memory_buf_t text;
     formatter_->format(line, text);
-    file_.clear();  // After a full disk, the next line may fit again.
+    file_.clear();  // Reset the error state: a full disk may have space again.
     file_.write(text.data(), static_cast<std::streamsize>(text.size()));
   }
   void flush_() override { file_.flush(); }
@@ -63,7 +63,7 @@ std::unique_ptr<TextLog> TextLog::ToStandardError(runtime::Severity minimum) {
 absl::StatusOr<std::unique_ptr<TextLog>> TextLog::ToFile(const std::string& path,
                                                          runtime::Severity minimum) {
   const std::filesystem::path folder = std::filesystem::path(path).parent_path();
-  std::error_code ignored;  // Opening the file says what is wrong.
+  std::error_code ignored;  // A failure is reported when the file is opened below.
   if (!folder.empty()) std::filesystem::create_directories(folder, ignored);
   errno = 0;
   std::ofstream file(path, std::ios::app | std::ios::binary);

@@ -2,8 +2,8 @@
 //
 //   2026-11-20T10:00:00.123456Z warning network.disconnected peer=2 reason="..."
 //
-// The time is UTC. Lines below the minimum severity cost a comparison. A line is on its way to the
-// file when Write() returns.
+// Times are in UTC. A line below the minimum severity costs one comparison. Write() flushes each
+// line to the operating system.
 #ifndef RUNTIME_REAL_TEXT_LOG_H_
 #define RUNTIME_REAL_TEXT_LOG_H_
 
@@ -21,7 +21,7 @@ namespace real {
 
 class TextLog final : public runtime::Log {
  public:
-  // Drops everything.
+  // Returns a log that discards all lines.
   static std::unique_ptr<TextLog> ToNowhere();
   static std::unique_ptr<TextLog> ToStandardError(runtime::Severity minimum);
   // Appends to the file at `path`, making it and its folder if need be.
@@ -35,7 +35,7 @@ class TextLog final : public runtime::Log {
  private:
   TextLog(std::shared_ptr<spdlog::logger> logger, runtime::Severity minimum);
 
-  const std::shared_ptr<spdlog::logger> logger_;  // Null: drops everything.
+  const std::shared_ptr<spdlog::logger> logger_;  // Null if all lines are discarded.
   const runtime::Severity minimum_;
 };
 

@@ -1,4 +1,4 @@
-// NameThisThread: what `top -H`, debuggers and profilers call the thread. At most 15 bytes.
+// NameThisThread: sets the name shown by `top -H`, debuggers and profilers (at most 15 bytes).
 #ifndef RUNTIME_REAL_THREAD_NAME_H_
 #define RUNTIME_REAL_THREAD_NAME_H_
 

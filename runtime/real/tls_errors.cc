@@ -7,11 +7,11 @@ namespace real {
 namespace {
 
 struct Explanation {
-  const char* sign;  // What stands in the message.
+  const char* sign;  // A substring of the error message.
   const char* meaning;
 };
 
-// The first that fits, with TLS on our side.
+// The explanations for a node that uses TLS. The first match wins.
 constexpr Explanation kWithTls[] = {
     {"certificate verify failed",
      "its TLS certificate is not one that our CA file vouches for, or is out of date"},
@@ -19,7 +19,7 @@ constexpr Explanation kWithTls[] = {
     {"wrong version number", "it does not speak TLS"},
     {"Ssl handshake failed", "the TLS handshake failed"},
     {"SSL_ERROR", "the TLS connection failed"},
-    // With TLS 1.3 a server turns a client away after the handshake, and says no more.
+    // In TLS 1.3 a server rejects a client after the handshake, and gives no reason.
     {"Socket closed", "it hung up after the TLS handshake; does it accept our certificate?"},
     {"reset by peer", "it hung up after the TLS handshake; does it accept our certificate?"},
 };
@@ -42,7 +42,7 @@ std::string Explain(const Explanation (&explanations)[count], absl::string_view 
 }  // namespace
 
 std::string ExplainConnectionError(absl::string_view message, bool tls) {
-  // A connection that was there and broke says nothing about TLS.
+  // The failure of an established connection does not point to a TLS problem.
   if (!absl::StrContains(message, "failed to connect")) return std::string(message);
   return tls ? Explain(kWithTls, message) : Explain(kWithoutTls, message);
 }

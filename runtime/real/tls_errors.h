@@ -1,5 +1,4 @@
-// ExplainConnectionError: says in plain words what gRPC and OpenSSL say of a connection that could
-// not be made.
+// ExplainConnectionError: translates connection errors of gRPC and OpenSSL into plain words.
 #ifndef RUNTIME_REAL_TLS_ERRORS_H_
 #define RUNTIME_REAL_TLS_ERRORS_H_
 
@@ -9,7 +8,8 @@
 
 namespace real {
 
-// `message` as gRPC gave it, led by what it means if it is about TLS. `tls`: whether we use it.
+// Returns gRPC's `message`, prefixed with an explanation if it concerns TLS. `tls` says whether
+// this side uses TLS.
 std::string ExplainConnectionError(absl::string_view message, bool tls);
 
 }  // namespace real

@@ -35,7 +35,7 @@ absl::StatusOr<std::string> ReadFile(const std::string& what, const std::string&
   return std::move(contents).str();
 }
 
-// The first certificate of a PEM file, checked for its dates.
+// Parses the first certificate of a PEM file and checks its validity period.
 absl::StatusOr<Certificate> ParseCertificate(const std::string& what, const std::string& path,
                                              const std::string& pem) {
   const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
@@ -57,7 +57,7 @@ absl::StatusOr<Certificate> ParseCertificate(const std::string& what, const std:
 absl::Status CheckKey(const std::string& path, const std::string& pem, X509* certificate,
                       const std::string& certificate_path) {
   const Bio bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  // A key with a passphrase gives an error instead of a question on the terminal.
+  // The callback makes an encrypted key fail instead of prompting for a passphrase.
   const Key key(PEM_read_bio_PrivateKey(
       bio.get(), nullptr, [](char*, int, int, void*) { return -1; }, nullptr));
   ERR_clear_error();

@@ -1,5 +1,5 @@
-// ReadTlsFiles: the certificates and the key of a node, read and checked before gRPC sees them,
-// which would fail later, at each connection, and say little.
+// ReadTlsFiles: reads and validates a node's certificates and key. gRPC itself would fail only
+// later, on each connection, with an unhelpful error.
 #ifndef RUNTIME_REAL_TLS_FILES_H_
 #define RUNTIME_REAL_TLS_FILES_H_
 
@@ -11,22 +11,21 @@
 
 namespace real {
 
-// The files' contents. Without TLS all are empty; without an own certificate those two are.
+// The contents of the PEM files. A field is empty if its file is not configured.
 struct TlsFiles {
   std::string ca;
   std::string certificate;
   std::string key;
-  int64_t expires = 0;  // The end of `certificate`, in seconds since the Unix epoch.
+  int64_t expires = 0;  // When `certificate` expires, in seconds since the Unix epoch.
 
   friend bool operator==(const TlsFiles&, const TlsFiles&) = default;
 };
 
-// One sentence that names the file, if one cannot be read, is not PEM, has expired, if the key does
-// not belong to the certificate, or if a file that is needed is missing. `listens`: a certificate
-// of our own is needed.
+// Returns an error that names the file if one is missing, unreadable, not PEM or expired, or if the
+// key does not match the certificate. If `listens` is true, the node needs its own certificate.
 absl::StatusOr<TlsFiles> ReadTlsFiles(const TlsOptions& options, bool listens);
 
-// The certificate (with its intermediate ones) and key of a server whose clients show none.
+// Reads the certificate chain and key of a server that does not ask for client certificates.
 absl::StatusOr<TlsFiles> ReadOwnCertificate(const std::string& certificate_file,
                                             const std::string& key_file);
 

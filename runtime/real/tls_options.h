@@ -1,4 +1,4 @@
-// TlsOptions: how a node proves who it is and checks who its peers are.
+// TlsOptions: how a node authenticates itself and its peers.
 #ifndef RUNTIME_REAL_TLS_OPTIONS_H_
 #define RUNTIME_REAL_TLS_OPTIONS_H_
 
@@ -7,17 +7,17 @@
 
 namespace real {
 
-// Files in PEM form. All three empty: no TLS. Otherwise `ca_file` is needed, and a node that
-// listens needs a certificate and its key.
+// The three files are in PEM format and may all be omitted. Otherwise `ca_file` is required, and a
+// listening node also needs a certificate and its key.
 struct TlsOptions {
-  std::string ca_file;           // Who signs the peers' certificates.
-  std::string certificate_file;  // Ours, followed by the intermediate ones, if any.
+  std::string ca_file;           // The authorities that sign the peers' certificates.
+  std::string certificate_file;  // This node's certificate, followed by any intermediates.
   std::string key_file;          // The key of the first certificate in certificate_file.
 
   // Whether a caller must show a certificate that ca_file signed (mutual TLS).
   bool require_client_certificate = true;
 
-  // The name that peers' certificates carry; empty: the host part of their address.
+  // The name expected in peers' certificates. If empty, the host of their address is used.
   std::string peer_name;
 
   // Secrets that the nodes of a cluster share (join_secret.h). The node proves that it knows the

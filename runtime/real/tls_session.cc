@@ -16,7 +16,7 @@
 namespace real {
 namespace {
 
-// A record of TLS holds no more.
+// The maximum plaintext size of a TLS record.
 constexpr size_t kRecordBytesMax = 16384;
 
 using openssl::Bio;
@@ -34,7 +34,7 @@ absl::Status Refused(const char* what) {
       "OpenSSL does not take ", what, ": ", reason != nullptr ? reason : "it does not say why"));
 }
 
-// The first certificate is ours, with its key; the others lead up to the authority.
+// Installs this side's certificate (the first in the file), the intermediates and the key.
 absl::Status UseCertificate(SSL_CTX* context, const TlsFiles& files) {
   const Bio chain = Reader(files.certificate);
   const Certificate own(PEM_read_bio_X509(chain.get(), nullptr, nullptr, nullptr));
@@ -44,7 +44,7 @@ absl::Status UseCertificate(SSL_CTX* context, const TlsFiles& files) {
   while (Certificate next{PEM_read_bio_X509(chain.get(), nullptr, nullptr, nullptr)}) {
     if (SSL_CTX_add1_chain_cert(context, next.get()) != 1) return Refused("the certificate");
   }
-  ERR_clear_error();  // The end of the file is one.
+  ERR_clear_error();  // OpenSSL reports the end of the PEM data as an error.
   const Key key(PEM_read_bio_PrivateKey(Reader(files.key).get(), nullptr, nullptr, nullptr));
   if (key == nullptr || SSL_CTX_use_PrivateKey(context, key.get()) != 1 ||
       SSL_CTX_check_private_key(context) != 1) {
@@ -63,7 +63,7 @@ absl::Status DemandCertificate(SSL_CTX* context, const TlsFiles& files) {
       return Refused("a certificate of the CA file");
     ++known;
   }
-  ERR_clear_error();  // The end of the file is one.
+  ERR_clear_error();  // OpenSSL reports the end of the PEM data as an error.
   if (known == 0) return Refused("the CA file");
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   return absl::OkStatus();
@@ -121,7 +121,7 @@ TlsSession::TlsSession(const TlsContext& context, const std::string& name) : Tls
   if (X509_VERIFY_PARAM_set1_ip_asc(demanded, name.c_str()) == 1) return;
   ERR_clear_error();
   CHECK_EQ(SSL_set1_host(ssl_.get(), name.c_str()), 1);
-  // Servers with several certificates choose by it.
+  // Send SNI, by which a server with several certificates selects one.
   SSL_set_tlsext_host_name(ssl_.get(), name.c_str());
 }
 
@@ -177,7 +177,7 @@ absl::Status TlsSession::Write(absl::string_view bytes) {
   if (bytes.empty()) return absl::OkStatus();
   ERR_clear_error();
   size_t written = 0;
-  // The output takes all that it is given, so nothing is left over.
+  // The memory BIO accepts any amount of data, so the write is never partial.
   if (SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written) == 1) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat("the TLS connection broke: ", TakeReason()));
 }

@@ -1,9 +1,9 @@
-// TlsContext and TlsSession: one end of TLS, without sockets: what comes from the peer goes in, what must
-// go to it comes out.
+// TlsContext and TlsSession: one side of a TLS connection, without I/O. The caller feeds in the
+// received bytes and takes out the bytes to send.
 //
-// Place:       a TlsContext holds the certificates for many connections; a TlsSession belongs to one.
-// Concurrency: a context any thread, a session the connection's loop. The handshake signs with the private
-//              key there, which takes a fraction of a millisecond.
+// Place:       a TlsContext holds certificates for many connections. Each has its own TlsSession.
+// Concurrency: a context is thread-safe. A session belongs to its connection's loop, where the
+//              handshake's signature takes a fraction of a millisecond.
 #ifndef RUNTIME_REAL_TLS_SESSION_H_
 #define RUNTIME_REAL_TLS_SESSION_H_
 
@@ -23,11 +23,11 @@ namespace real {
 
 class TlsContext {
  public:
-  // FAILED_PRECONDITION, from all of them: OpenSSL does not take what is in the files.
+  // All three factories return FAILED_PRECONDITION if OpenSSL rejects the files.
   //
-  // A server whose clients show no certificate. `files`: as ReadOwnCertificate() gives them.
+  // For a server without client certificates. `files` comes from ReadOwnCertificate().
   static absl::StatusOr<std::shared_ptr<const TlsContext>> ForServer(const TlsFiles& files);
-  // The two ends of a connection between nodes. `files`: as ReadTlsFiles() gives them for `options`.
+  // For the two sides of a connection between nodes. `files` comes from ReadTlsFiles(options).
   static absl::StatusOr<std::shared_ptr<const TlsContext>> ForCalledNode(const TlsOptions& options,
                                                                          const TlsFiles& files);
   static absl::StatusOr<std::shared_ptr<const TlsContext>> ForCallingNode(const TlsFiles& files);
@@ -45,23 +45,23 @@ class TlsContext {
 
 class TlsSession {
  public:
-  // As a server.
+  // Creates a server session.
   explicit TlsSession(const TlsContext& context);
-  // As the client of a server whose certificate must be for `name`: a host or a numeric address.
+  // Creates a client session. The server's certificate must match `name`, a host or IP address.
   TlsSession(const TlsContext& context, const std::string& name);
 
-  // Bytes of the peer.
+  // Feeds in bytes received from the peer.
   void Receive(absl::string_view bytes);
-  // Bytes for the peer, perhaps none. To be asked for after each of the calls below, errors included,
-  // since the peer is told of them.
+  // Returns any bytes to send to the peer. Call it after each function below, even after an error,
+  // which produces a TLS alert.
   std::string TakeOutput();
 
-  // Whether the handshake is done; if not, more must come. UNAVAILABLE: it failed.
+  // Advances the handshake. Returns false if it needs more input, and UNAVAILABLE if it failed.
   absl::StatusOr<bool> Handshake();
-  // None: more must come. Empty: the peer has closed its side.
+  // Returns decrypted data, nullopt if more input is needed, or "" if the peer has closed its side.
   absl::StatusOr<std::optional<std::string>> Read(size_t bytes_max);
   absl::Status Write(absl::string_view bytes);
-  // Says farewell, so that the peer knows that nothing was cut off.
+  // Queues close_notify, so that the peer knows that the stream was not truncated.
   void Close();
 
   // The hash of our certificate, as ByteStream::ChannelBinding() describes it.
@@ -72,7 +72,7 @@ class TlsSession {
     void operator()(SSL* ssl) const { SSL_free(ssl); }
   };
 
-  // What OpenSSL says of the error that just was, and of the peer's certificate if that is wrong.
+  // Returns OpenSSL's text for the last error, with any certificate verification failure.
   std::string TakeReason() const;
 
   std::unique_ptr<SSL, Free> ssl_;

@@ -1,4 +1,4 @@
-// What crosses the wire: payloads, statuses, and who calls with what clock.
+// Wire encodings of payloads, statuses, and the sender's identity and clock stamp.
 #ifndef RUNTIME_REAL_WIRE_H_
 #define RUNTIME_REAL_WIRE_H_
 
@@ -19,31 +19,32 @@ class Stamp;
 
 namespace real {
 
-// All calls on a lane of their own; the metadata entry kMethodKey says which method is meant.
+// The single gRPC method of all own-lane calls. The metadata entry kMethodKey names the handler.
 inline constexpr char kCallMethod[] = "/isochron.runtime.Peer/Call";
 inline constexpr char kMethodKey[] = "isochron-method";
 // The metadata entry with the number of the node that a call is meant for, in decimal.
 inline constexpr char kAddresseeKey[] = "isochron-to";
 
-// No message on the wire, either way, is longer.
+// The maximum size of a message in either direction.
 inline constexpr int kWireBytesMax = 64 << 20;
 
 grpc::ByteBuffer ToByteBuffer(const std::string& bytes);
 std::string ToString(const grpc::ByteBuffer& buffer);
 
-// The answer to a call of what is not served.
+// Returns the error for a call to a method that has no handler.
 absl::Status NotServed(runtime::NodeId self, const std::string& method);
 
-// FAILED_PRECONDITION, for the caller to read: it is of another cluster than node `self`. 0: of none yet.
+// Returns FAILED_PRECONDITION, worded for the caller, if the caller's cluster (`its`) differs from
+// this node's (`own`). Cluster 0 means that a node has not joined one yet.
 absl::Status CheckCluster(runtime::NodeId self, uint64_t own, runtime::NodeId caller, uint64_t its);
 
-// The codes are the same; only the types differ.
+// Convert between gRPC and Abseil statuses, which use the same codes.
 absl::Status ToAbsl(const grpc::Status& status);
 grpc::Status ToGrpc(const absl::Status& status);
 
-// Who sent a request or a reply, and what its clock said (TT-CONTRADICTION). Travels as the
-// metadata entry kSenderKey: the node in 4 bytes, earliest, latest and the cluster in 8 each,
-// little-endian.
+// The sender of a request or reply, with its clock stamp (TT-CONTRADICTION). It is encoded in the
+// metadata entry kSenderKey, little-endian: the node in 4 bytes, then earliest, latest and the
+// cluster in 8 bytes each.
 struct Sender {
   runtime::NodeId node;
   runtime::ClockStamp stamp;
@@ -52,16 +53,16 @@ struct Sender {
 inline constexpr char kSenderKey[] = "isochron-stamp-bin";
 
 std::string EncodeSender(const Sender& sender);
-// Nothing if there is no such entry, or not one of ours.
+// Returns nullopt if the kSenderKey entry is missing or malformed.
 std::optional<Sender> FindSender(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata);
 
-// Empty if there is no such entry.
+// Returns an empty string if the kMethodKey entry is missing.
 std::string FindMethod(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata);
 
-// Node 0 if there is no such entry.
+// Returns node 0 if the kAddresseeKey entry is missing.
 runtime::NodeId FindAddressee(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata);
 
-// A clock's interval in a batch.
+// Convert a clock stamp to and from its protobuf form.
 void Encode(runtime::ClockStamp stamp, isochron::runtime::Stamp* to);
 runtime::ClockStamp Decode(const isochron::runtime::Stamp& stamp);
 

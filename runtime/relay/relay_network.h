@@ -27,7 +27,7 @@ namespace runtime {
 
 class RelayNetwork final : public Network, private ForwardingWorld {
  public:
-  // Starts to forward for other nodes. `base` outlives it.
+  // Starts to forward for other nodes. `base` must outlive this object.
   explicit RelayNetwork(World* base);
   Task<void> Close();
 

@@ -1,4 +1,4 @@
-// Routes: the next hop to each node of the cluster, which is the node itself or a relay (NET-RELAY).
+// Routes: the next hop to each node of the cluster: the node itself or a relay (NET-RELAY).
 //
 // Detection:   a route is probed only when a call on it is slow or fails, and the peer has answered
 //              no other call lately. A healthy cluster sends no probes.
@@ -40,7 +40,7 @@ class Routes {
     PendingCall(Routes* routes, NodeId peer, CancelScope* parent);
 
     NodeId hop() const { return hop_; }
-    // The call runs under this scope. It is cancelled with UNAVAILABLE when a relay replaces the hop.
+    // The call's cancel scope. It is cancelled with UNAVAILABLE when a relay replaces the hop.
     CancelScope& scope() { return scope_; }
     void Ended(const absl::Status& status);
 

@@ -26,7 +26,7 @@ ClockModel::ClockModel(Recorder* recorder, NodeId node, ClockOptions options, ui
       drift_ppb_max_(ToPpb(options.drift_ppm_max)),
       wander_every_(options.wander_every) {
   anchor_ = recorder_.now();
-  // Up to a year of uptime.
+  // Start with up to a year of uptime.
   turned_ = static_cast<__int128>(random_.Uniform(0, 365 * 86'400 * kBillion)) * kBillion;
   drift_ppb_ = random_.Uniform(-drift_ppb_max_, drift_ppb_max_);
   next_wander_ =
@@ -35,7 +35,7 @@ ClockModel::ClockModel(Recorder* recorder, NodeId node, ClockOptions options, ui
   realtime_ =
       recorder_.true_time().nanoseconds() +
       random_.Uniform(-options.realtime_error_max.count(), options.realtime_error_max.count());
-  // What the kernel kept from the last run: close to right.
+  // Start with a nearly exact frequency correction, as if it was kept from the previous run.
   frequency_ppb_ = -drift_ppb_;
 }
 

@@ -1,8 +1,8 @@
-// ClockModel: the clocks of one simulated machine, made from true time.
+// ClockModel: the clocks of one simulated machine, derived from true time.
 //
-//   raw       an oscillator that starts anywhere and drifts, within +-drift_ppm_max, at a rate that
-//             is drawn anew every wander_every; it stands still while the machine is suspended.
-//   realtime  raw, corrected as adjtimex() does: a frequency, a slew that ends by itself, steps.
+//   raw       an oscillator with a random start. Its drift is within +-drift_ppm_max and is redrawn
+//             every wander_every. It stops while the machine is suspended.
+//   realtime  raw with the corrections of adjtimex(): a frequency offset, a finite slew, and steps.
 //
 // All rates and bounds hold exactly, in integer arithmetic: a test may rely on the drift bound to
 // the nanosecond (plus one for rounding).
@@ -22,9 +22,9 @@ namespace simulated {
 struct ClockOptions {
   // The oscillator's worst drift.
   double drift_ppm_max = 200;
-  // How long it keeps one rate; zero: for ever.
+  // How often the drift rate changes. Zero means never.
   Duration wander_every = 20s;
-  // How far from true time the realtime clock starts, at most.
+  // The maximum initial error of the realtime clock.
   Duration realtime_error_max = 20ms;
 };
 
@@ -32,33 +32,33 @@ class ClockModel final : public runtime::Clocks {
  public:
   ClockModel(Recorder* recorder, NodeId node, ClockOptions options, uint64_t seed);
 
-  // runtime::Clocks: what the node sees, now.
+  // runtime:     Clocks: the node's current clock readings.
   MonotonicTime Raw() override;
   Timestamp Realtime() override;
   runtime::Suspensions Suspended() override;
 
-  // Faults of the oscillator: from now on it drifts at this rate, and wanders no more.
+  // Injects an oscillator fault: fixes the drift at this rate from now on.
   void SetDrift(double ppm);
   double drift_ppm() const { return static_cast<double>(drift_ppb_) * 1e-3; }
 
-  // Faults and discipline of the realtime clock.
-  // It runs this much faster than raw (adjtimex's frequency), from now on.
+  // Faults and corrections of the realtime clock.
+  // Makes it run `ppb` faster than the raw clock, like the frequency offset of adjtimex().
   void SetFrequency(int64_t ppb);
-  // It is moved by `amount`, gradually, at up to `rate_ppb`; replaces a slew under way.
+  // Moves the realtime clock gradually by `amount`, at up to `rate_ppb`. Replaces any current slew.
   void Slew(Duration amount, int64_t rate_ppb);
-  // It is moved by `amount` at once.
+  // Moves the realtime clock by `amount` immediately.
   void Step(Duration amount);
 
-  // The machine is suspended: raw stands still. On waking, realtime has gone on.
+  // The raw clock stops during a suspension. After Wake(), realtime includes the suspended time.
   void Suspend();
   void Wake();
   bool suspended() const { return suspended_; }
-  // The length of all suspensions that have ended, and when the last one did.
+  // The total length of all completed suspensions, and the end of the last one.
   Duration suspended_for() const { return suspended_for_; }
   MonotonicTime awake_since() const { return awake_since_; }
 
-  // The same at a moment that is not before the last one asked about: for a daemon, whose actions
-  // are carried out when somebody looks. `catch_up` is called before each reading or fault.
+  // The interface for the time daemon, which applies its past actions lazily. `catch_up` is called
+  // before each reading or fault. `moment` must never decrease between calls.
   void SetDiscipline(std::function<void()> catch_up) { catch_up_ = std::move(catch_up); }
   int64_t RawAt(MonotonicTime moment);
   int64_t RealtimeAt(MonotonicTime moment);
@@ -72,7 +72,7 @@ class ClockModel final : public runtime::Clocks {
   void AnchorOscillator(MonotonicTime moment, int64_t drift_ppb);
   int64_t RawWithoutWander(MonotonicTime moment) const;
   __int128 TurnedAt(MonotonicTime moment) const;
-  // Makes the realtime clock's present state the start of its next stretch.
+  // Makes `moment` the base from which later realtime values are extrapolated.
   void AnchorRealtime(MonotonicTime moment);
   int64_t SlewedSince(int64_t raw_elapsed) const;
   void CatchUp();
@@ -85,9 +85,8 @@ class ClockModel final : public runtime::Clocks {
   Duration wander_every_;
   std::function<void()> catch_up_;
 
-  // How far the oscillator has turned, in billionths of a nanosecond, so that no change of its rate
-  // rounds anything away: turned_ + elapsed * (1 + drift), elapsed counted in true time from
-  // anchor_.
+  // raw = turned_ + elapsed * (1 + drift), where elapsed is the true time since anchor_. turned_ is
+  // in billionths of a nanosecond, so that rate changes cause no rounding errors.
   MonotonicTime anchor_;
   __int128 turned_ = 0;
   int64_t drift_ppb_ = 0;
@@ -97,7 +96,7 @@ class ClockModel final : public runtime::Clocks {
   MonotonicTime awake_since_;
   Duration suspended_for_{};
 
-  // realtime = realtime_ + elapsed * (1 + frequency) + slew, elapsed counted in raw from
+  // realtime = realtime_ + elapsed * (1 + frequency) + slew, where elapsed is the raw time since
   // realtime_raw_.
   int64_t realtime_raw_ = 0;
   int64_t realtime_ = 0;

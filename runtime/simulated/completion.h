@@ -1,11 +1,11 @@
-// Completion<T>: how an event of the world hands its result to the task that waits for it.
+// Completion<T>: passes the result of a simulated event to the task that waits for it.
 //
 //   Completion<Reply> reply;
 //   scheduler->After(delay, [reply] { reply.Set(Reply{}); });
 //   absl::Status waited = co_await reply.Wait();      // then reply.Take()
 //
-// A handle: copies share one state. The task may be gone when the event comes (cancelled, or
-// destroyed by a crash); the result is then dropped.
+// Copies share one state. If the task was cancelled or destroyed by a crash before the event, the
+// result is dropped.
 #ifndef RUNTIME_SIMULATED_COMPLETION_H_
 #define RUNTIME_SIMULATED_COMPLETION_H_
 
@@ -25,7 +25,7 @@ class Completion {
  public:
   Completion() : state_(std::make_shared<State>()) {}
 
-  // The result. Only the first one counts. From outside every executor, or from any.
+  // Sets the result; later calls are ignored. May be called on any executor or outside all of them.
   void Set(T value) const {
     if (state_->value.has_value()) return;
     state_->value.emplace(std::move(value));
@@ -37,16 +37,16 @@ class Completion {
 
   friend bool operator==(const Completion&, const Completion&) = default;
 
-  // Awaits the result: OK, or why the task was cancelled.
+  // Waits for the result. Returns OK or the cancellation reason.
   auto Wait() const { return Awaiter(state_, /*cancellable=*/true); }
-  // The same, deaf to cancellation.
+  // Like Wait(), but ignores cancellation.
   auto WaitToTheEnd() const { return Awaiter(state_, /*cancellable=*/false); }
 
  private:
   struct State {
     std::optional<T> value;
     runtime::Waiter* waiter = nullptr;
-    // Where the waiter waits; alive as long as its frame is.
+    // The waiter's executor, which outlives the waiter's frame.
     SimulatedExecutor* executor = nullptr;
   };
 

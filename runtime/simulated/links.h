@@ -1,7 +1,7 @@
-// Links: what the network between the machines is like, for each ordered pair, and who is cut off.
+// Links: the delay, loss and partition state of each ordered pair of simulated machines.
 //
-// The nemesis bends it at any moment; what is sent from then on feels it. A pair that was not
-// touched is like UniverseOptions::link.
+// The nemesis (the fault injector) may change a link at any time, which affects later traffic.
+// Links start with the settings of UniverseOptions::link.
 #ifndef RUNTIME_SIMULATED_LINKS_H_
 #define RUNTIME_SIMULATED_LINKS_H_
 
@@ -21,12 +21,12 @@ struct LinkFaults {
   // A delay is delay_min plus an exponential draw of this mean.
   Duration delay_min = 50us;
   Duration delay_mean = 50us;
-  // Of each message, request and reply: that it is lost.
+  // The probability that a message, request or reply is lost.
   double loss = 0;
-  // Of each one-way message: that it comes twice, and that it is overtaken by others.
+  // The probabilities that a one-way message is duplicated or reordered.
   double duplication = 0;
   double reordering = 0;
-  // How much later a duplicate or an overtaken message comes, at most.
+  // The maximum extra delay of a duplicated or reordered message.
   Duration straggle_max = 20ms;
   int64_t bytes_per_second = 1'250'000'000;
   // Nothing gets through in this direction.
@@ -42,20 +42,20 @@ class Links {
   // Nodes of different groups do not reach each other. A node in no group reaches, and is reached
   // by, every other one. Replaces the partition before.
   void Partition(const std::vector<std::vector<NodeId>>& groups);
-  // What is sent from now on stands still until `until`, and then goes on its way.
+  // Holds back new traffic on the link until `until`.
   void Clog(NodeId from, NodeId to, MonotonicTime until);
   // Ends the partition and makes every link as it was in the beginning.
   void Heal();
 
   bool Reaches(NodeId from, NodeId to);
-  // The draws for one message.
+  // Random decisions for one message.
   bool DrawLoss(NodeId from, NodeId to) { return random_.Chance(link(from, to).loss); }
-  // From the moment that it was sent to the moment that it arrives.
+  // Returns a random delay between sending and arrival.
   Duration DrawDelay(NodeId from, NodeId to, MonotonicTime now);
   Duration TransmissionTime(NodeId from, NodeId to, size_t bytes);
   runtime::Random& random() { return random_; }
 
-  // Which connection of the pair is in use; what was sent on an older one never arrives.
+  // The number of the pair's current connection. Traffic sent on an older one never arrives.
   uint64_t connection(NodeId from, NodeId to) { return Find(from, to).connection; }
   void BreakConnection(NodeId a, NodeId b);
 

@@ -6,7 +6,7 @@
 namespace simulated {
 namespace {
 
-// What a message costs beside its payload.
+// The overhead of a message beyond its payload.
 constexpr size_t kHeaderBytes = 16;
 
 size_t SizeOf(const OneWayMessage& message) { return message.payload.size() + kHeaderBytes; }
@@ -32,7 +32,7 @@ absl::Status MessageStream::Send(runtime::MessageKind kind, std::string payload)
   RecordMessage(Happened::kSent, message);
   queued_bytes_ += bytes;
   queue_.push_back(std::move(message));
-  // What the sender sends in the same breath goes in the same batch.
+  // Wait briefly, so that messages sent together share a batch.
   SchedulePump(2us);
   return absl::OkStatus();
 }

@@ -1,9 +1,9 @@
 // MessageStream: the one-way messages from one node to one other, on the sender's side.
 //
-// All that waits when the stream is free goes as one batch; a batch takes the time that the link's
-// bandwidth gives it, and arrives in order unless a fault says otherwise. A message counts against
-// the receiver's window from the moment it is sent until its handler has run or it is lost, so a
-// receiver that stands still stops the stream, and then Send() runs out of room.
+// When the stream is free, the queued messages are sent as one batch. The link's bandwidth
+// determines its transmission time. Batches arrive in order unless a fault is injected. A sent
+// message counts against the receiver's window until it is handled or lost, so a stalled receiver
+// stops the stream and eventually makes Send() fail.
 #ifndef RUNTIME_SIMULATED_MESSAGE_STREAM_H_
 #define RUNTIME_SIMULATED_MESSAGE_STREAM_H_
 
@@ -25,7 +25,7 @@ namespace simulated {
 
 class MessageStream;
 
-// Room in a receiver's window; given back when the message has been handled, or died on its way.
+// A message's share of the receiver's window. It is released when the message is handled or lost.
 class WindowCredit {
  public:
   WindowCredit() = default;
@@ -58,7 +58,7 @@ struct StreamLimits {
 
 class MessageStream final : public std::enable_shared_from_this<MessageStream> {
  public:
-  // `stamp` gives the stamp that goes with a batch.
+  // `stamp` returns the clock stamp for each batch.
   MessageStream(Wire* wire, NodeId from, NodeId to, StreamLimits limits,
                 std::function<runtime::ClockStamp()> stamp);
 
@@ -66,7 +66,7 @@ class MessageStream final : public std::enable_shared_from_this<MessageStream> {
   // Waits until the queue is at most half full.
   static runtime::Task<absl::Status> Writable(std::shared_ptr<MessageStream> stream);
 
-  // While the node is paused nothing leaves.
+  // A paused stream sends nothing.
   void SetPaused(bool paused);
 
  private:
@@ -75,11 +75,11 @@ class MessageStream final : public std::enable_shared_from_this<MessageStream> {
 
   bool HalfFree() const { return queued_bytes_ <= limits_.queue_bytes_max / 2; }
   void CreditReturned(size_t bytes);
-  // Has Pump() run a little later, when the stream is free.
+  // Schedules Pump() to send the next batch after `delay`.
   void SchedulePump(Duration delay);
   void Pump();
   Batch TakeBatch(size_t* bytes);
-  // Draws what happens to each message of the batch; what is left of it goes in order.
+  // Randomly drops, duplicates or delays messages. Returns those to be delivered in order.
   Batch DrawFaults(Batch batch);
   void SendBatch(Batch batch, size_t bytes, Duration transmission);
   void SendStraggler(OneWayMessage message);

@@ -16,7 +16,7 @@
 namespace simulated {
 namespace {
 
-// What each of a node's random streams is for.
+// The independent random streams of a node.
 enum class Stream : uint64_t {
   kClock = 1,
   kTimeDaemon,
@@ -37,8 +37,8 @@ Duration DrawMonotonicStart(uint64_t seed) {
 
 }  // namespace
 
-// One run of the node's program, and what it has of the world. Members are destroyed in the
-// opposite order: the program before what it uses, the loops last.
+// One run of the node's program, with its parts of the World. Members are destroyed in reverse
+// order: the program before the parts that it uses, and the loops last.
 struct NodeWorld::Incarnation {
   Incarnation(NodeWorld* world, uint64_t number);
 
@@ -77,7 +77,7 @@ NodeWorld::NodeWorld(Universe* universe, NodeId node, NodeOptions options, uint6
       datagram_host_(&universe->scheduler(), node, StreamSeed(seed, Stream::kDatagrams)) {
   CHECK_GT(options_.loops, 0);
   CHECK_GT(options_.blocking_threads, 0);
-  // For who calls LevelDB outside Blocking.
+  // Runs LevelDB's background work for code that calls LevelDB outside Blocking.
   disk_.SetBackgroundListener(
       [this] { universe_.AfterThisEvent([this] { disk_.RunBackgroundWork(); }); });
 }
@@ -163,10 +163,10 @@ void NodeWorld::CrashNow() {
   if (incarnation_ == nullptr) return;
   Record("crash");
   Incarnation& dying = *incarnation_;
-  // LevelDB's destructor waits for background work that it has scheduled: it runs now, and fails.
+  // LevelDB's destructor waits for its background work, so run that now. It fails on closed files.
   dying.files.Close();
   disk_.RunBackgroundWork();
-  // Whatever destructors make ready or post here is dropped, on every loop, before it could run.
+  // Every loop drops the work that destructors post or make ready here.
   for (auto& loop : dying.loops) loop->Crash();
   dying.network.Crash();
   dying.loops[0]->Do([&dying] { dying.program.reset(); });

@@ -1,19 +1,18 @@
 // NodeWorld: one simulated machine, and the World of the program that runs on it.
 //
-// The machine (clocks, time daemon, disk, its place in the network) stays; the program on it comes
-// and goes. Each run of the program is an incarnation, with event loops, network endpoint, file
-// handles, metrics of its own:
+// The machine (clocks, time daemon, disk, network links) persists across restarts of the program.
+// Each run of the program is an incarnation, with its own event loops, network endpoint, file
+// handles and metrics:
 //
 //   AddNode -> [running <-> paused] -- Crash --> down -- Restart --> [running <-> paused] ...
 //
-// Crash:       every task is destroyed at the co_await it stands on, then the program object, then
-//              what else the incarnation held; nothing of it runs any more. Then the disk loses or
-//              tears what was not synced.
+// Crash:       destroys every task at its current co_await, then the program object, then the rest
+//              of the incarnation. The disk then loses or tears unsynced data.
 // Lifetime:    references to loop(), network(), files(), blocking(), datagrams(), log() and
-//              metrics() are good for one incarnation; all else as long as the universe.
-// Control:     Crash() and the like may be called at any moment, also from the node's own code;
-//              they take effect between two events. While the node is down its World parts must
-//              not be asked for (CHECKed).
+//              metrics() are valid for one incarnation. The rest lives as long as the universe.
+// Control:     Crash() and the other faults may be requested at any time, even by the node's own
+//              code. They take effect between two events. Accessing an incarnation's parts while
+//              the node is down fails a CHECK.
 #ifndef RUNTIME_SIMULATED_NODE_WORLD_H_
 #define RUNTIME_SIMULATED_NODE_WORLD_H_
 
@@ -35,8 +34,7 @@ namespace simulated {
 
 class Universe;
 
-// What runs on a node: made on loop(0) at the start of each incarnation, destroyed there at its
-// end.
+// The program that a node runs. Each incarnation creates and destroys it on loop(0).
 class NodeProgram {
  public:
   virtual ~NodeProgram() = default;
@@ -46,13 +44,13 @@ using ProgramFactory = std::function<std::unique_ptr<NodeProgram>(runtime::World
 
 struct NodeOptions {
   int loops = 1;
-  // Without one the node runs whatever is posted to its loops.
+  // Without a program, the node only runs work that is posted to its loops.
   ProgramFactory program = {};
   ClockOptions clock = {};
   TimeDaemonOptions time_daemon = {};
   DiskOptions disk = {};
   NetworkLimits network = {};
-  // How many pieces of blocking work may be under way.
+  // The maximum number of concurrent blocking jobs.
   int blocking_threads = 4;
 };
 
@@ -77,14 +75,14 @@ class NodeWorld final : public runtime::World {
   runtime::Experiments& experiments() override;
   runtime::Random& random() override;
 
-  // What a nemesis does to it.
+  // Fault injection.
   void Crash();
-  // Starts a new incarnation, after a crash if it still runs.
+  // Starts a new incarnation. Crashes the node first if it is running.
   void Restart();
-  // The program stands still while the world goes on; what reaches it meanwhile waits, in bounds.
+  // Freezes the program while time passes. Incoming traffic queues up to the usual limits.
   void Pause();
   void Resume();
-  // The machine sleeps: a pause during which the oscillator stands still too.
+  // Suspends the machine: like Pause(), but the oscillator stops too.
   void Suspend();
   void Wake();
 
@@ -92,13 +90,13 @@ class NodeWorld final : public runtime::World {
   bool paused() const { return paused_; }
   // Counts from 1; unchanged while the node is down.
   uint64_t incarnation() const { return incarnations_; }
-  // What the factory made; null while the node is down and before loop(0) has run the factory.
+  // The running program. Null while the node is down and until loop(0) has run the factory.
   NodeProgram* program() const;
 
   ClockModel& clock() { return clock_; }
   SimulatedTimeDaemon& time_daemon() { return time_daemon_; }
   SimulatedDisk& disk() { return disk_; }
-  // Other processes on the machine, that the node's program asks by datagram.
+  // The machine's other processes, which the program queries by datagram.
   DatagramHost& datagram_host() { return datagram_host_; }
 
  private:
@@ -116,7 +114,7 @@ class NodeWorld final : public runtime::World {
   const NodeId node_;
   const NodeOptions options_;
   const uint64_t seed_;
-  // What the node's monotonic clock says at virtual time zero.
+  // The value of the node's monotonic clock at virtual time zero.
   const Duration monotonic_start_;
   ClockModel clock_;
   SimulatedTimeDaemon time_daemon_;

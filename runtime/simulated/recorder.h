@@ -1,5 +1,5 @@
-// Recorder: the virtual time of a universe and the record of what happened in it: the running
-// hash, and the trace when somebody reads it. Every part of the simulated world holds one.
+// Recorder: a universe's virtual time, the running hash of its events, and the optional trace. All
+// parts of the simulated world share it.
 #ifndef RUNTIME_SIMULATED_RECORDER_H_
 #define RUNTIME_SIMULATED_RECORDER_H_
 
@@ -23,20 +23,20 @@ using runtime::operator""us;
 using runtime::operator""ms;
 using runtime::operator""s;
 
-// What kind of thing happened; folded into the hash with it.
+// The kind of an event, which is folded into the hash.
 enum class Happened : uint8_t {
   kRan = 1,     // An executor ran one piece of work.
   kTimer,       // An executor's timer fired.
-  kArrived,     // Something that was on its way arrived: a message, an answer of the disk.
+  kArrived,     // A scheduled event occurred, such as a message arrival or disk completion.
   kSent,        // A node gave a message to the network.
   kReceived,    // A message reached its handler.
   kDropped,     // A message was lost.
   kFile,        // A node touched its disk.
   kNode,        // A node was started, crashed, paused or resumed.
   kLog,         // A node wrote a log line.
-  kClock,       // A clock was bent.
+  kClock,       // A clock fault or adjustment was applied.
   kExperiment,  // A Buggify site fired.
-  kNoted,       // What a test or scenario noted itself.
+  kNoted,       // A test or scenario called Universe::Note().
 };
 
 class Recorder {
@@ -51,7 +51,7 @@ class Recorder {
     CHECK_GE(now, now_) << "time ran backwards";
     now_ = now;
   }
-  // The same moment as true time, which no node can read.
+  // The current true time, which no node can read.
   Timestamp true_time() const { return TrueTimeAt(now_); }
   Timestamp TrueTimeAt(MonotonicTime moment) const { return epoch_ + (moment - MonotonicTime()); }
 

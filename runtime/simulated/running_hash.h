@@ -1,4 +1,4 @@
-// RunningHash: one 64-bit value for all that has happened in a run, in order.
+// RunningHash: a 64-bit hash of the sequence of events in a run.
 //
 // Two runs of one seed must end with the same value, in every build and process; so only values
 // are folded in, never an address. Not cryptographic.
@@ -12,14 +12,14 @@
 
 namespace simulated {
 
-// Both halves of a 128-bit product, folded: a good mix of two words for the price of one multiply.
+// Mixes two words with one multiplication, by XORing the halves of their 128-bit product.
 inline uint64_t Mix(uint64_t a, uint64_t b) {
   const auto product = static_cast<unsigned __int128>(a ^ 0x9e3779b97f4a7c15u) *
                        static_cast<unsigned __int128>(b ^ 0xe7037ed1a0b428dbu);
   return static_cast<uint64_t>(product) ^ static_cast<uint64_t>(product >> 64);
 }
 
-// A hash of `bytes` and their number.
+// Hashes the content and length of `bytes`.
 inline uint64_t HashBytes(absl::string_view bytes) {
   uint64_t hash = bytes.size();
   while (bytes.size() >= sizeof(uint64_t)) {

@@ -9,7 +9,7 @@
 namespace simulated {
 namespace {
 
-// Order of a heap whose front is the first to happen.
+// The heap comparator that puts the earliest event first.
 constexpr auto kLater = [](const auto& a, const auto& b) {
   return a.when != b.when ? a.when > b.when : a.tie > b.tie;
 };
@@ -45,7 +45,7 @@ void Scheduler::Unlist(SimulatedExecutor* executor) {
 }
 
 bool Scheduler::AnyCanRun() {
-  // A runnable that is destroyed leaves its queue without telling anybody.
+  // A destroyed runnable leaves its queue without notifying the scheduler.
   for (size_t i = ready_.size(); i-- > 0;) {
     if (!ready_[i]->can_run()) Unlist(ready_[i]);
   }

@@ -1,9 +1,8 @@
-// Scheduler: decides what happens next in a universe, one event at a time.
+// Scheduler: chooses and runs the events of a universe, one at a time.
 //
-// Rule:        as long as an executor has something ready, one of those is drawn and runs one
-//              piece of work. When none has, time jumps to the next thing due - a timer of an
-//              executor, or something on its way in the world - and one of those due then happens.
-//              What the rule leaves open is drawn from the seed.
+// Rule:        while any executor has ready work, a random one of them runs one item. Otherwise
+//              time jumps to the next timer or scheduled event, and one event that is due then
+//              runs. The seed determines all random choices.
 // Concurrency: one thread. Step() does not nest.
 #ifndef RUNTIME_SIMULATED_SCHEDULER_H_
 #define RUNTIME_SIMULATED_SCHEDULER_H_
@@ -29,13 +28,13 @@ class Scheduler {
   MonotonicTime now() const { return recorder_.now(); }
   Recorder& recorder() { return recorder_; }
 
-  // Has `event` happen after `delay`, outside every executor. It must itself find out whether the
-  // node that it was meant for still lives.
+  // Runs `event` after `delay`, outside all executors. The event must check that its target node is
+  // still alive.
   void After(Duration delay, absl::AnyInvocable<void()> event);
 
-  // When Step() would do something: now, later, or MonotonicTime::Max() if never.
+  // The time of the next event, or MonotonicTime::Max() if there is none.
   MonotonicTime NextTime();
-  // Lets one thing happen. False if nothing ever will.
+  // Runs one event. Returns false if no events remain.
   bool Step();
   uint64_t events() const { return events_; }
   // How many events have happened since time last moved.
@@ -52,10 +51,10 @@ class Scheduler {
 
   void Add(SimulatedExecutor* executor) { executors_.push_back(executor); }
   void Remove(SimulatedExecutor* executor);
-  // `executor` may have become able or unable to run.
+  // Updates the ready list after `executor` may have become runnable or stopped being so.
   void Reconsider(SimulatedExecutor* executor);
   void Unlist(SimulatedExecutor* executor);
-  // Drops from the list those whose ready work has gone without running.
+  // Removes executors without ready work from the ready list. Returns true if any remain.
   bool AnyCanRun();
 
   MonotonicTime NextDue() const;
@@ -67,10 +66,10 @@ class Scheduler {
   Recorder& recorder_;
   uint64_t events_ = 0;
   uint64_t events_at_this_moment_ = 0;
-  std::vector<SimulatedExecutor*> executors_;  // In the order they were made.
-  std::vector<SimulatedExecutor*> ready_;      // Those that can run, in no particular order.
-  std::vector<SimulatedExecutor*> due_;        // Of HappenDue(), kept for its memory.
-  std::vector<OnItsWay> on_its_way_;           // A heap, the first to happen in front.
+  std::vector<SimulatedExecutor*> executors_;  // In creation order.
+  std::vector<SimulatedExecutor*> ready_;      // The runnable executors, in no particular order.
+  std::vector<SimulatedExecutor*> due_;        // Scratch space that HappenDue() reuses.
+  std::vector<OnItsWay> on_its_way_;           // A min-heap of scheduled events.
 };
 
 }  // namespace simulated

@@ -5,7 +5,7 @@
 
 namespace simulated {
 
-// The right to run one piece of work, from when it is asked for to when the task's frame goes.
+// A claim on one simulated helper thread. It is released when the task's frame is destroyed.
 class SimulatedBlocking::Thread {
  public:
   explicit Thread(SimulatedBlocking* blocking) : blocking_(*blocking) {

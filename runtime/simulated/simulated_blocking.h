@@ -1,9 +1,9 @@
-// SimulatedBlocking: blocking work in the simulated world. It runs at once, on the simulation's
-// thread; its task goes on only after the virtual time that its disk operations cost, and what it
-// synced is durable only then: a crash in between is a crash in the midst of the work.
+// SimulatedBlocking: Blocking for the simulated world. Work runs immediately on the simulation's
+// thread. Its task resumes, and its syncs become durable, only after the virtual time that its disk
+// operations cost. A crash in between acts like a crash in the middle of the work.
 //
-// At most `threads` pieces of work are under way; others wait for their turn, first come first
-// served. LevelDB's background work runs after each piece.
+// At most `threads` jobs are in progress, and the others wait in order. LevelDB's background work
+// runs after each job.
 #ifndef RUNTIME_SIMULATED_SIMULATED_BLOCKING_H_
 #define RUNTIME_SIMULATED_SIMULATED_BLOCKING_H_
 
@@ -27,15 +27,15 @@ class SimulatedBlocking final : public runtime::Blocking {
  private:
   class Thread;
 
-  // Runs `work` as blocking work of the disk, and has it take place when its cost, after `before`,
-  // has passed. Returns that time; `done` is set then.
+  // Runs `work` now. After `before` plus the work's disk time, commits its disk operations and sets
+  // `done`. Returns that total delay.
   Duration RunWork(absl::AnyInvocable<void()> work, Duration before, Completion<bool> done);
 
   Scheduler& scheduler_;
   SimulatedDisk& disk_;
   runtime::Random random_;
   int free_threads_;
-  std::deque<Completion<bool>> waiting_;  // For a thread.
+  std::deque<Completion<bool>> waiting_;  // The jobs that wait for a free thread.
 };
 
 }  // namespace simulated

@@ -1,7 +1,7 @@
-// Datagrams in the simulated world: scripted local daemons, and what a node's program asks them.
+// Datagrams for the simulated world: requests from a node's program to scripted local daemons.
 //
-// DatagramHost belongs to the machine: its responders are other processes there, which answer while
-// the node's program is paused, and outlive its crashes. SimulatedDatagrams is one incarnation's.
+// DatagramHost belongs to the machine. Its responders model other processes, which keep running
+// when the program pauses or crashes. SimulatedDatagrams belongs to one incarnation.
 #ifndef RUNTIME_SIMULATED_SIMULATED_DATAGRAMS_H_
 #define RUNTIME_SIMULATED_SIMULATED_DATAGRAMS_H_
 
@@ -18,15 +18,15 @@
 
 namespace simulated {
 
-// A daemon: the answer to a request, at the moment that it arrives. An error status is what the
-// asker gets in place of an answer. Silence is DatagramFaults::loss.
+// A scripted daemon, called when a request arrives. Returns the reply or an error for the caller.
+// To simulate a missing reply, use DatagramFaults::loss.
 using DatagramResponder = std::function<absl::StatusOr<std::string>(std::string request)>;
 
 struct DatagramFaults {
-  // Each way: delay_min plus an exponential draw.
+  // The delay in each direction is delay_min plus an exponential draw with mean delay_mean.
   Duration delay_min = 5us;
   Duration delay_mean = 20us;
-  // Each way.
+  // The loss probability in each direction.
   double loss = 0;
 };
 
@@ -36,7 +36,7 @@ class DatagramHost {
   DatagramHost(const DatagramHost&) = delete;
   DatagramHost& operator=(const DatagramHost&) = delete;
 
-  // Replaces who answers at `address`; null: nobody.
+  // Sets the responder at `address`. Null removes it.
   void SetResponder(std::string address, DatagramResponder responder);
   DatagramFaults& faults() { return faults_; }
 

@@ -31,7 +31,7 @@ leveldb::Status NoSuchFile(const std::string& path) {
 SimulatedDisk::SimulatedDisk(Recorder* recorder, NodeId node, DiskOptions options, uint64_t seed)
     : recorder_(*recorder), node_(node), options_(options), random_(seed) {}
 
-// ---- What every operation goes through.
+// ---- Steps common to all operations.
 
 leveldb::Status SimulatedDisk::Begin(Operation operation, absl::string_view path) {
   ++counts_.operations;
@@ -95,7 +95,7 @@ leveldb::Status SimulatedDisk::Create(const std::string& path, FilePtr* file) {
   leveldb::Status status = Begin(Operation::kDirectory, path);
   if (status.ok()) status = CheckParent(path);
   if (!status.ok()) return status;
-  // A file that is cut to nothing is a new one: until that is durable, the old one may come back.
+  // Truncation creates a new file. Until that is durable, a crash may restore the old one.
   Release(path);
   *file = std::make_shared<File>();
   Change({0, DirectoryChange::Kind::kAdd, path, "", *file});
@@ -174,7 +174,7 @@ leveldb::Status SimulatedDisk::Append(const std::string& path, const FilePtr& fi
 leveldb::Status SimulatedDisk::Sync(const std::string& path, const FilePtr& file) {
   const leveldb::Status status = Begin(Operation::kSync, path);
   if (!status.ok()) {
-    // Those before it, in the same window, have taken place.
+    // Earlier syncs in the same window still take effect.
     file->sync_failed_at = std::min(file->sync_failed_at, sequence_);
     return status;
   }
@@ -188,7 +188,7 @@ leveldb::Status SimulatedDisk::Sync(const std::string& path, const FilePtr& file
 }
 
 Duration SimulatedDisk::DrawSyncTime() {
-  // What the work under way has cost so far has passed by then: it waits for a stall once.
+  // Subtract the time that this job has already spent, so that it waits for a stall only once.
   const Duration stalled = std::max(stalled_until_ - (recorder_.now() + cost_), Duration::zero());
   return stalled + options_.sync_min + random_.Exponential(options_.sync_mean);
 }
@@ -251,7 +251,7 @@ void SimulatedDisk::MakeJournalDurable(uint64_t up_to) {
 
 void SimulatedDisk::Crash() {
   CHECK(!in_window_);
-  // Often the last thing that the program did has taken place, though it was not told.
+  // In half of the crashes all operations completed, though the program never saw their results.
   const uint64_t cut =
       random_.Chance(0.5) ? sequence_
                           : static_cast<uint64_t>(random_.Uniform(static_cast<int64_t>(committed_),
@@ -284,7 +284,7 @@ void SimulatedDisk::CutJournal(uint64_t cut, bool power_lost) {
 void SimulatedDisk::CutFile(const std::string& path, File* file, uint64_t cut, bool power_lost) {
   size_t size = file->data.size();
   for (const File::Mark& mark : file->appended) {
-    // The first append past the cut never happened: the file is what the one before left.
+    // Undo the appends after the crash point: use the size after the last earlier append.
     if (mark.sequence <= cut) continue;
     size = file->durable_size;
     for (const File::Mark& earlier : file->appended) {
@@ -311,8 +311,8 @@ void SimulatedDisk::Tear(const std::string& path, File* file) {
   switch (garble ? random_.Uniform(0, 3) : 0) {
     case 0:
     case 1:
-      break;   // A clean cut.
-    case 2: {  // The sector that was being written holds anything.
+      break;   // The file is only truncated.
+    case 2: {  // The sector being written contains garbage.
       const size_t end = std::min(written, (keep / kSectorBytes + 1) * kSectorBytes);
       while (file->data.size() < end) file->data.push_back(static_cast<char>(random_.Next()));
       break;

@@ -1,20 +1,20 @@
-// SimulatedDisk: the disk of one simulated machine. It knows what was synced; a crash loses or
-// tears what was not.
+// SimulatedDisk: the disk of one simulated machine. A crash loses or tears unsynced data.
 //
-// Model:       files hold bytes, of which a prefix is durable. Creations, renames and deletions
-//              stand in one journal and become durable in order (as on ext4 and xfs). Syncing a
-//              file makes its bytes durable, and the journal up to its creation; syncing a MANIFEST
-//              the whole journal, since LevelDB's POSIX Env then syncs the directory. A sync that
-//              failed has lost those bytes for good, though later ones succeed (as on Linux).
-// Crash:       of each file a drawn prefix of what was not durable survives, perhaps with a garbled
-//              or zeroed tail; of the journal a drawn prefix. In some crashes only the process
-//              dies, and all that it wrote survives.
-// Windows:     what runs inside RunInWindow() takes effect at once for the program, but has taken
-//              place only when virtual time has passed and Commit() was called. A crash in between
-//              is a crash at a drawn operation of the window: what came later never happened.
+// Model:       a prefix of each file is durable. Creations, renames and deletions go into one
+//              journal and become durable in order, as on ext4 and xfs. Syncing a file makes its
+//              bytes durable, and the journal up to its creation. Syncing a MANIFEST makes the
+//              whole journal durable, because LevelDB's POSIX Env also syncs the directory. The
+//              bytes of a failed sync never become durable, even if later syncs succeed, as on
+//              Linux.
+// Crash:       a random prefix of each file's unsynced data survives, possibly with a garbled or
+//              zeroed tail. So does a random prefix of the journal. In some crashes only the
+//              process dies, and all its writes survive.
+// Windows:     operations inside RunInWindow() are visible to the program immediately, but are
+//              final only when their virtual time has passed and Commit() is called. A crash in
+//              between picks a random operation of the window and undoes all later ones.
 // LevelDB:     its background work is queued (see SimulatedEnv) and run by RunBackgroundWork(),
 //              never inside the call that scheduled it.
-// Lifetime:    the machine's; incarnations come and go with an Env each.
+// Lifetime:    as long as the machine. Each incarnation has its own Env.
 #ifndef RUNTIME_SIMULATED_SIMULATED_DISK_H_
 #define RUNTIME_SIMULATED_SIMULATED_DISK_H_
 
@@ -38,24 +38,24 @@ namespace simulated {
 
 struct DiskOptions {
   uint64_t capacity_bytes = uint64_t{1} << 40;
-  // What operations cost in virtual time.
+  // The cost of operations in virtual time.
   Duration operation_time = 2us;
   Duration sync_min = 80us;
-  Duration sync_mean = 40us;  // Exponential, on top.
+  Duration sync_mean = 40us;  // The mean of an exponential delay that is added to sync_min.
   int64_t bytes_per_second = 1'000'000'000;
   // Whether the torn tail of a MANIFEST may hold garbage too. LevelDB 1.23 then refuses to open
   // the store; this is for scenarios about a node that has lost its disk.
   bool garble_manifest = false;
 };
 
-// What goes wrong from now on. Probabilities are per operation.
+// The disk faults to inject. Probabilities are per operation.
 struct DiskFaults {
   double read_error = 0;
   double write_error = 0;
   double sync_error = 0;
-  // One bit of what is read is wrong; the file is not.
+  // The probability that a read returns one flipped bit. The file stays intact.
   double read_flip = 0;
-  // The so many-th operation from now fails, once; 0: none.
+  // If this is n > 0, the nth operation from now fails.
   uint64_t fail_at = 0;
   // The next sync fails.
   bool fail_next_sync = false;
@@ -74,7 +74,7 @@ class SimulatedDisk {
  public:
   static constexpr uint64_t kNever = ~uint64_t{0};
 
-  // A file's content; shared by its name and by whoever has it open.
+  // A file's content, shared by its directory entry and its open handles.
   struct File {
     struct Mark {
       uint64_t sequence;
@@ -82,16 +82,16 @@ class SimulatedDisk {
     };
     std::string data;
     size_t durable_size = 0;
-    // The sequence number of its creation; what syncing it makes durable of the journal.
+    // The sequence number of the file's creation. A sync makes the journal durable up to here.
     uint64_t created = 0;
-    // Syncs after this sequence number have no effect: one failed there.
+    // The sequence number of the first failed sync. Later syncs have no effect.
     uint64_t sync_failed_at = kNever;
-    // Its size after each append past durable_size.
+    // The file's size after each append beyond durable_size.
     std::vector<Mark> appended;
   };
   using FilePtr = std::shared_ptr<File>;
 
-  // What a window's work has cost, and what to Commit() when that time has passed.
+  // The result of RunInWindow(). Pass `end` to Commit() after `cost` of virtual time.
   struct Window {
     uint64_t end = 0;
     Duration cost{};
@@ -101,15 +101,15 @@ class SimulatedDisk {
   SimulatedDisk(const SimulatedDisk&) = delete;
   SimulatedDisk& operator=(const SimulatedDisk&) = delete;
 
-  // For the nemesis.
+  // Fault injection.
   DiskFaults& faults() { return faults_; }
   void SetCapacity(uint64_t bytes) { options_.capacity_bytes = bytes; }
-  // No sync ends before `length` from now has passed.
+  // Delays all syncs until `length` from now.
   void Stall(Duration length);
-  // Flips a bit of a file at rest: of that one, or of a drawn one. False if there is none.
+  // Flip one stored bit of the given file or of a random file. Return false if there is none.
   bool FlipBit(const std::string& path, uint64_t bit);
   bool FlipRandomBit();
-  // Everything is gone: a new disk.
+  // Erases all files, as if the disk was replaced.
   void Wipe();
 
   const DiskOptions& options() const { return options_; }
@@ -117,7 +117,7 @@ class SimulatedDisk {
   uint64_t used_bytes() const { return used_bytes_; }
   std::vector<std::string> Paths() const;
 
-  // For the node. The crash itself; Envs must have been closed before (SimulatedEnv::Close).
+  // Applies the data loss of a crash. The node must close all Envs first (SimulatedEnv::Close).
   void Crash();
   template <typename Work>
   Window RunInWindow(Work&& work) {
@@ -131,8 +131,8 @@ class SimulatedDisk {
   void Schedule(void (*function)(void* argument), void* argument);
   void RunBackgroundWork();
   bool has_background_work() const { return !background_.empty(); }
-  // A place where LevelDB holds no mutex in the midst of a call: its background thread may get a
-  // turn here, and does if it has waited since the last such place.
+  // Called inside a LevelDB call at a point where LevelDB holds no mutex. May run the background
+  // work, and always does if the previous such point skipped it.
   void MayRunBackgroundWork();
   // `scheduled` is called when the first piece of background work was queued.
   void SetBackgroundListener(std::function<void()> scheduled) { scheduled_ = std::move(scheduled); }
@@ -156,15 +156,15 @@ class SimulatedDisk {
   NodeId node() const { return node_; }
 
  private:
-  // A name stands for a file, or, with a null file, for a directory.
+  // Maps each path to its file, or to null for a directory.
   using Names = std::map<std::string, FilePtr>;
   struct DirectoryChange {
     enum class Kind { kAdd, kRemove, kRename };
     uint64_t sequence;
     Kind kind;
     std::string path;
-    std::string target;  // Of a rename.
-    FilePtr file;        // Of an addition.
+    std::string target;  // The new path, for kRename.
+    FilePtr file;        // The new file, for kAdd.
   };
   struct SyncPoint {
     uint64_t sequence;
@@ -185,7 +185,7 @@ class SimulatedDisk {
   void MakeDurable(const SyncPoint& point);
   void MakeJournalDurable(uint64_t up_to);
   Duration DrawSyncTime();
-  // The parts of a crash.
+  // The steps of Crash().
   void CutJournal(uint64_t cut, bool power_lost);
   void CutFile(const std::string& path, File* file, uint64_t cut, bool power_lost);
   void Tear(const std::string& path, File* file);
@@ -197,14 +197,14 @@ class SimulatedDisk {
   DiskCounts counts_;
   runtime::Random random_;
 
-  Names names_;                          // As the program sees them.
-  Names durable_names_;                  // As they are if the machine loses power now.
-  std::deque<DirectoryChange> journal_;  // From durable_names_ to names_.
+  Names names_;                          // The paths that the program sees.
+  Names durable_names_;                  // The paths that are certain to survive a power loss.
+  std::deque<DirectoryChange> journal_;  // The changes from durable_names_ to names_.
   uint64_t used_bytes_ = 0;
 
-  uint64_t sequence_ = 0;        // Counts what changes the disk.
-  uint64_t committed_ = 0;       // All up to here has taken place. Invariant: <= sequence_.
-  std::deque<SyncPoint> syncs_;  // Those past committed_.
+  uint64_t sequence_ = 0;        // Numbers the operations that change the disk.
+  uint64_t committed_ = 0;       // Operations up to this number are final. At most sequence_.
+  std::deque<SyncPoint> syncs_;  // The syncs after committed_.
   bool in_window_ = false;
   Duration cost_{};
   MonotonicTime stalled_until_;

@@ -1,11 +1,11 @@
-// SimulatedEnv: LevelDB's door to a SimulatedDisk, for one incarnation of a node.
+// SimulatedEnv: a leveldb::Env on a SimulatedDisk, for one incarnation of a node.
 //
-// Close() shuts the door: from then on every operation fails, through files that are open too, so
-// that what a crash destroys cannot write any more. Background work that LevelDB has scheduled must
-// be run once more after that (RunBackgroundWork), since a store's destructor waits for it.
+// After Close() every operation fails, even on open files, so destructors cannot write during a
+// crash. Call RunBackgroundWork() once more after Close(), because a store's destructor waits for
+// its scheduled work.
 //
-// Code and tests that call LevelDB directly, outside Blocking, call disk.RunBackgroundWork() after
-// each call, or write in a universe, which does so after each event.
+// Code that calls LevelDB outside Blocking must call disk.RunBackgroundWork() after each call. A
+// Universe does this automatically after each event.
 #ifndef RUNTIME_SIMULATED_SIMULATED_ENV_H_
 #define RUNTIME_SIMULATED_SIMULATED_ENV_H_
 
@@ -27,7 +27,7 @@ class SimulatedEnv final : public leveldb::Env {
   explicit SimulatedEnv(SimulatedDisk* disk);
   ~SimulatedEnv() override;
 
-  // From now on everything fails.
+  // Makes all later file operations fail.
   void Close();
 
   // leveldb::Env.

@@ -6,7 +6,7 @@
 
 namespace simulated {
 
-// One piece of posted work, standing in the ready queue.
+// The ready-queue entry of one posted closure.
 class SimulatedExecutor::Posted final : public runtime::Runnable {
  public:
   explicit Posted(SimulatedExecutor* executor) : executor_(executor) {}

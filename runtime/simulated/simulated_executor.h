@@ -1,11 +1,11 @@
-// SimulatedExecutor: one event loop of a simulated node, run piece by piece by the Scheduler.
+// SimulatedExecutor: one event loop of a simulated node. The Scheduler runs it one item at a time.
 //
-// Order:    what is made ready and what is posted stand in one queue and run first in, first out.
-// Time:     Now() is virtual time plus a constant of the node, so that nobody takes it for
-//           another node's, or for true time. It does not drift: the node's oscillator does (see
-//           ClockModel), and that is what clock code must read.
-// Crash:    Crash() destroys the tasks where they stand; DropPosted() then destroys posted work
-//           unrun. The object itself goes when the node's incarnation does.
+// Order:       ready and posted work share one first-in, first-out queue.
+// Time:        Now() is virtual time plus a per-node offset, so that code cannot mistake it for
+//              another node's time or for true time. It does not drift. Clock code must read the
+//              node's oscillator (ClockModel), which does.
+// Crash:       Crash() destroys the suspended tasks, and DropPosted() then discards the posted
+//              work. The executor itself is destroyed with the incarnation.
 #ifndef RUNTIME_SIMULATED_SIMULATED_EXECUTOR_H_
 #define RUNTIME_SIMULATED_SIMULATED_EXECUTOR_H_
 
@@ -25,7 +25,7 @@ class Scheduler;
 
 class SimulatedExecutor final : public runtime::Executor {
  public:
-  // `id` tells executors apart in the hash; `start` is what Now() says at virtual time zero.
+  // `id` identifies the executor in the hash. `start` is the value of Now() at virtual time zero.
   SimulatedExecutor(Scheduler* scheduler, NodeId node, uint64_t id, uint64_t seed, Duration start);
   ~SimulatedExecutor() override;
 
@@ -49,7 +49,7 @@ class SimulatedExecutor final : public runtime::Executor {
     work();
   }
 
-  // A paused executor runs nothing; what is ready and what is due piles up.
+  // A paused executor runs nothing. Ready work and due timers accumulate.
   void SetPaused(bool paused);
   bool paused() const { return paused_; }
 
@@ -65,7 +65,7 @@ class SimulatedExecutor final : public runtime::Executor {
   uint64_t TimerTie() override { return ties_.Next(); }
 
   bool can_run() const { return !paused_ && has_ready(); }
-  // The virtual time at which a timer is due; MonotonicTime::Max() without one, or while paused.
+  // The virtual time of the next timer. MonotonicTime::Max() if there is none, or while paused.
   MonotonicTime NextDue() const;
   void RunNext();
   void FireDue();
@@ -75,13 +75,13 @@ class SimulatedExecutor final : public runtime::Executor {
   const uint64_t id_;
   const Duration start_;
   runtime::Random random_;
-  // A stream of its own, so that the number of timers does not shift what the program draws.
+  // Breaks timer ties. A separate stream, so that timers do not change the program's random draws.
   runtime::Random ties_;
   bool paused_ = false;
-  size_t ready_position_ = kNotReady;  // In the scheduler's list of those that can run.
+  size_t ready_position_ = kNotReady;  // The index in the scheduler's ready list.
   static constexpr size_t kNotReady = ~size_t{0};
 
-  // Posted work that has not run, in order, and spent nodes for reuse.
+  // The pending posted work, in order, and a free list of entries.
   struct PostedList;
   std::unique_ptr<PostedList> posted_;
 };

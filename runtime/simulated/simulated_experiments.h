@@ -28,7 +28,7 @@ class SimulatedExperiments final : public runtime::Experiments {
 
   // How often each path was reached.
   const std::map<std::string, uint64_t>& probes() const { return probes_; }
-  // Switches firing on or off, for the part of a run that must be calm.
+  // Enables or disables all Buggify sites, for example for the fault-free phase of a run.
   void SetBuggify(bool enabled) { buggify_ = enabled; }
 
  private:

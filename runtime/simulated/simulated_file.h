@@ -1,4 +1,4 @@
-// The files that SimulatedEnv opens. Before every operation each looks whether its Env was closed.
+// The files that SimulatedEnv opens. Every operation fails once the Env is closed.
 #ifndef RUNTIME_SIMULATED_SIMULATED_FILE_H_
 #define RUNTIME_SIMULATED_SIMULATED_FILE_H_
 
@@ -13,15 +13,15 @@
 
 namespace simulated {
 
-// What an Env shares with its files, which LevelDB may keep longer.
+// State shared by an Env and its files, which may outlive the Env.
 struct EnvState {
-  // The incarnation is over.
+  // Set when the node's incarnation has ended.
   bool closed = false;
 
   leveldb::Status Check(const std::string& path) const;
 };
 
-// What the three kinds of files have in common.
+// The shared implementation of sequential, random-access and writable files.
 class OpenFile {
  public:
   OpenFile(SimulatedDisk* disk, std::string path, SimulatedDisk::FilePtr file,
@@ -80,7 +80,7 @@ class SimulatedWritableFile final : public leveldb::WritableFile {
   OpenFile file_;
 };
 
-// LevelDB's own log lines, into the trace.
+// Writes LevelDB's diagnostic messages to the trace.
 class SimulatedLogger final : public leveldb::Logger {
  public:
   SimulatedLogger(Recorder* recorder, NodeId node) : recorder_(*recorder), node_(node) {}

@@ -1,4 +1,4 @@
-// SimulatedLog: a node's log lines, into the trace and the running hash.
+// SimulatedLog: writes a node's log lines to the trace and folds them into the running hash.
 #ifndef RUNTIME_SIMULATED_SIMULATED_LOG_H_
 #define RUNTIME_SIMULATED_SIMULATED_LOG_H_
 

@@ -29,7 +29,7 @@ struct SimulatedNetwork::MessageReceiver {
   bool registered = true;
 };
 
-// A call under way at its handler. Lives on the handler's executor; ends itself with its task.
+// The server side of a call. It lives on the handler's executor until the handler's task ends.
 class SimulatedNetwork::ServedCall final : public runtime::internal::TaskObserver {
  public:
   ServedCall(SimulatedNetwork* its_network, CallKey its_key,
@@ -55,8 +55,8 @@ class SimulatedNetwork::ServedCall final : public runtime::internal::TaskObserve
   Task<void> task_;
 };
 
-// The caller's side of a call, in the caller's frame: if that ends before the reply has come, the
-// handler is told.
+// The client side of a call, in the caller's frame. Destroying it before the reply arrives cancels
+// the handler.
 class SimulatedNetwork::OutgoingCall {
  public:
   OutgoingCall(SimulatedNetwork* network, NodeId peer)
@@ -106,7 +106,7 @@ Task<absl::StatusOr<std::string>> SimulatedNetwork::Call(NodeId peer, std::strin
                                                          std::string request, Duration timeout,
                                                          runtime::Lane) {
   CHECK_GT(timeout.count(), 0);
-  // A node's endpoint goes with its incarnation; nobody else's frame may wait in it.
+  // The endpoint is destroyed in a crash, so only this node's own tasks may wait on it.
   CHECK_EQ(ToSimulated(&runtime::Executor::Current())->node(), self_);
   if (!wire_.Knows(peer)) {
     co_return absl::NotFoundError(absl::StrCat("node ", peer.value(), " is not known here"));
@@ -220,8 +220,8 @@ void SimulatedNetwork::SendRequest(CallKey key, NodeId peer, std::string method,
 }
 
 void SimulatedNetwork::SendReply(CallKey key, absl::StatusOr<std::string> result) {
-  // As over gRPC, an error is its code and its sentence. Payloads would also print in an order that
-  // depends on where they lie in memory.
+  // As with gRPC, only an error's code and message are sent. Status payloads would also break
+  // determinism, because their print order depends on memory addresses.
   if (!result.ok()) result = absl::Status(result.status().code(), result.status().message());
   const std::string content =
       result.ok() ? *result
@@ -238,7 +238,7 @@ void SimulatedNetwork::SendReply(CallKey key, absl::StatusOr<std::string> result
         caller.ReplyArrived(key.number, std::move(result), stamp);
       },
       [wire = &wire_, key, self = self_](Wire::Fate fate) {
-        // Refused: the caller is gone.
+        // A refused reply needs no action, because the caller has crashed.
         if (fate == Wire::Fate::kLost) TellCaller(wire, key, self, fate);
       });
 }
@@ -256,7 +256,7 @@ void SimulatedNetwork::TellCaller(Wire* wire, CallKey key, NodeId peer, Wire::Fa
   if (fate == Wire::Fate::kRefused) {
     if (!links.Reaches(peer, key.caller)) return;
   } else {
-    // The connection is found broken sooner or later, or only the deadline ends the wait.
+    // Half of the time the caller detects a broken connection. Otherwise it waits for its deadline.
     if (links.random().Chance(0.5)) return;
     after += links.random().Exponential(200ms);
   }

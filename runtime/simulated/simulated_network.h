@@ -1,13 +1,12 @@
-// SimulatedNetwork: the network endpoint of one incarnation of a node (see runtime/network.h for
-// what it promises, Links for what can go wrong between two).
+// SimulatedNetwork: the network endpoint of one incarnation of a node. See runtime/network.h for
+// the guarantees and links.h for the faults.
 //
-// Calls:      request, reply and cancellation are one transmission each. One that is lost leaves
-//             the caller to its deadline, or, as often, to UNAVAILABLE when the connection is
-//             found broken. A peer that is down refuses: UNAVAILABLE, or silence if its machine
-//             lost power. A handler whose caller's connection broke is cancelled. The two lanes do
-//             not differ.
-// Crash:      ServedCalls' tasks are destroyed by Crash(), before the program; callers hear nothing
-//             from here, but from the wire.
+// Calls:       request, reply and cancellation are one transmission each. After a lost request or
+//              reply, the caller times out or gets UNAVAILABLE, with equal probability. A call to a
+//              peer that is down gets UNAVAILABLE, or no response if the machine lost power. A
+//              broken connection cancels the handler. Both lanes behave alike.
+// Crash:       Crash() destroys the handlers' tasks before the program is destroyed. It sends no
+//              replies; the Wire notifies the callers.
 #ifndef RUNTIME_SIMULATED_SIMULATED_NETWORK_H_
 #define RUNTIME_SIMULATED_SIMULATED_NETWORK_H_
 
@@ -29,12 +28,12 @@
 namespace simulated {
 
 struct NetworkLimits {
-  // Calls that may be under way at one node, from all its peers.
+  // The limit on incoming calls in progress at one node, from all peers together.
   size_t calls_max = 10'000;
   StreamLimits stream = {};
 };
 
-// A call, by who made it.
+// Identifies a call across all nodes and restarts.
 struct CallKey {
   NodeId caller;
   uint64_t incarnation = 0;
@@ -63,7 +62,7 @@ class SimulatedNetwork final : public runtime::Network {
                        MessageHandler handler) override;
   void SetClockStamper(runtime::ClockStamper* stamper) override { stamper_ = stamper; }
 
-  // For the wire, outside every executor: what arrived.
+  // The Wire calls these, outside all executors, to deliver traffic and failures.
   uint64_t incarnation() const { return incarnation_; }
   void RequestArrived(CallKey key, std::string method, std::string request, Duration timeout,
                       runtime::ClockStamp stamp);
@@ -73,9 +72,9 @@ class SimulatedNetwork final : public runtime::Network {
   void ConnectionBroke(NodeId peer, MonotonicTime broken_at);
   void BatchArrived(NodeId sender, runtime::ClockStamp stamp, std::vector<OneWayMessage> batch);
 
-  // For the node.
+  // Called by NodeWorld.
   void SetPaused(bool paused);
-  // Destroys all handlers under way, each on its executor, which has crashed.
+  // Destroys all running handlers, each on its own executor, which must have crashed already.
   void Crash();
   size_t calls_under_way() const { return served_calls_.size(); }
 
@@ -83,7 +82,7 @@ class SimulatedNetwork final : public runtime::Network {
   class OutgoingCall;
   struct Reply {
     absl::StatusOr<std::string> result;
-    // Without one the result is this side's own.
+    // Unset if the result is a local error and not the peer's reply.
     std::optional<runtime::ClockStamp> stamp;
   };
   struct Pending {
@@ -102,7 +101,7 @@ class SimulatedNetwork final : public runtime::Network {
                    Duration timeout);
   void SendReply(CallKey key, absl::StatusOr<std::string> result);
   void SendCancel(CallKey key, NodeId peer);
-  // Tells the caller, this node or another one, that a transmission of its call failed.
+  // Reports a failed transmission to the calling node, which may be this one.
   static void TellCaller(Wire* wire, CallKey key, NodeId peer, Wire::Fate fate);
   static runtime::Task<void> RunHandler(ServedCall* call, std::string request, Duration timeout);
   void Unserve(const std::string& method);
@@ -120,7 +119,7 @@ class SimulatedNetwork final : public runtime::Network {
   bool paused_ = false;
 
   uint64_t calls_made_ = 0;
-  std::map<uint64_t, Pending> pending_;  // Calls of this node, by their number.
+  std::map<uint64_t, Pending> pending_;  // This node's outgoing calls, by call number.
   std::map<std::string, std::shared_ptr<ServedMethod>> served_methods_;
   std::map<CallKey, std::unique_ptr<ServedCall>> served_calls_;  // At most calls_max.
   std::map<runtime::MessageKind, std::shared_ptr<MessageReceiver>> receivers_;

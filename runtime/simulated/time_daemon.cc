@@ -9,7 +9,7 @@
 namespace simulated {
 namespace {
 
-// Polls missed in a row until a daemon calls itself not synchronised (NTP's reach register).
+// Consecutive missed polls after which a daemon is unsynchronised (NTP's reach register).
 constexpr int kReachRegister = 8;
 
 int64_t PartsPerBillion(int64_t length, int64_t ppb) {
@@ -37,7 +37,7 @@ absl::StatusOr<ReferenceReading> SimulatedTimeDaemon::Read() {
   reading.correction = Duration(estimate - reading.realtime.nanoseconds());
   reading.root_delay = options_.root_delay;
   reading.age = now - polled_at_;
-  // The daemon's own idea of its error, or the true one where that is more.
+  // Report the daemon's own error estimate, or the true error if that is larger.
   const int64_t growth = PartsPerBillion(reading.age.count(), options_.dispersion_ppb);
   const int64_t error = std::abs(estimate - lie_.count() - recorder_.true_time().nanoseconds());
   reading.root_dispersion = std::max(options_.root_dispersion + Duration(growth),
@@ -88,7 +88,7 @@ void SimulatedTimeDaemon::SetBound(Duration root_delay, Duration root_dispersion
 
 void SimulatedTimeDaemon::CatchUp() {
   if (clock_.suspended()) return;
-  // What was missed in a suspension is not made up for.
+  // Skip the polls that were due during a suspension.
   next_poll_ = std::max(next_poll_, clock_.awake_since());
   while (next_poll_ <= recorder_.now()) {
     const MonotonicTime moment = next_poll_;
@@ -106,7 +106,7 @@ void SimulatedTimeDaemon::Poll(MonotonicTime moment) {
   estimate_ = recorder_.TrueTimeAt(moment).nanoseconds() + error + lie_.count();
   estimate_raw_ = clock_.RawAt(moment);
   estimate_suspended_for_ = clock_.suspended_for();
-  // It has measured the oscillator's rate, to a tenth of a ppm.
+  // The daemon measures the oscillator's rate to within 0.1 ppm.
   estimate_frequency_ppb_ = -clock_.drift_ppb() + random_.Uniform(-100, 100);
 
   clock_.SetFrequencyAt(moment, estimate_frequency_ppb_);

@@ -1,13 +1,12 @@
 // SimulatedTimeDaemon: the NTP daemon of one simulated machine, as chronyd would look from outside.
 //
-// It polls its sources, estimates the true time and the oscillator's frequency, slews the realtime
-// clock after its estimate, and reports what chronyd's "tracking" reports.
+// It polls its sources, estimates true time and the oscillator's frequency, and slews the realtime
+// clock towards the estimate. Its readings correspond to chronyd's "tracking" report.
 //
-// Guarantee: unless told to lie, |realtime + correction - true time| at the moment of a reading is
-//            at most root_dispersion + root_delay / 2, whatever the oscillator and the faults do.
-//            One poll in eight errs by the whole bound, so code that trusts a little more than the
-//            bound is found out.
-// Events:    none of its own. Polls are carried out, in order, when somebody next looks.
+// Guarantee:   unless a lie is injected, every reading has |realtime + correction - true time| <=
+//              root_dispersion + root_delay / 2, under any other fault. One poll in eight errs by
+//              the whole bound, to expose code that assumes a tighter one.
+// Events:      it schedules none. Due polls run lazily, in order, at the next access.
 #ifndef RUNTIME_SIMULATED_TIME_DAEMON_H_
 #define RUNTIME_SIMULATED_TIME_DAEMON_H_
 
@@ -22,25 +21,25 @@ namespace simulated {
 
 enum class LeapStatus { kNormal, kInsertSecond, kDeleteSecond, kNotSynchronised };
 
-// What the daemon says about the realtime clock at one moment.
+// The daemon's report on the realtime clock at one moment.
 struct ReferenceReading {
-  Timestamp realtime;     // The clock at that moment.
+  Timestamp realtime;     // The realtime clock at the time of the report.
   Duration correction{};  // realtime + correction is its estimate of the true time.
   Duration root_dispersion{};
   Duration root_delay{};
   LeapStatus leap = LeapStatus::kNotSynchronised;
-  Duration age{};  // Since the last poll that counted.
+  Duration age{};  // The time since the last successful poll.
 };
 
 struct TimeDaemonOptions {
   Duration poll_every = 4s;
   Duration root_delay = 400us;
-  Duration root_dispersion = 100us;  // Just after a poll.
+  Duration root_dispersion = 100us;  // The value just after a poll.
   // How fast the reported dispersion grows between polls, at least.
   int64_t dispersion_ppb = 1'000;
   // The fastest slew (chrony's maxslewrate).
   int64_t slew_ppb = 1'000'000;
-  // A larger error is stepped at a poll, not slewed; zero: never.
+  // A poll corrects a larger error by a step instead of a slew. Zero disables steps.
   Duration step_threshold = 1s;
 };
 
@@ -51,23 +50,23 @@ class SimulatedTimeDaemon {
   SimulatedTimeDaemon(const SimulatedTimeDaemon&) = delete;
   SimulatedTimeDaemon& operator=(const SimulatedTimeDaemon&) = delete;
 
-  // What it reports now. UNAVAILABLE while it is silent.
+  // Returns the current report, or UNAVAILABLE after SetSilent(true).
   absl::StatusOr<ReferenceReading> Read();
 
-  // Faults. Each lasts until it is taken back.
-  // The sources are gone: no poll succeeds; after eight, it calls itself not synchronised.
+  // Fault injection. Each fault lasts until it is reverted.
+  // Makes all polls fail. After eight failures the daemon reports kNotSynchronised.
   void LoseSources();
   void RegainSources();
-  // The daemon is down and answers nobody.
+  // Simulates a daemon that is down: it neither polls nor replies.
   void SetSilent(bool silent);
-  // Its estimate is off by `offset` beyond the truth, and no bound that it reports says so. Zero:
-  // truthful again. The realtime clock is slewed after the estimate from the next poll on.
+  // Adds `offset` to the daemon's estimate without widening the reported bound; zero ends the lie.
+  // The realtime clock follows the estimate from the next poll on.
   void Lie(Duration offset);
-  // A source stepped by `offset`: a lie, and the realtime clock is stepped with it at once.
+  // Simulates a source that jumps by `offset`: a lie, plus an immediate step of the realtime clock.
   void StepSource(Duration offset);
-  // Somebody stepped the realtime clock; the daemon knows and corrects, its readings stay true.
+  // Steps the realtime clock, as another process might. The daemon's readings stay correct.
   void StepRealtime(Duration offset);
-  // From the next poll on it reports such a delay and dispersion.
+  // Sets the delay and dispersion that the daemon reports from the next poll on.
   void SetBound(Duration root_delay, Duration root_dispersion);
 
   bool has_sources() const { return has_sources_; }
@@ -92,7 +91,7 @@ class SimulatedTimeDaemon {
   bool silent_ = false;
   Duration lie_{};
 
-  // The last poll that counted: the estimate at that moment, and what it is extrapolated with.
+  // The estimate at the last successful poll, and the values needed to extrapolate it.
   MonotonicTime polled_at_;
   int64_t estimate_ = 0;
   int64_t estimate_raw_ = 0;

@@ -1,4 +1,4 @@
-// TraceSink: where the lines of an event trace go, for people to follow what happened.
+// TraceSink: receives the lines of a human-readable event trace.
 //
 //   12.003456s n2 recv kind=1 from n1 34B
 //
@@ -17,7 +17,7 @@ namespace simulated {
 class TraceSink {
  public:
   virtual ~TraceSink() = default;
-  // One line, without its end.
+  // Receives one line, without a newline.
   virtual void Line(absl::string_view line) = 0;
 };
 

@@ -8,7 +8,7 @@
 namespace simulated {
 namespace {
 
-// What each of a universe's random streams is for.
+// The independent random streams of a universe.
 enum class Stream : uint64_t {
   kHash = 1,
   kScheduler,
@@ -41,7 +41,7 @@ Universe::Universe(uint64_t seed, UniverseOptions options)
 }
 
 Universe::~Universe() {
-  // Clients and the nemesis may hold on to nodes, never the other way round.
+  // Destroy the clients and the nemesis first: they refer to nodes, but no node refers to them.
   executor_->Crash();
   executor_->Do([this] { tasks_.reset(); });
   executor_->DropPosted();
@@ -121,7 +121,7 @@ void Universe::AfterThisEvent(absl::AnyInvocable<void()> action) {
 }
 
 void Universe::RunBetweenEvents() {
-  // An action may ask for another: that one waits for its turn.
+  // If an action queues another action, the outer call runs it later.
   if (between_events_.empty() || acting_) return;
   acting_ = true;
   while (!between_events_.empty()) {

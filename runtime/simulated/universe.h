@@ -8,9 +8,9 @@
 //
 // Guarantee:   the same seed and the same code give the same events and the same hash(), in every
 //              build and every process.
-// Place:       the production code runs on the NodeWorlds; the nemesis, and clients that are no
-//              nodes, are tasks on executor(), which never crashes.
-// Concurrency: one thread; a universe can live on any, several side by side on one each.
+// Place:       production code runs on the NodeWorlds. The nemesis (the fault injector) and
+//              external clients are tasks on executor(), which never crashes.
+// Concurrency: one thread. Several universes may run in parallel, each on its own thread.
 #ifndef RUNTIME_SIMULATED_UNIVERSE_H_
 #define RUNTIME_SIMULATED_UNIVERSE_H_
 
@@ -46,9 +46,9 @@ struct UniverseOptions {
   std::set<std::string> without = {};
   // Whether Buggify sites may fire.
   bool buggify = true;
-  // What the network is like where the nemesis has not bent it.
+  // The initial settings of every network link.
   LinkFaults link = {};
-  // A run in which so many events happen at one moment is stuck in a loop, and fails as SIM-STUCK.
+  // A run fails as SIM-STUCK after this many events without time advancing.
   uint64_t events_at_one_moment_max = 10'000'000;
 };
 
@@ -61,41 +61,41 @@ class Universe {
   Universe& operator=(const Universe&) = delete;
 
   uint64_t seed() const { return seed_; }
-  // True time (t_abs), which no node can read, and the same as virtual time since the start.
+  // The current true time (t_abs), which no node can read, and the virtual time since the start.
   Timestamp true_time() const { return recorder_.true_time(); }
   MonotonicTime now() const { return recorder_.now(); }
-  // The network between the nodes, for the nemesis.
+  // Network fault injection.
   LinkFaults& link(NodeId from, NodeId to) { return wire_.link(from, to); }
   void Partition(const std::vector<std::vector<NodeId>>& groups) { wire_.Partition(groups); }
   void Clog(NodeId from, NodeId to, Duration length) { wire_.Clog(from, to, length); }
   void BreakConnection(NodeId a, NodeId b) { wire_.BreakConnection(a, b); }
   void Heal() { wire_.Heal(); }
 
-  // For whoever drives the universe: shares nothing with what the universe itself draws.
+  // A random stream for the test or scenario, independent of the universe's own streams.
   runtime::Random& random() { return random_; }
 
   // The universe's own loop, whose Now() is virtual time.
   runtime::Executor& executor() { return *executor_; }
-  // Runs `task` on executor(), to its end or the universe's.
+  // Runs `task` on executor() until it finishes or the universe is destroyed.
   void Spawn(runtime::Task<void> task);
 
-  // A new node, which starts with the next events. CHECKs that the id is not taken. Node 0 stands
-  // for a machine of clients: what it calls arrives as from nobody (see NodeId).
+  // Adds a node, which starts during the next events. CHECKs that the id is unused. Node 0
+  // represents a machine of external clients (see NodeId).
   NodeWorld& AddNode(NodeId node, NodeOptions options);
   NodeWorld& node(NodeId node);
   NodeWorld* FindNode(NodeId node);
   const std::map<NodeId, std::unique_ptr<NodeWorld>>& nodes() const { return nodes_; }
 
-  // Lets one event happen. False if nothing will ever happen again, or an invariant was violated.
+  // Runs one event. Returns false if no events remain or an invariant was violated.
   bool Step();
-  // Lets happen what happens within `length`, and moves time to its end.
+  // Runs all events that are due within `length`, and advances time by `length`.
   void RunFor(Duration length);
-  // The same, but only until `condition` holds after an event. Whether it did.
+  // Like RunFor(), but stops once `condition` holds after an event. Returns whether it held.
   bool RunUntil(const std::function<bool()>& condition, Duration limit);
 
-  // Called after every event: the place for invariants.
+  // Adds a callback that runs after every event, to check invariants.
   void AddWatcher(std::function<void()> watcher) { watchers_.push_back(std::move(watcher)); }
-  // An invariant does not hold ("TT-CONTAINS: ..."). The first one is kept and stops the run.
+  // Reports a violated invariant ("TT-CONTAINS: ...") and stops the run. The first report is kept.
   void Fail(absl::string_view violation);
   // OK, or the first violation.
   const absl::Status& violation() const { return violation_; }
@@ -111,12 +111,12 @@ class Universe {
   bool tracing() const { return recorder_.tracing(); }
   void Trace(absl::string_view event) { recorder_.Trace(NodeId(), event); }
 
-  // Runs `action` when no event is under way: now, or right after this one.
+  // Runs `action` right after the current event, or immediately if no event is running.
   void BetweenEvents(absl::AnyInvocable<void()> action);
-  // The same, but never now.
+  // Like BetweenEvents(), but never runs `action` inside this call.
   void AfterThisEvent(absl::AnyInvocable<void()> action);
 
-  // The parts, for the simulated world's own use.
+  // Internal components, for use within runtime/simulated.
   Recorder& recorder() { return recorder_; }
   Scheduler& scheduler() { return scheduler_; }
   SimulatedExperiments& experiments() { return experiments_; }
@@ -139,7 +139,7 @@ class Universe {
   std::vector<std::function<void()>> watchers_;
   absl::Status violation_;
   bool in_event_ = false;
-  bool acting_ = false;  // Between events.
+  bool acting_ = false;  // True while the actions in between_events_ run.
   std::deque<absl::AnyInvocable<void()>> between_events_;
 };
 

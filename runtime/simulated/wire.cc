@@ -57,8 +57,8 @@ void Wire::Attach(NodeId node, SimulatedNetwork* endpoint) {
 
 void Wire::Detach(NodeId node) {
   CHECK_EQ(endpoints_.erase(node), 1u);
-  // A process that dies leaves a kernel that resets its connections; a machine that loses power
-  // leaves silence.
+  // When only the process dies, the kernel resets its connections. After a power loss, peers get no
+  // notification.
   if (links_.random().Chance(0.3)) return;
   for (const auto& [peer, endpoint] : endpoints_) {
     if (links_.Reaches(node, peer)) TellBroken(peer, node);
@@ -91,7 +91,7 @@ MonotonicTime Wire::Transmit(Transmission what, Deliver deliver, Failed failed) 
   const Duration delay = std::max(drawn, not_before - scheduler_.now());
   scheduler_.After(delay, [this, what, incarnation, lost, connection, deliver = std::move(deliver),
                            failed = std::move(failed)]() mutable {
-    // A partition that began meanwhile swallows what is on its way.
+    // A partition that began after sending also drops traffic in flight.
     if (lost || !links_.Reaches(what.from, what.to) ||
         links_.connection(what.from, what.to) != connection) {
       return failed(Fate::kLost);

@@ -1,9 +1,9 @@
-// Wire: carries what the nodes' network endpoints send each other, as Links says.
+// Wire: carries traffic between the nodes' network endpoints, with the delays and faults of Links.
 //
-// Place:       one per universe. An endpoint (SimulatedNetwork) is one incarnation's; the wire
-//              finds it by node when something arrives.
-// Fates:       what is sent is delivered, or lost (by chance, a partition, a broken connection),
-//              or refused (nobody listens there: the node is down, or has restarted since).
+// Place:       one per universe. An endpoint (SimulatedNetwork) belongs to one incarnation, so the
+//              wire looks it up at delivery time.
+// Fates:       a transmission is delivered, lost (by chance, a partition or a broken connection),
+//              or refused (the target is down, or has restarted since it was sent).
 #ifndef RUNTIME_SIMULATED_WIRE_H_
 #define RUNTIME_SIMULATED_WIRE_H_
 
@@ -34,34 +34,35 @@ class Wire {
   Wire(const Wire&) = delete;
   Wire& operator=(const Wire&) = delete;
 
-  // For the nemesis.
+  // Fault injection.
   LinkFaults& link(NodeId from, NodeId to) { return links_.link(from, to); }
   void Partition(const std::vector<std::vector<NodeId>>& groups);
   void Clog(NodeId from, NodeId to, Duration length);
   void Heal();
-  // The connections between the two break: what is on its way is lost, calls under way end with
-  // UNAVAILABLE, their handlers are cancelled.
+  // Breaks the connections between `a` and `b`. Traffic in flight is lost, calls in progress fail
+  // with UNAVAILABLE, and their handlers are cancelled.
   void BreakConnection(NodeId a, NodeId b);
-  // From now on `listener` has the address under which the others know `peer`. That is a node that
-  // is gone for good, or a placeholder (runtime/addressee.h).
+  // Gives `listener` the address under which other nodes know `peer`. `peer` is a permanently lost
+  // node or a placeholder (runtime/addressee.h).
   void GiveAddress(NodeId peer, NodeId listener) { listeners_[peer] = listener; }
 
-  // For the endpoints.
+  // Called by SimulatedNetwork.
   bool Knows(NodeId node) const { return known_(node) || listeners_.contains(node); }
   void Attach(NodeId node, SimulatedNetwork* endpoint);
-  // The incarnation has crashed; its peers may hear of it.
+  // Removes the endpoint of a crashed node. Its peers may see their connections break.
   void Detach(NodeId node);
   // The endpoint of that incarnation; null if it is gone.
   SimulatedNetwork* Endpoint(NodeId node, uint64_t incarnation) const;
 
-  // Sends once: after the link's delay and `extra_delay`, and not before `not_before`, exactly one
-  // of the two is called. To the own node: at once, and never lost. Returns when it arrives.
+  // The parameters of Transmit(), which returns the arrival time and calls either `deliver` or
+  // `failed` at that time. That is after the link's delay plus `extra_delay`, and no earlier than
+  // `not_before`. A node's traffic to itself has no delay and is never lost.
   struct Transmission {
     NodeId from;
     NodeId to;
     Duration extra_delay{};
     MonotonicTime not_before = MonotonicTime::Min();
-    // False if the sender has drawn that already.
+    // Whether to apply random loss. False if the sender has already applied it.
     bool draw_loss = true;
   };
   MonotonicTime Transmit(Transmission what, Deliver deliver, Failed failed);
@@ -72,7 +73,7 @@ class Wire {
 
  private:
   uint64_t IncarnationOf(NodeId node) const;
-  // Tells `node` that what was under way between it and `peer` is over.
+  // Notifies `node` that its connection to `peer` has broken.
   void TellBroken(NodeId node, NodeId peer);
 
   Scheduler& scheduler_;
