@@ -1,5 +1,5 @@
-// Scenario files: blocks of commands, "----", what happened, and an empty line. Lines that begin
-// with # are comments.
+// Scenario files for data-driven tests. Each block has commands, "----", the expected output and an
+// empty line. Lines that begin with # are comments.
 #ifndef TESTS_SCENARIO_H_
 #define TESTS_SCENARIO_H_
 
@@ -11,9 +11,9 @@
 
 namespace tests {
 
-// What the file is when its story is told again: comments and commands as they were, with what
-// `carry_out` says, in whole lines, of each command now. Commands at the end without "----" are
-// left without an answer, so that the file differs from itself.
+// Runs each command through `carry_out`, which returns whole lines. Returns the file's text with
+// the actual output in place of the expected output. Trailing commands without "----" are not run
+// and add an error line, so that the comparison fails.
 inline std::string RetellScenario(std::istream& file,
                                   const std::function<std::string(const std::string&)>& carry_out) {
   std::ostringstream told;

@@ -1,4 +1,4 @@
-// Files of stories: what was done, and what came of it then.
+// Golden-file tests: each file holds commands and their expected output.
 #ifndef TESTS_TOLD_FILE_H_
 #define TESTS_TOLD_FILE_H_
 
@@ -13,8 +13,8 @@
 
 namespace tests {
 
-// Expects that `retell` says again what the file at `path` holds. With ISOCHRON_REWRITE set the file is
-// written anew instead, with what happened; the difference is for people to judge.
+// Expects `retell` to reproduce the content of the file at `path`. If ISOCHRON_REWRITE is set,
+// overwrites the file with the actual output instead; review the diff afterwards.
 inline void TellAgain(const std::string& path,
                       const std::function<std::string(std::istream&)>& retell) {
   std::ifstream file(path);

@@ -1,5 +1,5 @@
-// How often a randomised test tries: all of it in the ordinary builds, a tenth under the sanitizers,
-// which are slow and look for something else.
+// Trials: the iteration count of a randomised test. Sanitizer builds run a tenth, because they are
+// slow and look for other kinds of bugs.
 #ifndef TESTS_TRIALS_H_
 #define TESTS_TRIALS_H_
 

@@ -1,4 +1,4 @@
-// Walks of many seeds, one after the other: of a test's own, or of ISOCHRON_WALK_SEEDS=FROM-TO.
+// Runs a randomised test for many seeds. ISOCHRON_WALK_SEEDS=FROM-TO overrides the range.
 #ifndef TESTS_WALK_SEEDS_H_
 #define TESTS_WALK_SEEDS_H_
 
@@ -15,8 +15,8 @@ namespace tests {
 
 inline uint64_t current_seed = 0;
 
-// `walk` gives what went wrong, empty if nothing did. A CHECK ends the process, and then the seed is
-// named, too.
+// Calls `walk` for the seeds 1 to `seeds`. It returns a failure message, or "" on success. The
+// failing seed is printed even if a CHECK aborts the process.
 inline void WalkSeeds(uint64_t seeds, const std::function<std::string(uint64_t)>& walk) {
   std::signal(SIGABRT,
               [](int) { std::fprintf(stderr, "in the walk of seed %lu\n", current_seed); });

@@ -1,5 +1,6 @@
-// TrueTime on real chronyd processes: its interval holds the upstream's time, and what happens to
-// either daemon moves the state as TT-STATES says, and back. Prints epsilon at each step.
+// Tests TrueTime against real chronyd processes. The interval must contain the upstream's time, and
+// faults and recoveries of either daemon must change the state as TT-STATES specifies. Prints
+// epsilon at each step.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -87,7 +88,7 @@ Task<absl::Status> WaitUntilSettled(TrueTime* truetime, ClockState state, RealWo
   co_return absl::OkStatus();
 }
 
-// WithTimeout, made where it runs: on the loop.
+// Wraps WithTimeout() in a task, because it must be called on the loop.
 Task<absl::Status> Within(Duration limit, Task<absl::Status> task) {
   co_return co_await runtime::WithTimeout(limit, std::move(task));
 }
@@ -102,7 +103,7 @@ Task<absl::StatusOr<Duration>> UpstreamOffset(RealWorld* world, std::string addr
   co_return Duration(static_cast<int64_t>(tracking.correction.value * 1e9));
 }
 
-// What the clock is in now; taken on its loop.
+// A copy of the clock's state, taken on its loop.
 struct Snapshot {
   ClockState state = ClockState::kWaiting;
   std::string why;
@@ -121,10 +122,10 @@ struct ReadingsResult {
   absl::Status failure;
 };
 
-// Takes many readings, and looks each time whether it, and TrueTime's interval, hold the upstream's
+// Takes many readings. Checks that each reading and TrueTime's interval contain the upstream's
 // time, which is this machine's clock.
 Task<ReadingsResult> TakeReadings(RealWorld* world, TrueTime* truetime, std::string address) {
-  // The machine may be busy with other tests: an answer may take its time.
+  // Use a long timeout, because other tests may load the machine.
   ChronySource source(world, {.addresses = {address}, .answer_timeout = 5s});
   ReadingsResult result;
   while (result.readings < kReadings) {
@@ -139,7 +140,7 @@ Task<ReadingsResult> TakeReadings(RealWorld* world, TrueTime* truetime, std::str
     }
     ++result.readings;
     result.epsilons.push_back(now.epsilon());
-    // Each interval was taken at some moment between two looks at the upstream's time.
+    // Each interval was taken between two reads of the upstream's time, so it must overlap them.
     const bool holds =
         truetime::Intersect(reading->interval, {before_reading, before}).has_value() &&
         truetime::Intersect(now, {before, after}).has_value();
@@ -191,7 +192,7 @@ class ChronyTest : public testing::Test {
                 FormatDuration(last_.epsilon).c_str(), last_.why.c_str());
   }
 
-  // The interval holds the upstream's time, wherever that now is.
+  // Expects TrueTime's interval to contain the upstream's current time.
   void ExpectHoldsUpstream(const std::string& upstream) {
     const absl::StatusOr<Duration> offset =
         world_->RunUntilDone(UpstreamOffset(world_.get(), upstream));

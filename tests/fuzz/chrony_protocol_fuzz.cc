@@ -1,5 +1,5 @@
-// Any bytes from chronyd's socket give a reply or an error, never a crash; and what is taken for a
-// reply is one that the request could have had.
+// Fuzzes the decoder of chronyd's replies. Any input must yield an error or a plausible reply to
+// the request, never a crash.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint32_t kSequence = 0x01020304;
 
-// The fuzzer would hardly guess the head of a reply, so half of its inputs are the body of one.
+// Prepends a valid reply header, which the fuzzer is unlikely to guess.
 std::string WithHead(absl::string_view body, const std::string& request) {
   std::string reply(28, '\0');
   reply[0] = request[0];

@@ -1,5 +1,5 @@
-// Any bytes from a client give messages or an error, never a crash, and the same in one piece or in many; and
-// what their bodies say lies within them.
+// Fuzzes the parser of client messages. Any input must yield messages or an error, however it is
+// split into reads. Parsed fields must lie within the message body.
 #include <cstddef>
 #include <cstdint>
 #include <string>

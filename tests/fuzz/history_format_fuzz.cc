@@ -1,5 +1,5 @@
-// Any bytes give a history or one sentence, never a crash; a history survives being written and read
-// again; and the checker has a verdict for it, or says why not.
+// Fuzzes the history parser and the checker. Any input must yield a history or an error. A history
+// must survive a write and re-read, and the checker must return a verdict or an error.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -13,7 +13,7 @@ namespace {
 
 using checker::HistoryFormat;
 
-// The fuzzer meets large cycles now and then; here they need not be searched to the end.
+// Limits the checker's search, because the fuzzer sometimes produces large cycles.
 constexpr uint64_t kStepsMax = 10'000;
 
 void Survive(const checker::History& history, HistoryFormat format) {
@@ -44,8 +44,8 @@ void Try(absl::string_view text, HistoryFormat format) {
   Judge(*history, {.timestamps = true});
 }
 
-// Bytes as a history that is well-formed: the fuzzer then looks for the checker's mistakes, and
-// need not find out how events are written.
+// Builds a well-formed history from the bytes, so that the fuzzer can exercise the checker without
+// discovering the syntax.
 std::string Compose(const uint8_t* data, size_t size) {
   std::string text;
   std::string open[4];

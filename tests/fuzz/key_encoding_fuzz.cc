@@ -1,4 +1,4 @@
-// Any bytes read as a key give values that encode to just those bytes, or an error, never a crash.
+// Fuzzes the key decoder. Any input must yield an error, or values that encode to the same bytes.
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -14,7 +14,7 @@ using storage::KeyBuilder;
 using storage::KeyReader;
 using storage::Ordering;
 
-// Reads values of drawn types and orderings, and builds the key anew from what was read.
+// Decodes `key` with the types and orderings that `types` selects, and re-encodes the values.
 void ReadKey(absl::string_view types, absl::string_view key) {
   KeyReader reader(key);
   KeyBuilder builder;

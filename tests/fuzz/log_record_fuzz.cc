@@ -1,5 +1,5 @@
-// Any bytes of a log segment give batches and records or an error, never a crash; and a payload
-// that decodes is what it encodes to.
+// Fuzzes the log segment decoder. Any input must yield batches and records or an error, never a
+// crash. Decoded records must encode back to their payload.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint64_t kSalt = 1;
 
-// A whole batch around `payload`, of which the fuzzer could not guess the checksums.
+// Wraps `payload` in a segment with valid checksums, which the fuzzer could not guess.
 std::string SegmentWith(const std::string& payload) {
   std::string bytes = storage::EncodeSegmentHead(
       {.segment = 1, .first_segment = 1, .salt = kSalt, .first_sequence = 1});
@@ -35,7 +35,7 @@ void ReadRecords(const std::string& payload) {
     if (!record.ok()) return;
     storage::AppendRecord(*record, &again);
   }
-  // Only the entries' own checksums may differ: they are checked where entries are read singly.
+  // Compare only sizes: entry checksums may differ, as only single-entry reads verify them.
   CHECK_EQ(again.size(), payload.size());
 }
 

@@ -1,5 +1,5 @@
-// Any bytes from another node or a disk give a message, a record or an error, never a crash; and
-// what is taken is encoded again to what is taken again.
+// Fuzzes the decoders of Paxos messages and records. No input may crash them, and a decoded value
+// must encode to bytes that decode again.
 #include <cstddef>
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-// Any bytes read as a row give one that encodes to a row that reads the same, or an error, never a crash.
+// Fuzzes the row decoder. Any input must yield an error, or a row that survives a round trip.
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -20,7 +20,7 @@ using sql::Table;
 using sql::Type;
 using sql::TypeId;
 
-// A column of every kind; the first five are in keys.
+// Builds a table with a column of every type. The first five are key columns.
 Table MakeTable() {
   const std::vector<Type> types = {{TypeId::kBigint},
                                    {TypeId::kNumeric},

@@ -1,5 +1,5 @@
-// Any bytes from a log or a disk give a command, a record or an error, never a crash; and what is
-// taken is encoded again to what is taken again.
+// Fuzzes the decoders of shard commands and records. No input may crash them, and a decoded value
+// must encode to bytes that decode again.
 #include <cstddef>
 #include <cstdint>
 #include <string>

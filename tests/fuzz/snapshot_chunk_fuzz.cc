@@ -1,5 +1,5 @@
-// Any bytes from a peer are a chunk of a snapshot that encodes to them, or refused, never a crash;
-// and the entries of a chunk are what an installer may put into the store.
+// Fuzzes the snapshot chunk decoder. Any input must yield an error, or a chunk that encodes to the
+// same bytes and whose entries are safe to install in the store.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::string input(data, data + size);
   Decode(input);
   storage::DecodeSnapshotPosition(input).status().IgnoreError();
-  // The fuzzer would hardly guess a checksum.
+  // Try again with a valid checksum, which the fuzzer is unlikely to guess.
   storage::AppendFixed32(storage::MaskCrc32c(storage::Crc32c(input)), &input);
   Decode(input);
   return 0;

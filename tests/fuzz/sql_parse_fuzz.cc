@@ -1,4 +1,4 @@
-// Any text is a tree or an error with its place in the text.
+// Fuzzes the SQL parser. Any text must yield a syntax tree, or an error positioned within the text.
 #include <cstddef>
 #include <cstdint>
 #include <string>

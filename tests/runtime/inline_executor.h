@@ -1,5 +1,4 @@
-// InlineExecutor: the smallest executor, for tests of the primitives. Its time moves only when
-// told.
+// InlineExecutor: a minimal executor for tests of the primitives. Only RunFor() advances its time.
 #ifndef TESTS_RUNTIME_INLINE_EXECUTOR_H_
 #define TESTS_RUNTIME_INLINE_EXECUTOR_H_
 
@@ -17,7 +16,7 @@ class InlineExecutor final : public Executor {
   void Post(absl::AnyInvocable<void()> work) override { posted_.push_back(std::move(work)); }
   MonotonicTime Now() override { return now_; }
 
-  // Runs all that is ready or due, moving time forward by `length` as timers need it.
+  // Advances time by `length`, and runs all ready work and due timers on the way.
   void RunFor(Duration length) {
     const MonotonicTime end = now_ + length;
     const RunningHere here(this);

@@ -1,6 +1,6 @@
 // MemoryStream: both ends of a client's connection, in memory and on one executor.
 //
-// It does not encrypt: StartTls() says so to both ends, and that is all.
+// It does not encrypt: StartTls() only makes tls() return true.
 #ifndef TESTS_RUNTIME_MEMORY_STREAM_H_
 #define TESTS_RUNTIME_MEMORY_STREAM_H_
 
@@ -22,13 +22,13 @@ struct MemoryStreamOptions {
   bool local = true;
   bool can_start_tls = false;
   std::string peer = "memory";
-  // What fits between the ends, each way, before a writer waits.
+  // The buffer size in each direction. A writer waits while the buffer is full.
   size_t bytes_max = 1 << 20;
 };
 
 class MemoryStream final : public ByteStream {
  public:
-  // The server's end and the client's.
+  // Returns the server's end and the client's end of a new connection.
   static std::pair<std::unique_ptr<MemoryStream>, std::unique_ptr<MemoryStream>> MakePair(
       MemoryStreamOptions options = {});
   ~MemoryStream() override;
@@ -41,13 +41,13 @@ class MemoryStream final : public ByteStream {
   const std::string& peer() const override { return options_.peer; }
   bool local() const override { return options_.local; }
 
-  // What has come, without waiting.
+  // Removes and returns all received bytes, without waiting.
   std::string TakeAll();
-  // Whether the other end has gone.
+  // Whether the other end has been closed.
   bool ended() const { return in_->closed; }
 
  private:
-  // One direction.
+  // The buffer for one direction.
   struct Pipe {
     std::string bytes;
     bool closed = false;
@@ -63,10 +63,10 @@ class MemoryStream final : public ByteStream {
   bool tls_ = false;
 };
 
-// Where tests connect.
+// A listener that accepts MemoryStream connections.
 class MemoryListener final : public StreamListener {
  public:
-  // The client's end.
+  // Opens a connection and returns the client's end.
   std::unique_ptr<MemoryStream> Connect(MemoryStreamOptions options = {});
 
   Task<absl::StatusOr<std::unique_ptr<ByteStream>>> Accept() override;

@@ -142,7 +142,7 @@ TEST_F(TaskTest, AScopeInATaskIsCancelledWithIt) {
 Task<void> WithinTwoSeconds(Duration work, Lines* lines) {
   absl::Status status = co_await WithTimeout(2s, SleepAndSay(work, "work", lines));
   lines->push_back(std::string(absl::StatusCodeToString(status.code())));
-  // The deadline was the work's alone.
+  // The deadline must not affect waits after WithTimeout() has returned.
   (co_await SleepAndSay(1s, "afterwards", lines)).IgnoreError();
 }
 
@@ -202,7 +202,7 @@ TEST_F(TaskTest, WhenAnyGivesTheFirstAndLeavesNobodyRunning) {
   EXPECT_EQ(scope_.size(), 0u);
 }
 
-// Tells when its frame goes.
+// Records the destruction of the coroutine frame that holds it.
 struct Witness {
   Lines* lines;
   ~Witness() { lines->push_back("frame destroyed"); }
@@ -225,7 +225,7 @@ TEST_F(TaskTest, ACrashDestroysTasksWhereTheyStand) {
   executor.Run();
 }
 
-// Two executors in turns on one thread, as the simulator has them.
+// Runs two executors alternately on one thread, as the simulator does.
 void RunBoth(InlineExecutor* a, InlineExecutor* b, Duration length) {
   for (Duration passed{}; passed <= length; passed += 1ms) {
     for (int turn = 0; turn < 4; ++turn) {

@@ -1,4 +1,4 @@
-// What comes to the disk, and when. Crashes: simulated/disk_test.cc.
+// Tests which data UnsyncedLogs writes, and when. simulated/disk_test.cc covers crashes.
 #include "runtime/unsynced_logs.h"
 
 #include <gmock/gmock.h>
@@ -15,7 +15,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// An Env of which only this is used: files that say what is written and synced, and whose syncs can be made to fail.
+// A fake Env whose files record their writes and syncs. Syncs can be made to fail.
 class TellingFiles final : public leveldb::EnvWrapper {
  public:
   TellingFiles() : leveldb::EnvWrapper(nullptr) {}
@@ -57,7 +57,7 @@ class TellingFiles final : public leveldb::EnvWrapper {
 
 class UnsyncedLogsTest : public ::testing::Test {
  protected:
-  // As LevelDB does it: the old log goes when there is a new one, and is not closed.
+  // Switches logs as LevelDB does: destroys the old handle without calling Close().
   void BeginLog(const std::string& path) {
     leveldb::WritableFile* file = nullptr;
     ASSERT_TRUE(logs_.NewWritableFile(path, &file).ok());

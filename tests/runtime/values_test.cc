@@ -1,4 +1,4 @@
-// The small values: time points, ids, random streams, log lines, metrics.
+// Tests time points, ids, random streams, log lines and metrics.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

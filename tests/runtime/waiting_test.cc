@@ -1,4 +1,4 @@
-// Event, Channel and OneShot: what tasks of one executor wait for.
+// Tests the synchronisation primitives Event, Channel and OneShot.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ std::string Text(const absl::Status& status) {
 
 class WaitingTest : public ::testing::Test {
  protected:
-  // Ends what still waits, before the test's locals that it waits for go.
+  // Cancels all tasks. Call it before the local objects that they wait on are destroyed.
   void StopAll() {
     executor_.Do([&] { scope_.Cancel(); });
     executor_.Run();
@@ -143,8 +143,7 @@ TEST_F(WaitingTest, ClosingAChannelRefusesSendersAndDrainsForReceivers) {
   EXPECT_THAT(lines_, ElementsAre("send: the channel is closed", "1", "the channel is closed"));
 }
 
-// Whatever is cancelled in whatever order, no value is lost or doubled and nobody who could go on
-// is left asleep.
+// Cancellation must not lose or duplicate a value, or leave a task asleep that could proceed.
 TEST_F(WaitingTest, CancelledSendersAndReceiversPassTheirTurnOn) {
   Channel<int> channel(1);
   TaskScope doomed(executor_);

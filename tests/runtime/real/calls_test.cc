@@ -35,14 +35,14 @@ using testing::HasSubstr;
 constexpr char kMethod[] = "/test.Service/Method";
 using Reply = absl::StatusOr<std::string>;
 
-// Long enough to be never reached; a test that hangs is stopped by CTest.
+// A timeout that should never expire. CTest stops a test that hangs.
 constexpr runtime::Duration kLong = 100s;
 
 Task<Reply> Echo(NodeId caller, std::string request) {
   co_return absl::StrCat("to ", caller.value(), ": ", request);
 }
 
-// Two nodes that know each other, and calls on one of the lanes.
+// A client node and a server node. The parameter selects the lane of the calls.
 class CallsTest : public testing::TestWithParam<Lane> {
  protected:
   explicit CallsTest(RealWorldOptions server_options = ListeningOptions(2))
@@ -53,7 +53,7 @@ class CallsTest : public testing::TestWithParam<Lane> {
   Network::Registration Serve(Network::CallHandler handler) {
     return server_->network().Serve(kMethod, &server_->loop(1), std::move(handler));
   }
-  // Until what the server's loop was doing has ended.
+  // Waits until the server's loop has finished its current work.
   void WaitForServer() {
     server_->RunUntilDone([](Executor* loop, Task<bool> task) -> Task<bool> {
       co_return co_await runtime::RunOn(loop, std::move(task));
@@ -139,7 +139,7 @@ class Seen {
   std::optional<T> value_;
 };
 
-// What a handler that waits until it is cancelled saw.
+// Records when a handler started and why it was cancelled.
 struct Waiting {
   Seen<bool> began;
   Seen<absl::Status> ended;
@@ -156,11 +156,11 @@ Task<Reply> WaitUntilCancelled(Waiting* waiting) {
 TEST_P(CallsTest, EndAtTheirDeadlineOnBothSides) {
   Waiting waiting;
   const auto served = Serve([&](NodeId, std::string) { return WaitUntilCancelled(&waiting); });
-  // On a busy machine a call may spend its time before it reaches the handler.
+  // On a busy machine a call may time out before it reaches the handler, so retry.
   for (runtime::Duration timeout = 50ms; !waiting.began.IsSet(); timeout *= 2) {
     EXPECT_EQ(Call("x", timeout).status().code(), absl::StatusCode::kDeadlineExceeded);
   }
-  // Either clock may be the first to see it: the handler's own, or the caller's that hangs up.
+  // Either the handler's deadline or the caller's cancellation may come first.
   EXPECT_FALSE(waiting.ended.Wait().ok());
 }
 
@@ -234,8 +234,7 @@ TEST_P(CallsTest, HandlersAreDestroyedWithTheirRegistrationEvenIfTheyDoNotListen
   EXPECT_EQ(reply.get().status().code(), absl::StatusCode::kUnavailable);
 }
 
-// What is still there when a world ends, as if the process had crashed. It belongs to no one then,
-// and is never destroyed.
+// Leaks `value` on purpose, so that it still exists when its world ends, as in a crash.
 template <typename T>
 T& Abandoned(T value) {
   static auto* const all = new std::vector<std::unique_ptr<T>>;
@@ -342,7 +341,7 @@ TEST_P(CallsTest, ManyAtOnceEachGetTheirOwnReply) {
   }
 }
 
-// Remembers what it was shown; shows an interval of its own.
+// Sends a fixed clock interval and records the stamps that it receives.
 class RecordingStamper final : public runtime::ClockStamper {
  public:
   explicit RecordingStamper(int64_t time) : time_(time) {}

@@ -1,4 +1,4 @@
-// Certificates for tests, made on the spot: a CA, and what it signs.
+// Generates certificate authorities and node certificates for tests.
 #ifndef TESTS_RUNTIME_REAL_CERTIFICATES_H_
 #define TESTS_RUNTIME_REAL_CERTIFICATES_H_
 
@@ -15,9 +15,9 @@ namespace real {
 // A certificate and its key, in memory.
 class Identity {
  public:
-  // One that signs others, and itself.
+  // Creates a self-signed certificate authority.
   static Identity Authority(const std::string& name);
-  // A node's, signed by this authority, for 127.0.0.1. `days` < 0: it expired so long ago.
+  // Issues a node certificate for 127.0.0.1 that expires in `days`, which may be negative.
   Identity Sign(const std::string& name, int days = 1) const;
 
   std::string CertificatePem() const;
@@ -35,10 +35,10 @@ class Identity {
   std::unique_ptr<X509, Free> certificate_;
 };
 
-// Writes `contents` to a new file of the test's temporary folder and gives its path.
+// Writes `contents` to a new temporary file and returns its path.
 std::string WriteTestFile(const std::string& contents);
 
-// Options for a node with this identity that trusts `authority`, in files of their own.
+// Writes the PEM files of a node with identity `own` that trusts `authority`. Returns its options.
 TlsOptions TlsFor(const Identity& authority, const Identity& own);
 
 }  // namespace real

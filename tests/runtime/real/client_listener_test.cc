@@ -1,5 +1,5 @@
-// Connections of clients: bytes both ways, their ends, how many there may be, and TLS. The clients are
-// threads with sockets that block.
+// Tests client connections: data transfer, closing, the connection limit and TLS. The clients are
+// threads with blocking sockets.
 #include "runtime/real/client_listener.h"
 
 #include <arpa/inet.h>
@@ -89,7 +89,7 @@ class Client {
   std::unique_ptr<SSL, Free> ssl_;
 };
 
-// 16 MB: more than the kernel's buffers of a connection that nobody reads.
+// Returns 16 MB of text, which is more than the kernel's socket buffers hold.
 std::string Large() {
   std::string text;
   for (int i = 0; text.size() < (1 << 24); ++i) absl::StrAppend(&text, i, ",");
@@ -110,7 +110,7 @@ class ClientListenerTest : public testing::Test {
             .key_file = WriteTestFile(server.KeyPem())};
   }
 
-  // Runs `client` on a thread beside `server` on the loop, and gives what the client returned.
+  // Runs `client` on a thread and `server` on the loop. Returns the client's result.
   std::string Talk(Task<absl::Status> server, std::function<std::string(Client*)> client) {
     std::future<std::string> said = std::async(std::launch::async, [&] {
       Client connected(listener_->port());
@@ -122,7 +122,7 @@ class ClientListenerTest : public testing::Test {
   }
 
   void TearDown() override {
-    // On the loop that it accepted on.
+    // The listener must be destroyed on the loop that called Accept().
     world_->RunUntilDone(End(&listener_));
   }
   static Task<void> End(std::unique_ptr<ClientListener>* listener) {
@@ -134,7 +134,7 @@ class ClientListenerTest : public testing::Test {
   std::unique_ptr<ClientListener> listener_;
 };
 
-// Sends back all that comes, until the client ends.
+// Echoes one client's data until the client closes the connection.
 Task<absl::Status> EchoOne(ClientListener* listener, bool tls = false) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<ByteStream> stream, co_await listener->Accept());
   if (tls) CO_RETURN_IF_ERROR(co_await stream->StartTls());

@@ -1,4 +1,4 @@
-// What the real files do beyond LevelDB's own: a segment is ready for small syncs, stores compact side by side.
+// Tests the additions of HostFiles to LevelDB's Env: cheap segment syncs and parallel compactions.
 #include "runtime/real/host_files.h"
 
 #include <gtest/gtest.h>
@@ -63,7 +63,7 @@ TEST(HostFiles, ASegmentKeepsWhatFollowsInTheSamePage) {
   ASSERT_TRUE(files.NewWritableFile(path, &opened).ok());
   std::unique_ptr<leveldb::WritableFile> file(opened);
   std::string content;
-  // Up to the end of a page, a byte past it, whole pages, and what is written before it is synced.
+  // The sizes cover a page's end, one byte past it, whole pages, and an overflow of the buffer.
   for (const size_t bytes : {1, 4094, 1, 1, 8191, 4096, 3, 2'000'000, 5}) {
     const std::string record(bytes, static_cast<char>('a' + content.size() % 26));
     content += record;
@@ -76,7 +76,7 @@ TEST(HostFiles, ASegmentKeepsWhatFollowsInTheSamePage) {
   leveldb::Env::Default()->RemoveFile(path);
 }
 
-// The POSIX files, which count how often they are synced.
+// The POSIX Env with a counter of syncs.
 class CountingFiles final : public leveldb::EnvWrapper {
  public:
   CountingFiles() : leveldb::EnvWrapper(leveldb::Env::Default()) {}
@@ -123,7 +123,7 @@ TEST(HostFiles, ATableComesToTheDiskBitByBit) {
   files.RemoveFile(path);
 }
 
-// The first two can only end together.
+// The first two jobs meet at a barrier, so they finish only if they run in parallel.
 TEST(HostFiles, StoresCompactSideBySideUpToANumber) {
   std::barrier<> together(2);
   std::latch done(3);

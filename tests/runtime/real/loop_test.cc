@@ -1,4 +1,4 @@
-// The loops of a real world: order of posts and timers, work across loops, the end.
+// Tests the real event loops: the order of posts and timers, work across loops, and shutdown.
 #include "runtime/real/loop.h"
 
 #include <gmock/gmock.h>
@@ -107,7 +107,7 @@ TEST(Loop, CancellationReachesTasksOnOtherLoops) {
             absl::StatusCode::kDeadlineExceeded);
 }
 
-// A loop that is kept busy by each kind of work must still do the others.
+// Posts, timers and tasks must all make progress while they compete for the loop.
 Task<bool> PostsTimersAndTasksSideBySide() {
   bool stop = false;
   int posts = 0;
@@ -122,7 +122,7 @@ Task<bool> PostsTimersAndTasksSideBySide() {
     (void)co_await runtime::Yield();
   }
   stop = true;
-  (void)co_await runtime::SleepFor(1ms);  // Until the last post has run.
+  (void)co_await runtime::SleepFor(1ms);  // Wait until the last post has run.
   co_return posts > 50;
 }
 
@@ -224,7 +224,7 @@ TEST(HelperThreads, FinishWhatTheyWereAskedForThoughTheCallerIsCancelled) {
   EXPECT_TRUE(world->RunUntilDone(BlockUnderACancelledScope(world.get())));
 }
 
-// Whether brief work that does this is run on the loop.
+// Runs `work` through RunBriefly(), and returns whether it ran inline on the loop.
 Task<bool> RunsOnLoop(RealWorld* world, void (*work)()) {
   return runtime::RunBlocking(
       &world->blocking(),
@@ -235,7 +235,7 @@ Task<bool> RunsOnLoop(RealWorld* world, void (*work)()) {
       runtime::Blocks::kSeldom);
 }
 
-// For some milliseconds.
+// Uses the CPU for a few milliseconds without blocking.
 void Compute() {
   for (std::atomic<int> left = 5'000'000; left > 0; --left) continue;
 }
@@ -278,12 +278,12 @@ TEST(Loop, ManyThreadsPostAndNothingIsLost) {
   done.get_future().wait();
 }
 
-// The way of gRPC's threads: they run the loop that they bring something to.
+// Like gRPC's threads, these threads run the loop themselves through Deliver().
 TEST(Loop, ManyGuestsRunItOneAtATime) {
   Loop loop(/*seed=*/1);
   ASSERT_TRUE(loop.Start().ok());
   constexpr int kPieces = 5000;
-  int count = 0;  // The loop's, so it needs no lock.
+  int count = 0;  // Accessed only on the loop, so it needs no lock.
   std::promise<void> done;
   std::vector<std::thread> guests;
   for (int i = 0; i < 4; ++i) {

@@ -29,7 +29,7 @@ using testing::ElementsAre;
 
 constexpr MessageKind kKind(7);
 
-// What arrived, for the test's thread to wait for.
+// Collects received messages, which the test's thread can wait for.
 class Inbox {
  public:
   void Put(NodeId sender, std::string payload) {
@@ -40,7 +40,7 @@ class Inbox {
   Network::MessageHandler Handler() {
     return [this](NodeId sender, std::string payload) { Put(sender, std::move(payload)); };
   }
-  // The first `count` messages.
+  // Waits for at least `count` messages and returns all of them.
   std::vector<std::string> Wait(size_t count) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return messages_.size() >= count; });
@@ -124,7 +124,7 @@ TEST_F(MessagesTest, WaitForAPeerThatIsNotThereYet) {
   options.listen_address = address;
   receiver_ = TestWorld(options);
   Inbox inbox;
-  // A message may come before its handler is there, which drops it, so more follow.
+  // Earlier messages are dropped if they arrive before the handler is registered, so send another.
   const auto received = receiver_->network().Receive(kKind, &receiver_->loop(0), inbox.Handler());
   ASSERT_TRUE(Send("d").ok());
   inbox.WaitFor("1:d");
@@ -143,7 +143,7 @@ TEST_F(MessagesTest, GoOnWhenThePeerHasRestartedOnItsPort) {
   options.listen_address = address;
   receiver_ = TestWorld(options);
   received = receiver_->network().Receive(kKind, &receiver_->loop(0), inbox.Handler());
-  // What was in flight when the stream broke may be lost, so it is sent until it arrives.
+  // A message written to the broken connection may be lost, so resend until one arrives.
   std::future<void> arrived = std::async(std::launch::async, [&] { inbox.WaitFor("1:after"); });
   do {
     ASSERT_TRUE(Send("after").ok());
@@ -173,7 +173,7 @@ TEST_F(MessagesTest, ShowTheReceiverTheSendersClock) {
   receiver_->network().SetClockStamper(nullptr);
 }
 
-// A queue of 64 KiB, so that a receiver that does not take its messages is soon felt.
+// Uses a 64 KiB queue, so that a stalled receiver soon causes back-pressure.
 class BoundedMessagesTest : public MessagesTest {
  protected:
   static constexpr size_t kQueue = 64 << 10;
@@ -205,8 +205,7 @@ TEST_F(BoundedMessagesTest, AreHeldBackByASlowReceiverUntilItGoesOn) {
         ++arrived;
         if (payload == "last") all_arrived.set_value();
       });
-  // A handler that does not return: the receiver stops reading, gRPC's window fills, then our
-  // queue.
+  // The handler blocks, so the receiver stops reading. The socket buffers fill, then the queue.
   size_t sent = 0;
   do {
     while (Send(std::string(1000, 'x')).ok()) ++sent;

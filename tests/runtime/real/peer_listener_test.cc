@@ -1,5 +1,5 @@
-// The port of a node, when who calls is no node, or one that cannot be served. (What nodes say to each other, messages_test,
-// calls_test and shared_lane_test say.)
+// Tests the node port with invalid or incompatible callers. messages_test, calls_test and
+// shared_lane_test cover normal traffic.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -28,7 +28,7 @@ constexpr char kSayBack[] = "/test.Service/SayBack";
 
 Task<absl::StatusOr<std::string>> SayBack(NodeId, std::string request) { co_return request; }
 
-// What the node answers to `bytes` until it hangs up.
+// Sends `bytes` to the node, and returns its response up to the end of the connection.
 std::string SayTo(const RealWorld& world, const std::string& bytes) {
   const FileDescriptor stranger(socket(AF_INET, SOCK_STREAM, 0));
   const SocketAddress address = *NumericInternetAddress(AddressOf(world));
@@ -47,7 +47,7 @@ std::string SayTo(const RealWorld& world, const std::string& bytes) {
 struct Stranger {
   const char* name;
   std::string says;
-  const char* hears;  // At least.
+  const char* hears;  // A substring of the expected response.
 };
 
 class PeerListenerTest : public testing::TestWithParam<Stranger> {};

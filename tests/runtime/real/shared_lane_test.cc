@@ -1,5 +1,4 @@
-// What is special about calls on the shared lane. (That they are calls like any others, calls_test
-// says.)
+// Tests behaviour specific to shared-lane calls. calls_test covers the behaviour of both lanes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -41,7 +40,7 @@ Task<Reply> Echo(NodeId, std::string request) { co_return request; }
 // Answers with as many bytes as it is asked for.
 Task<Reply> Fill(NodeId, std::string bytes) { co_return std::string(std::stoul(bytes), 'x'); }
 
-// The requests all at once.
+// Sends all requests concurrently and returns the replies.
 Task<std::vector<Reply>> CallAll(RealWorld* client, std::vector<std::string> requests,
                                  runtime::Duration timeout) {
   std::vector<Task<Reply>> calls;
@@ -150,7 +149,7 @@ TEST_F(SharedLaneTest, GoesBothWaysBetweenTwoNodes) {
   client_->network().SetPeer(NodeId(2), AddressOf(*server_));
   server_->network().SetPeer(NodeId(1), AddressOf(*client_));
   const auto inner = client_->network().Serve("/test.Service/Inner", &client_->loop(0), Echo);
-  // The handler asks who called it.
+  // The handler makes a call back to its caller.
   const auto served = Serve([this](NodeId caller, std::string request) {
     return server_->network().Call(caller, "/test.Service/Inner", std::move(request), kLong,
                                    Lane::kShared);
@@ -158,7 +157,7 @@ TEST_F(SharedLaneTest, GoesBothWaysBetweenTwoNodes) {
   EXPECT_EQ(*Call("to and fro"), "to and fro");
 }
 
-// Little may wait: 64 KiB for each peer.
+// Limits each peer's queue to 64 KiB.
 class NarrowSharedLaneTest : public SharedLaneTest {
  protected:
   NarrowSharedLaneTest() : SharedLaneTest(Narrow(TestOptions(1)), Narrow(ListeningOptions(2))) {}
@@ -212,7 +211,7 @@ TEST_F(NarrowSharedLaneTest, EndsCallsThatCannotBeSentAndRefusesWhatDoesNotFit) 
   }
   EXPECT_EQ(late, 6);
   EXPECT_EQ(Count(*client_, "isochron_calls_failed_total"), 10);
-  // What nobody waits for is not sent later.
+  // Calls that timed out in the queue must not be sent once the peer is reachable.
   const auto served = Serve(Echo);
   client_->network().SetPeer(NodeId(2), AddressOf(*server_));
   EXPECT_EQ(*Call("now"), "now");
@@ -225,7 +224,7 @@ Task<Reply> AnswerLater(NodeId, std::string milliseconds) {
   co_return std::string(1000, 'x');
 }
 
-// Calls in a row, some of which the handler answers too late.
+// Makes sequential calls, some of which time out. Returns the number that succeeded.
 Task<int> CallInARow(RealWorld* client, int first, int count) {
   int answered = 0;
   for (int i = first; i < first + count; ++i) {
@@ -260,8 +259,8 @@ TEST_F(NarrowSharedLaneTest, EndsEveryCallAndLeavesNothingBehindWhateverHappens)
     server_ = TestWorld(options);
     served = Serve(AnswerLater);
   }
-  EXPECT_LE(answered.get(), 50 * 100);  // Perhaps none, on a busy machine.
-  // All slots and bytes are free again, once what was cancelled has ended.
+  EXPECT_LE(answered.get(), 50 * 100);  // On a busy machine all calls may time out.
+  // All call slots and queue space must be free again once the cancelled calls have ended.
   const auto all_answered = [&] {
     for (const Reply& reply : Calls(std::vector<std::string>(50, "0"))) {
       if (!reply.ok()) return false;

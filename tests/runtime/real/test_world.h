@@ -1,4 +1,4 @@
-// TestWorld: a real world for tests, silent and on two loops unless told otherwise.
+// TestWorld: a RealWorld for tests, by default with two loops and no logging.
 #ifndef TESTS_RUNTIME_REAL_TEST_WORLD_H_
 #define TESTS_RUNTIME_REAL_TEST_WORLD_H_
 

@@ -1,4 +1,4 @@
-// TLS between two real nodes, and what is said of certificates that are wrong.
+// Tests TLS between two real nodes, and the error messages for invalid certificates.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -30,10 +30,10 @@ constexpr char kSecretMethod[] = "/test.Service/Method";
 
 Task<Reply> Repeat(NodeId, std::string request) { co_return request; }
 
-// The two lanes have connections of their own, gRPC's and ours, and the same TLS.
+// Runs on both lanes, which use separate connections with the same TLS settings.
 class TlsTest : public testing::TestWithParam<Lane> {
  protected:
-  // What a node with `client` options hears from one with `server` options.
+  // Returns the result of a call from a node with `client` options to one with `server` options.
   static Reply CallBetween(TlsOptions client, TlsOptions server) {
     RealWorldOptions server_options = ListeningOptions(2);
     server_options.tls = std::move(server);
@@ -47,7 +47,7 @@ class TlsTest : public testing::TestWithParam<Lane> {
         calling->network().Call(NodeId(2), kSecretMethod, "hello", 100s, GetParam()));
   }
 
-  // UNAVAILABLE, with a sentence that says TLS and whom it is about.
+  // Expects UNAVAILABLE with a message that mentions TLS and names the peer.
   static void ExpectTlsError(const Reply& reply) {
     EXPECT_EQ(reply.status().code(), absl::StatusCode::kUnavailable);
     EXPECT_THAT(std::string(reply.status().message()),
@@ -179,7 +179,7 @@ TEST(TlsLogTest, AWrongCertificateOfAPeerIsLoggedOnceWhenItsStreamFails) {
   EXPECT_THAT(log, AllOf(HasSubstr("warning"), HasSubstr("peer=2"), HasSubstr("TLS")));
 }
 
-// Files that are wrong, and the sentence that Create() gives.
+// An invalid set of TLS files, and the error message expected from Create().
 struct WrongFiles {
   const char* what;
   void (*spoil)(TlsOptions* options, const Identity& authority);

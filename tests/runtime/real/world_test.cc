@@ -1,4 +1,4 @@
-// What a real world is made of, and what it says when it cannot be made.
+// Tests the parts of RealWorld and the errors of RealWorld::Create().
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <leveldb/env.h>
@@ -104,7 +104,7 @@ TEST(RealWorld, ReadsTheHostsClocks) {
   const runtime::Suspensions suspended = clocks.Suspended();
   EXPECT_LE(suspended.at_least, suspended.at_most);
   EXPECT_GE(suspended.at_most, 0ns);
-  // After this was written, and before int64 nanoseconds run out.
+  // The wall clock must show a plausible date: later than November 2023.
   EXPECT_GT(clocks.Realtime(), runtime::Timestamp(1'700'000'000'000'000'000));
 }
 
@@ -145,7 +145,7 @@ TEST(TextLog, SaysWhichFileItCannotWrite) {
   EXPECT_THAT(std::string(error.message()), HasSubstr("/proc/no/such/log"));
 }
 
-// A daemon that answers one datagram with "re: " and what came.
+// A daemon that answers one datagram with "re: " followed by the request.
 class Answerer {
  public:
   explicit Answerer(const SocketAddress& address)
@@ -155,7 +155,7 @@ class Answerer {
   }
   ~Answerer() { thread_.join(); }
 
-  // Where a UDP one was bound to.
+  // Returns the bound address of a UDP daemon.
   std::string UdpAddress() const {
     sockaddr_in bound{};
     socklen_t length = sizeof(bound);

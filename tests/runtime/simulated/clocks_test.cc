@@ -1,4 +1,4 @@
-// The clocks of a simulated machine and its time daemon: within their bounds, whatever happens.
+// Tests that the simulated clocks and time daemon stay within their bounds under faults.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -12,7 +12,7 @@ namespace {
 
 constexpr Timestamp kEpoch(1'767'225'600'000'000'000);
 
-// A machine of which only the clocks exist.
+// A simulated machine with only clocks and a time daemon.
 struct ClockedMachine {
   explicit ClockedMachine(uint64_t seed, ClockOptions clock_options = {},
                           TimeDaemonOptions daemon_options = {})
@@ -21,7 +21,7 @@ struct ClockedMachine {
         daemon(&recorder, NodeId(1), &clock, daemon_options, seed + 1) {}
 
   void Pass(Duration length) { recorder.AdvanceTo(recorder.now() + length); }
-  // How far the daemon's estimate is from the truth, beyond the bound that it reports.
+  // Returns how far the daemon's true error exceeds its reported bound.
   Duration BeyondBound() {
     const absl::StatusOr<ReferenceReading> reading = daemon.Read();
     if (!reading.ok()) return Duration::min();
@@ -90,7 +90,7 @@ TEST(ClockModelTest, RealtimeIsSteppedAndSlewedAndRawIsNot) {
   const Timestamp realtime = machine.clock.Realtime();
   machine.clock.Step(5s);
   EXPECT_EQ(machine.clock.Realtime() - realtime, 5s);
-  machine.clock.Slew(-10ms, 1'000'000);  // 1 ms a second: ten seconds.
+  machine.clock.Slew(-10ms, 1'000'000);  // At 1 ms per second, this takes ten seconds.
   machine.Pass(4s);
   EXPECT_EQ(machine.clock.Realtime() - realtime, 9s - 4ms);
   machine.Pass(16s);
@@ -145,7 +145,7 @@ TEST(TimeDaemonTest, IsWithinItsBoundThroughDriftStepsLossAndSuspension) {
       ASSERT_LE(beyond, 0ns) << "seed " << seed << " step " << i;
       closest = std::max(closest, beyond);
     }
-    // A bound that is never nearly reached would hide who trusts too much.
+    // The error must come close to the bound, to expose code that assumes a tighter one.
     EXPECT_GT(closest, -50us) << "seed " << seed;
   }
 }

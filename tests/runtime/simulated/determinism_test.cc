@@ -1,4 +1,4 @@
-// Determinism: one seed, one run, in every build and at every address.
+// Tests that a seed always produces the same run, regardless of build and memory addresses.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -28,7 +28,7 @@ TEST_P(DeterminismTest, ASeedGivesTheSameRunTwice) {
     all.writes += first.writes;
     all.background += first.background;
     all.crashes += first.crashes;
-    // For comparing builds: the same in release, debug and under the sanitizers.
+    // Record the hash, so that release, debug and sanitizer builds can be compared.
     if (i == 0) RecordProperty("hash_of_seed_" + std::to_string(seed), std::to_string(first.hash));
   }
   EXPECT_GT(all.writes, 1000u);
@@ -42,7 +42,7 @@ TEST(DeterminismCanaryTest, DifferentSeedsGiveDifferentRuns) {
   EXPECT_NE(RunMixed(1).hash, RunMixed(2).hash);
 }
 
-// Under the address sanitizer this shows that a crash frees everything, wherever tasks stand.
+// Under AddressSanitizer, this also shows that a crash at any point leaks no memory.
 TEST(CrashTest, NodesRecoverFromACrashAfterAnyEvent) {
   for (uint64_t events = 0; events < 600; events += 3) {
     const absl::Status status = RunMixedAndCrashAfter(/*seed=*/events, events);
@@ -50,8 +50,8 @@ TEST(CrashTest, NodesRecoverFromACrashAfterAnyEvent) {
   }
 }
 
-// Objects on the heap whose order in memory is another one in every process, and here in every run,
-// as it is with address space randomisation and a busy allocator.
+// Heap objects whose address order depends on `process`. This imitates address space randomisation
+// and a busy allocator.
 class ScatteredPeers {
  public:
   explicit ScatteredPeers(uint64_t process) {
@@ -66,7 +66,7 @@ class ScatteredPeers {
     }
   }
 
-  // The planted mistake: an address as an ordered key, and an order that leaves the process.
+  // A deliberate bug: the result depends on the order of memory addresses.
   std::string InOrderOfAddress() const {
     std::map<const char*, char> by_address;
     for (const auto& peer : peers_) by_address.emplace(peer.get(), *peer);

@@ -36,10 +36,10 @@ bool WriteAndSync(leveldb::Env* env, const std::string& text, const std::string&
 // Syncing a MANIFEST syncs its directory.
 void SyncAll(leveldb::Env* env) { ASSERT_TRUE(WriteAndSync(env, "", "MANIFEST-000001")); }
 
-// How LevelDB's write-ahead logs come to the disk.
+// Whether the write-ahead logs go through UnsyncedLogs or directly to the disk.
 enum class Logs { kUnsynced, kOfLevelDb };
 
-// A machine of which only the disk exists, and a program on it that writes numbered batches.
+// A simulated disk with a LevelDB store that writes numbered batches.
 class Machine {
  public:
   explicit Machine(uint64_t seed, DiskOptions options = {}, Logs logs = Logs::kUnsynced)
@@ -66,7 +66,7 @@ class Machine {
     return status;
   }
 
-  // Writes batch `number`: it says so under its own key and under a common one.
+  // Writes a batch that stores `number` under its own key and under the key "latest".
   leveldb::Status Write(uint64_t number, bool sync) {
     leveldb::WriteBatch batch;
     const std::string padding(static_cast<size_t>(random_.Uniform(0, 3000)), 'p');
@@ -77,7 +77,7 @@ class Machine {
     return store_->Write(options, &batch);
   }
 
-  // How many batches there are: the first so many and no other. -1 if it is not such a prefix.
+  // Returns n if the store holds exactly the batches 1 to n, and -1 otherwise.
   int64_t Recovered() {
     const std::unique_ptr<leveldb::Iterator> it(store_->NewIterator(leveldb::ReadOptions()));
     int64_t count = 0;
@@ -125,10 +125,10 @@ class Machine {
   std::unique_ptr<leveldb::DB> store_;
 };
 
-// What a test may break on purpose, to see that the model notices.
+// Deliberate bugs that the crash model must detect.
 enum class Broken { kNothing, kSyncOfWrites, kOrderOfLogs };
 
-// Has a store written to, crashed and recovered many times. What is wrong, or "".
+// Repeatedly writes to a store, crashes and recovers. Run() returns the violation, or "".
 class CrashLoop {
  public:
   CrashLoop(uint64_t seed, Broken broken)
@@ -156,8 +156,7 @@ class CrashLoop {
     if (const auto status = machine_.Open(); !status.ok()) return status.ToString();
     durable_ = written_;
     sync_probability_ = random.Fraction() * 0.3;
-    // The last writes are a window that has not taken place when the machine crashes: so it
-    // crashes at any of their operations.
+    // The last writes run in an uncommitted window, so the crash can hit any of their operations.
     if (std::string wrong = WriteSome(random.Uniform(0, 120)); !wrong.empty()) return wrong;
     const uint64_t durable = durable_;
     std::string wrong;
@@ -181,7 +180,7 @@ class CrashLoop {
           machine_.Write(++written_, sync && broken_ != Broken::kSyncOfWrites);
       if (!status.ok()) return status.ToString();
       if (sync) durable_ = written_;
-      // Sometimes the background work is late; the disk sees to it that it is not too late.
+      // Sometimes delay the background work. The disk runs it before LevelDB would stall.
       if (machine_.random().Chance(0.9)) machine_.disk().RunBackgroundWork();
     }
     return "";
@@ -213,7 +212,7 @@ TEST_P(CrashPointTest, LevelDbRecoversAPrefixThatIncludesEverythingSynced) {
 
 INSTANTIATE_TEST_SUITE_P(Chunks, CrashPointTest, ::testing::Range(1, 11));
 
-// How many of some seeds find something wrong.
+// Returns how many of 40 seeds detect a violation, and stores the last violation in `what`.
 int Found(Broken broken, std::string* what) {
   int found = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
@@ -231,7 +230,7 @@ TEST(CrashModelTest, NoticesAWriteThatWasNotSynced) {
   EXPECT_THAT(what, HasSubstr("recovered"));
 }
 
-// LevelDB goes over to a new log without syncing the old one; see UnsyncedLogs.
+// LevelDB switches to a new log without syncing the old one; see UnsyncedLogs.
 TEST(CrashModelTest, NoticesALaterLogWithoutTheEarlierOne) {
   std::string what;
   EXPECT_GT(Found(Broken::kOrderOfLogs, &what), 0);

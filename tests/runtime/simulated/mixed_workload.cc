@@ -25,7 +25,7 @@ using Result = absl::StatusOr<std::string>;
 constexpr MessageKind kGreeting(1);
 constexpr int kNodes = 3;
 
-// Only grows, unless a write that was acknowledged got lost.
+// State that survives crashes. The counters only grow, unless an acknowledged write is lost.
 struct Shared {
   std::function<std::string()> order;
   uint64_t writes = 0;
@@ -53,7 +53,7 @@ class MixedProgram final : public NodeProgram {
     options.env = &world_.files();
     options.create_if_missing = true;
     options.write_buffer_size = 64 << 10;
-    // Owned by the frame as soon as it is open: a crash may come before this task goes on.
+    // The frame owns the store as soon as it opens, because a crash may precede the resumption.
     std::unique_ptr<leveldb::DB> store;
     const leveldb::Status status =
         co_await runtime::RunBlocking(&world_.blocking(), [options, &store] {

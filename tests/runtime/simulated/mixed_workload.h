@@ -1,5 +1,5 @@
-// A little of everything, for the tests of determinism and of crashes: three nodes that write to
-// LevelDB, call each other and send messages, under a nemesis that crashes, pauses and cuts them.
+// A mixed workload for the determinism and crash tests. Three nodes write to LevelDB, call each
+// other and send messages, while they are crashed, paused and partitioned.
 #ifndef TESTS_RUNTIME_SIMULATED_MIXED_WORKLOAD_H_
 #define TESTS_RUNTIME_SIMULATED_MIXED_WORKLOAD_H_
 
@@ -14,18 +14,18 @@ namespace simulated {
 struct MixedResult {
   uint64_t hash = 0;
   uint64_t events = 0;
-  uint64_t writes = 0;      // Acknowledged.
+  uint64_t writes = 0;      // Acknowledged writes.
   uint64_t background = 0;  // LevelDB's background runs.
   uint64_t crashes = 0;
   absl::Status violation;
 };
 
-// Runs it from `seed` for a second of virtual time. `order`, if given, is asked by the nodes
-// for the order in which to greet their peers: a permutation of "123".
+// Runs the workload for one second of virtual time. `order`, if set, returns the order in which a
+// node greets its peers, as a permutation of "123".
 MixedResult RunMixed(uint64_t seed, std::function<std::string()> order = nullptr);
 
-// The same, but crashes every node after so many events and restarts them; then runs on until each
-// has recovered.
+// Runs the workload, crashes and restarts every node after `events` events, and continues until all
+// have recovered.
 absl::Status RunMixedAndCrashAfter(uint64_t seed, uint64_t events);
 
 }  // namespace simulated

@@ -1,4 +1,4 @@
-// The simulated network: what it promises, and each thing that can go wrong with it.
+// Tests the guarantees of the simulated network and each of its faults.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ constexpr NodeId kTwo(2);
 constexpr NodeId kThree(3);
 constexpr MessageKind kKind(7);
 
-// Serves a few methods and keeps what happened.
+// A node program that serves test methods and records calls and messages.
 class Peer final : public NodeProgram {
  public:
   explicit Peer(runtime::World* world) : world_(*world), scope_(world->loop(0)) {
@@ -44,7 +44,7 @@ class Peer final : public NodeProgram {
         }));
   }
 
-  // Calls from here; the result comes into `results`.
+  // Starts a call from this node. Its result is appended to `results`.
   void Call(NodeId peer, std::string method, std::string request, Duration timeout) {
     static_cast<SimulatedExecutor&>(world_.loop(0)).Do([&] {
       scope_.Spawn(DoCall(peer, std::move(method), std::move(request), timeout));
@@ -65,7 +65,7 @@ class Peer final : public NodeProgram {
   std::vector<Result> results;
   std::vector<absl::Status> writable;
   std::vector<std::string> received;
-  std::vector<absl::Status> handlers_ended;  // Of /test/Slow.
+  std::vector<absl::Status> handlers_ended;  // The final status of each /test/Slow handler.
   int handlers_started = 0;
 
  private:
@@ -375,7 +375,7 @@ TEST_F(NetworkTest, ACrashOfTheReceiverGivesTheWindowBack) {
   EXPECT_EQ(peer(kTwo).received.back(), "n1 2");
 }
 
-// Stamps with what it is told to, and keeps what it sees.
+// Sends a fixed clock interval and records the stamps that it receives.
 class Stamper final : public runtime::ClockStamper {
  public:
   explicit Stamper(int64_t now) : now_(now) {}

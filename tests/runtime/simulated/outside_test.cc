@@ -1,4 +1,4 @@
-// What else a node asks of the world: blocking work, local daemons, LevelDB on the loop itself.
+// Tests simulated blocking work, local daemons, and LevelDB calls made directly on a loop.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <leveldb/db.h>
@@ -25,7 +25,7 @@ using ::testing::HasSubstr;
 using ::testing::SizeIs;
 using Result = absl::StatusOr<std::string>;
 
-// Runs what a test gives it, as long as its incarnation lives.
+// A node program that runs a test's tasks until the node crashes.
 class Host final : public NodeProgram {
  public:
   explicit Host(runtime::World* world) : loop_(world->loop(0)), scope_(loop_) {}

@@ -66,7 +66,7 @@ class RelayTest : public testing::Test {
     return *static_cast<EchoNode*>(universe_.node(NodeId(id)).program());
   }
   void Cut(uint32_t from, uint32_t to) { universe_.link(NodeId(from), NodeId(to)).cut = true; }
-  // From node 1 to node 2, like all traffic of these tests.
+  // Calls node 2 from node 1, the direction of all traffic in these tests.
   Reply Call(std::string request, const char* method = kEcho) {
     std::optional<Reply> reply;
     Node(1).scope.Spawn(KeepReply(

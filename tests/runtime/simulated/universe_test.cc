@@ -1,4 +1,4 @@
-// The universe: what happens when, who may run, what a crash and a pause leave behind.
+// Tests Universe: virtual time, scheduling, and the effects of crashes and pauses.
 #include "runtime/simulated/universe.h"
 
 #include <gmock/gmock.h>
@@ -108,7 +108,7 @@ TEST(UniverseTest, WorkMovesBetweenTheLoopsOfANode) {
   EXPECT_EQ(result, 49);
 }
 
-// Which of two nodes goes first, many times over.
+// Returns the order in which two nodes run 50 posted closures each.
 std::string Interleaving(uint64_t seed) {
   Universe universe(seed);
   std::string order;
@@ -126,7 +126,7 @@ TEST(UniverseTest, TheSeedDecidesWhoRuns) {
   EXPECT_THAT(Interleaving(5), HasSubstr("1212"));
 }
 
-// Tells the test when it is made and destroyed.
+// A node program that records its construction and destruction.
 class Witness final : public NodeProgram {
  public:
   Witness(runtime::World* world, Lines* lines)
