@@ -1,4 +1,4 @@
-// ApplyModifier() of format.h.
+// Implements ApplyModifier() from format.h.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,7 +18,7 @@ namespace {
 absl::StatusOr<Datum> FitText(const Type& type, Datum value, bool cut) {
   const std::string& text = value.text();
   const auto length_max = static_cast<size_t>(LengthMax(type));
-  // Characters take a byte at least, so that counting them is rarely needed.
+  // A character takes at least one byte, so the characters rarely need counting.
   const bool is_padded = type.id == TypeId::kBpchar;
   if (text.size() <= length_max && !is_padded) return value;
   const size_t end = OffsetOf(text, length_max);
@@ -64,7 +64,7 @@ Interval FitInterval(const Type& type, Interval interval) {
   const auto cut_time = [&](int64_t unit) {
     interval.microseconds -= interval.microseconds % unit;
   };
-  // The smallest field that is named decides what is cut off.
+  // The interval is truncated to the smallest field that the type names.
   if ((fields & kSecond) != 0) {
     interval.microseconds = RoundSeconds(interval.microseconds, SecondDigits(type));
   } else if ((fields & kMinute) != 0) {

@@ -78,12 +78,12 @@ class ArrayReader {
     SkipSpace();
     if (absl::StartsWith(rest_, "{")) return NotSupported("an array of more than one dimension");
     std::string value;
-    size_t kept = 0;  // Blanks behind this are no part of it.
+    size_t kept = 0;  // The element's length without unquoted trailing blanks.
     bool in_quotes = false, was_quoted = false;
     for (; !rest_.empty(); rest_.remove_prefix(1)) {
       const char c = rest_[0];
       if (c == '"') {
-        // All of an element is in quotes, or nothing.
+        // An element cannot be partly quoted.
         if (!in_quotes && (was_quoted || kept > 0)) return Malformed("Unexpected array element.");
         in_quotes = !in_quotes;
         was_quoted = true;

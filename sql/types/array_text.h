@@ -12,10 +12,11 @@
 
 namespace sql {
 
-// `type` is the array's.
+// `type` is the array type, not the element type.
 void AppendArray(const Type& type, const Array& array, const FormatOptions& options,
                  std::string* out);
-// 22P02; 0A000 for more dimensions, and for one that does not begin at 1.
+// Fails with 22P02 for malformed text, and with 0A000 for several dimensions or a lower bound other
+// than 1.
 absl::StatusOr<Array> ParseArray(const Type& type, absl::string_view text,
                                  const FormatOptions& options);
 

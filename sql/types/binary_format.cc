@@ -1,4 +1,5 @@
-// AppendBinary() and FromBinary() of format.h: what PostgreSQL's typsend and typreceive functions do.
+// Implements AppendBinary() and FromBinary() from format.h, the equivalents of PostgreSQL's typsend
+// and typreceive functions.
 #include <algorithm>
 #include <bit>
 #include <boost/endian/conversion.hpp>
@@ -60,7 +61,7 @@ class BinaryReader {
 
 constexpr uint16_t kPositive = 0x0000, kNegative = 0x4000, kNaN = 0xC000;
 constexpr uint16_t kInfinity = 0xD000, kNegativeInfinity = 0xF000;
-constexpr uint16_t kScaleOfInfinity = 0x20;  // Without a meaning, but that is what is sent.
+constexpr uint16_t kScaleOfInfinity = 0x20;  // Meaningless, but PostgreSQL sends this value.
 constexpr int kGroup = 4;
 
 void AppendNumeric(const Decimal& number, std::string* out) {
@@ -72,7 +73,7 @@ void AppendNumeric(const Decimal& number, std::string* out) {
     for (const uint16_t field : {uint16_t{0}, uint16_t{0}, sign, scale}) Append(field, out);
     return;
   }
-  // Zeros on both sides make the groups begin and end at the point.
+  // Pad both ends with zeros to align the groups of digits with the decimal point.
   std::string digits = number.digits();
   const int scale = number.scale();
   const int whole = static_cast<int>(digits.size()) - scale;
@@ -114,7 +115,7 @@ absl::StatusOr<Decimal> ReadNumeric(BinaryReader* in) {
     }
     absl::StrAppend(&digits, absl::Dec(group, absl::kZeroPad4));
   }
-  // Where the last digit stands, which may be beyond the scale: the rest is cut.
+  // The number of digits after the decimal point. Digits beyond the scale are truncated.
   const int behind = (groups - 1 - weight) * kGroup;
   if (behind > Decimal::kScaleMax) {
     digits.resize(digits.size() - std::min<size_t>(digits.size(), behind - Decimal::kScaleMax));
@@ -135,7 +136,7 @@ void AppendArray(const Type& type, const Array& array, std::string* out) {
   Append(OidOf(element), out);
   if (array.elements.empty()) return;
   Append(static_cast<int32_t>(array.elements.size()), out);
-  Append(int32_t{IsVector(type) ? 0 : 1}, out);  // Where it begins.
+  Append(int32_t{IsVector(type) ? 0 : 1}, out);  // The lower bound.
   for (const Datum& value : array.elements) {
     if (value.is_null()) {
       Append(int32_t{-1}, out);
@@ -178,9 +179,9 @@ absl::StatusOr<Array> ReadArray(const Type& type, BinaryReader* in) {
   return array;
 }
 
-// --- the others
+// --- other types
 
-// A date has 32 bits there, of which the ends are infinite.
+// A date has 32 bits on the wire. The smallest and largest values are the infinities.
 int32_t NarrowDate(int64_t date) {
   if (date == kInfinitePast) return std::numeric_limits<int32_t>::min();
   if (date == kInfiniteFuture) return std::numeric_limits<int32_t>::max();

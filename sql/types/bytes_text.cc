@@ -105,7 +105,7 @@ absl::StatusOr<Uuid> ParseUuid(absl::string_view text) {
   if (in_braces && !absl::ConsumeSuffix(&rest, "}")) return invalid();
   Uuid uuid;
   for (size_t i = 0; i < uuid.size(); ++i) {
-    // Hyphens may stand behind each four digits.
+    // A hyphen may follow each group of four digits.
     if (i > 0 && i % 2 == 0) absl::ConsumePrefix(&rest, "-");
     if (rest.size() < 2) return invalid();
     const std::optional<int> high = HexDigit(rest[0]), low = HexDigit(rest[1]);

@@ -10,13 +10,13 @@
 
 namespace sql {
 
-// \x0aff, or with `escape` a\\b\001.
+// Appends the hex format (\x0aff), or the escape format (a\\b\001) if `escape` is set.
 void AppendBytea(absl::string_view bytes, bool escape, std::string* out);
-// Either. 22P02, 22023.
+// Parses the hex or the escape format. Fails with 22P02 or 22023.
 absl::StatusOr<std::string> ParseBytea(absl::string_view text);
 
 void AppendUuid(const Uuid& uuid, std::string* out);
-// With or without hyphens and braces. 22P02.
+// Hyphens and braces are optional. Fails with 22P02.
 absl::StatusOr<Uuid> ParseUuid(absl::string_view text);
 
 }  // namespace sql

@@ -5,14 +5,14 @@
 namespace sql {
 namespace {
 
-// Days and microseconds since 2000-01-01.
+// The limits of dates and timestamps, in days and microseconds since 2000-01-01.
 constexpr int64_t kFirstDay = -kJulianDay, kEndOfDates = 2'147'483'494 - kJulianDay;
 constexpr int64_t kFirstTimestamp = kFirstDay * kPerDay;
 constexpr int64_t kEndOfTimestamps = 9'223'371'331'200'000'000;
 
 constexpr absl::CivilDay kEpoch(2000, 1, 1);
 
-// Rounds down, also below 0.
+// Rounds toward negative infinity.
 constexpr int64_t FloorDivide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
 
 }  // namespace

@@ -1,4 +1,5 @@
-// Calendar: days and microseconds as people write them. Gregorian at all times, as SQL has it.
+// Converts counts of days and microseconds to calendar dates and times of day. As in SQL, the
+// Gregorian calendar applies to all dates.
 #ifndef SQL_TYPES_CALENDAR_H_
 #define SQL_TYPES_CALENDAR_H_
 
@@ -10,7 +11,7 @@
 
 namespace sql {
 
-// Of dates and timestamps.
+// The values -infinity and infinity of dates and timestamps.
 inline constexpr int64_t kInfinitePast = std::numeric_limits<int64_t>::min();
 inline constexpr int64_t kInfiniteFuture = std::numeric_limits<int64_t>::max();
 inline bool IsInfinite(int64_t moment) {
@@ -22,7 +23,7 @@ inline constexpr int64_t kPerMinute = 60 * kPerSecond;
 inline constexpr int64_t kPerHour = 60 * kPerMinute;
 inline constexpr int64_t kPerDay = 24 * kPerHour;
 
-// Of 2000-01-01, where SQL's dates and timestamps begin to count.
+// The Unix time and the Julian day of 2000-01-01, the epoch of dates and timestamps.
 inline constexpr int64_t kUnixEpochSeconds = 946'684'800;
 inline constexpr int64_t kJulianDay = 2'451'545;
 
@@ -42,15 +43,15 @@ struct TimeOfDay {
   int microsecond = 0;
 };
 
-// Days since 2000-01-01. `date` may have more months or days than there are; they carry over.
+// Returns the days since 2000-01-01. An out-of-range month or day carries over.
 int64_t DaysOf(const CivilDate& date);
 CivilDate CivilOf(int64_t days);
 int DaysInMonth(int64_t year, int month);
 
-// Of a timestamp that is not infinite: its day, and the microseconds since midnight.
+// Split a finite timestamp into its day and its microseconds since midnight.
 int64_t DayOf(int64_t timestamp);
 int64_t TimeOfDayOf(int64_t timestamp);
-// `microseconds` since midnight.
+// `microseconds` counts from midnight.
 TimeOfDay SplitTime(int64_t microseconds);
 
 // ISO 8601's week of a day, and the year that it belongs to.

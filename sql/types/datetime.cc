@@ -20,7 +20,7 @@ absl::StatusOr<int64_t> CheckTimestamp(__int128 timestamp) {
   return result;
 }
 
-// The same day of another month, or that month's last.
+// Keeps the day of the month, or uses the last day if the new month is too short.
 int64_t AddMonths(int64_t day, int32_t months) {
   CivilDate date = CivilOf(day);
   const int64_t month = date.year * 12 + (date.month - 1) + months;
@@ -104,7 +104,7 @@ absl::StatusOr<int64_t> AddToTimestamptz(int64_t timestamptz, const Interval& in
                                          const TimeZone& zone) {
   if (IsInfinite(timestamptz)) return timestamptz;
   int64_t moved = timestamptz;
-  // Each step is one of the calendar, so each finds out anew how the clocks stand.
+  // Months and days are added in local time, so each step looks up the UTC offset again.
   for (const Interval& step :
        {Interval{.months = interval.months}, Interval{.days = interval.days}}) {
     if (step == Interval{}) continue;

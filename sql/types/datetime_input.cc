@@ -1,4 +1,4 @@
-// ParseMoment() of datetime_text.h, by the rules of PostgreSQL's manual, appendix B.1.
+// Implements ParseMoment() from datetime_text.h, following appendix B.1 of PostgreSQL's manual.
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -234,7 +234,7 @@ class MomentReader {
     return SetTime(static_cast<int64_t>(fraction * kPerDay));
   }
 
-  // y2001m02d04h05mm06s07, t040506
+  // Reads a number that follows a label, as in y2001m02d04h05mm06s07 or t040506.
   absl::Status ReadLabelled(absl::string_view text, absl::string_view label) {
     if (label == "t") return ReadPacked(text);
     ASSIGN_OR_RETURN(const int64_t value, TakeInteger(&text));
@@ -249,7 +249,7 @@ class MomentReader {
 
   // --- Zones and words ---
 
-  // "+01", "-03:30", "+0530": east of UTC.
+  // Reads an offset east of UTC: "+01", "-03:30", "+0530".
   absl::Status ReadOffset(absl::string_view text) {
     absl::string_view rest = text.substr(1);
     const auto take = [&] { return TakeInteger(&rest).value_or(-1); };

@@ -18,7 +18,7 @@ void AppendTwo(int value, std::string* out) {
   absl::StrAppend(out, absl::Dec(value, absl::kZeroPad2));
 }
 
-// Whether the year is before Christ, which stands behind all else.
+// Returns true if the year is BC. The caller then appends "BC" at the very end.
 bool AppendDay(int64_t day, std::string* out) {
   const CivilDate date = CivilOf(day);
   absl::StrAppend(out, absl::Dec(date.year > 0 ? date.year : 1 - date.year, absl::kZeroPad4), "-");

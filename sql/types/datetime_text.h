@@ -1,4 +1,5 @@
-// Dates, times and timestamps as text: written in ISO 8601's order, read in the forms that people use.
+// Dates, times and timestamps as text. Output is in ISO 8601 order; input accepts the common
+// formats.
 #ifndef SQL_TYPES_DATETIME_TEXT_H_
 #define SQL_TYPES_DATETIME_TEXT_H_
 
@@ -15,12 +16,12 @@ namespace sql {
 void AppendDate(int64_t date, std::string* out);
 void AppendTime(int64_t time, std::string* out);
 void AppendTimestamp(int64_t timestamp, std::string* out);
-// The local time there, with its offset.
+// Appends the local time in the session's time zone, with its UTC offset.
 void AppendTimestamptz(int64_t timestamptz, const FormatOptions& options, std::string* out);
 
-// Of a date, time, timestamp or timestamptz, as Datum holds it. What the type does not have is read and
-// left out: the time of a date, the offset of a timestamp. A date like 1/2/2024 has the month first.
-// 22007, 22008.
+// Parses a date, time, timestamp or timestamptz into its Datum representation. Fields that the type
+// lacks are ignored, such as the time of a date or the offset of a timestamp. A date like 1/2/2024
+// has the month first. Fails with 22007 or 22008.
 absl::StatusOr<int64_t> ParseMoment(const Type& type, absl::string_view text,
                                     const FormatOptions& options);
 

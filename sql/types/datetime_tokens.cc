@@ -92,7 +92,8 @@ absl::StatusOr<std::vector<Token>> Tokenize(absl::string_view text) {
 
 std::optional<Keyword> FindKeyword(absl::string_view lower_case) {
   using enum Keyword::Kind;
-  // The position of the word from 1, or 0. A name may be cut after its third letter.
+  // Returns the word's one-based position in `words`, or 0. Names may be shortened to three
+  // letters.
   const auto among = [&](std::initializer_list<absl::string_view> words, bool names = false) {
     const auto* const found = std::ranges::find_if(words, [&](absl::string_view word) {
       return names && lower_case.size() >= 3 ? absl::StartsWith(word, lower_case)

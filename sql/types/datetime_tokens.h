@@ -44,7 +44,7 @@ struct Keyword {
     kNoise
   };
   Kind kind;
-  // The month; 1 for PM and BC; the days from today.
+  // Depending on `kind`: the month's number, 1 for PM and BC, or the days from today.
   int value = 0;
 };
 std::optional<Keyword> FindKeyword(absl::string_view lower_case);

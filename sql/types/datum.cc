@@ -55,7 +55,7 @@ size_t HashOfText(absl::string_view text) {
 }
 
 size_t HashOfReal(double value) {
-  if (value == 0) value = 0;  // -0
+  if (value == 0) value = 0;  // Turns -0 into 0.
   if (std::isnan(value)) return 1;
   uint64_t bits;
   static_assert(sizeof(bits) == sizeof(value));

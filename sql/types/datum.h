@@ -1,18 +1,18 @@
 // Datum: one SQL value, or null. It does not know its type: the column or expression does.
 //
-// How types are held:
-//   boolean                                           bool
-//   smallint, integer, bigint, oid, reg*              int64_t
-//   date                                              int64_t, days since 2000-01-01
-//   time, timestamp, timestamptz                      int64_t, microseconds since midnight, or since
-//                                                     2000-01-01 (timestamptz: in UTC)
-//   real, double precision                            double
-//   numeric                                           Decimal
-//   text and all its kin, "char", bytea, jsonb        std::string (bytea: the bytes themselves)
-//   uuid                                              Uuid
-//   interval                                          Interval
-//   arrays                                            Array
-// Dates and timestamps: the least and the greatest int64_t are -infinity and infinity.
+// Each type has one representation:
+//   boolean                                 bool
+//   smallint, integer, bigint, oid, reg*    int64_t
+//   date                                    int64_t, days since 2000-01-01
+//   time                                    int64_t, microseconds since midnight
+//   timestamp, timestamptz (in UTC)         int64_t, microseconds since 2000-01-01
+//   real, double precision                  double
+//   numeric                                 Decimal
+//   string types, "char", bytea, jsonb      std::string (raw bytes for bytea)
+//   uuid                                    Uuid
+//   interval                                Interval
+//   arrays                                  Array
+// In dates and timestamps, the smallest and largest int64_t are -infinity and infinity.
 #ifndef SQL_TYPES_DATUM_H_
 #define SQL_TYPES_DATUM_H_
 
@@ -41,7 +41,7 @@ struct Interval {
   friend bool operator==(const Interval&, const Interval&) = default;
 };
 
-// One dimension, which begins at 1.
+// A one-dimensional array with a lower bound of 1.
 struct Array {
   std::vector<Datum> elements;
 };
@@ -60,7 +60,7 @@ class Datum {
   explicit Datum(Array value) : value_(std::make_shared<const Array>(std::move(value))) {}
 
   bool is_null() const { return value_.index() == 0; }
-  // How it is held, for those who write values down without their types.
+  // The representation, for code that serializes values without their types.
   enum class Kind : uint8_t {
     kNull,
     kBoolean,
@@ -84,7 +84,7 @@ class Datum {
   const Decimal& decimal() const { return *As<std::shared_ptr<const Decimal>>(); }
   const Array& array() const { return *As<std::shared_ptr<const Array>>(); }
 
-  // What it takes in memory, for budgets.
+  // Returns the value's size in memory, for memory budgets.
   size_t bytes() const;
 
  private:
@@ -105,12 +105,12 @@ class Datum {
 
 using Row = std::vector<Datum>;
 
-// Whether `value` is null or is held the way that values of `type` are.
+// Whether `value` is null or has the representation of `type`.
 bool IsHeldAs(const Type& type, const Datum& value);
 
-// SQL's order of two values of one type, neither null: below, equal to or above 0. NaN is above all
-// numbers and equals itself, -0 equals 0, texts compare by bytes (collation "C"), char(n) without its
-// blanks at the end.
+// Compares two non-null values of one type in SQL order. The result is negative, zero or positive.
+// NaN is above all numbers and equals itself, and -0 equals 0. Text compares bytewise (collation
+// "C"), and char(n) ignores trailing blanks.
 int Compare(const Type& type, const Datum& a, const Datum& b);
 // Equal values have equal hashes; null has one too.
 size_t Hash(const Type& type, const Datum& value);
@@ -122,7 +122,7 @@ struct SortOrder {
 
   friend bool operator==(const SortOrder&, const SortOrder&) = default;
 };
-// The same with nulls, which equal each other.
+// Like Compare(), but applies `order` and accepts nulls, which equal each other.
 int CompareForSort(const Type& type, SortOrder order, const Datum& a, const Datum& b);
 
 }  // namespace sql

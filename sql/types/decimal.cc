@@ -55,7 +55,7 @@ absl::Status DivisionByZero() { return SqlError(sqlstate::kDivisionByZero, "divi
 
 enum class Rounding : uint8_t { kNearest, kTruncate };
 
-// a / b
+// Returns a / b with the given rounding.
 template <typename Integer>
 Integer Quotient(const Integer& a, const Integer& b, Rounding rounding) {
   Integer quotient = a / b;
@@ -63,7 +63,7 @@ Integer Quotient(const Integer& a, const Integer& b, Rounding rounding) {
     const Integer rest = a - quotient * b;
     const Integer rest_size = rest < 0 ? Integer(-rest) : rest;
     const Integer size = b < 0 ? Integer(-b) : b;
-    // Twice the rest might be too much for an Integer.
+    // Doubling the remainder could overflow.
     if (rest_size >= size - rest_size) quotient += (a < 0) == (b < 0) ? 1 : -1;
   }
   return quotient;
@@ -71,7 +71,7 @@ Integer Quotient(const Integer& a, const Integer& b, Rounding rounding) {
 
 }  // namespace
 
-// What the arithmetic does with the whole number of a Decimal.
+// Gives the arithmetic access to the unscaled integer of a Decimal.
 struct DecimalParts {
   static Decimal Make(Small value, int scale) {
     Decimal result;
@@ -89,11 +89,11 @@ struct DecimalParts {
     return result;
   }
 
-  // The same, if it is not too large.
+  // Like Make(), but fails if the number is too large.
   static absl::StatusOr<Decimal> Checked(const Big& value, int scale) {
     if (value != 0) {
       const int digits_max = kWholeDigitsMax + scale;
-      // 3.3219 bits are a digit: only near the limit it is worth to count exactly.
+      // Estimate the digits at 3.3219 bits each, and compare exactly only near the limit.
       const double digits = static_cast<double>(msb(abs(value))) / 3.3219280948873626;
       if (digits > digits_max + 1) return Overflow();
       if (digits > digits_max - 2 && abs(value) >= PowerOfTen(digits_max)) return Overflow();
@@ -101,7 +101,8 @@ struct DecimalParts {
     return Make(value, scale);
   }
 
-  // The number times 10^scale, which is not below its own; none: it does not fit.
+  // Returns number * 10^scale, or nullopt if it does not fit. `scale` is at least the number's
+  // scale.
   static std::optional<Small> SmallAt(const Decimal& number, int scale) {
     const int more = scale - number.scale_;
     Small value;
@@ -125,7 +126,7 @@ struct DecimalParts {
       return Make(BigAt(number, scale), scale);
     }
     const int shown = std::max(scale, 0);
-    const int zeros = shown - scale;  // Behind what is rounded to tens or hundreds.
+    const int zeros = shown - scale;  // The zeros to append after rounding to tens or more.
     if (number.large_ == nullptr && less <= kSmallDigits && zeros == 0) {
       return Make(Quotient(number.small_, kPowers[less], rounding), shown);
     }
@@ -150,7 +151,7 @@ bool AnyNaN(const Decimal& a, const Decimal& b) {
 
 int SignWithInfinity(const Decimal& a) { return a.is_number() ? a.sign() : SignOfInfinity(a); }
 
-// PostgreSQL counts in digits of base 10000. The place of the first one that is not zero, and it.
+// The position and value of the first nonzero digit in base 10000, which PostgreSQL uses.
 struct LeadingDigit {
   int place = 0;
   int digit = 0;
@@ -169,7 +170,7 @@ LeadingDigit LeadingDigitOf(const Decimal& number) {
   return leading;
 }
 
-// At least 16 significant digits, and no fewer behind the point than the operands show.
+// A quotient has at least 16 significant digits, and no fewer decimal places than either operand.
 int ScaleOfQuotient(const Decimal& a, const Decimal& b) {
   constexpr int kSignificantDigits = 16, kShownMax = 1000;
   const LeadingDigit first = LeadingDigitOf(a), second = LeadingDigitOf(b);
@@ -183,7 +184,7 @@ absl::StatusOr<Decimal> DivideAt(const Decimal& a, const Decimal& b, int scale, 
   if (b.is_number() && b.sign() == 0) return DivisionByZero();
   if (!b.is_number()) return a.is_number() ? Decimal() : Decimal::OfKind(Kind::kNaN);
   if (!a.is_number()) return InfinityOf(SignOfInfinity(a) * b.sign());
-  // a / b * 10^scale, as whole numbers: one of them takes the powers of ten.
+  // Compute a / b * 10^scale in integers, by multiplying one operand by a power of ten.
   const int above = scale + b.scale() - a.scale();
   const std::optional<Small> x = Parts::SmallAt(a, a.scale() + std::max(above, 0));
   const std::optional<Small> y = Parts::SmallAt(b, b.scale() + std::max(-above, 0));
@@ -204,7 +205,7 @@ Decimal Decimal::OfKind(Kind kind) {
 Decimal Decimal::FromScaled(int64_t value, int scale) { return Parts::Make(Small{value}, scale); }
 
 absl::StatusOr<Decimal> Decimal::FromDigits(bool negative, absl::string_view digits, int scale) {
-  // Zeros at the front would make the large integer octal.
+  // With a leading zero, cpp_int would parse the digits as octal.
   digits.remove_prefix(std::min(digits.find_first_not_of('0'), digits.size()));
   if (scale > kScaleMax) return Overflow();
   const int shown = std::max(scale, 0);
@@ -238,7 +239,7 @@ Decimal Decimal::Negated() const {
     case Kind::kNumber:
       break;
   }
-  // The least Small has no counterpart, and is never made.
+  // Negation cannot overflow, because the minimum value of Small never occurs.
   if (large_ == nullptr) return Parts::Make(-small_, scale_);
   return Parts::Make(Big(-large_->value), scale_);
 }
@@ -388,7 +389,7 @@ std::string Decimal::digits() const {
   if (large_ != nullptr) return Big(abs(large_->value)).str();
   auto rest = static_cast<unsigned __int128>(small_ < 0 ? -small_ : small_);
   constexpr auto kHalf = static_cast<uint64_t>(kPowers[19]);
-  // At most three parts of 19 digits.
+  // Print the number in up to three parts of 19 digits.
   if (rest < kHalf) return absl::StrCat(static_cast<uint64_t>(rest));
   const auto low = static_cast<uint64_t>(rest % kHalf);
   rest /= kHalf;
@@ -417,7 +418,7 @@ std::string Decimal::ToText() const {
 }
 
 double Decimal::ToDouble() const {
-  // Both are exact as doubles, so their quotient is the nearest one.
+  // If the digits and the power of ten are exact doubles, their quotient is correctly rounded.
   constexpr Small kExact = Small{1} << 53;
   constexpr int kExactPower = 22;
   if (is_number() && large_ == nullptr && small_ <= kExact && small_ >= -kExact &&

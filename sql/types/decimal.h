@@ -1,8 +1,10 @@
-// Decimal: an exact number of any precision, as PostgreSQL's numeric: +-digits * 10^-scale, with the
-// scale kept that it was written with (1.50 stays 1.50 and equals 1.5), or an infinity, or NaN.
+// Decimal: an exact number of arbitrary precision, like PostgreSQL's numeric. It is an infinity,
+// NaN, or +-digits * 10^-scale. The scale is preserved: 1.50 stays 1.50, and equals 1.5.
 //
-// Numbers of up to 38 digits are one machine integer and cost no allocation; larger ones are shared.
-// Errors: 22003 beyond 131072 digits before the point or 16383 behind it, 22012 for a division by zero.
+// A number of up to 38 digits is one machine integer and needs no allocation. Copies of a larger
+// number share its memory.
+// Errors:      22003 beyond 131072 digits before the point or 16383 after it; 22012 for a division
+//              by zero.
 #ifndef SQL_TYPES_DECIMAL_H_
 #define SQL_TYPES_DECIMAL_H_
 
@@ -19,63 +21,65 @@ namespace sql {
 
 class Decimal {
  public:
-  // In the order in which they sort.
+  // The kinds are listed in sort order.
   enum class Kind : uint8_t { kNegativeInfinity, kNumber, kInfinity, kNaN };
   static constexpr int kScaleMax = 16383;
 
   Decimal() = default;  // Zero.
   explicit Decimal(int64_t value) : small_(value) {}
   static Decimal OfKind(Kind kind);
-  // +-digits * 10^-scale; "" is zero. A scale below 0 becomes 0, with more digits.
+  // Returns +-digits * 10^-scale; "" is zero. A negative scale becomes 0 by appending zeros.
   static absl::StatusOr<Decimal> FromDigits(bool negative, absl::string_view digits, int scale);
-  // value * 10^-scale
+  // Returns value * 10^-scale.
   static Decimal FromScaled(int64_t value, int scale);
-  // With as many significant digits: 15 hold what any double precision means, 6 any real.
+  // Keeps `digits` significant digits: use 15 for double precision and 6 for real.
   static Decimal FromDouble(double value, int digits = 15);
-  // "-1.50", "1e6", "NaN", "Infinity". 22P02, 22003.
+  // Parses text such as "-1.50", "1e6", "NaN" or "Infinity". Fails with 22P02 or 22003.
   static absl::StatusOr<Decimal> FromText(absl::string_view text);
 
   Kind kind() const { return kind_; }
   bool is_number() const { return kind_ == Kind::kNumber; }
-  // -1, 0 or 1; of NaN 0.
+  // Returns -1, 0 or 1. The sign of NaN is 0.
   int sign() const;
-  // Digits behind the point.
+  // The number of digits after the decimal point.
   int scale() const { return scale_; }
-  // Of the whole number, all that it is shown with, without zeros before them: "150" of -1.50, "" of 0.00.
+  // Returns the digits without sign, point or leading zeros: "150" for -1.50, "" for 0.00.
   std::string digits() const;
 
   std::string ToText() const;
-  // The nearest; infinite if it is beyond their range.
+  // Returns the nearest double, or an infinity if the number is out of range.
   double ToDouble() const;
-  // The nearest, halves away from zero. `type` is smallint, integer or bigint: 22003 if it is beyond.
+  // Rounds halves away from zero. `type` is smallint, integer or bigint. Fails with 22003 if the
+  // result does not fit.
   absl::StatusOr<int64_t> ToInteger(TypeId type) const;
 
   Decimal Negated() const;
-  // To so many digits behind the point, halves away from zero; below 0: to tens, hundreds... More digits
-  // are zeros.
+  // Rounds to `scale` decimal places, halves away from zero. A negative scale rounds to tens,
+  // hundreds and so on. A scale above the current one appends zeros.
   Decimal Rounded(int scale) const;
   Decimal Truncated(int scale) const;
   Decimal Floor() const;
   Decimal Ceiling() const;
-  // Without zeros at the end: 1.5 of 1.50.
+  // Removes trailing zeros from the fraction: 1.50 becomes 1.5.
   Decimal Trimmed() const;
 
-  // PostgreSQL's scale of the result: what is exact, and of a division at least 16 significant digits.
+  // Results have the same scale as in PostgreSQL. They are exact, except for a quotient, which has
+  // at least 16 significant digits.
   static absl::StatusOr<Decimal> Add(const Decimal& a, const Decimal& b);
   static absl::StatusOr<Decimal> Subtract(const Decimal& a, const Decimal& b);
   static absl::StatusOr<Decimal> Multiply(const Decimal& a, const Decimal& b);
   static absl::StatusOr<Decimal> Divide(const Decimal& a, const Decimal& b);
-  // a / b to `scale` digits behind the point; the rest is cut.
+  // Returns a / b, truncated to `scale` decimal places.
   static absl::StatusOr<Decimal> DivideTruncated(const Decimal& a, const Decimal& b, int scale);
-  // With the sign of `a`.
+  // The result has the sign of `a`.
   static absl::StatusOr<Decimal> Remainder(const Decimal& a, const Decimal& b);
 
-  // Below, equal to or above 0. -Infinity < numbers < Infinity < NaN, which equals itself.
+  // The result is negative, zero or positive. -Infinity < numbers < Infinity < NaN, and NaN = NaN.
   static int Compare(const Decimal& a, const Decimal& b);
   friend bool operator==(const Decimal& a, const Decimal& b) { return Compare(a, b) == 0; }
   // Equal numbers have equal hashes, whatever their scales.
   size_t Hash() const;
-  // What it takes besides itself.
+  // Returns the memory used outside the object itself.
   size_t heap_bytes() const;
 
  private:
@@ -85,7 +89,7 @@ class Decimal {
   Kind kind_ = Kind::kNumber;
   int32_t scale_ = 0;
   __int128 small_ = 0;
-  // Null as long as the whole number fits into `small_`.
+  // Null if the unscaled value fits in `small_`.
   std::shared_ptr<const Large> large_ = nullptr;
 };
 

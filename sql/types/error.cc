@@ -16,8 +16,8 @@
 namespace sql {
 namespace {
 
-// The report without its message, which is the status's own: fields that end in a zero byte, which no
-// text of SQL holds.
+// The status payload holds the report's fields except the message, which is in the status itself.
+// Each field ends in a zero byte, which SQL text cannot contain.
 constexpr char kPayload[] = "isochron.sql.Error";
 constexpr char kEnd = '\0';
 
@@ -54,7 +54,7 @@ ErrorReport Decode(absl::string_view message, const std::string& fields) {
   return report;
 }
 
-// For those who look at no more than the code: what retries, and what counts errors.
+// Maps an SQLSTATE to a status code. Retry loops and error counters look only at the code.
 absl::StatusCode CodeOf(absl::string_view sqlstate) {
   if (sqlstate == sqlstate::kSerializationFailure) return absl::StatusCode::kAborted;
   if (sqlstate == sqlstate::kUnknownOutcome) return absl::StatusCode::kUnknown;
@@ -69,7 +69,8 @@ absl::StatusCode CodeOf(absl::string_view sqlstate) {
   return absl::StatusCode::kInvalidArgument;
 }
 
-// What an error from below means to a client. `message` empty: the error's own sentence is fit for people.
+// How a lower layer's error is reported to a client. If `message` is empty, the error's own message
+// is used.
 struct Meaning {
   absl::StatusCode code;
   const char* sqlstate;
@@ -151,7 +152,7 @@ bool HasState(const absl::Status& error, absl::string_view sqlstate) {
 
 absl::Status At(int position, absl::Status error) {
   if (error.ok() || position < 0) return error;
-  // What came from below is no fault of the statement's text.
+  // An error from a lower layer has no position in the statement.
   if (!error.GetPayload(kPayload)) return error;
   ErrorReport report = ReportOf(error);
   if (report.position >= 0) return error;

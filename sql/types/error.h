@@ -1,8 +1,8 @@
-// SqlError: an error as a client of SQL sees it: SQLSTATE, one sentence, and where it helps a detail, a
-// hint and the position in the statement.
+// SqlError: an error as an SQL client sees it. It has an SQLSTATE, a message, and optionally a
+// detail, a hint and a position in the statement.
 //
-// It travels as an absl::Status like all others. What comes from floors below has no SQLSTATE of its
-// own; ReportOf() gives it the one that fits its code.
+// It is carried in an absl::Status like any other error. Errors from lower layers have no SQLSTATE;
+// ReportOf() derives one from their status code.
 #ifndef SQL_TYPES_ERROR_H_
 #define SQL_TYPES_ERROR_H_
 
@@ -13,7 +13,7 @@
 
 namespace sql {
 
-// PostgreSQL's five characters, errcodes.txt.
+// PostgreSQL's five-character error codes, from errcodes.txt.
 namespace sqlstate {
 inline constexpr char kProtocolViolation[] = "08P01";
 inline constexpr char kFeatureNotSupported[] = "0A000";
@@ -97,9 +97,9 @@ struct ErrorReport {
   std::string message;
   std::string detail = {};
   std::string hint = {};
-  // In the text of the statement, in bytes from 0; -1: it has no place.
+  // A zero-based byte offset in the statement's text, or -1 for no position.
   int position = -1;
-  // Of violated constraints: what was violated.
+  // The objects involved in a constraint violation.
   std::string table = {};
   std::string column = {};
   std::string constraint = {};
@@ -112,14 +112,15 @@ absl::Status SqlError(absl::string_view sqlstate, absl::string_view message, int
 // 0A000: "`feature` is not supported yet".
 absl::Status NotSupported(absl::string_view feature, int position = -1);
 
-// Any error but OK, as a client is to see it. ABORTED is 40001, UNKNOWN 40003, CANCELLED 57014...; the
-// sentence of an error without SQLSTATE that a person cannot act on becomes the detail.
+// Converts a non-OK status to a report for the client. ABORTED becomes 40001, UNKNOWN 40003,
+// CANCELLED 57014, and so on. If a lower layer's message would not help the user, it becomes the
+// detail.
 ErrorReport ReportOf(const absl::Status& error);
 // Whether a notice with this SQLSTATE has the severity WARNING rather than NOTICE.
 bool IsWarning(absl::string_view sqlstate);
 // Whether `error` has this SQLSTATE.
 bool HasState(const absl::Status& error, absl::string_view sqlstate);
-// `error` with the position, if it has none.
+// Adds `position` to an SQL error that has no position yet.
 absl::Status At(int position, absl::Status error);
 
 }  // namespace sql

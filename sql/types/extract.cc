@@ -19,7 +19,7 @@ using Field = TimeField;
 
 int64_t FloorDivide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
 
-// The first century and the first millennium began with year 1, those before Christ count down.
+// Returns a year's century or millennium. The first starts with year 1; BC eras are negative.
 int64_t Era(int64_t year, int64_t length) {
   const int64_t era = FloorDivide(year - 1, length) + 1;
   return era > 0 ? era : era - 1;
@@ -37,7 +37,7 @@ absl::Status NotOfType(absl::string_view field, const Type& type) {
                                "\" not supported for type ", TypeName({type.id})));
 }
 
-using Extracted = std::optional<Decimal>;  // None: the type has no such field.
+using Extracted = std::optional<Decimal>;  // Empty if the type has no such field.
 
 Extracted Whole(int64_t value) { return Decimal(value); }
 
@@ -142,7 +142,7 @@ Extracted ExtractFromInterval(Field field, const Interval& interval) {
     case Field::kMillennium:
       return Whole(months / 12000);
     case Field::kEpoch: {
-      // A year has 365.25 days, a month besides has 30.
+      // A year counts as 365.25 days, and each remaining month as 30.
       const int64_t quarters =
           int64_t{months / 12} * 1461 + int64_t{months % 12} * 120 + int64_t{interval.days} * 4;
       const absl::StatusOr<Decimal> sum = Decimal::Add(
@@ -155,7 +155,8 @@ Extracted ExtractFromInterval(Field field, const Interval& interval) {
   }
 }
 
-// Years and the like grow without end, and so they are infinite; the others come again and again.
+// For an infinite value, monotonic fields such as the year are infinite, and cyclic fields are
+// null.
 Datum ExtractFromInfinite(Field field, int64_t moment) {
   switch (field) {
     case Field::kYear:
@@ -195,7 +196,7 @@ absl::StatusOr<Extracted> ExtractFrom(Field field, const Type& type, const Datum
   }
 }
 
-// 0 is 1 BC, also of what is returned.
+// Year 0 is 1 BC, in both the argument and the result.
 int64_t TruncateYear(Field unit, int64_t year) {
   switch (unit) {
     case Field::kDecade:
@@ -220,7 +221,7 @@ int64_t TruncateDay(Field unit, int64_t day) {
   return DaysOf(date);
 }
 
-// Below a day, or 0.
+// Returns the microseconds in a unit shorter than a day, and 0 for other units.
 int64_t LengthOf(Field unit) {
   switch (unit) {
     case Field::kMicrosecond:
@@ -270,7 +271,7 @@ absl::StatusOr<Datum> Extract(absl::string_view field, const Type& type, const D
   if (!found) return NotRecognized(field, type);
   const bool is_moment = type.id != TypeId::kInterval && type.id != TypeId::kTime;
   const bool is_infinite = is_moment && IsInfinite(value.integer());
-  // Any moment shows whether the type has the field.
+  // Replace an infinite value with a finite one to test whether the type has the field.
   ASSIGN_OR_RETURN(Extracted extracted,
                    ExtractFrom(*found, type, is_infinite ? Datum(int64_t{0}) : value, zone));
   if (!extracted) return NotOfType(field, type);
@@ -295,7 +296,8 @@ absl::StatusOr<Datum> Truncate(absl::string_view unit, const Type& type, const D
   if (type.id == TypeId::kTimestamp) return Datum(TruncateTimestamp(*found, timestamp));
   const int64_t offset = zone.OffsetAt(timestamp) * kPerSecond;
   const int64_t truncated = TruncateTimestamp(*found, timestamp + offset);
-  // A day may begin when the clocks stand differently; within an hour they may come twice.
+  // Units below a day keep the UTC offset, because a local time can be ambiguous. Larger units look
+  // it up again, because it may differ at the start of the day.
   if (LengthOf(*found) > 0) return Datum(truncated - offset);
   ASSIGN_OR_RETURN(const int64_t moment, FromLocal(truncated, zone));
   return Datum(moment);

@@ -1,6 +1,6 @@
-// Fields of dates, times and intervals by name, as EXTRACT and date_trunc() are asked for them.
+// Implements EXTRACT and date_trunc() for dates, times and intervals.
 //
-// 22023: there is no such field; 0A000: the type has none.
+// Errors:      22023 for an unknown field; 0A000 for a field that the type does not have.
 #ifndef SQL_TYPES_EXTRACT_H_
 #define SQL_TYPES_EXTRACT_H_
 
@@ -14,12 +14,12 @@
 
 namespace sql {
 
-// A numeric. `value` is a date, time, timestamp, timestamptz or interval, not null; `zone` is that of the
-// session. Null: an infinite moment has no such field.
+// Returns the field as a numeric, or null if it is undefined for an infinite value. `value` is a
+// non-null date, time, timestamp, timestamptz or interval. `zone` is the session's time zone.
 absl::StatusOr<Datum> Extract(absl::string_view field, const Type& type, const Datum& value,
                               const TimeZone& zone);
 
-// With all that is smaller than `unit` set to its beginning. Of timestamps, timestamptz and intervals.
+// Truncates a timestamp, timestamptz or interval by resetting all fields smaller than `unit`.
 absl::StatusOr<Datum> Truncate(absl::string_view unit, const Type& type, const Datum& value,
                                const TimeZone& zone);
 

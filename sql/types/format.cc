@@ -21,7 +21,7 @@ namespace {
 
 constexpr size_t kNameBytes = 63;
 
-// A StatusOr of what a Datum is made of, as one of a Datum.
+// Converts a StatusOr<T> to a StatusOr<Datum>.
 template <typename T>
 absl::StatusOr<Datum> Wrap(absl::StatusOr<T> value) {
   if (!value.ok()) return std::move(value).status();
@@ -67,7 +67,7 @@ absl::StatusOr<Datum> StringFromText(const Type& type, absl::string_view text) {
   RETURN_IF_ERROR(CheckText(text));
   if (type.id == TypeId::kChar) return Datum(ParseChar(text));
   if (type.id == TypeId::kName && text.size() > kNameBytes) {
-    // Never within a character.
+    // Truncate at a character boundary.
     size_t end = kNameBytes;
     while (end > 0 && (text[end] & 0xC0) == 0x80) --end;
     return Datum(std::string(text.substr(0, end)));

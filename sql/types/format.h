@@ -19,41 +19,42 @@ class ObjectNames {
  public:
   virtual ~ObjectNames() = default;
 
-  // As PostgreSQL shows it: with its schema where the name alone finds another. The number itself if
-  // nothing has it.
+  // Returns the name as PostgreSQL shows it: schema-qualified if the bare name would resolve to
+  // another object. Returns the number if no object has this OID.
   virtual std::string NameOf(TypeId registered, uint32_t oid) const = 0;
-  // 42P01 and its kin: `relation "x" does not exist`.
+  // Fails with 42P01 (`relation "x" does not exist`) or a similar error for an unknown name.
   virtual absl::StatusOr<uint32_t> OidOf(TypeId registered, absl::string_view name) const = 0;
 };
 
-// What a session has chosen that shows in text.
+// The session settings that affect text formats.
 struct FormatOptions {
   const TimeZone* time_zone = nullptr;  // Null is UTC.
   bool bytea_escape = false;            // bytea_output: 'hex' or 'escape'
   int extra_float_digits = 1;
-  // What 'now' and 'today' mean: when the transaction began, as a timestamptz.
+  // The transaction's start time as a timestamptz, used for 'now' and 'today'.
   int64_t now = 0;
-  const ObjectNames* names = nullptr;  // Null: regclass and its kin are plain numbers.
+  const ObjectNames* names = nullptr;  // If null, the reg* types are plain numbers.
 };
 
-// Text of a value that is not null.
+// Formats a non-null value as text.
 std::string ToText(const Type& type, const Datum& value, const FormatOptions& options);
-// The same behind what `out` has.
+// Like ToText(), but appends to `out`.
 void AppendText(const Type& type, const Datum& value, const FormatOptions& options,
                 std::string* out);
-// 22P02, 22003, 22007...: not a value of the type. Its modifier is not applied: see ApplyModifier().
+// Parses a value. Invalid text fails with 22P02, 22003, 22007 or a similar error. The type's
+// modifier is not applied: see ApplyModifier().
 absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
                                const FormatOptions& options);
 
 // PostgreSQL's binary format (typsend, typreceive).
 std::string ToBinary(const Type& type, const Datum& value);
 void AppendBinary(const Type& type, const Datum& value, std::string* out);
-// 22P03, 22021.
+// Fails with 22P03 for malformed bytes, and with 22021 for invalid UTF-8.
 absl::StatusOr<Datum> FromBinary(const Type& type, absl::string_view bytes);
 
-// The value as a column of this type keeps it: varchar(n) refuses what is longer (22001; blanks are
-// cut), char(n) pads, numeric(p, s) rounds or refuses (22003). With `cut`, as in an explicit cast, texts
-// that are too long are cut silently.
+// Fits a value to the type's modifier. varchar(n) rejects longer text (22001) unless the excess is
+// blanks, char(n) pads, and numeric(p, s) rounds or fails (22003). With `cut`, as in an explicit
+// cast, overlong text is silently truncated.
 absl::StatusOr<Datum> ApplyModifier(const Type& type, Datum value, bool cut);
 
 }  // namespace sql

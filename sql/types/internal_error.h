@@ -1,7 +1,7 @@
 // Internal errors: a broken invariant of planning or evaluation ends the statement with XX000.
 //
-// Code that returns a status returns InternalError(). Code that cannot, such as an accessor of Datum
-// or a comparator, calls BrokenInvariant() and continues with a harmless value. The innermost
+// Code that returns a status returns InternalError(). Code that cannot, such as an accessor of
+// Datum or a comparator, calls BrokenInvariant() and continues with a harmless value. The innermost
 // Guarded() call on the same thread then discards the result and returns the error:
 //
 //   RETURN_IF_ERROR(Guarded([&] { order.Sort(&rows); }));
@@ -25,7 +25,7 @@ namespace sql {
 
 // XX000, with the names of the calling functions as its detail.
 absl::Status InternalError(absl::string_view what);
-// How many of them this process has made. Tests and simulations require zero.
+// The number of internal errors in this process. Tests and simulations require zero.
 uint64_t InternalErrorCount();
 
 void BrokenInvariant(absl::string_view what);
@@ -35,7 +35,7 @@ namespace internal {
 inline constinit thread_local absl::Status* guarded_error = nullptr;
 }  // namespace internal
 
-// `work` returns absl::Status, absl::StatusOr or nothing. For nothing, the result is a status.
+// `work` returns absl::Status, absl::StatusOr or void. For void, Guarded() returns a status.
 template <typename Work>
 auto Guarded(const Work& work) {
   absl::Status error;

@@ -48,10 +48,10 @@ void AlignSigns(Integer unit, Integer* small, Integer* large) {
   }
 }
 
-// Cuts off what is less than a microsecond by error of calculation.
+// Rounds to a microsecond, which removes floating-point error.
 double ToMicrosecond(double seconds) { return std::rint(seconds * kPerSecond) / kPerSecond; }
 
-// Whole months and days stay such; what is left of them goes to the next smaller part.
+// Scales each part. Fractions of months and days spill into the next smaller part.
 template <typename Function>
 absl::StatusOr<Interval> Scale(const Interval& interval, Function scaled) {
   constexpr double kDaySeconds = 86'400;
@@ -62,7 +62,7 @@ absl::StatusOr<Interval> Scale(const Interval& interval, Function scaled) {
   const double whole_days = std::trunc(left_seconds / kDaySeconds);
   const double time = std::rint(scaled(static_cast<double>(interval.microseconds)) +
                                 (left_seconds - whole_days * kDaySeconds) * kPerSecond);
-  // Beyond this a double is no __int128; NaN is not below it either.
+  // Reject NaN and values that are too large to convert to __int128.
   constexpr double kEnd = 1e30;
   if (!(std::abs(months) < kEnd && std::abs(days) < kEnd && std::abs(time) < kEnd)) {
     return Make(std::numeric_limits<int64_t>::max(), 0, 0);
@@ -73,7 +73,7 @@ absl::StatusOr<Interval> Scale(const Interval& interval, Function scaled) {
               static_cast<__int128>(time));
 }
 
-// Appends "3 days" and the like. After a part below zero, one above it shows its sign.
+// Appends a part such as "3 days". A positive part that follows a negative part gets a plus sign.
 void AppendPart(int64_t value, absl::string_view unit, bool* after_negative, std::string* text) {
   if (value == 0) return;
   absl::StrAppend(text, text->empty() ? "" : " ", *after_negative && value > 0 ? "+" : "", value,
@@ -92,7 +92,7 @@ std::string IntervalText(const Interval& interval) {
   if (interval.microseconds == 0 && !text.empty()) return text;
 
   const bool negative = interval.microseconds < 0;
-  // The least value has no counterpart above zero.
+  // Negate as unsigned, because negating the minimum int64_t overflows.
   const uint64_t size = negative ? -static_cast<uint64_t>(interval.microseconds)
                                  : static_cast<uint64_t>(interval.microseconds);
   absl::StrAppend(&text, text.empty() ? "" : " ", negative ? "-" : after_negative ? "+" : "");
@@ -144,7 +144,7 @@ absl::StatusOr<Interval> JustifyInterval(const Interval& interval) {
   int64_t months = interval.months, days = interval.days, time = interval.microseconds;
   CarryOver(kPerDay, &time, &days);
   CarryOver<int64_t>(kMonthDays, &days, &months);
-  // Days that are none take the sign of the time behind them.
+  // With zero days, borrow a month if the months and the time have opposite signs.
   if (days == 0 && months != 0 && time != 0 && (months > 0) != (time > 0)) {
     days = months > 0 ? kMonthDays : -kMonthDays;
     months -= months > 0 ? 1 : -1;

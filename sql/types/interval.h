@@ -1,5 +1,6 @@
-// Intervals: months, days and microseconds side by side, since a month has no fixed length, and a day
-// none where clocks are set. Errors: 22008 "interval out of range".
+// Interval text and arithmetic. Months, days and microseconds are kept separately, because months
+// vary in length, and so do days under daylight saving time.
+// Errors:      22008 "interval out of range".
 #ifndef SQL_TYPES_INTERVAL_H_
 #define SQL_TYPES_INTERVAL_H_
 
@@ -12,10 +13,10 @@
 
 namespace sql {
 
-// "1 year 2 mons -3 days +04:05:06.7", "@ 3 hours ago", "P1Y2M3DT4H". `type` may name the fields, which
-// say what a bare number counts. 22007, 22008.
+// Parses text such as "1 year 2 mons -3 days +04:05:06.7", "@ 3 hours ago" or "P1Y2M3DT4H". The
+// fields of `type`, if any, determine the unit of a bare number. Fails with 22007 or 22008.
 absl::StatusOr<Interval> ParseInterval(const Type& type, absl::string_view text);
-// PostgreSQL's own style.
+// Formats an interval in the IntervalStyle "postgres".
 std::string IntervalText(const Interval& interval);
 
 absl::StatusOr<Interval> Add(const Interval& a, const Interval& b);
@@ -25,7 +26,7 @@ absl::StatusOr<Interval> Negate(const Interval& interval);
 absl::StatusOr<Interval> Multiply(const Interval& interval, double factor);
 absl::StatusOr<Interval> Divide(const Interval& interval, double divisor);
 
-// 24 hours become a day, 30 days a month, or both; then all have the same sign.
+// These convert 24 hours to a day, 30 days to a month, or both, and give the parts the same sign.
 absl::StatusOr<Interval> JustifyHours(const Interval& interval);
 absl::StatusOr<Interval> JustifyDays(const Interval& interval);
 absl::StatusOr<Interval> JustifyInterval(const Interval& interval);

@@ -1,4 +1,4 @@
-// ParseInterval() of interval.h: the forms of PostgreSQL's manual, section 8.5.4.
+// Implements ParseInterval() from interval.h, following section 8.5.4 of PostgreSQL's manual.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -22,7 +22,7 @@ namespace sql {
 namespace datetime {
 namespace {
 
-// -1.5 is -1 and -0.5.
+// A number split into its integer part and its fraction: -1.5 is -1 and -0.5.
 struct Quantity {
   int64_t whole = 0;
   double fraction = 0;
@@ -133,7 +133,7 @@ class VerboseIntervalReader {
   }
 
  private:
-  // The unit of a last number without one: interval '5' day.
+  // Returns the default unit for a final bare number, as in interval '5' day.
   TimeField LastField() const {
     if ((fields_ & interval_fields::kSecond) != 0) return TimeField::kSecond;
     if ((fields_ & interval_fields::kMinute) != 0) return TimeField::kMinute;

@@ -10,13 +10,13 @@
 namespace sql {
 namespace {
 
-// PostgreSQL keeps a header's size in the modifiers of what has a variable length.
+// PostgreSQL adds the size of a header to the modifier of a variable-length type.
 constexpr int32_t kHeader = 4;
 constexpr int32_t kLengthMax = 10'485'760;
 constexpr int kPrecisionMax = 1000;
 constexpr int kSecondDigitsMax = 6;
 
-// An interval's fields are a mask in the upper half of the modifier, its precision is the lower half.
+// An interval's modifier has the field mask in its upper half and the precision in its lower half.
 constexpr int32_t kFullPrecision = 0xFFFF;
 using namespace interval_fields;
 
@@ -118,7 +118,7 @@ int32_t LengthMax(const Type& type) {
 NumericBounds BoundsOf(const Type& numeric) {
   if (numeric.modifier < kHeader) return {};
   const int32_t packed = numeric.modifier - kHeader;
-  // Eleven bits with a sign.
+  // The scale is a signed 11-bit number.
   return {.precision = packed >> 16, .scale = ((packed & 0x7FF) ^ 0x400) - 0x400};
 }
 

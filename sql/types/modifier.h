@@ -1,5 +1,4 @@
-// Modifiers: what stands in parentheses behind the name of a type, in the encoding of
-// pg_attribute.atttypmod.
+// Type modifiers, such as the 20 of varchar(20), encoded as in pg_attribute.atttypmod.
 #ifndef SQL_TYPES_MODIFIER_H_
 #define SQL_TYPES_MODIFIER_H_
 
@@ -12,23 +11,23 @@
 
 namespace sql {
 
-// The modifier of numeric(10, 2), varchar(20), timestamp(3)... by what was written there. 22023: the type
-// does not take these. Nothing is written: -1.
+// Encodes the arguments of a type such as numeric(10, 2) or timestamp(3). Returns -1 if there are
+// none. Fails with 22023 if they are invalid for the type.
 absl::StatusOr<int32_t> MakeModifier(TypeId type, absl::Span<const int32_t> written);
 
-// "(20)", "(10,2)", or nothing. Of an interval with fields: " day to second(3)".
+// Formats the modifier: "(20)", "(10,2)", "", or for an interval " day to second(3)".
 std::string ModifierText(const Type& type);
 
-// Of varchar(n) and char(n); -1: any.
+// Returns the n of varchar(n) or char(n), or -1 if the length is unlimited.
 int32_t LengthMax(const Type& type);
 
 struct NumericBounds {
-  int precision = 0;  // 0: any number goes.
+  int precision = 0;  // 0 means unconstrained.
   int scale = 0;
 };
 NumericBounds BoundsOf(const Type& numeric);
 
-// Of "interval day to second" and its kin: a mask, PostgreSQL's own.
+// PostgreSQL's bit mask for the fields of a type such as "interval day to second".
 namespace interval_fields {
 inline constexpr int32_t kMonth = 1 << 1;
 inline constexpr int32_t kYear = 1 << 2;
@@ -40,7 +39,7 @@ inline constexpr int32_t kAll = 0x7FFF;
 }  // namespace interval_fields
 int32_t IntervalFields(const Type& interval);
 
-// Digits of a second that are kept, 6 at most. Of times, timestamps and intervals.
+// Returns the fractional-second precision (at most 6) of a time, timestamp or interval type.
 int SecondDigits(const Type& type);
 
 }  // namespace sql

@@ -35,12 +35,12 @@ IntegerRange RangeOf(TypeId type) {
   }
   if (type == TypeId::kSmallint) return {-32'768, 32'767};
   constexpr int64_t kIntegerMin = std::numeric_limits<int32_t>::min();
-  // An oid has no sign, but PostgreSQL reads one below zero as what has the same bits.
+  // An oid is unsigned, but PostgreSQL accepts a negative number and reinterprets its bits.
   if (IsRegistered(type)) return {kIntegerMin, std::numeric_limits<uint32_t>::max()};
   return {kIntegerMin, std::numeric_limits<int32_t>::max()};
 }
 
-// "-d.ddde+xx", apart.
+// The digits and the exponent of a number in the form "d.ddde+xx".
 struct Scientific {
   std::string digits;
   int exponent = 0;
@@ -56,8 +56,8 @@ Scientific Split(const char* begin, const char* end) {
   return split;
 }
 
-// Whether the decimal is halfway from `value` to one of its neighbours. That happens among whole numbers
-// only, where values are more than 1 apart.
+// Whether `decimal` is exactly halfway between `value` and an adjacent float. This happens only for
+// integers so large that adjacent floats are more than 1 apart.
 template <typename Float>
 bool IsHalfway(Float value, const Scientific& decimal) {
   using Whole = unsigned __int128;
@@ -74,7 +74,7 @@ bool IsHalfway(Float value, const Scientific& decimal) {
   return read > own ? (read - own) * 2 == neighbour - own : (own - read) * 2 == own - neighbour;
 }
 
-// The fewest digits that are read as `value`, above 0, whichever way a reader rounds what is halfway.
+// Returns the fewest digits that parse as the positive `value`, however the parser breaks ties.
 template <typename Float>
 Scientific Shortest(Float value) {
   char buffer[40];
@@ -143,7 +143,7 @@ absl::StatusOr<double> ParseReal(const Type& type, absl::string_view text) {
   } else {
     result = std::from_chars(digits.data(), end, value);
   }
-  // "nan(123)" is known to C, not to SQL.
+  // C accepts "nan(123)", but SQL does not.
   if (result.ptr != end || result.ec == std::errc::invalid_argument || digits.back() == ')') {
     return InvalidInput(type, text);
   }
@@ -174,7 +174,7 @@ void AppendReal(const Type& type, double value, int extra_digits, std::string* o
 absl::StatusOr<bool> ParseBoolean(absl::string_view text) {
   struct Word {
     absl::string_view word;
-    size_t letters_min;  // "o" alone may begin both on and off.
+    size_t letters_min;  // The shortest accepted prefix: "o" could be on or off.
     bool value;
   };
   constexpr Word kWords[] = {{"true", 1, true}, {"false", 1, false}, {"yes", 1, true},

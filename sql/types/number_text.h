@@ -11,16 +11,16 @@
 
 namespace sql {
 
-// Of smallint, integer, bigint and oid. 22P02; 22003 beyond the type's range.
+// Parses a smallint, integer, bigint or oid. Fails with 22P02, or with 22003 if out of range.
 absl::StatusOr<int64_t> ParseInteger(const Type& type, absl::string_view text);
 
-// Of real and double precision: a real is rounded to one.
+// Parses a real or a double precision. A real is rounded to single precision.
 absl::StatusOr<double> ParseReal(const Type& type, absl::string_view text);
-// The shortest text that reads as the same value; with `extra_digits` of 0 or below, as PostgreSQL 11 and
-// older had it.
+// Appends the shortest text that parses back to the same value. If `extra_digits` is 0 or less,
+// rounds as PostgreSQL 11 and older did.
 void AppendReal(const Type& type, double value, int extra_digits, std::string* out);
 
-// "t", "yes", "off", "1"...
+// Accepts PostgreSQL's spellings, such as "t", "yes", "off" and "1".
 absl::StatusOr<bool> ParseBoolean(absl::string_view text);
 
 }  // namespace sql

@@ -29,7 +29,7 @@ struct PosixZone {
 
   static std::optional<PosixZone> Parse(absl::string_view upper_case);
 
-  // Both take seconds since 2000-01-01.
+  // At() and OffsetOfLocal() take seconds since 2000-01-01.
   const Period& At(int64_t utc) const;
   // A skipped local time takes the offset before the change, a repeated one that after it.
   int OffsetOfLocal(int64_t local) const;

@@ -1,5 +1,5 @@
-// The fields of dates, times and intervals by name: what EXTRACT and date_trunc() are asked for, and the
-// units of an interval's text.
+// The named fields of dates, times and intervals. EXTRACT, date_trunc() and the interval parser use
+// them.
 #ifndef SQL_TYPES_TIME_FIELD_H_
 #define SQL_TYPES_TIME_FIELD_H_
 
@@ -11,7 +11,7 @@
 namespace sql {
 
 enum class TimeField : uint8_t {
-  // Units, by length.
+  // Units of time, shortest first.
   kMicrosecond,
   kMillisecond,
   kSecond,
@@ -25,7 +25,7 @@ enum class TimeField : uint8_t {
   kDecade,
   kCentury,
   kMillennium,
-  // Only to extract.
+  // Fields that only EXTRACT accepts.
   kDayOfWeek,
   kIsoDayOfWeek,
   kDayOfYear,
@@ -39,7 +39,7 @@ enum class TimeField : uint8_t {
 
 inline bool IsUnit(TimeField field) { return field <= TimeField::kMillennium; }
 
-// By any of PostgreSQL's spellings, in any case: "hour", "hrs", "mon"...
+// Accepts all of PostgreSQL's spellings, ignoring case: "hour", "hrs", "mon" and so on.
 std::optional<TimeField> FindTimeField(absl::string_view name);
 
 }  // namespace sql

@@ -21,7 +21,7 @@ namespace sql {
 struct TimeZone::Rules {
   std::string name;
   absl::TimeZone zone = {};
-  std::optional<PosixZone> rule = {};  // Replaces `zone`.
+  std::optional<PosixZone> rule = {};  // If set, it is used instead of `zone`.
   // For an abbreviation that `zone` has used: the offset that it has meant since each moment.
   std::map<absl::Time, int> meanings = {};
 
@@ -44,7 +44,7 @@ int64_t SecondsOf(int64_t timestamp) {
   return absl::ToUnixSeconds(TimeOf(timestamp)) - kUnixEpochSeconds;
 }
 
-// Only what can be a name, so that no other file is ever read.
+// Accepts only well-formed zone names, so that no file outside the tz database is read.
 bool IsName(absl::string_view name) {
   const auto fits = [](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("/_+-", c);

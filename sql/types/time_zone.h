@@ -1,5 +1,5 @@
-// TimeZone: how a place's clocks stand to UTC. A small value; the rules are shared, and read from the
-// system's tz database when a zone is first named.
+// TimeZone: the rules that relate local time to UTC. It is cheap to copy, because copies share the
+// rules. They are loaded from the system's tz database when a zone is first used.
 //
 // Timestamps are microseconds since 2000-01-01, as in datum.h. Offsets are seconds east of UTC.
 #ifndef SQL_TYPES_TIME_ZONE_H_
@@ -25,19 +25,20 @@ class TimeZone {
   // Tries an abbreviation, then a name such as "Europe/Berlin", then a POSIX rule (posix_zone.h),
   // each in any case. Fails with 22023.
   static absl::StatusOr<TimeZone> Find(absl::string_view name);
-  // What SET TIME ZONE takes: the same without abbreviations, and a bare number of hours to the east.
+  // Parses a value of SET TIME ZONE. Unlike Find(), it rejects abbreviations and accepts a bare
+  // number of hours east of UTC.
   static absl::StatusOr<TimeZone> FromSetting(absl::string_view text);
 
-  // As SHOW TIME ZONE has it.
+  // The name that SHOW TIME ZONE reports.
   const std::string& name() const;
 
   // Whether the offset is the same at all times.
   bool IsFixed() const;
   int OffsetAt(int64_t timestamptz) const;
-  // At a local time. One that is skipped is taken as if the clocks had not been set yet, one that comes
-  // twice is the second.
+  // Returns the offset at a local time. A skipped time uses the offset before the clock change. A
+  // repeated time means its second occurrence.
   int OffsetOfLocal(int64_t timestamp) const;
-  // "CET"; of offsets without a name "+02".
+  // Returns an abbreviation such as "CET", or "+02" for an offset without a name.
   std::string AbbreviationAt(int64_t timestamptz) const;
 
  private:
@@ -48,7 +49,7 @@ class TimeZone {
   std::shared_ptr<const Rules> rules_;
 };
 
-// "+02", "-03:30", "+00:19:32"
+// Formats a UTC offset: "+02", "-03:30", "+00:19:32".
 std::string OffsetText(int seconds_east);
 
 }  // namespace sql

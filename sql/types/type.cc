@@ -10,10 +10,10 @@ namespace {
 
 struct TypeFacts {
   TypeId id;
-  absl::string_view name;        // As people are shown it.
+  absl::string_view name;        // The display name.
   absl::string_view short_name;  // pg_type.typname
   uint32_t oid;
-  uint32_t array_oid;  // 0: there are no arrays of it.
+  uint32_t array_oid;  // 0 if the type has no array type.
   int16_t length;
 };
 
@@ -57,7 +57,7 @@ struct Alias {
   TypeId id;
 };
 
-// Besides the names in kTypes.
+// Type names in addition to those in kTypes.
 constexpr Alias kAliases[] = {
     {"int", TypeId::kInteger},  {"decimal", TypeId::kNumeric},      {"dec", TypeId::kNumeric},
     {"float", TypeId::kDouble}, {"char varying", TypeId::kVarchar},
@@ -94,7 +94,7 @@ int16_t LengthOf(const Type& type) { return type.array ? -1 : FactsOf(type.id).l
 std::string TypeName(const Type& type) {
   if (IsVector(type)) return type.id == TypeId::kOid ? "oidvector" : "int2vector";
   const absl::string_view name = FactsOf(type.id).name;
-  // The precision of a time stands behind the first word: "time(3) without time zone".
+  // The precision of a time follows the first word: "time(3) without time zone".
   const bool is_time =
       type.id == TypeId::kTime || type.id == TypeId::kTimestamp || type.id == TypeId::kTimestamptz;
   const size_t first = is_time ? name.find(' ') : name.size();

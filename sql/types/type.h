@@ -1,8 +1,8 @@
-// Type: an SQL type, as a column, an expression or a parameter has it.
+// Type: the SQL type of a column, an expression or a parameter.
 //
-// What PostgreSQL calls a type's modifier (the 20 of varchar(20), precision and scale of numeric) is
-// part of it, in PostgreSQL's own encoding, since clients are told it. An array type is that of its
-// elements with `array` set.
+// It includes the type modifier (the 20 of varchar(20), or numeric's precision and scale). The
+// modifier uses PostgreSQL's encoding, because it is sent to clients. An array type is its element
+// type with `array` set.
 #ifndef SQL_TYPES_TYPE_H_
 #define SQL_TYPES_TYPE_H_
 
@@ -16,7 +16,7 @@
 namespace sql {
 
 enum class TypeId : uint8_t {
-  kUnknown,  // A quoted literal, NULL or parameter whose type nothing has decided yet.
+  kUnknown,  // A quoted literal, NULL or parameter whose type is not resolved yet.
   kBoolean,
   kSmallint,
   kInteger,
@@ -28,7 +28,7 @@ enum class TypeId : uint8_t {
   kVarchar,
   kBpchar,  // char(n)
   kName,
-  kChar,  // "char", one byte, of the system catalog.
+  kChar,  // The one-byte type "char" of the system catalog.
   kBytea,
   kDate,
   kTime,
@@ -52,13 +52,13 @@ inline constexpr TypeId kLastTypeId = TypeId::kRegprocedure;
 struct Type {
   TypeId id = TypeId::kUnknown;
   bool array = false;
-  // As pg_attribute.atttypmod has it; -1 is none.
+  // Encoded as in pg_attribute.atttypmod; -1 means no modifier.
   int32_t modifier = -1;
 
   friend bool operator==(const Type&, const Type&) = default;
 };
 
-// The same but for the modifier.
+// Whether two types are equal, ignoring their modifiers.
 inline bool SameKind(const Type& a, const Type& b) { return a.id == b.id && a.array == b.array; }
 
 inline constexpr Type kUnknownType{TypeId::kUnknown};
@@ -69,32 +69,33 @@ inline constexpr Type kDoubleType{TypeId::kDouble};
 inline constexpr Type kNumericType{TypeId::kNumeric};
 inline constexpr Type kTextType{TypeId::kText};
 
-// int2vector and oidvector, which only the system's catalog has: arrays of smallint and oid that are
-// written "1 2" and have numbers of their own. To functions and operators they are such arrays.
+// int2vector and oidvector occur only in the system catalog. They are arrays of smallint and oid
+// with their own type OIDs and the text format "1 2". Functions and operators treat them as
+// ordinary arrays.
 inline constexpr int32_t kVectorModifier = 1;
 inline constexpr Type kInt2VectorType{TypeId::kSmallint, /*array=*/true, kVectorModifier};
 inline constexpr Type kOidVectorType{TypeId::kOid, /*array=*/true, kVectorModifier};
 inline bool IsVector(const Type& type) { return type == kInt2VectorType || type == kOidVectorType; }
 
-// PostgreSQL's number of the type (pg_type.oid), by which drivers know it.
+// Returns the type's pg_type.oid, by which drivers identify it.
 uint32_t OidOf(const Type& type);
-// None: no type of ours has that number. 0 is kUnknown.
+// Returns nullopt if no supported type has this OID. OID 0 is kUnknown.
 std::optional<Type> TypeOfOid(uint32_t oid);
 
-// pg_type.typlen: bytes of a value, or -1.
+// Returns pg_type.typlen: the size of a value in bytes, or -1 if it varies.
 int16_t LengthOf(const Type& type);
 
-// As people are shown it: "character varying(20)", "integer[]".
+// Returns the display name: "character varying(20)", "integer[]".
 std::string TypeName(const Type& type);
 // pg_type.typname: "varchar", "int4".
 absl::string_view ShortTypeName(TypeId id);
-// By any of its names, in lower case and without modifier: "int4", "integer", "int", "varchar"...
+// Looks up a type by any of its lower-case names, without a modifier: "int4", "integer", "int".
 std::optional<TypeId> FindType(absl::string_view name);
 
 bool IsInteger(TypeId id);     // smallint, integer, bigint
-bool IsNumber(TypeId id);      // Those, real, double precision and numeric.
+bool IsNumber(TypeId id);      // The integers, real, double precision and numeric.
 bool IsText(TypeId id);        // text, varchar, char(n), name
-bool IsRegistered(TypeId id);  // oid, regclass and its kin: numbers of the catalog.
+bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
 
 std::ostream& operator<<(std::ostream& out, const Type& type);
 

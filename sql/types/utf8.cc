@@ -14,7 +14,7 @@ namespace {
 
 bool Continues(char c) { return (static_cast<uint8_t>(c) & 0xC0) == 0x80; }
 
-// How many bytes a character takes that begins with `c`; 0: none does.
+// Returns the byte length of a character that starts with `c`, or 0 for an invalid lead byte.
 size_t LengthAfter(char c) {
   const auto byte = static_cast<uint8_t>(c);
   if (byte < 0x80) return 1;
@@ -24,7 +24,7 @@ size_t LengthAfter(char c) {
   return byte < 0xF5 ? 4 : 0;
 }
 
-// Whether `bytes` is one character in its shortest form, no half of a surrogate pair, in Unicode's range.
+// Whether `bytes` is the shortest encoding of one Unicode code point that is not a surrogate.
 bool IsCharacter(absl::string_view bytes) {
   if (!std::all_of(bytes.begin() + 1, bytes.end(), Continues)) return false;
   const auto first = static_cast<uint8_t>(bytes[0]);
@@ -36,7 +36,7 @@ bool IsCharacter(absl::string_view bytes) {
   return true;
 }
 
-// Most text is ASCII: eight bytes at a time, as long as none is zero or has its upper bit.
+// A fast path for ASCII: skips eight bytes at a time while none is zero or has its high bit set.
 size_t PlainBytes(absl::string_view text, size_t from) {
   constexpr uint64_t kOnes = 0x0101010101010101, kUpper = 0x8080808080808080;
   size_t at = from;

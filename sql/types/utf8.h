@@ -9,12 +9,12 @@
 
 namespace sql {
 
-// 22021 for bytes that are no UTF-8, or zero: whatever comes from a client as text passes here once.
+// Fails with 22021 for invalid UTF-8 or a zero byte. All text from a client is checked here once.
 absl::Status CheckText(absl::string_view text);
 
-// Of text that has passed CheckText().
+// Counts the characters of text that has passed CheckText().
 size_t CharactersOf(absl::string_view text);
-// Where character `index` begins, or the end of the text if it has no more than that.
+// Returns the byte offset of character `index`, or the text's size if the text is too short.
 size_t OffsetOf(absl::string_view text, size_t index);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// Values as bytes: what PostgreSQL 15's send functions give, and back.
+// Tests binary encoding and decoding against the output of PostgreSQL 15's send functions.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -53,7 +53,7 @@ TEST(BinaryFormatTest, IsPostgres) {
   }
 }
 
-// As drivers know int2vector, the type of pg_index.indkey.
+// Drivers expect a lower bound of 0 in int2vector, the type of pg_index.indkey.
 TEST(BinaryFormatTest, VectorsBeginAtZero) {
   const Datum keys = FromText(kInt2VectorType, "2 1", TestOptions()).value();
   EXPECT_EQ(ToText(kInt2VectorType, keys, TestOptions()), "2 1");

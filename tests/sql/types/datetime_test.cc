@@ -102,7 +102,7 @@ TEST(DatetimeTest, TimestampsHaveZones) {
   });
 }
 
-// At 2:00 on March 10 they go to 3:00, at 2:00 on November 3 back to 1:00.
+// Clocks jump from 2:00 to 3:00 on March 10, and from 2:00 back to 1:00 on November 3.
 TEST(DatetimeTest, ClocksThatAreSet) {
   ExpectCasts({
       {"timestamptz", "2024-03-10 01:59", "2024-03-10 01:59:00-05"},
@@ -247,7 +247,7 @@ TEST(DatetimeTest, AddsToTimestamps) {
   }
 }
 
-// A day later the clock shows the same, a day of 24 hours later it may not.
+// Adding a day keeps the local time. Adding 24 hours across a clock change does not.
 TEST(DatetimeTest, AddsToTimestampsInAZone) {
   const Rows rows = {
       {"2024-03-09 12:00", "1 day", "2024-03-10 12:00:00-04"},
@@ -321,7 +321,7 @@ TEST(TimeZoneTest, IsFoundByName) {
     const char* shown;
     int offset_in_july;
   };
-  // Offsets alone count to the west, as POSIX has it.
+  // As in POSIX, a bare offset is positive west of UTC.
   constexpr Row kRows[] = {
       {"europe/berlin", "Europe/Berlin", 7200},
       {"utc", "UTC", 0},

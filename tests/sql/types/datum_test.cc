@@ -15,7 +15,7 @@ namespace {
 
 int Sign(int order) { return (order > 0) - (order < 0); }
 
-// PostgreSQL 15's answers.
+// The expected results come from PostgreSQL 15.
 TEST(DatumTest, Compares) {
   const std::array<std::string, 4> rows[] = {
       {"numeric", "1.5", "1.50", "0"},

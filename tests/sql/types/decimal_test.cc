@@ -1,4 +1,4 @@
-// Decimal: PostgreSQL 15's answers, scale for scale.
+// Compares the values and scales of Decimal results with those of PostgreSQL 15.
 #include "sql/types/decimal.h"
 
 #include <gtest/gtest.h>
@@ -96,7 +96,7 @@ TEST(DecimalTest, BecomesADouble) {
   EXPECT_EQ(Decimal::FromDouble(1e20).ToText(), "100000000000000000000");
 }
 
-// As the store's keys have them.
+// The key encoding represents a numeric by its digits and scale.
 TEST(DecimalTest, IsMadeOfDigitsAndScale) {
   const Decimal number = Number("-1.50");
   EXPECT_EQ(number.digits(), "150");
@@ -109,7 +109,7 @@ TEST(DecimalTest, IsMadeOfDigitsAndScale) {
   EXPECT_EQ(Text(Decimal::FromDigits(false, "1", 16384)), "22003: value overflows numeric format");
 }
 
-// Where the whole number ceases to fit into a machine's integer, nothing may change.
+// Results must stay correct where the digits no longer fit in a machine integer.
 TEST(DecimalTest, HasNoEdgeBetweenSmallAndLarge) {
   const Decimal one(int64_t{1});
   for (const char* text : {"170141183460469231731687303715884105727",

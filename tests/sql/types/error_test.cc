@@ -40,7 +40,7 @@ TEST(ErrorTest, TakesItsFirstPosition) {
   EXPECT_TRUE(absl::IsAborted(At(5, absl::AbortedError("lost"))));
 }
 
-// What clients do depends on the code: 40001 is tried again.
+// Clients act on the SQLSTATE. For example, they retry after 40001.
 TEST(ErrorTest, ErrorsFromBelowHaveAStateAndASentence) {
   struct Row {
     absl::Status error;
@@ -61,7 +61,7 @@ TEST(ErrorTest, ErrorsFromBelowHaveAStateAndASentence) {
       {absl::InternalError("x"), "XX000: internal error\nx"},
   };
   for (const Row& row : rows) EXPECT_EQ(Shown(row.error), row.shown);
-  // The retry loops below see the code.
+  // Retry loops in lower layers check only the status code.
   EXPECT_TRUE(absl::IsAborted(SqlError(sqlstate::kSerializationFailure, "again")));
 }
 

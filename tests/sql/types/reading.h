@@ -1,4 +1,4 @@
-// Values and types by their text, for tables of PostgreSQL's answers.
+// Parses and prints types and values, for table-driven comparisons with PostgreSQL.
 #ifndef TESTS_SQL_TYPES_READING_H_
 #define TESTS_SQL_TYPES_READING_H_
 
@@ -13,19 +13,19 @@
 
 namespace sql {
 
-// America/New_York, and 'now' is 2024-07-01 12:00 there.
+// The time zone is America/New_York, and 'now' is 2024-07-01 12:00 local time.
 const FormatOptions& TestOptions();
 
-// "numeric(5,2)", "integer[]"
+// Parses a type name such as "numeric(5,2)" or "integer[]".
 Type TypeOf(absl::string_view name);
-// Stops the test if it is none.
+// Parses a value, and aborts the test if the text is invalid.
 Datum Value(absl::string_view type, absl::string_view text);
 
-// "22P02: invalid input syntax for type integer: "x"", with detail and hint behind it, each in a line.
+// Formats an error as "SQLSTATE: message", followed by its detail and hint on separate lines.
 std::string Shown(const absl::Status& error);
-// The value as text; NULL; or the error.
+// Returns the value's text, "NULL", or the formatted error.
 std::string Shown(absl::string_view type, const absl::StatusOr<Datum>& value);
-// What comes out where `text` goes in as an explicit cast.
+// Returns the result of explicitly casting `text` to `type`, as text.
 std::string Cast(absl::string_view type, absl::string_view text);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// Text in, text out: what PostgreSQL 15 answers to select 'text'::type.
+// Compares text input and output with PostgreSQL 15's results for SELECT 'text'::type.
 #include <gtest/gtest.h>
 
 #include <array>
