@@ -1,5 +1,6 @@
-// From PostgreSQL's tree to ours: what the parts of the conversion share. Where an argument may be null,
-// nothing was written there, and the result is null or empty. What we have no tree for is 0A000.
+// Shared declarations for converting PostgreSQL's parse tree to our syntax tree. A null argument
+// means that the clause was omitted, and gives a null or empty result. Syntax that our tree cannot
+// represent fails with 0A000.
 //
 // Read convert_statement.cc first, then convert_query.cc and convert_expression.cc.
 #ifndef SQL_SYNTAX_CONVERT_H_
@@ -25,19 +26,20 @@
 namespace sql::syntax {
 
 using PgNodes = absl::Span<PgQuery__Node* const>;
-// A repeated field is a count and an array.
+// Wraps a repeated protobuf-c field, which is a count and an array.
 inline PgNodes List(size_t count, PgQuery__Node** nodes) { return {nodes, count}; }
 
-// What is known of the statement that is converted.
+// The state of the conversion of one statement.
 class Conversion {
  public:
-  // `start`: where its text begins in what was parsed; `bytes`: how long it is.
+  // `start` is the statement's offset in the parsed text, and `bytes` is its length.
   Conversion(int start, size_t bytes) : start_(start), nodes_max_(16 * bytes + 1000) {}
 
   // A node's position in the text of the statement.
   int At(int32_t location) const { return location < 0 ? -1 : std::max(0, location - start_); }
 
-  // Each expression is counted: BETWEEN repeats its operand, and many in each other would never end.
+  // Counts an expression against a limit. BETWEEN duplicates its operand, so nested BETWEENs would
+  // grow exponentially.
   absl::Status CountExpression();
 
   absl::Status SeeParameter(int32_t number, int position);
@@ -45,7 +47,7 @@ class Conversion {
 
   // The WINDOW clause of the query that is being converted.
   PgNodes windows = {};
-  // For the fields of Statement with these names.
+  // Collected for Statement::functions and Statement::names_with_database.
   std::set<std::string> functions = {};
   std::vector<Name> names_with_database = {};
 
@@ -71,7 +73,7 @@ ExpressionPtr MakeExpression(T node, int position) {
 // --- Queries ---
 absl::StatusOr<std::unique_ptr<Select>> ToSelect(const PgQuery__SelectStmt& select,
                                                  Conversion* conversion);
-// 0A000 unless it is a SELECT or VALUES: `where` says what it stands in.
+// Fails with 0A000 unless `node` is a SELECT or VALUES. `where` names the context for the error.
 absl::StatusOr<std::unique_ptr<Select>> ToSelect(const PgQuery__Node* node, absl::string_view where,
                                                  Conversion* conversion);
 absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClause* with,
@@ -81,7 +83,7 @@ absl::StatusOr<std::vector<SelectItem>> ToSelectItems(PgNodes nodes, Conversion*
 TableName ToTableName(const PgQuery__RangeVar& table, Conversion* conversion);
 
 // --- Statements ---
-// One within another one, whose text it shares.
+// Builds a nested statement, which shares the text of the enclosing statement.
 std::unique_ptr<Statement> MakeInner(Statement::Node node, absl::string_view text,
                                      const Conversion& conversion);
 absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::string_view text,
@@ -116,14 +118,14 @@ absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::strin
 // --- Names and options ---
 std::vector<std::string> ToStrings(PgNodes nodes);
 Name ToName(const PgQuery__RangeVar& table, Conversion* conversion);
-// The name of a relation from its parts. 42601: it has more than three.
+// Builds a relation name from its parts. Fails with 42601 if there are more than three.
 absl::StatusOr<Name> ToRelationName(Name parts, Conversion* conversion);
-// 42601: the value is not a Boolean.
+// Fails with 42601 if the value is not a Boolean.
 absl::StatusOr<bool> BooleanOption(const PgQuery__DefElem& option, Conversion* conversion);
-// 42601: an option is given twice.
+// Fails with 42601 if an option is given twice.
 absl::Status RefuseRepeatedOptions(PgNodes options, Conversion* conversion);
-// The value of an option (WITH (fillfactor = 100), FORMAT csv) as text; "true" where none was written.
-// 42601: it is not one value.
+// Returns the value of an option (WITH (fillfactor = 100), FORMAT csv) as text, or "true" if it has
+// no value. Fails with 42601 unless it is a single value.
 absl::StatusOr<std::string> OptionValue(const PgQuery__DefElem& option, Conversion* conversion);
 
 }  // namespace sql::syntax

@@ -1,4 +1,4 @@
-// ALTER TABLE
+// Converts ALTER TABLE.
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/syntax/convert_table.h"

@@ -1,4 +1,4 @@
-// INSERT, UPDATE, DELETE and COPY.
+// Converts INSERT, UPDATE, DELETE and COPY.
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -13,7 +13,8 @@ absl::Status RefuseParts(const PgQuery__ResTarget& target, Conversion* conversio
   return NotSupported("assignment to an array element or a field", conversion->At(target.location));
 }
 
-// (a, b) = (1, 2): each column refers to all of the row.
+// Extracts one column's value from SET (a, b) = (1, 2). In PostgreSQL's tree, each column refers to
+// the whole row.
 absl::StatusOr<ExpressionPtr> FromRow(const PgQuery__MultiAssignRef& part, int position,
                                       Conversion* conversion) {
   if (part.source->node_case != PG_QUERY__NODE__NODE_ROW_EXPR) {

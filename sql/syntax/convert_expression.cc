@@ -41,7 +41,7 @@ ExpressionPtr FromColumn(const PgQuery__ColumnRef& column, Conversion* conversio
   return MakeExpression(ColumnName{std::move(name)}, position);
 }
 
-// The name of an operator, of which OPERATOR(pg_catalog.+) says the schema too.
+// Returns an operator's name without the schema that OPERATOR(pg_catalog.+) adds.
 absl::StatusOr<std::string> OperatorName(PgNodes nodes, int position) {
   std::vector<std::string> name = ToStrings(nodes);
   if (name.size() > 1 && name.front() != "pg_catalog") {
@@ -60,7 +60,8 @@ Converted Compare(absl::string_view operator_name, const PgQuery__Node* left,
                         position);
 }
 
-// a BETWEEN x AND y: a >= x AND a <= y, as PostgreSQL has it; the negation: a < x OR a > y.
+// Rewrites a BETWEEN x AND y to a >= x AND a <= y, as PostgreSQL does. NOT BETWEEN becomes a < x OR
+// a > y.
 Converted Between(const PgQuery__Node* operand, const PgQuery__Node* low, const PgQuery__Node* high,
                   bool negated, int position, Conversion* conversion) {
   Expressions terms;
@@ -207,7 +208,7 @@ Converted FromSubquery(const PgQuery__SubLink& written, Conversion* conversion) 
   }
   ASSIGN_OR_RETURN(result.left, ToExpression(written.testexpr, conversion));
   if (result.kind == Subquery::Kind::kAny || result.kind == Subquery::Kind::kAll) {
-    result.operator_name = "=";  // IN
+    result.operator_name = "=";  // IN means = ANY.
     if (written.n_oper_name > 0) {
       ASSIGN_OR_RETURN(result.operator_name,
                        OperatorName(List(written.n_oper_name, written.oper_name), position));
@@ -218,7 +219,7 @@ Converted FromSubquery(const PgQuery__SubLink& written, Conversion* conversion) 
 }
 
 ExpressionPtr FromCurrentValue(const PgQuery__SQLValueFunction& written, Conversion* conversion) {
-  // As PostgreSQL numbers them, from CURRENT_DATE on.
+  // The names are in the order of PostgreSQL's enum, starting at CURRENT_DATE.
   static constexpr std::array<absl::string_view, 15> kNames = {
       "current_date", "current_time", "current_time",   "current_timestamp", "current_timestamp",
       "localtime",    "localtime",    "localtimestamp", "localtimestamp",    "current_role",
@@ -247,7 +248,7 @@ Converted FromCast(const PgQuery__TypeCast& written, Conversion* conversion) {
   return MakeExpression(Cast{.operand = std::move(operand), .type = std::move(type)}, position);
 }
 
-// array[index] and (row).name, one after the other.
+// Converts a chain of array[index] and (row).name.
 Converted FromSubscripts(const PgQuery__AIndirection& written, Conversion* conversion) {
   ASSIGN_OR_RETURN(ExpressionPtr result, ToExpression(written.arg, conversion));
   const int position = result->position;
@@ -293,7 +294,7 @@ Converted FromCollate(const PgQuery__CollateClause& written, Conversion* convers
                         conversion->At(written.location));
 }
 
-// What is rare, or not to be had.
+// Converts the rare kinds of expression and rejects the unsupported kinds.
 Converted FromOther(const PgQuery__Node& node, Conversion* conversion) {
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:

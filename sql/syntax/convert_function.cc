@@ -1,4 +1,4 @@
-// Calls of functions with all that may stand at them, and names of types.
+// Converts function calls with their clauses (FILTER, OVER, ORDER BY), and type names.
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
@@ -7,11 +7,12 @@
 namespace sql::syntax {
 namespace {
 
-// PostgreSQL's FRAMEOPTION_...: how a frame was written, and the one that is meant where none was.
+// PostgreSQL's FRAMEOPTION_... bits: those that only record how a frame was spelled, and those of
+// the default frame.
 constexpr int32_t kFrameWritten = 0x1 | 0x10;
 constexpr int32_t kFrameDefault = 0x2 | 0x20 | 0x400;
 
-// OVER name: what the WINDOW clause says of it.
+// Looks up the name after OVER in the WINDOW clause.
 absl::StatusOr<const PgQuery__WindowDef*> FindWindow(absl::string_view name, int position,
                                                      const Conversion& conversion) {
   for (const PgQuery__Node* node : conversion.windows) {

@@ -29,7 +29,7 @@ FromItemPtr MakeFromItem(auto node, int position) {
 
 absl::StatusOr<FromItemPtr> FromFunction(const PgQuery__RangeFunction& written,
                                          Conversion* conversion) {
-  // Each is a list: the call, and the columns that were defined for it.
+  // Each function is a list of two items: the call and its column definitions.
   const PgQuery__List& first = *written.functions[0]->list;
   ASSIGN_OR_RETURN(ExpressionPtr call, ToExpression(first.items[0], conversion));
   const int position = call->position;
@@ -115,7 +115,7 @@ absl::Status ReadDistinct(const PgQuery__SelectStmt& written, Select* select,
                           Conversion* conversion) {
   const PgNodes nodes = List(written.n_distinct_clause, written.distinct_clause);
   select->distinct = !nodes.empty();
-  // DISTINCT alone is a list of nothing.
+  // PostgreSQL represents DISTINCT without ON as a list with one empty node.
   if (nodes.empty() || nodes.front()->node_case == PG_QUERY__NODE__NODE__NOT_SET) {
     return absl::OkStatus();
   }
@@ -176,14 +176,14 @@ absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
     const bool update = clause.strength >= PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORNOKEYUPDATE;
     RETURN_IF_ERROR(CheckLockedNames(List(clause.n_locked_rels, clause.locked_rels),
                                      update ? "FOR UPDATE" : "FOR SHARE", *select));
-    // The strongest one counts.
+    // The strongest locking clause wins.
     select->locking =
         std::max(select->locking, update ? Select::Locking::kUpdate : Select::Locking::kShare);
   }
   return absl::OkStatus();
 }
 
-// What a query has and a set operation has not.
+// Converts the clauses that a plain query has and a set operation lacks.
 absl::Status ReadQuery(const PgQuery__SelectStmt& written, Select* select, Conversion* conversion) {
   if (written.into_clause != nullptr) {
     return NotSupported("SELECT INTO", conversion->At(written.into_clause->rel->location));
@@ -202,7 +202,7 @@ absl::Status ReadQuery(const PgQuery__SelectStmt& written, Select* select, Conve
   ASSIGN_OR_RETURN(select->group_by,
                    ToExpressions(List(written.n_group_clause, written.group_clause), conversion));
   ASSIGN_OR_RETURN(select->having, ToExpression(written.having_clause, conversion));
-  // In the tree a query has no position of its own.
+  // PostgreSQL's tree has no position for a query, so use that of its first expression.
   if (!select->items.empty()) {
     select->position = select->items.front().expression->position;
   } else if (!select->values.empty() && !select->values.front().empty()) {

@@ -9,7 +9,7 @@ namespace {
 // An attribute that is the same for all roles. A statement may repeat it, but cannot change it.
 struct FixedAttribute {
   absl::string_view option;
-  absl::string_view value;  // Empty: no value is accepted.
+  absl::string_view value;  // If empty, no value is accepted.
   absl::string_view refused_as;
 };
 constexpr FixedAttribute kFixedAttributes[] = {
@@ -56,7 +56,7 @@ absl::Status ReadOptions(PgNodes options, ChangeRole* role, Conversion* conversi
 std::string NameOf(const PgQuery__RoleSpec& role) {
   if (role.roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CSTRING) return role.rolename;
   if (role.roletype != PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC) return "";
-  return "public";  // Which no role can be called.
+  return "public";  // No role can have this name.
 }
 
 absl::StatusOr<ChangeRole> ToChangeRole(const PgQuery__CreateRoleStmt& create,

@@ -1,4 +1,4 @@
-// CREATE TABLE, CREATE INDEX and DROP; what stands in a table is in convert_table.cc.
+// Converts CREATE TABLE, CREATE INDEX and DROP. Columns and constraints are in convert_table.cc.
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
@@ -10,7 +10,7 @@
 namespace sql::syntax {
 namespace {
 
-// Whether the table has what partitions, inheritance and the like would need.
+// Rejects unsupported kinds of table, such as temporary, partitioned and inheriting tables.
 absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
   if (*written.relation->relpersistence == 't') return NotSupported("a temporary table", position);
   if (written.oncommit > PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP) {

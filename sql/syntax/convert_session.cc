@@ -10,13 +10,13 @@
 namespace sql::syntax {
 namespace {
 
-// PostgreSQL's CURSOR_OPT_...
+// PostgreSQL's CURSOR_OPT_... flags.
 constexpr int32_t kCursorBinary = 0x1;
 constexpr int32_t kCursorScroll = 0x2;
 constexpr int32_t kCursorHold = 0x20;
 
-// ISOLATION LEVEL ..., READ ONLY, of BEGIN and SET TRANSACTION. DEFERRABLE asks for nothing here:
-// snapshots never wait for writers.
+// Reads the transaction modes of BEGIN and SET TRANSACTION (ISOLATION LEVEL, READ ONLY). DEFERRABLE
+// has no effect, because snapshots never wait for writers.
 template <typename Statement>
 absl::Status ReadModes(PgNodes options, Statement* statement, Conversion* conversion) {
   for (const PgQuery__Node* node : options) {
@@ -39,7 +39,7 @@ absl::StatusOr<std::string> IntervalSetting(const PgQuery__TypeCast& cast, Conve
   return absl::StrCat("INTERVAL '", ToText(type, fitted, {}), "'");
 }
 
-// What SET assigns: words, strings, numbers, and an interval for the time zone.
+// Returns a value of SET as text: a word, a string, a number, or an interval for the time zone.
 absl::StatusOr<std::string> SettingValue(const PgQuery__Node& node, Conversion* conversion) {
   if (node.node_case == PG_QUERY__NODE__NODE_TYPE_CAST &&
       node.type_cast->arg->node_case == PG_QUERY__NODE__NODE_A_CONST) {

@@ -1,4 +1,4 @@
-// What stands in CREATE TABLE and ALTER TABLE alike.
+// Converts the clauses that CREATE TABLE and ALTER TABLE share.
 #ifndef SQL_SYNTAX_CONVERT_TABLE_H_
 #define SQL_SYNTAX_CONVERT_TABLE_H_
 
@@ -10,14 +10,14 @@
 
 namespace sql::syntax {
 
-// Constraints that are written at the column go to `constraints`.
+// Appends the column's constraints to `constraints`.
 absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& written,
                                                     std::vector<Constraint>* constraints,
                                                     Conversion* conversion);
-// `column`: at which it is written; empty: it stands by itself.
+// `column` names the column of a column constraint, and is empty for a table constraint.
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion);
-// Texts are compared by their bytes. 0A000: the collation means another order.
+// Text is compared bytewise. Fails with 0A000 if the collation requires another order.
 absl::Status CheckCollation(PgNodes name, int position);
 // WITH (name = value, ...)
 absl::StatusOr<std::vector<StorageParameter>> ToStorage(PgNodes options, Conversion* conversion);

@@ -1,7 +1,7 @@
-// Expressions as they are written: names are not looked up, types are not known.
+// Syntax trees of expressions. Names and types are not resolved yet.
 //
-// The tree is made by Parse() (parse.h) and read by the binder (sql/plan). `position` is in the text of
-// the statement, in bytes from 0; -1 where nothing was written.
+// Parse() (parse.h) builds the tree, and the binder (sql/plan) reads it. A `position` is a
+// zero-based byte offset in the statement's text, or -1 if the node has no source text.
 #ifndef SQL_SYNTAX_EXPRESSION_H_
 #define SQL_SYNTAX_EXPRESSION_H_
 
@@ -27,15 +27,14 @@ struct TypeName {
   Name name;
   std::vector<int32_t> modifiers = {};
   bool array = false;
-  // interval's fields, as in PostgreSQL's own grammar; none otherwise.
   int position = -1;
 };
 
 struct Literal {
   enum class Kind : uint8_t { kNull, kBoolean, kInteger, kNumber, kString, kBitString };
   Kind kind = Kind::kNull;
-  // Of kInteger what fits in 32 bits, of kNumber any other number, as written; of kBoolean "true" or
-  // "false".
+  // The literal as written. kInteger is for integers that fit in 32 bits, and kNumber for all other
+  // numbers. A kBoolean is "true" or "false".
   std::string text = {};
 };
 
@@ -48,7 +47,7 @@ struct Star {
   Name table;
 };
 
-// $1 is 1.
+// A parameter reference. $1 has the number 1.
 struct Parameter {
   int number = 0;
 };
@@ -75,8 +74,8 @@ struct FunctionCall {
   std::unique_ptr<WindowDefinition> over = {};
 };
 
-// Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO are here as ~~, ~~* and as PostgreSQL writes
-// them; BETWEEN is rewritten by Parse() to comparisons.
+// Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,
+// ~~* and so on). Parse() rewrites BETWEEN to comparisons.
 struct Operator {
   std::string name;  // "+", "=", "<>", "||", "~~"...
   ExpressionPtr left;
@@ -127,9 +126,9 @@ struct Case {
     ExpressionPtr condition;
     ExpressionPtr result;
   };
-  ExpressionPtr operand;  // Null: each condition stands alone.
+  ExpressionPtr operand;  // The x of CASE x WHEN ...; null in a searched CASE.
   std::vector<When> whens;
-  ExpressionPtr otherwise;  // Null: NULL.
+  ExpressionPtr otherwise;  // The ELSE branch. If null, the result is NULL.
 };
 
 // COALESCE, GREATEST, LEAST and NULLIF, which are grammar and not functions.
@@ -139,7 +138,7 @@ struct Special {
   Expressions arguments;
 };
 
-// CURRENT_TIMESTAMP, CURRENT_USER...: "current_timestamp", in lower case.
+// CURRENT_TIMESTAMP, CURRENT_USER and similar keywords. `name` is in lower case.
 struct CurrentValue {
   std::string name;
   std::optional<int32_t> precision = {};

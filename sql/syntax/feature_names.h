@@ -10,11 +10,11 @@
 
 namespace sql::syntax {
 
-// From the first words of a statement: "CREATE MATERIALIZED VIEW".
+// Derives the name from the first words of a statement: "CREATE MATERIALIZED VIEW".
 std::string FeatureOf(absl::string_view text);
 // Also names the form, if other forms of the statement are supported: "CREATE TABLE AS".
 std::string FeatureOf(const PgQuery__Node& statement, absl::string_view text);
-// "ALTER TABLE ... OWNER TO"
+// Names an action of ALTER TABLE, such as "ALTER TABLE ... OWNER TO".
 std::string FeatureOf(PgQuery__AlterTableType action);
 
 }  // namespace sql::syntax

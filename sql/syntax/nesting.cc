@@ -11,10 +11,10 @@
 namespace sql::syntax {
 namespace {
 
-// Levels of the tree, each of which may take 2 KB of stack.
+// The limit on the depth of the tree. Each level may take 2 KB of stack.
 constexpr size_t kLevelsMax = 1000;
 
-// Whether there are enough signs and words for so many levels. Most statements are done here.
+// A cheap test of whether the text has enough tokens to exceed the limit. Most statements do not.
 bool MayBeDeep(const std::string& text) {
   const auto ends_word = [](char c) {
     return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '_' && c != '.' &&
@@ -23,9 +23,10 @@ bool MayBeDeep(const std::string& text) {
   return std::count_if(text.begin(), text.end(), ends_word) > static_cast<int64_t>(kLevelsMax);
 }
 
-// How deep the tree can be, from the tokens as they come. Operators that follow each other may nest,
-// as 1 + 1 + 1 does, and so do joins and set operations; a comma, AND, OR or a new clause begins beside
-// what was before. What was in parentheses may be below all that follows.
+// Computes an upper bound on the depth of the parse tree from a stream of tokens. Consecutive
+// operators may nest, as in 1 + 1 + 1, and so do joins and set operations. A comma, AND, OR or a
+// new clause starts a sibling. A parenthesized part may end up below every operator that follows
+// it.
 class Levels {
  public:
   void See(const PgQuery__ScanToken& token) {
@@ -78,10 +79,10 @@ class Levels {
   size_t depth() const { return above_ + open_.back().deepest; }
 
  private:
-  // What is between two parentheses, or CASE and END.
+  // The text between a pair of parentheses, or between CASE and END.
   struct Part {
     bool is_case = false;
-    size_t operators = 0;  // Since the last comma or the like.
+    size_t operators = 0;  // Counted since the last comma or other separator.
     size_t chained = 0;
     size_t deepest = 0;
   };
@@ -109,7 +110,7 @@ class Levels {
   }
 
   std::vector<Part> open_ = std::vector<Part>(1);
-  size_t above_ = 0;  // Of the parts around the innermost.
+  size_t above_ = 0;  // The levels of all parts that enclose the innermost part.
 };
 
 }  // namespace
@@ -118,7 +119,7 @@ absl::Status CheckNesting(const std::string& text) {
   if (!MayBeDeep(text)) return absl::OkStatus();
   const PgQueryScanResult result = pg_query_scan(text.c_str());
   const absl::Cleanup free = [&result] { pg_query_free_scan_result(result); };
-  if (result.error != nullptr) return absl::OkStatus();  // The parser will say it better.
+  if (result.error != nullptr) return absl::OkStatus();  // The parser gives a better error.
   Arena arena;
   const PgQuery__ScanResult* const tokens = pg_query__scan_result__unpack(
       arena.allocator(), result.pbuf.len,

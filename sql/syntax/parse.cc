@@ -14,7 +14,7 @@
 namespace sql::syntax {
 namespace {
 
-// A tree takes some sixty times as much memory as its text.
+// The limit on the text's size. A tree takes about sixty times as much memory as its text.
 constexpr size_t kTextMax = 8 << 20;
 constexpr int kParametersMax = 65535;
 
@@ -28,7 +28,7 @@ absl::Status CheckSource(absl::string_view text) {
   return sql::CheckText(text);
 }
 
-// The library's statements begin behind the semicolon before them: blanks and comments are passed by.
+// Skips blanks and comments. In libpg_query, a statement starts right after the previous semicolon.
 size_t SkipBlanks(absl::string_view text, size_t position) {
   while (position < text.size()) {
     const absl::string_view rest = text.substr(position);

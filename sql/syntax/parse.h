@@ -1,4 +1,4 @@
-// Parse: text to syntax trees, by PostgreSQL's own grammar (libpg_query).
+// Parses SQL text into syntax trees with PostgreSQL's own grammar (libpg_query).
 #ifndef SQL_SYNTAX_PARSE_H_
 #define SQL_SYNTAX_PARSE_H_
 
@@ -10,12 +10,12 @@
 
 namespace sql::syntax {
 
-// The statements of `text`, which semicolons separate; none if it holds only blanks and comments.
-// 42601 with the position where PostgreSQL sees a mistake; 0A000 naming the feature, with its position,
-// for what Isochron has no tree for.
+// Returns the semicolon-separated statements of `text`, or none if it holds only blanks and
+// comments. Fails with 42601 for a syntax error, and with 0A000 and the feature's name for
+// unsupported syntax. The error includes the position.
 absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text);
 
-// One expression, as the catalog keeps defaults and checks.
+// Parses a single expression, such as a default or a check stored in the catalog.
 absl::StatusOr<ExpressionPtr> ParseExpression(absl::string_view text);
 
 }  // namespace sql::syntax

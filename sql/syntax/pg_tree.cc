@@ -14,7 +14,7 @@
 namespace sql::syntax {
 namespace {
 
-// The library counts characters from 1; we count bytes from 0. 0 there is no position.
+// The library counts characters from 1 and uses 0 for no position. We count bytes from 0.
 int BytePosition(absl::string_view text, int character) {
   return character <= 0 ? -1 : static_cast<int>(OffsetOf(text, character - 1));
 }
@@ -62,7 +62,7 @@ absl::StatusOr<PgTree> PgTree::Parse(const std::string& text) {
 }
 
 absl::StatusOr<std::string> TextOf(PgQuery__Node* expression) {
-  // SELECT expression, of which the first word is cut off.
+  // Print the statement "SELECT expression", then remove the first word.
   PgQuery__ResTarget target = PG_QUERY__RES_TARGET__INIT;
   target.val = expression;
   PgQuery__Node target_node = PG_QUERY__NODE__INIT;

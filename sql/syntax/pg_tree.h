@@ -1,7 +1,7 @@
 // PgTree: PostgreSQL's own parse tree of a text, as libpg_query gives it.
 //
-// The tree is of that library's C structs (pg_query.pb-c.h), in one arena that goes with it: a small
-// statement costs two allocations here. What is read from it is in convert.h.
+// The tree consists of the library's C structs (pg_query.pb-c.h) in an arena that PgTree owns, so a
+// small statement costs two allocations here. convert.h converts it to our tree.
 #ifndef SQL_SYNTAX_PG_TREE_H_
 #define SQL_SYNTAX_PG_TREE_H_
 
@@ -18,7 +18,7 @@
 
 namespace sql::syntax {
 
-// Memory that is given back all at once.
+// An allocator that frees all its memory at once.
 class Arena {
  public:
   Arena() = default;
@@ -26,7 +26,7 @@ class Arena {
   Arena& operator=(const Arena&) = delete;
 
   void* Allocate(size_t bytes);
-  // For the library's functions. They may "free" what is theirs: nothing happens.
+  // Returns an allocator for the library's functions. Its free() does nothing.
   ProtobufCAllocator* allocator() { return &allocator_; }
 
  private:
@@ -43,7 +43,7 @@ class Arena {
 
 class PgTree {
  public:
-  // 42601 and its kin with PostgreSQL's sentence and the position in bytes.
+  // Fails with 42601 or 0A000, with PostgreSQL's message and the position in bytes.
   static absl::StatusOr<PgTree> Parse(const std::string& text);
 
   absl::Span<PgQuery__RawStmt* const> statements() const { return {root_->stmts, root_->n_stmts}; }
@@ -55,11 +55,11 @@ class PgTree {
   PgQuery__ParseResult* root_ = nullptr;
 };
 
-// An expression as text that means the same, in PostgreSQL's own spelling.
+// Turns an expression back into equivalent text, in PostgreSQL's own spelling.
 absl::StatusOr<std::string> TextOf(PgQuery__Node* expression);
 
-// Refuses what is nested so deeply that working on it would exhaust the stack: the library itself
-// does not look (54001). No statement that passes is nested deeper than a few thousand levels.
+// Fails with 54001 if the text is nested deeply enough to exhaust the stack, which the library does
+// not check. An accepted statement is at most a few thousand levels deep.
 absl::Status CheckNesting(const std::string& text);
 
 }  // namespace sql::syntax

@@ -1,4 +1,4 @@
-// CREATE ROLE, ALTER ROLE and DROP ROLE, also as ... USER: what they say.
+// Syntax trees of CREATE ROLE, ALTER ROLE and DROP ROLE, and of their USER variants.
 #ifndef SQL_SYNTAX_ROLE_STATEMENT_H_
 #define SQL_SYNTAX_ROLE_STATEMENT_H_
 
@@ -10,13 +10,13 @@ namespace sql::syntax {
 
 struct ChangeRole {
   bool create = false;
-  std::string name;  // Empty: the session's own user.
+  std::string name;  // Empty for the session's own user.
   std::optional<bool> can_login = {};
-  std::optional<std::string> password = {};  // Empty: PASSWORD NULL.
+  std::optional<std::string> password = {};  // An empty string means PASSWORD NULL.
 };
 
 struct DropRole {
-  std::vector<std::string> names;  // Empty: the session's own user.
+  std::vector<std::string> names;  // An empty name means the session's own user.
   bool if_exists = false;
 };
 

@@ -1,4 +1,4 @@
-// Statements as they are written.
+// Syntax trees of statements. Names and types are not resolved yet.
 #ifndef SQL_SYNTAX_STATEMENT_H_
 #define SQL_SYNTAX_STATEMENT_H_
 
@@ -57,25 +57,25 @@ struct FromItem {
 
 struct SelectItem {
   ExpressionPtr expression;
-  std::string alias = {};  // Empty: none was written.
+  std::string alias = {};  // Empty if there is no alias.
 };
 
 struct CommonTable {
   std::string name;
   std::vector<std::string> column_aliases = {};
   std::unique_ptr<Select> select;
-  bool recursive = false;  // It may name itself.
+  bool recursive = false;  // The query may refer to itself.
   int position = -1;
 };
 
-// SELECT ... FROM ..., VALUES, and what UNION and its kin make of two of them.
+// A SELECT, a VALUES list, or a set operation (UNION, INTERSECT, EXCEPT) on two queries.
 struct Select {
   enum class SetOperation : uint8_t { kNone, kUnion, kIntersect, kExcept };
   enum class Locking : uint8_t { kNone, kShare, kUpdate };
 
   std::vector<CommonTable> with = {};
 
-  // kNone: this is the query itself, or VALUES if there are `values`.
+  // With kNone, this is a plain SELECT, or VALUES if `values` is not empty.
   SetOperation operation = SetOperation::kNone;
   bool all = false;
   std::unique_ptr<Select> left = {};
@@ -85,7 +85,7 @@ struct Select {
   std::vector<SelectItem> items = {};
   bool distinct = false;
   Expressions distinct_on = {};
-  std::vector<FromItemPtr> from = {};  // Joined by commas.
+  std::vector<FromItemPtr> from = {};  // The comma-separated items of FROM.
   ExpressionPtr where = {};
   Expressions group_by = {};
   ExpressionPtr having = {};
@@ -106,9 +106,9 @@ struct Assignment {
 };
 
 struct OnConflict {
-  std::vector<std::string> columns = {};  // Of the index that decides; empty: any.
+  std::vector<std::string> columns = {};  // The conflict target. If empty, any unique index.
   std::string constraint = {};
-  bool update = false;  // Otherwise DO NOTHING.
+  bool update = false;  // True for DO UPDATE, false for DO NOTHING.
   std::vector<Assignment> assignments = {};
   ExpressionPtr where = {};
   int position = -1;
@@ -117,13 +117,13 @@ struct OnConflict {
 struct Insert {
   enum class Overriding : uint8_t { kNone, kSystemValue, kUserValue };
   TableName table;
-  std::vector<std::string> columns = {};  // Empty: all, in their order.
-  std::unique_ptr<Select> source = {};    // Null: DEFAULT VALUES.
+  std::vector<std::string> columns = {};  // If empty, all columns in table order.
+  std::unique_ptr<Select> source = {};    // Null for DEFAULT VALUES.
   std::unique_ptr<OnConflict> on_conflict = {};
   std::vector<SelectItem> returning = {};
   std::vector<CommonTable> with = {};
   Overriding overriding = Overriding::kNone;
-  int position = -1;  // Of the table's name.
+  int position = -1;  // The position of the table's name.
 };
 
 struct Update {
@@ -152,7 +152,8 @@ struct Copy {
   std::vector<std::string> columns = {};
   std::unique_ptr<Statement> query = {};  // COPY (SELECT...) TO
   bool from = false;
-  std::vector<std::pair<std::string, std::string>> options = {};  // In lower case: "format", "csv".
+  // Names and values in lower case, such as {"format", "csv"}.
+  std::vector<std::pair<std::string, std::string>> options = {};
   // Options that name columns, such as "force_quote". An empty list stands for *.
   std::vector<std::pair<std::string, std::vector<std::string>>> column_options = {};
   int position = -1;
@@ -172,7 +173,7 @@ struct ColumnDefinition {
   TypeName type;
   bool not_null = false;
   ExpressionPtr default_value = {};
-  std::string default_text = {};  // As it is written: the catalog keeps it.
+  std::string default_text = {};  // The default's SQL text, which the catalog stores.
   bool identity = false;          // GENERATED ... AS IDENTITY
   bool generated_always = false;
   bool collated = false;    // COLLATE was written.
@@ -191,14 +192,14 @@ struct ColumnOrder {
 struct Constraint {
   enum class Kind : uint8_t { kPrimaryKey, kUnique, kCheck, kForeignKey };
   Kind kind = Kind::kCheck;
-  std::string name = {};  // Empty: one is made.
+  std::string name = {};  // If empty, a name is generated.
   std::vector<std::string> columns = {};
   ExpressionPtr check = {};
   std::string check_text = {};
   Name referenced_table = {};
   std::vector<std::string> referenced_columns = {};
   bool no_inherit = false;
-  std::vector<StorageParameter> storage = {};  // Of its index.
+  std::vector<StorageParameter> storage = {};  // The parameters of the constraint's index.
   int position = -1;
 };
 
@@ -206,7 +207,7 @@ struct CreateTable {
   Name table;
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
-  // Those written at a column are here, too.
+  // Both table constraints and column constraints.
   std::vector<Constraint> constraints = {};
   std::vector<StorageParameter> storage = {};
   bool unlogged = false;
@@ -225,7 +226,7 @@ struct AlterTable {
   };
   struct SetDefault {
     std::string column;
-    ExpressionPtr value;  // Null: DROP DEFAULT.
+    ExpressionPtr value;  // Null for DROP DEFAULT.
     std::string text = {};
   };
   struct SetNotNull {
@@ -268,7 +269,7 @@ struct AlterTable {
 };
 
 struct CreateIndex {
-  std::string name = {};  // Empty: one is made.
+  std::string name = {};  // If empty, a name is generated.
   Name table;
   std::vector<ColumnOrder> columns;
   std::vector<std::string> include = {};
@@ -305,9 +306,9 @@ struct TransactionControl {
     kRollbackTo,
   };
   Kind kind = Kind::kBegin;
-  bool start = false;  // START TRANSACTION, which is answered by that name.
+  bool start = false;  // Spelled START TRANSACTION, which has its own command tag.
   std::string savepoint = {};
-  // Of BEGIN: what was written. Isolation levels are accepted and all are served as serializable.
+  // The modes given with BEGIN. Every isolation level is accepted and runs as serializable.
   std::optional<std::string> isolation = {};
   std::optional<bool> read_only = {};
   bool chain = false;
@@ -318,14 +319,14 @@ struct TransactionControl {
 struct Set {
   std::string name;  // In lower case, with its schema: "isochron.read_staleness".
   std::optional<std::vector<std::string>> values = {};
-  bool reset = false;  // RESET, which is answered by that name.
+  bool reset = false;  // Spelled RESET, which has its own command tag.
   bool local = false;
-  // SET [SESSION CHARACTERISTICS AS] TRANSACTION: what is in a TransactionControl.
+  // The modes of SET [SESSION CHARACTERISTICS AS] TRANSACTION, as in TransactionControl.
   std::optional<std::string> isolation = {};
   std::optional<bool> read_only = {};
 };
 struct Show {
-  std::string name;  // In lower case; "all".
+  std::string name;  // In lower case. SHOW ALL has the name "all".
 };
 
 struct Prepare {
@@ -335,10 +336,11 @@ struct Prepare {
 };
 struct Execute {
   std::string name;
-  std::unique_ptr<Statement> arguments;  // SELECT argument, argument; null: there are none.
+  // A SELECT that computes the arguments, or null if there are none.
+  std::unique_ptr<Statement> arguments;
 };
 struct Deallocate {
-  std::string name;  // Empty: all.
+  std::string name;  // Empty for DEALLOCATE ALL.
 };
 
 struct DeclareCursor {
@@ -348,11 +350,11 @@ struct DeclareCursor {
 };
 struct Fetch {
   std::string cursor;
-  int64_t count = 1;  // INT64_MAX: ALL.
+  int64_t count = 1;  // INT64_MAX for FETCH ALL.
   bool move = false;
 };
 struct CloseCursor {
-  std::string name;  // Empty: all.
+  std::string name;  // Empty for CLOSE ALL.
 };
 
 struct Explain {
@@ -392,7 +394,7 @@ struct LockTable {
 };
 
 struct SetConstraints {
-  std::vector<Name> names;  // Empty: ALL.
+  std::vector<Name> names;  // Empty for SET CONSTRAINTS ALL.
   bool deferred = false;
 };
 
@@ -402,8 +404,8 @@ struct Comment {
   enum class Kind : uint8_t { kTable, kColumn, kIndex, kConstraint, kSchema, kDatabase, kRole };
   Kind kind = Kind::kTable;
   Name relation = {};
-  std::string name = {};  // Of the column, constraint, schema, database or role.
-  std::string text = {};  // Empty: the comment is removed.
+  std::string name = {};  // The name of the column, constraint, schema, database or role.
+  std::string text = {};  // An empty text removes the comment.
 };
 
 // VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT.
@@ -418,7 +420,8 @@ struct Maintenance {
   std::string tag;
   std::vector<Target> targets = {};
   bool analyze = false;
-  // If it cannot run in a transaction block, its name in that error: "REINDEX CONCURRENTLY".
+  // If the command cannot run in a transaction block, its name for the error message, such as
+  // "REINDEX CONCURRENTLY".
   std::string refused_in_block = {};
 };
 
@@ -432,12 +435,14 @@ struct Statement {
                    SetConstraints, Comment, Maintenance, ChangeRole, DropRole>;
 
   Node node;
-  // As it was written, without what stands around it. Of one within another: all of that one.
+  // The source text of this statement alone. A nested statement has the whole text of the enclosing
+  // statement.
   std::string text = {};
-  // Where `text` begins in what was parsed. All other positions of the tree are in `text`.
+  // The offset of `text` in the parsed input. All other positions in the tree are relative to
+  // `text`.
   int position = 0;
   int parameters = 0;  // The highest $n.
-  // The functions that it calls, without their schemas, each once.
+  // The distinct names of the functions that the statement calls, without their schemas.
   std::vector<std::string> functions = {};
   // The names of relations that were written with a database: database.schema.table.
   std::vector<Name> names_with_database = {};

@@ -1,4 +1,4 @@
-// What real clients send, as it was seen on the wire: all of it has a tree.
+// Tests that all statements captured from real clients can be parsed.
 #include <gtest/gtest.h>
 
 #include <fstream>

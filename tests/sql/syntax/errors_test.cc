@@ -69,7 +69,7 @@ std::string Repeated(int times, absl::string_view before, absl::string_view midd
   return text;
 }
 
-// The parser would exhaust the stack on these.
+// Without the nesting limit, these statements would exhaust the parser's stack.
 TEST(Nesting, IsBounded) {
   for (const std::string& text :
        {Repeated(50'000, "", "select 1", "+1"), Repeated(20'000, "", "select 1", " union select 1"),

@@ -1,4 +1,4 @@
-// Trees as text, for tables of statements and what they come to:
+// Prints syntax trees in a compact form, for the expected results of parser tests:
 //   a + 1 is (+ a 1), f(x) is f(x), a IS NULL is (is-null a).
 #ifndef TESTS_SQL_SYNTAX_PRINT_H_
 #define TESTS_SQL_SYNTAX_PRINT_H_
