@@ -1,5 +1,6 @@
-// Catalog: all tables in force at one time. It never changes: a change of the schema makes a new one
-// (versioned_catalog.h), so plans may point into it while they hold it.
+// Catalog: the definitions of all tables in force at one time. It is immutable: a schema change
+// creates a new Catalog (versioned_catalog.h). A plan may therefore point into the catalog that it
+// holds.
 #ifndef SQL_CATALOG_CATALOG_H_
 #define SQL_CATALOG_CATALOG_H_
 
@@ -17,8 +18,7 @@ namespace sql {
 
 class Catalog {
  public:
-  // `tables` are ascending by id. The system's views (system_views.h) are in every catalog, besides
-  // these.
+  // `tables` must be sorted by id. Every catalog also contains the system views (system_views.h).
   Catalog(uint64_t version, std::vector<std::shared_ptr<const Table>> tables);
 
   uint64_t version() const { return version_; }
@@ -26,23 +26,23 @@ class Catalog {
   // The schemas in which unqualified names are looked up, in order. pg_catalog comes first unless
   // it is listed.
   const std::vector<std::string>& search_path() const { return search_path_; }
-  // The same tables with another search path, which lists existing schemas, each at most once.
-  // The result is cached for the life of this catalog. On one loop.
+  // Returns the same tables with another search path. `path` lists existing schemas, each at most
+  // once. The result is cached for the life of this catalog, so all callers must share one loop.
   const std::shared_ptr<const Catalog>& WithSearchPath(const std::vector<std::string>& path) const;
 
-  // `schema` empty: by the search path. Null: there is none.
+  // Returns null if there is no such table. An empty `schema` means the search path.
   const Table* FindTable(std::string_view schema, std::string_view name) const;
   const Table* FindTable(TableId id) const;
-  // The table that has this index, by the index's name; null if none has.
+  // Returns the table that owns the named index, or null.
   const Table* FindIndexOwner(std::string_view schema, std::string_view index) const;
   bool HasSchema(std::string_view schema) const;
 
-  // Stored tables, ascending by id; and the system's views.
+  // The stored tables, sorted by id. They do not include the system views.
   const std::vector<std::shared_ptr<const Table>>& tables() const { return tables_; }
   const std::vector<std::shared_ptr<const Table>>& system_views() const;
 
-  // What planning has made of the tables, kept with them so that it is made once (sql/plan/table_expression.h).
-  // On one loop.
+  // A cache for data that the planner derives from the tables (sql/plan/table_expression.h). All
+  // its users must share one loop.
   class Kept {
    public:
     virtual ~Kept() = default;
@@ -50,7 +50,7 @@ class Catalog {
   std::unique_ptr<Kept>& kept() const { return kept_; }
 
  private:
-  using Name = std::pair<std::string, std::string>;  // Schema, and name in it.
+  using Name = std::pair<std::string, std::string>;  // The schema and the unqualified name.
 
   const uint64_t version_;
   const std::vector<std::shared_ptr<const Table>> tables_;

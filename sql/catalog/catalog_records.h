@@ -1,4 +1,5 @@
-// The catalog's rows in the store: a table each, the version, and what is to be removed.
+// Encodes and decodes the catalog's rows in the store: one per table, one for the version, and one
+// per dropped index that awaits removal.
 //
 // Format: docs/formats.md, "Catalog".
 #ifndef SQL_CATALOG_CATALOG_RECORDS_H_
@@ -17,26 +18,26 @@
 namespace sql {
 
 std::string EncodeTable(const Table& table);
-// DATA_LOSS, as all of these.
+// All decoders here fail with DATA_LOSS for malformed bytes.
 absl::StatusOr<Table> DecodeTable(absl::string_view bytes);
 
-// Which catalog the rows of the tables are. Before the first change there is no such row.
+// The version of the stored table definitions. This row does not exist before the first change.
 struct CatalogVersion {
   uint64_t version = 0;
   runtime::Timestamp in_force_from = runtime::Timestamp::Min();
-  // A timestamp at which the rows were still those of the version before, and that one was in force.
+  // A timestamp at which the previous version was both stored and in force.
   runtime::Timestamp before = runtime::Timestamp::Min();
 };
 std::string EncodeVersion(const CatalogVersion& version);
 absl::StatusOr<CatalogVersion> DecodeVersion(absl::string_view bytes);
 
-// An index that the catalog has no more, but the store still has.
+// A dropped index whose entries are still in the store.
 struct RemovedIndex {
-  // The table as it was when it had the index, and those it was interleaved in; ascending by id.
+  // The table's definition before the drop, and its interleaving ancestors, sorted by id.
   std::vector<std::shared_ptr<const Table>> tables;
   TableId table;
   IndexId index;
-  // From here on nobody writes there any more.
+  // No transaction writes to the index from this timestamp on.
   runtime::Timestamp from;
 };
 std::string EncodeRemoved(const RemovedIndex& removed);

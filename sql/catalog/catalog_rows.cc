@@ -36,7 +36,7 @@ const Table* Find(const Tables& tables, TableId id) {
   return nullptr;
 }
 
-// The table, and those that it is interleaved in.
+// Returns the table and all tables that it is interleaved in, sorted by id.
 Tables WithAncestors(const Tables& tables, const std::shared_ptr<const Table>& table) {
   Tables path = {table};
   while (path.back()->interleave_in) {

@@ -1,4 +1,4 @@
-// Reads the catalog's rows, in a snapshot or with locks, and writes what a change makes of them.
+// Reads the catalog's rows, in a snapshot or with locks, and writes the rows of a schema change.
 #ifndef SQL_CATALOG_CATALOG_ROWS_H_
 #define SQL_CATALOG_CATALOG_ROWS_H_
 
@@ -20,25 +20,25 @@ namespace sql {
 
 using Tables = std::vector<std::shared_ptr<const Table>>;  // Ascending by id.
 
-// Decodes tables. What has not changed since the last time is the same object again: so plans and sessions
-// can tell by the pointer, and a change costs what it changes.
+// Decodes tables, reusing the objects of tables that are unchanged since the last call. Plans and
+// sessions can thus detect a change by comparing pointers, and only changed tables are decoded.
 class TableDecoder {
  public:
   absl::StatusOr<Tables> Decode(std::vector<txn::ScannedRow> rows);
 
  private:
-  std::map<std::string, std::shared_ptr<const Table>> last_;  // By their records.
+  std::map<std::string, std::shared_ptr<const Table>> last_;  // Keyed by the encoded record.
 };
 
 runtime::Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads);
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTables(txn::ReadOnly* reads);
-// Locked, so that nobody else changes the catalog until the transaction ends.
+// Reads and locks the version row, which blocks other catalog changes until the transaction ends.
 runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTables(
     txn::Transaction* transaction);
 
-// Writes the difference of the tables, and that the indexes which are gone are to be removed once
-// `version` is in force. `after` may be in any order.
+// Writes the difference between `before` and `after`, and schedules dropped indexes for removal
+// once `version` is in force. `after` may be in any order.
 absl::Status WriteChange(txn::Transaction* transaction, const Tables& before, const Tables& after,
                          const CatalogVersion& version);
 

@@ -73,8 +73,8 @@ Task<absl::StatusOr<CommentRows>> ReadComments(txn::ReadOnly* reads) {
 
 Task<absl::Status> DropStaleComments(txn::Transaction* transaction, const Table* before,
                                      const Table* after) {
-  // A COMMENT that ran beside a DROP can leave a row behind. Asking `before` too keeps a new object
-  // of the same name from inheriting it.
+  // A COMMENT concurrent with a DROP can leave an orphaned row. Checking `before` as well keeps a
+  // new object of the same name from inheriting that comment.
   const std::map<storage::Key, ObjectAddress> old_objects = CommentableObjects(*before);
   std::map<storage::Key, ObjectAddress> new_objects;
   if (after != nullptr) new_objects = CommentableObjects(*after);

@@ -23,7 +23,7 @@ class Transaction;
 
 namespace sql {
 
-// A byte of the key.
+// The kind of object that a comment is on, stored as one byte of the key.
 enum class CommentOn : char {
   kTable = 't',
   kColumn = 'a',

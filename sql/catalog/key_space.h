@@ -1,13 +1,15 @@
-// The key space of SQL: whose keys are where.
+// The layout of the SQL key space.
 //
-//   00000000 kind ...       the system's own rows
-//   table index ...         the entries of an index: those of the primary one are the rows
+// Keys have two forms:
+//   00000000 kind ...       system rows
+//   table index ...         index entries; the primary index's entries are the table's rows
 //
-// A table's id is 4 bytes, big-endian. An index's is one byte, or from 128 on 4 with the top bit set.
+// A table id takes 4 bytes, big-endian. An index id takes 1 byte if it is below 128, and otherwise
+// 4 bytes with the top bit set.
 //
-// Tables are spread over the shards by their ids: these are cut into kParts parts, and a new table takes
-// the next id of a part whose shard has few tables. So a cluster that begins with several shards uses all of
-// them, and no shard has to be split for that.
+// Table ids spread the tables over the shards. The id space is divided into kParts parts, and a new
+// table takes the next id of a part whose shard has few tables. A cluster that starts with several
+// shards therefore uses all of them without a split.
 #ifndef SQL_CATALOG_KEY_SPACE_H_
 #define SQL_CATALOG_KEY_SPACE_H_
 
@@ -19,47 +21,50 @@
 
 namespace sql {
 
-// Ids fit in 31 bits: clients know them as oids, and some take these for signed.
+// Ids fit in 31 bits, because clients see them as OIDs and some treat OIDs as signed.
 inline constexpr uint32_t kParts = 128;
 inline constexpr uint32_t kIdsPerPart = uint32_t{1} << 24;
-// In each part. PostgreSQL's, too: clients take what is below for the system's.
+// The first table id within each part. As in PostgreSQL, clients take lower OIDs for system
+// objects.
 inline constexpr uint32_t kFirstTableId = 16384;
-// The last part has the tables with shards of their own (sql/schema/table_shards.h). No other shard has its
-// keys, so nothing has to be taken from one.
+// The last part is for tables with dedicated shards (sql/schema/table_shards.h). No other shard
+// covers its keys, so creating such a table takes no range from an existing shard.
 inline constexpr uint32_t kOwnShardsPart = kParts - 1;
-// From here on a part's numbers are the oids of what belongs to tables (oids.h).
+// Within a part, the numbers from here on are the OIDs of indexes and constraints (oids.h).
 inline constexpr uint32_t kTableIdsEnd = kIdsPerPart / 2;
 
 enum class SystemRows : uint8_t {
   kCatalogVersion = 1,  // One row.
-  kTables = 2,          // By table.
-  kTableIds = 3,        // By part: the last id that was given.
-  kRemovals = 4,        // What is to be removed of the store.
-  kClaims = 5,          // By claim: until when somebody is certainly at a pending change.
-  kRoles = 6,           // By name.
-  kComments = 8,        // By object (comments.h).
+  kTables = 2,          // One row per table.
+  kTableIds = 3,        // One row per part: the last table id assigned.
+  kRemovals = 4,        // Dropped indexes whose entries are still to be deleted.
+  kClaims = 5,          // One row per claim on a pending schema change: its expiry time.
+  kRoles = 6,           // One row per role, keyed by name.
+  kComments = 8,        // One row per commented object (comments.h).
   kShards = 16,         // The shard directory.
-  kNodes = 17,          // By node.
-  kShardWishes = 18,    // One row: what people want of the shard master.
-  kOperations = 19,     // By number: what it did lately.
-  // One row, which says nothing. To find the end of the operations a node's store looks for the next row that it has. Without
-  // this one that may lie behind a whole shard that was on the node and has gone, and LevelDB goes through all that was
-  // deleted.
+  kNodes = 17,          // One row per node.
+  kShardWishes = 18,    // One row: the operators' requests to the shard master.
+  kOperations = 19,     // The shard master's recent operations, keyed by number.
+  // A sentinel row. A scan of the operations ends only when the store finds the next live row.
+  // Without the sentinel, LevelDB might have to skip the deleted keys of a whole shard that has
+  // left the node.
   kLast = 255,
 };
 
-// With this begin the keys of all rows of a kind; of kCatalogVersion it is the key.
+// Returns the key prefix of all rows of a kind. For kCatalogVersion, this is the whole key.
 storage::Key SystemPrefix(SystemRows rows);
-// The row of that kind with this number.
+// Returns the key of the system row with this kind and number.
 storage::Key SystemKey(SystemRows rows, uint64_t number);
 
-// With this begin the keys of an index. `table` is not interleaved, or the index is not its primary one.
+// Returns the key prefix of an index. The keys of an interleaved table's primary index start with
+// its parent's key instead.
 storage::Key IndexPrefix(TableId table, IndexId index);
-// All keys of a table that is not interleaved; rows that are interleaved in it are among them.
+// Returns the key range of a non-interleaved table, including the rows interleaved in it.
 storage::KeyRange TableRange(TableId table);
 
-// The ranges of the shards that a cluster begins with, which together are all keys below kOwnShardsPart.
-// CHECKs that there are 1 to kFoundingShardsMax. The first has the system's rows.
+// FoundingRanges() returns the ranges of a cluster's initial shards, which cover all keys below
+// kOwnShardsPart. The first holds the system rows. CHECKs that `shards` is from 1 to
+// kFoundingShardsMax.
 inline constexpr int kFoundingShardsMax = kOwnShardsPart;
 std::vector<storage::KeyRange> FoundingRanges(int shards);
 

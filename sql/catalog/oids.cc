@@ -5,8 +5,8 @@
 namespace sql {
 namespace {
 
-// The upper half of each part of the table ids is for what belongs to tables: so many numbers for each, those
-// of indexes from below and those of checks from above.
+// The upper half of each part of the id space holds the OIDs of indexes and checks. Each table has
+// a block of kOwnedPerTable numbers. Indexes count up from its start, and checks down from its end.
 constexpr uint32_t kFirstOwned = kIdsPerPart / 2;
 constexpr uint32_t kOwnedPerTable = 64;
 

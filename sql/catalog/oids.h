@@ -1,6 +1,6 @@
-// Oids: the numbers by which PostgreSQL's clients know relations and constraints (pg_class.oid,
-// pg_constraint.oid). That of a table is its id; those of its indexes and constraints are made of it here, so
-// that all who show or take them agree.
+// OIDs: the numbers by which PostgreSQL clients identify relations and constraints (pg_class.oid,
+// pg_constraint.oid). A table's OID is its id. The OIDs of its indexes and constraints are derived
+// from that id here, so that all views and functions agree.
 #ifndef SQL_CATALOG_OIDS_H_
 #define SQL_CATALOG_OIDS_H_
 
@@ -15,12 +15,13 @@
 namespace sql {
 
 uint32_t OidOf(const Table& table);
-// Of an index, and of the constraint that it serves, if it is one.
+// Returns the OID of an index. A constraint that the index implements has the same OID.
 uint32_t OidOf(const Table& table, const Index& index);
-// Of Table::checks[check].
+// Returns the OID of table.checks[check].
 uint32_t OidOfCheck(const Table& table, size_t check);
 
-// What has an oid: a table, one of its indexes, or one of its checks. No table: nothing has it.
+// The object that an OID refers to: a table, an index or a check. `table` is null for an unknown
+// OID.
 struct CatalogObject {
   const Table* table = nullptr;
   const Index* index = nullptr;
@@ -28,19 +29,19 @@ struct CatalogObject {
 };
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid);
 
-// pg_namespace: all schemas there are.
+// A schema, as listed in pg_namespace.
 struct SchemaOid {
   uint32_t oid;
   absl::string_view name;
 };
 absl::Span<const SchemaOid> Schemas();
-// 0: there is no such schema.
+// Returns 0 if there is no such schema.
 uint32_t OidOfSchema(absl::string_view name);
-// Empty: no schema has it.
+// Returns an empty name if no schema has this OID.
 absl::string_view SchemaOfOid(uint32_t oid);
 
-// pg_authid: the one role that there always is, which owns everything. Each session calls it by the name of
-// its own user.
+// pg_authid: the built-in role that owns every object. Each session shows it under the name of the
+// session's user.
 inline constexpr uint32_t kOwnerOid = 10;
 // pg_database: the one database of a cluster.
 inline constexpr uint32_t kDatabaseOid = 5;

@@ -1,6 +1,6 @@
-// Removals: indexes that the catalog has no more, and whose entries the store still has to lose. The change
-// that drops one says so in the same transaction; whoever has removed the entries takes the note away. Ids
-// are not used again, so what is left meanwhile can harm nobody.
+// Removals: records of dropped indexes whose entries are still in the store. The transaction that
+// drops an index writes the record, and the node that has deleted the entries deletes it. Ids are
+// never reused, so leftover entries are harmless in the meantime.
 #ifndef SQL_CATALOG_REMOVALS_H_
 #define SQL_CATALOG_REMOVALS_H_
 
@@ -20,9 +20,9 @@ namespace sql {
 
 storage::Key RemovalKey(const RemovedIndex& removed);
 
-// All that there are.
+// Returns all unfinished removals.
 runtime::Task<absl::StatusOr<std::vector<RemovedIndex>>> ReadRemovals(txn::Gateway* gateway);
-// Its entries are gone.
+// Deletes the removal record. Call it after all entries of the index have been deleted.
 runtime::Task<absl::Status> FinishRemoval(txn::Gateway* gateway, RemovedIndex removed);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// RolesAndComments: what catalog functions need besides the Catalog.
+// RolesAndComments: the data that catalog functions need in addition to the Catalog.
 //
 // Roles and comments are ordinary system rows, and a function cannot wait for a read. So a session
 // reads them before it runs a statement that calls such a function.
@@ -29,7 +29,7 @@ inline bool IsShared(ObjectClass kind) {
 struct ObjectAddress {
   ObjectClass kind = ObjectClass::kRelation;
   uint32_t oid = 0;
-  uint32_t column = 0;  // 0: the whole object.
+  uint32_t column = 0;  // 0 means the whole object.
 
   friend std::strong_ordering operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
 };

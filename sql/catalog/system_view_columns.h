@@ -1,5 +1,5 @@
-// The columns of each of the system's views (system_views.h), as "name type" with PostgreSQL's short names of
-// types. The ids of pg_catalog's tables are PostgreSQL's own.
+// The columns of each system view (system_views.h), written as "name type" with PostgreSQL's short
+// type names. The tables of pg_catalog have the same OIDs as in PostgreSQL.
 #ifndef SQL_CATALOG_SYSTEM_VIEW_COLUMNS_H_
 #define SQL_CATALOG_SYSTEM_VIEW_COLUMNS_H_
 

@@ -25,7 +25,7 @@ Type ParseType(absl::string_view name) {
   return {.id = *id, .array = array};
 }
 
-// "oid oid, relacl text[]"
+// Parses a column list such as "oid oid, relacl text[]".
 std::vector<Column> ParseColumns(absl::string_view text) {
   std::vector<Column> columns;
   for (absl::string_view definition : absl::StrSplit(text, ", ")) {
@@ -46,7 +46,7 @@ std::vector<std::shared_ptr<const Table>> MakeTables() {
                 .name = std::string(view.name),
                 .kind = Table::Kind::kSystemView,
                 .columns = ParseColumns(view.columns)};
-    // PostgreSQL's own tables, and not its views, say which they are.
+    // In PostgreSQL, catalog tables have a tableoid column and views do not.
     if (view.schema == "pg_catalog" && view.id < kFirstViewId) {
       table.columns.push_back({.id = ColumnId(static_cast<uint32_t>(table.columns.size() + 1)),
                                .name = "tableoid",

@@ -1,7 +1,7 @@
-// The system's views: what columns pg_catalog, information_schema and schema isochron have. Their rows are
-// made by whoever runs the session (SystemViews in sql/exec/execute.h).
+// Definitions of the system views in the schemas pg_catalog, information_schema and isochron. Their
+// rows come from the session's SystemViews (sql/exec/execute.h).
 //
-// pg_catalog has the relations and columns of PostgreSQL 15, since its clients ask for them by name.
+// pg_catalog has the relations and columns of PostgreSQL 15, because clients query them by name.
 #ifndef SQL_CATALOG_SYSTEM_VIEWS_H_
 #define SQL_CATALOG_SYSTEM_VIEWS_H_
 
@@ -13,9 +13,9 @@
 
 namespace sql {
 
-// Ascending by id. These never change.
+// Returns the fixed list of system views, sorted by id.
 const std::vector<std::shared_ptr<const Table>>& SystemViewTables();
-// Null: there is none of that name.
+// Returns null if there is no such view.
 const Table* FindSystemView(std::string_view schema, std::string_view name);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// What the catalog says of tables: plain values, which plans and codecs read.
+// Table definitions in the catalog: plain values that plans and codecs read.
 #ifndef SQL_CATALOG_TABLE_H_
 #define SQL_CATALOG_TABLE_H_
 
@@ -15,9 +15,9 @@
 
 namespace sql {
 
-// Also what PostgreSQL calls the oid of a relation, so it fits in 32 bits where clients see it.
+// A table's id is also its PostgreSQL OID, so it must fit in 32 bits for clients.
 using TableId = runtime::StrongId<struct TableIdTag, uint64_t>;
-// Within a table. Never used again after a DROP.
+// Column and index ids are unique within a table, and are never reused after a DROP.
 using ColumnId = runtime::StrongId<struct ColumnIdTag, uint32_t>;
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
 
@@ -29,9 +29,9 @@ struct Column {
   std::string name;
   Type type;
   bool not_null = false;
-  // Not shown by *: the row id of a table without primary key.
+  // SELECT * omits hidden columns, such as the row id of a table without a primary key.
   bool hidden = false;
-  // DEFAULT, as it was written; empty: NULL.
+  // The SQL text of the DEFAULT expression. If empty, the default is NULL.
   std::string default_text = {};
   // Its value in rows that were written before the column was added.
   Datum missing = {};
@@ -45,7 +45,7 @@ struct IndexColumn {
 
 struct Index {
   enum class State : uint8_t {
-    // Writes keep it up to date, and refuse duplicates if it is unique; reads must not use it yet.
+    // Writes maintain the index and enforce its uniqueness, but reads must not use it yet.
     kFilling,
     kPublic,
   };
@@ -54,66 +54,68 @@ struct Index {
   std::string name;
   bool unique = false;
   std::vector<IndexColumn> columns;
-  // Besides, so that reads of these need no look at the row. (The primary index holds all.)
+  // The INCLUDE columns, which can be read without fetching the row. The primary index holds all
+  // columns anyway.
   std::vector<size_t> include = {};
   State state = State::kPublic;
-  // It was made by PRIMARY KEY or UNIQUE, and not by CREATE INDEX.
+  // True if PRIMARY KEY or UNIQUE created the index, false for CREATE INDEX.
   bool constraint = false;
-  // While a table gets another primary key: this is one of its indexes as they will be. The first of
-  // these will have the rows, and the others lead to them there.
+  // Marks the replacement indexes while a table gets a new primary key. The first of them will be
+  // the primary index, and the others point to its rows.
   bool next = false;
 };
 
 struct Check {
   std::string name;
-  std::string text;  // An expression, as it was written.
+  std::string text;  // The SQL text of the condition.
   bool no_inherit = false;
 };
 
-// What a change that has to look at all rows has done so far. Its indexes are those that are being filled.
-// When it has seen all rows it is finished, and taken back if it fails.
+// The state of a schema change that must scan all rows. The table's indexes in state kFilling also
+// belong to it. The change is finalized after the scan, or rolled back if it fails.
 struct PendingChange {
-  // Number of the claim by which others see that somebody is still at it; 0: nothing is pending.
+  // Identifies the claim that shows a node is still working on the change; 0 if nothing is pending.
   uint64_t claim = 0;
-  // Of these it is not known yet that all rows satisfy them.
+  // The names of checks that have not been validated against existing rows yet.
   std::vector<std::string> checks = {};
-  // Columns that will be NOT NULL. Until then a check says so.
+  // Columns that will become NOT NULL. Until then, a temporary check rejects nulls.
   struct NotNull {
     ColumnId column;
     std::string check;
   };
   std::vector<NotNull> not_null = {};
-  // They came with this change.
+  // The columns that this change added.
   std::vector<ColumnId> columns = {};
 };
 
 struct Table {
   enum class Kind : uint8_t {
     kStored,
-    kSystemView,  // pg_catalog, information_schema and isochron: rows are made when they are read.
+    kSystemView,  // In pg_catalog, information_schema or isochron. Rows are computed on each read.
   };
 
   TableId id;
   std::string schema = "public";
   std::string name;
   Kind kind = Kind::kStored;
-  // Ascending by id. Those that were dropped are not here.
+  // Sorted by id. Dropped columns are omitted.
   std::vector<Column> columns;
-  // The first is the primary key's, which a stored table always has.
+  // The primary index comes first. Every stored table has one.
   std::vector<Index> indexes = {};
   std::vector<Check> checks = {};
-  // Whose rows these stand behind: this primary key begins with that table's.
+  // The parent table. This table's primary key starts with the parent's, and each row is stored
+  // after its parent row.
   std::optional<TableId> interleave_in = {};
-  // Where its rows are cut into shards of their own, as it was written in WITH (split_at = ...).
+  // The split points of the table's dedicated shards, as written in WITH (split_at = ...).
   std::string split_at = {};
   PendingChange pending = {};
   // The ids of the next column and index.
   ColumnId next_column = ColumnId(1);
   IndexId next_index = IndexId(1);
 
-  // Not of a system's view, which has none.
+  // Must not be called on a system view, which has no indexes.
   const Index& primary() const { return indexes.front(); }
-  // Null, or none: there is no such thing.
+  // These return nullopt or null if there is no such column or index.
   std::optional<size_t> FindColumn(std::string_view column) const;
   const Index* FindIndex(IndexId index) const;
   const Index* FindIndex(std::string_view index) const;

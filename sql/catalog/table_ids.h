@@ -1,4 +1,4 @@
-// Ids for new tables, which choose the shard that a table begins in (key_space.h).
+// Assigns ids to new tables. The id determines a table's initial shard (key_space.h).
 #ifndef SQL_CATALOG_TABLE_IDS_H_
 #define SQL_CATALOG_TABLE_IDS_H_
 
@@ -16,10 +16,10 @@ class ShardMap;
 
 namespace sql {
 
-// A part of the ids whose shard has the fewest tables, as far as the map knows.
+// Returns a part of the id space whose shard has the fewest tables, according to `map`.
 uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map);
 
-// The next id of that part. Nobody ever gets it again.
+// Allocates the next id in `part`. An id is never assigned twice.
 runtime::Task<absl::StatusOr<TableId>> TakeTableId(txn::Gateway* gateway, uint32_t part);
 
 }  // namespace sql

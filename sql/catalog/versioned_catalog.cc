@@ -29,19 +29,20 @@ using runtime::operator""ns;
 namespace {
 
 constexpr Duration kNotice = VersionedCatalog::kNotice;
-// A lease with less than this left is renewed before it is given out, and with less than that behind the
-// back of who gets it.
+// A lease with less than kLeftMin remaining is renewed before it is returned. With less than
+// kLeftGood, it is renewed in the background.
 constexpr Duration kLeftMin = kNotice / 4;
 constexpr Duration kLeftGood = kNotice / 2;
 constexpr int kRenewalsMax = 10;
-// Catalogs of the past that are kept.
+// The number of past catalogs to cache.
 constexpr size_t kPastMax = 8;
-// How long a change's commit may take, at first: it comes into force so much later.
+// The time allowed for a change's commit, doubled on each retry. It adds to the delay before the
+// change comes into force.
 constexpr Duration kCommitMin = 50ms;
 constexpr Duration kCommitMax = 5'000ms;
 constexpr int kAttemptsMax = 50;
 
-// A catalog, and from when to when it is known to be in force.
+// A catalog and the time range in which it is known to be in force.
 struct InForce {
   std::shared_ptr<const Catalog> catalog;
   Timestamp from;
@@ -67,7 +68,7 @@ class VersionedCatalog::Core {
   Task<void> Close() { return scope_.Close(); }
 
  private:
-  // What one attempt of a change came to.
+  // The result of one attempt at a schema change.
   struct Attempt {
     Timestamp in_force_from = Timestamp::Min();
     bool changed = false;
@@ -75,9 +76,10 @@ class VersionedCatalog::Core {
 
   // --- Leases ---
 
-  // One that can be used now, or none: then `*next` says when the next one begins, if that is known.
+  // Returns a lease that is usable now, or nullopt. If a newer catalog is known but not in force
+  // yet, sets `*next` to its start.
   std::optional<CatalogLease> Usable(std::optional<Timestamp>* next) const;
-  // Reads how far the newest catalog goes. Who comes while that is under way waits for the same.
+  // Reads the newest catalog and extends its lease. Concurrent callers share one read.
   Task<absl::Status> Renew();
   void BeginRenewal();
   Task<void> RunRenewal();
@@ -98,7 +100,7 @@ class VersionedCatalog::Core {
   truetime::TrueTime& truetime_;
   const Duration lease_;
   TableDecoder decoder_;
-  // The newest one, and while that is not yet in force the one before it.
+  // The newest known catalog, and its predecessor while the newest is not in force yet.
   std::optional<InForce> newest_;
   std::optional<InForce> previous_;
   std::deque<InForce> past_;
@@ -164,7 +166,7 @@ Task<void> VersionedCatalog::Core::RunRenewal() {
 Task<absl::Status> VersionedCatalog::Core::ReadNewest() {
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
   CO_ASSIGN_OR_RETURN(const CatalogVersion version, co_await ReadVersion(reads.get()));
-  // What is not known here commits later, and comes into force after that.
+  // A change that this read missed commits later, so it comes into force after the lease ends.
   const Timestamp through = *reads->timestamp() + lease_;
   if (newest_ && newest_->catalog->version() == version.version) {
     newest_->through = std::max(newest_->through, through);
@@ -236,7 +238,8 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Change(CatalogChange 
     Attempt attempt;
     absl::Status written = co_await Write(transaction.get(), &change, commit_max, &attempt);
     if (written.ok() && !attempt.changed) co_return co_await Newest();
-    // From here on it is too late to cancel the caller: the change may be made, and he has to know.
+    // Ignore cancellation from here on: the change may commit, and the caller must learn the
+    // outcome.
     if (written.ok())
       written = co_await runtime::Under(&scope_.cancel_scope(), Commit(transaction.get()));
     if (written.ok()) {
@@ -249,8 +252,8 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Change(CatalogChange 
   }
 }
 
-// The version's row is locked all the while: so changes are one after the other, and each begins when the
-// last one is in force.
+// Holds the lock on the version row throughout, which serializes changes. Each change waits until
+// the previous change is in force.
 Task<absl::Status> VersionedCatalog::Core::Write(txn::Transaction* transaction,
                                                  const CatalogChange* change, Duration commit_max,
                                                  Attempt* attempt) {

@@ -1,4 +1,5 @@
-// CatalogCluster: a cluster of transactions (tests/txn/transaction_cluster.h) whose nodes share a catalog.
+// CatalogCluster: a TransactionCluster (tests/txn/transaction_cluster.h) whose nodes share a
+// catalog.
 #ifndef TESTS_SQL_CATALOG_CATALOG_CLUSTER_H_
 #define TESTS_SQL_CATALOG_CATALOG_CLUSTER_H_
 
@@ -20,7 +21,7 @@ class CatalogCluster {
   explicit CatalogCluster(uint64_t seed, txn::TransactionClusterOptions options = {});
   ~CatalogCluster();
 
-  // It stays down, or comes back without a catalog if its world is started again.
+  // Crashes the node. If its world is restarted, it comes back without a catalog.
   void Crash(int node);
 
   txn::TransactionCluster& cluster() { return cluster_; }
@@ -28,7 +29,7 @@ class CatalogCluster {
   truetime::TrueTime* truetime(int node) { return &cluster_.program(node)->truetime(); }
   VersionedCatalog* catalog(int node) { return catalogs_[static_cast<size_t>(node)]; }
 
-  // The result of a task that has to succeed.
+  // Runs a task on a node, CHECKs that it succeeds, and returns its result.
   template <typename T>
   T Must(int node, runtime::Task<absl::StatusOr<T>> task) {
     std::optional<absl::StatusOr<T>> result = cluster_.Await(node, std::move(task));
@@ -38,7 +39,7 @@ class CatalogCluster {
 
  private:
   txn::TransactionCluster cluster_;
-  // The nodes own them; null after a crash.
+  // Each node owns its catalog. An entry is null after a crash.
   std::array<VersionedCatalog*, kNodes + 1> catalogs_ = {};
 };
 

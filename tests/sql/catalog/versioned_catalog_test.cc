@@ -1,4 +1,5 @@
-// Every transaction uses the catalog that is in force at its timestamp, on every node (SC-VERSIONED).
+// Tests that every transaction on every node uses the catalog in force at its timestamp
+// (SC-VERSIONED).
 #include "sql/catalog/versioned_catalog.h"
 
 #include <gmock/gmock.h>
@@ -130,14 +131,14 @@ TEST(VersionedCatalog, IsReadAtPastTimestamps) {
     tables_at.emplace_back(nodes.truetime(1)->Now().earliest, tables);
   }
   for (const auto& [timestamp, tables] : tables_at) {
-    // Node 3 never knew the old ones.
+    // Node 3 has never loaded the old catalogs.
     EXPECT_THAT(nodes.Must(3, nodes.catalog(3)->At(timestamp))->tables(), SizeIs(tables));
     EXPECT_EQ(nodes.Must(3, nodes.catalog(3)->At(timestamp)),
               nodes.Must(3, nodes.catalog(3)->At(timestamp)));
   }
 }
 
-// --- All of it, with many at work ---
+// --- Concurrent writes and schema changes ---
 
 struct Written {
   Timestamp timestamp;
@@ -196,7 +197,7 @@ TEST_P(VersionedCatalogWalk, EveryCommitHasUsedTheCatalogInForceAtItsTimestamp) 
 
 INSTANTIATE_TEST_SUITE_P(Seeds, VersionedCatalogWalk, ::testing::Range<uint64_t>(1, 7));
 
-// --- Ids, and what is left of dropped tables ---
+// --- Table ids and removal records ---
 
 TEST(VersionedCatalog, NewTablesSpreadOverTheShards) {
   CatalogCluster nodes(7);
