@@ -22,23 +22,23 @@ using storage::Decoder;
 
 constexpr char kFormat = 1;
 
-// How a value stands there, whatever its type is: enough to pass over it.
+// The encoding of a value. It lets a reader skip the value without knowing its type.
 enum Form : uint8_t {
   kNull = 0,
   kFalse = 1,
   kTrue = 2,
-  kInteger = 3,  // A varint, of the zigzag encoding.
+  kInteger = 3,  // A zigzag varint.
   kEight = 4,    // Eight bytes.
-  kBytes = 5,    // Bytes behind their length.
+  kBytes = 5,    // Length-prefixed bytes.
 };
 constexpr int kFormBits = 3;
 
-// How a numeric begins; the scale follows, and then the number.
+// The tag that starts a numeric. The scale and the digits follow.
 enum class NumericForm : uint8_t {
   kNegativeInfinity = 0,
   kInfinity = 1,
   kNaN = 2,
-  kSmall = 3,     // A varint, of the zigzag encoding.
+  kSmall = 3,     // A zigzag varint.
   kPositive = 4,  // Digits, as text.
   kNegative = 5,
 };
@@ -128,14 +128,14 @@ absl::StatusOr<Interval> DecodeInterval(absl::string_view text) {
   return Interval{static_cast<int32_t>(months), static_cast<int32_t>(days), microseconds};
 }
 
-// Of char(n) without the blanks that fill it up.
+// Strips the padding from a char(n). Other text is unchanged.
 absl::string_view TextOf(const Type& type, absl::string_view text) {
   if (type.id != TypeId::kBpchar || LengthMax(type) < 0) return text;
   return text.substr(0, text.find_last_not_of(' ') + 1);
 }
 
 std::string FilledUp(const Type& type, absl::string_view text) {
-  text = TextOf(type, text);  // Nothing that was encoded has blanks there.
+  text = TextOf(type, text);  // A valid encoding has no trailing blanks.
   std::string filled(text);
   if (type.id == TypeId::kBpchar && LengthMax(type) >= 0) {
     const auto length = static_cast<size_t>(LengthMax(type));
@@ -170,7 +170,7 @@ absl::StatusOr<Array> DecodeArray(const Type& type, absl::string_view bytes) {
   return array;
 }
 
-// Whether Datum has it as int64_t.
+// Whether Datum represents this type as int64_t.
 bool IsWhole(TypeId type) {
   switch (type) {
     case TypeId::kSmallint:

@@ -1,5 +1,5 @@
-// Columns in the value of a stored row: each by its id, so that a column can be added or dropped without
-// rewriting rows, and readers pass over what they do not want.
+// Encodes the columns in the value of a stored row. Each is tagged with its id, so columns can be
+// added or dropped without rewriting rows, and readers can skip columns.
 //
 // Format: docs/formats.md, "Rows".
 #ifndef SQL_ROWS_COLUMN_CODING_H_
@@ -21,7 +21,7 @@ namespace sql {
 class ColumnWriter {
  public:
   ColumnWriter();
-  // Ids ascend.
+  // Columns must be appended in ascending order of id.
   void Append(ColumnId id, const Type& type, const Datum& value);
   std::string Take() { return std::move(bytes_); }
 
@@ -35,15 +35,16 @@ class ColumnWriter {
 //   RETURN_IF_ERROR(reader.status());
 class ColumnReader {
  public:
-  // Keeps pointing into `value`.
+  // `value` must outlive the reader.
   explicit ColumnReader(absl::string_view value);
 
-  // The next column; what was not taken of the last one is passed over. None: the end, or status().
+  // Advances to the next column, skipping an unread value. Returns nullopt at the end or on an
+  // error; check status().
   std::optional<ColumnId> Next();
-  // Its value, once. DATA_LOSS if it is none of this type.
+  // Decodes the current column, at most once. Fails with DATA_LOSS if it is not a value of `type`.
   absl::StatusOr<Datum> Take(const Type& type);
 
-  // DATA_LOSS: no writer made this.
+  // DATA_LOSS if the bytes are malformed.
   const absl::Status& status() const { return status_; }
 
  private:
@@ -52,7 +53,7 @@ class ColumnReader {
   storage::Decoder bytes_;
   absl::Status status_;
   uint32_t last_ = 0;
-  uint8_t form_ = 0;  // Of the present column.
+  uint8_t form_ = 0;  // The encoding of the current column.
   bool taken_ = true;
 };
 

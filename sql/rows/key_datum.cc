@@ -22,7 +22,7 @@ using storage::KeyReader;
 using storage::Numeric;
 using storage::Ordering;
 
-// What a type is in a key.
+// The encoding that a type uses in keys.
 enum class KeyForm : uint8_t {
   kBool,
   kInteger,
@@ -102,7 +102,7 @@ Numeric ToNumeric(const Decimal& value) {
   return {.negative = value.sign() < 0, .digits = value.digits(), .scale = value.scale()};
 }
 
-// Digits behind the point that a column of this type has at least.
+// Returns the minimum number of decimal places in a column of this type.
 int ScaleMin(const Type& numeric) {
   const NumericBounds bounds = BoundsOf(numeric);
   return bounds.precision == 0 ? 0 : std::max(bounds.scale, 0);
@@ -126,14 +126,14 @@ absl::StatusOr<Datum> FromNumeric(const Type& type, const Numeric& value) {
   return Datum(number->scale() < scale ? number->Rounded(scale) : *number);
 }
 
-// --- char(n), whose blanks at the end mean nothing ---
+// --- char(n): trailing blanks are insignificant ---
 
 absl::string_view WithoutBlanks(absl::string_view text) {
   return text.substr(0, text.find_last_not_of(' ') + 1);
 }
 
 Datum Padded(const Type& type, std::string text) {
-  text.resize(WithoutBlanks(text).size());  // Nothing that was encoded has blanks there.
+  text.resize(WithoutBlanks(text).size());  // A valid encoding has no trailing blanks.
   const int32_t length = LengthMax(type);
   const size_t characters = length < 0 ? 0 : CharactersOf(text);
   if (length >= 0 && characters < static_cast<size_t>(length)) {
@@ -148,7 +148,7 @@ constexpr int64_t kDayMicroseconds = int64_t{24} * 60 * 60 * 1'000'000;
 
 struct DaysAndRest {
   int64_t days;
-  int64_t microseconds;  // From 0, less than a day.
+  int64_t microseconds;  // At least 0 and less than a day.
 };
 
 DaysAndRest Normalized(const Interval& interval) {
@@ -166,7 +166,7 @@ absl::StatusOr<Datum> TakeInterval(Ordering ordering, KeyReader* key) {
   if (!days) return Datum();
   ASSIGN_OR_RETURN(const std::optional<int64_t> rest, key->ReadInt64(ordering));
   if (!rest) return absl::DataLossError("a key holds half an interval");
-  // More days than that were months; then the row has the interval itself.
+  // The days exceed int32 only if the interval had months. The row's value then has the original.
   const auto clamped = static_cast<int32_t>(std::clamp<int64_t>(
       *days, std::numeric_limits<int32_t>::min(), std::numeric_limits<int32_t>::max()));
   return Datum(Interval{.days = clamped, .microseconds = *rest});
@@ -185,7 +185,7 @@ bool IsKeyType(const Type& type) { return FormOf(type) != KeyForm::kNone; }
 void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuilder* key) {
   const Ordering ordering = OrderingOf(order);
   if (value.is_null()) {
-    key->AppendBool(std::nullopt, ordering);  // All nulls are the same.
+    key->AppendBool(std::nullopt, ordering);  // Null is encoded alike for all types.
     return;
   }
   switch (FormOf(type)) {

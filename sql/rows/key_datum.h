@@ -1,8 +1,8 @@
-// Datums in keys: from SQL's types to the few that keys know (storage/key_encoding.h).
+// Encodes Datums in keys, by mapping SQL types to the few key types of storage/key_encoding.h.
 //
-// The bytes sort as Compare() (sql/types/datum.h) has it, and equal values have equal bytes. So a key may
-// keep less than the value was: numeric 1.50 is 1.5 there. KeyHasAll() tells; the rest of the row then has
-// the value, too.
+// The bytes sort in the order of Compare() (sql/types/datum.h), and equal values have equal bytes.
+// A key can therefore lose information: the numeric 1.50 becomes 1.5. KeyHasAll() detects this, and
+// the column is then stored in the row's value as well.
 #ifndef SQL_ROWS_KEY_DATUM_H_
 #define SQL_ROWS_KEY_DATUM_H_
 
@@ -13,11 +13,11 @@
 
 namespace sql {
 
-// Whether indexes can have columns of this type: all but arrays, jsonb, and what no column has.
+// Whether this type can be indexed. Arrays, jsonb and pseudo-types cannot.
 bool IsKeyType(const Type& type);
 
 void AppendToKey(const Type& type, SortOrder order, const Datum& value, storage::KeyBuilder* key);
-// DATA_LOSS for what was never appended.
+// Fails with DATA_LOSS if the key is malformed.
 absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, storage::KeyReader* key);
 // Whether TakeFromKey() gives back exactly this value.
 bool KeyHasAll(const Type& type, const Datum& value);

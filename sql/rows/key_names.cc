@@ -22,11 +22,11 @@ using storage::KeyRange;
 
 constexpr size_t kTableIdBytes = 4;
 
-// What a key says, as far as it can be read: the ends of ranges stop within a value.
+// The decodable part of a key. The bound of a range may stop in the middle of a value.
 struct KeyParts {
   std::string owner;  // "accounts", "index accounts_name_idx"
   std::vector<std::string> values = {};
-  bool exact = true;  // All of it was read.
+  bool exact = true;  // True if the whole key was decoded.
 
   std::string Values() const { return absl::StrCat("(", absl::StrJoin(values, ", "), ")"); }
   std::string Text() const { return values.empty() ? owner : absl::StrCat(owner, " ", Values()); }
@@ -47,7 +47,7 @@ TableId TableOf(absl::string_view key) {
   return TableId(id);
 }
 
-// The index whose entries begin so, or null. Takes its number from the front of `*key`.
+// Consumes an index prefix from `*key` and returns that index, or null if none matches.
 const Index* TakeIndex(const Table& table, absl::string_view* key) {
   for (const Index& index : table.indexes) {
     if (absl::ConsumePrefix(key, IndexPrefix(table.id, index.id))) return &index;
@@ -55,7 +55,7 @@ const Index* TakeIndex(const Table& table, absl::string_view* key) {
   return nullptr;
 }
 
-// The values of the index's columns from `first` on. False: the key ends before they do.
+// Decodes the index's columns from `first` on. Returns false if the key ends early.
 bool TakeValues(const Table& table, const Index& index, size_t first, absl::string_view* key,
                 KeyParts* parts) {
   storage::KeyReader reader(*key);
@@ -78,7 +78,7 @@ KeyParts Read(const Catalog& catalog, absl::string_view key) {
   if (table == nullptr) return {.owner = absl::StrCat("table ", id.value())};
   KeyParts parts{.owner = table->name};
   size_t first = 0;
-  // Behind a row stand those that are interleaved in it.
+  // The key of an interleaved row continues after the key of its parent.
   while (table != nullptr) {
     const Index* const index = TakeIndex(*table, &key);
     if (index == nullptr) break;
@@ -91,9 +91,10 @@ KeyParts Read(const Catalog& catalog, absl::string_view key) {
   return parts;
 }
 
-// The end of a range of whole values is the last of these with one added, so it cannot be read itself.
+// Decodes the last value before the end of a range. The end key is that value's key plus one, so it
+// cannot be decoded directly.
 std::optional<KeyParts> ReadLastBefore(const Catalog& catalog, Key key) {
-  constexpr int kBytesLost = 7;  // At most: those that were 0xff.
+  constexpr int kBytesLost = 7;  // Adding one drops at most this many trailing 0xff bytes.
   if (key.empty() || key.back() == '\0') return std::nullopt;
   key.back() = static_cast<char>(key.back() - 1);
   for (int i = 0; i <= kBytesLost; ++i) {
@@ -104,7 +105,7 @@ std::optional<KeyParts> ReadLastBefore(const Catalog& catalog, Key key) {
   return std::nullopt;
 }
 
-// " from (10)", or nothing if the range begins with the table.
+// Returns text like " from (10)", or "" if the range starts at the start of the table.
 std::string From(const Catalog& catalog, const Key& start) {
   const KeyParts parts = Read(catalog, start);
   if (parts.exact) return parts.values.empty() ? "" : absl::StrCat(" from ", parts.Values());
@@ -112,11 +113,11 @@ std::string From(const Catalog& catalog, const Key& start) {
   return before.has_value() ? absl::StrCat(" after ", before->Values()) : "";
 }
 
-// " to before (20)", or nothing if the range ends with `owner`.
+// Returns text like " to before (20)", or "" if the range extends to the end of `owner`.
 std::string To(const Catalog& catalog, const std::string& owner, const Key& end) {
   KeyParts parts = Read(catalog, end);
   if (parts.owner != owner) return "";
-  // Nulls sort last, and ranges of values end where they begin.
+  // Nulls sort last, so a range without an upper bound ends at the first null.
   if (parts.exact && !parts.values.empty() && parts.values.back() == "null") {
     parts.values.pop_back();
     return parts.values.empty() ? "" : absl::StrCat(" to ", parts.Values());
@@ -137,7 +138,7 @@ std::optional<Key> TakeQuoted(absl::string_view* text) {
   return key;
 }
 
-// Takes what txn::PrintKeys() writes of a key or a range from the front of `*text`.
+// Consumes a key or a range in the format of txn::PrintKeys() from the front of `*text`.
 std::optional<KeyRange> TakeKeys(absl::string_view* text) {
   absl::string_view rest = *text;
   const bool is_point = absl::ConsumePrefix(&rest, "key ");

@@ -1,8 +1,9 @@
-// Keys as people know them: by their table and its values, instead of as bytes.
+// Formats keys for people, as a table name and column values instead of bytes.
 //
-//   accounts (7)                        a row, and what is interleaved in it
-//   index accounts_name_idx ('ada')     an entry
-//   accounts from (10) to before (20)
+// Examples:
+//   accounts (7)                          a row and the rows interleaved in it
+//   index accounts_name_idx ('ada')       an index entry
+//   accounts from (10) to before (20)     a range
 #ifndef SQL_ROWS_KEY_NAMES_H_
 #define SQL_ROWS_KEY_NAMES_H_
 
@@ -14,12 +15,12 @@
 
 namespace sql {
 
-// Of a table that the catalog does not have, its number.
+// A table that is not in the catalog is shown by its id.
 std::string NameKey(const Catalog& catalog, absl::string_view key);
 std::string NameKeys(const Catalog& catalog, const storage::KeyRange& range);
 
-// A sentence of the transaction layer, which knows no tables, with names instead of the bytes that
-// txn::PrintKeys() wrote there.
+// Replaces the raw keys that txn::PrintKeys() wrote into a message with readable names. The
+// transaction layer cannot do this, because it does not know tables.
 std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence);
 
 }  // namespace sql

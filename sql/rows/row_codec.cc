@@ -23,7 +23,7 @@ using storage::KeyRange;
 
 constexpr size_t kNone = std::numeric_limits<size_t>::max();
 
-// The index that has the rows which this one leads to: the primary one, or that which will be.
+// Returns the primary index that `index` points to: the current one, or its replacement.
 const Index& RowsOf(const Table& table, const Index& index) {
   if (!index.next) return table.primary();
   return *std::find_if(table.indexes.begin(), table.indexes.end(),
@@ -58,7 +58,7 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
   rows_ = std::make_shared<const IndexCodec>(catalog, table, rows);
 }
 
-// The outermost ancestor's rows give the range, and each table on the way down its mark.
+// The outermost ancestor supplies the key prefix, and each table below it adds a mark.
 void IndexCodec::Interleave(const Catalog& catalog) {
   for (const Table* table = &table_; table->interleave_in;) {
     const Table* const parent = catalog.FindTable(*table->interleave_in);
@@ -123,7 +123,7 @@ KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
   KeyRange range = storage::NotNullRange(
       MakeKey(prefix.size(), [&prefix](size_t i) -> const Datum& { return prefix[i]; }));
   const Key before = range.start.substr(0, range.start.size() - 1);
-  // All entries with this value.
+  // Returns the range of all entries with this value.
   const auto entries = [&](const Datum& value) {
     storage::KeyBuilder key(before);
     AppendToKey(table_.columns[next.column].type, next.order, value, &key);
@@ -193,7 +193,8 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
     if (slots[column.column] != kNone) (*row)[slots[column.column]] = std::move(value);
   }
   if (reader.at_end()) return true;
-  // Behind a row stand those that are interleaved there, and behind an entry nothing.
+  // Extra bytes after a row's key mean an interleaved row. After a secondary index key, they mean
+  // corruption.
   if (rows_ == nullptr) return false;
   return absl::DataLossError("an entry of an index goes on behind its key");
 }

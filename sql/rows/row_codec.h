@@ -1,14 +1,15 @@
-// Rows as the store has them: one key and value for each row, and one for each entry of an index.
+// Encodes each table row and each index entry as one key and value in the store.
 //
-//   row:    key [table, index, primary key]                value: all other columns, by their ids
-//   entry:  key [table, index, its columns, primary key]   value: what it includes
-//           (a unique index: [table, index, its columns] unless one of them is null; the primary key is
-//           in the value)
-// A table that is interleaved has its rows behind those of its parent:
-//   [parent, index, its primary key, table, index, the rest of the primary key]
+//   row:    key [table, index, primary key]                  value: the other columns, by id
+//   entry:  key [table, index, index columns, primary key]   value: the included columns
 //
-// A key may keep less than a value was (key_datum.h): then the value has the column, too. So an entry can
-// change while its key stays.
+// A unique index moves the primary key into the value, unless an index column is null. The rows of
+// an interleaved table follow their parent row:
+//
+//   [parent, index, parent's primary key, table, index, rest of the primary key]
+//
+// If the key encoding loses information (key_datum.h), the column is stored in the value too. An
+// entry can therefore change while its key stays the same.
 //
 // A Row has a value for each of Table::columns, in their order. Format: docs/formats.md, "Rows".
 #ifndef SQL_ROWS_ROW_CODEC_H_
@@ -39,37 +40,39 @@ struct StoredRow {
   friend bool operator==(const StoredRow&, const StoredRow&) = default;
 };
 
-// Reads and writes the rows of one index of a table: of the primary one, the rows themselves. Cheap to
-// make for a statement; `table`, which the catalog has, and `index`, which is the table's, outlive it.
+// Encodes and decodes the entries of one index. The primary index's entries are the table's rows. A
+// codec is cheap enough to build per statement. `table` must be in the catalog, `index` must belong
+// to it, and both must outlive the codec.
 class IndexCodec {
  public:
   IndexCodec(const Catalog& catalog, const Table& table, const Index& index);
 
-  // What the store has for `row`, which may have more behind the table's columns (UPDATE ... FROM).
+  // Returns the key and value for `row`. Extra values after the table's columns (UPDATE ... FROM)
+  // are ignored.
   StoredRow Encode(const Row& row) const;
   storage::Key KeyOf(const Row& row) const;
 
-  // The columns in `wanted` (positions in Table::columns, each once), in that order; null for those that
-  // are not in this index. None: the key is that of another table's row, which is interleaved here.
-  // DATA_LOSS for what was never encoded.
+  // Returns the columns in `wanted` (distinct positions in Table::columns), in that order. Columns
+  // that the index lacks are null. Returns nullopt if the key belongs to another table that shares
+  // the range through interleaving. Fails with DATA_LOSS for malformed bytes.
   absl::StatusOr<std::optional<Row>> Decode(absl::string_view key, absl::string_view value,
                                             const std::vector<size_t>& wanted) const;
-  // Whether all of these are in the index's own rows.
+  // Whether the index's entries contain all columns in `wanted`.
   bool Covers(const std::vector<size_t>& wanted) const;
-  // Of an entry of a secondary index: the key of its row.
+  // Returns the key of the table row that a secondary index entry points to.
   absl::StatusOr<storage::Key> RowKey(absl::string_view key, absl::string_view value) const;
 
-  // The columns by which an entry tells whose it is, all of which it has.
+  // Returns the columns that identify the row of an entry. Every entry contains them.
   std::vector<size_t> OwnerColumns() const;
 
   // The range of all entries.
   storage::KeyRange All() const;
-  // Of the entries whose first columns have these values, where null is one like others. If there can be
-  // but one, the range has nothing else.
+  // Returns the range of entries whose leading columns equal `prefix`. Null matches null. If at
+  // most one entry can match, the range contains only its key.
   storage::KeyRange WithPrefix(const Row& prefix) const;
-  // Of those, the entries whose next column is between these; what is not given has no bound on that
-  // side. "Below" is in the index's own order, so the caller swaps them where a column descends. Nulls
-  // are outside, and nothing is within a bound that is null.
+  // Between() narrows WithPrefix() to entries whose next column is between `low` and `high`. A
+  // missing bound leaves that side open. Bounds are in index order, so the caller swaps them for a
+  // descending column. Nulls are excluded, and a null bound gives an empty range.
   struct Bound {
     Datum value;
     bool inclusive = true;
@@ -82,9 +85,9 @@ class IndexCodec {
     size_t column = 0;
     SortOrder order;
   };
-  // Where another table begins in the key.
+  // The point in a key where the prefix of an interleaved table is inserted.
   struct Mark {
-    size_t columns = 0;  // How many stand before it.
+    size_t columns = 0;  // The number of key columns before the mark.
     storage::Key bytes;
   };
   using Values = absl::FunctionRef<const Datum&(size_t)>;
@@ -92,9 +95,10 @@ class IndexCodec {
   void Interleave(const Catalog& catalog);
   // The key of the first `count` columns.
   storage::Key MakeKey(size_t count, Values values) const;
-  // How many columns the key has, if it begins with these.
+  // Returns the number of columns in a key that starts with the `given` values.
   size_t ColumnsInKey(size_t given, Values values) const;
-  // Fills in what `slots` wants of the key's columns. False: it is another table's.
+  // Decodes the key columns that `slots` selects. Returns false if the key belongs to another
+  // table.
   absl::StatusOr<bool> DecodeKey(absl::string_view key, absl::Span<const size_t> slots,
                                  Row* row) const;
   absl::Status DecodeValue(absl::string_view value, absl::Span<const size_t> slots, Row* row) const;
@@ -103,13 +107,13 @@ class IndexCodec {
   const Index& index_;
   storage::Key prefix_;
   std::vector<KeyColumn> key_;
-  // A unique index has only so many in a key, if none of them is null.
+  // The number of columns in the key of a unique index, when none of them is null.
   size_t unique_columns_ = 0;
   std::vector<Mark> marks_;
-  // Of each of the table's columns: its place in key_, or kNone; and whether it is in this index.
+  // For each table column: its position in key_ or kNone, and whether this index contains it.
   std::vector<size_t> place_in_key_;
   std::vector<bool> held_;
-  // Of a secondary index: the rows that it leads to.
+  // For a secondary index, the codec of the primary index that it points to.
   std::shared_ptr<const IndexCodec> rows_;
 };
 

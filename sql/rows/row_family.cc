@@ -27,7 +27,7 @@ storage::Key FamilyStart(const Catalog& catalog, const storage::Key& key) {
   if (!absl::StartsWith(key, prefix)) return key;
   storage::KeyReader reader(absl::string_view(key).substr(prefix.size()));
   for (const IndexColumn& column : table->primary().columns) {
-    // It stands before a row, and so between families.
+    // An incomplete primary key sorts before a row, so it lies between families.
     if (!TakeFromKey(table->columns[column.column].type, column.order, &reader).ok()) return key;
   }
   return key.substr(0, key.size() - reader.rest().size());

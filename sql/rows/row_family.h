@@ -1,4 +1,5 @@
-// Rows that are interleaved stand behind those that they belong to, and no shard begins between them.
+// A row family is a row together with all rows interleaved in it. No shard boundary splits a
+// family.
 #ifndef SQL_ROWS_ROW_FAMILY_H_
 #define SQL_ROWS_ROW_FAMILY_H_
 
@@ -7,8 +8,8 @@
 
 namespace sql {
 
-// The first key at or before this one where a shard may begin: that of the outermost row that it stands behind, or the
-// key itself.
+// Returns the nearest key at or before `key` at which a shard may start. This is the key of the
+// family's root row, or `key` itself if it is not inside a family.
 storage::Key FamilyStart(const Catalog& catalog, const storage::Key& key);
 
 }  // namespace sql

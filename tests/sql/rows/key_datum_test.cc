@@ -1,4 +1,4 @@
-// Keys sort as SQL's values do.
+// Tests that encoded keys sort in the same order as their SQL values.
 #include "sql/rows/key_datum.h"
 
 #include <gtest/gtest.h>

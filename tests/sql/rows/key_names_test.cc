@@ -1,4 +1,4 @@
-// Keys as people know them.
+// Tests the human-readable names of keys and key ranges.
 #include "sql/rows/key_names.h"
 
 #include <gtest/gtest.h>
@@ -69,7 +69,7 @@ TEST_F(KeyNamesTest, Ranges) {
   EXPECT_EQ(between(Bound{Int(10)}, Bound{Int(20), false}), "accounts from (10) to before (20)");
   EXPECT_EQ(between(Bound{Int(10)}, std::nullopt), "accounts from (10)");
   EXPECT_EQ(between(std::nullopt, Bound{Int(20), false}), "accounts to before (20)");
-  // What follows 255 has a byte less.
+  // Incrementing the key of 255 drops its last byte, 0xff.
   EXPECT_EQ(between(Bound{Int(255), false}, std::nullopt), "accounts after (255)");
   EXPECT_EQ(NameKeys(catalog_, names_.Between({}, Bound{Datum("a"), false}, Bound{Datum("b")})),
             "index accounts_name_idx after ('a') to ('b')");

@@ -12,7 +12,7 @@
 namespace sql {
 namespace {
 
-constexpr int32_t kModifierBase = 4;  // PostgreSQL's varchar(n) is n + 4.
+constexpr int32_t kModifierBase = 4;  // The modifier of varchar(n) is n + 4.
 
 Type Numeric(int precision, int scale) {
   return {.id = TypeId::kNumeric, .modifier = (precision << 16 | scale) + kModifierBase};
@@ -166,7 +166,7 @@ Table RandomTable(runtime::Random* random) {
     table.columns.push_back({.id = ColumnId(id),
                              .name = absl::StrCat("c", id),
                              .type = Pick(i < keys ? KeyTypes() : OtherTypes(), random)});
-    // Some were dropped.
+    // Leave gaps in the ids, as dropped columns do.
     table.next_column = ColumnId(id + static_cast<uint32_t>(random->Uniform(1, 20)));
   }
   for (uint32_t i = 1; i <= 3; ++i) {

@@ -1,4 +1,4 @@
-// Random values, rows and tables, with much that is equal, null, or at an edge.
+// Generates random values, rows and tables, with many duplicates, nulls and edge cases.
 #ifndef TESTS_SQL_ROWS_RANDOM_ROWS_H_
 #define TESTS_SQL_ROWS_RANDOM_ROWS_H_
 
@@ -12,19 +12,19 @@
 
 namespace sql {
 
-// Those that keys can have, some with modifiers.
+// Types that can be used in keys, some with modifiers.
 const std::vector<Type>& KeyTypes();
-// Those that only the rest of a row can have.
+// Column types that cannot be used in keys.
 const std::vector<Type>& OtherTypes();
 
-// One in eight is null.
+// Returns null with a probability of one in eight.
 Datum RandomDatum(const Type& type, runtime::Random* random);
 Row RandomRow(const Table& table, runtime::Random* random);
 
 // Columns of random types, a primary key, and two more indexes, one of them unique.
 Table RandomTable(runtime::Random* random);
 
-// Says all of a value: 1.50 is not 1.5.
+// Formats a value without losing detail, so 1.50 differs from 1.5.
 std::string Shown(const Type& type, const Datum& value);
 std::vector<std::string> Shown(const Table& table, const Row& row);
 

@@ -1,4 +1,4 @@
-// Rows and entries of indexes, there and back.
+// Tests that rows and index entries survive encoding and decoding.
 #include "sql/rows/row_codec.h"
 
 #include <gmock/gmock.h>
@@ -105,7 +105,7 @@ TEST(RowCodec, OldRowsStandWhenColumnsComeAndGo) {
   const IndexCodec codec(none, table, table.primary());
   EXPECT_THAT(Shown(table, MustDecode(codec, stored, AllColumns(table))),
               ElementsAre("'7'", "'9'", "'new'"));
-  // A null that is written there later is a null.
+  // An explicit null in the added column is not replaced by the value for old rows.
   const StoredRow null = codec.Encode({Datum(int64_t{7}), Datum(int64_t{9}), Datum()});
   EXPECT_THAT(Shown(table, MustDecode(codec, null, AllColumns(table))),
               ElementsAre("'7'", "'9'", "NULL"));
@@ -126,7 +126,7 @@ TEST(RowCodec, IndexesOfTheNextPrimaryKeyLeadToRowsThere) {
   const Row row = {Datum(int64_t{1}), Datum("key"), Datum(int64_t{9})};
   const StoredRow stored = IndexCodec(none, table, table.indexes[1]).Encode(row);
   const StoredRow entry = IndexCodec(none, table, table.indexes[2]).Encode(row);
-  // The old primary key has gone, and its column with it.
+  // Drop the old primary key and its column.
   table.indexes.erase(table.indexes.begin());
   table.columns.erase(table.columns.begin());
   for (Index& index : table.indexes) {
@@ -207,7 +207,7 @@ class Interleaved : public ::testing::Test {
     return std::make_shared<const Table>(std::move(table));
   }
 
-  // What a scan of `codec`'s range finds, among all rows.
+  // Returns the rows in `range` that belong to the codec's table.
   std::vector<std::string> Scan(const IndexCodec& codec, const storage::KeyRange& range) const {
     std::vector<std::string> found;
     for (const auto& [key, value] : store_) {
@@ -253,7 +253,7 @@ TEST_F(Interleaved, RowsStandBehindTheirParents) {
   EXPECT_THAT(Scan(order_, order_.All()), ElementsAre("'1''10'", "'1''11'", "'2''10'"));
   EXPECT_THAT(Scan(note_, note_.All()), ElementsAre("'1''5'"));
   EXPECT_THAT(Scan(item_, item_.All()), ElementsAre("'1''10'"));
-  // All of customer 1 is before customer 2.
+  // All rows interleaved in customer 1 sort before customer 2.
   const storage::Key second = customer_.KeyOf({Datum(int64_t{2}), Datum()});
   EXPECT_EQ(std::distance(store_.begin(), store_.find(second)), 5);
 }
@@ -279,13 +279,13 @@ TEST_F(Interleaved, AShardBeginsBeforeARowAndAllThatStandsBehindIt) {
   EXPECT_EQ(FamilyStart(catalog_, item_.KeyOf(item)), customer);
   EXPECT_EQ(FamilyStart(catalog_, order_.WithPrefix({Datum(int64_t{1})}).start), customer);
   EXPECT_EQ(FamilyStart(catalog_, customer), customer);
-  // Before all rows, and of no table.
+  // Keys before the first row or outside any table are unchanged.
   for (const storage::Key& key : {customer_.All().start, storage::Key("a"), storage::Key()}) {
     EXPECT_EQ(FamilyStart(catalog_, key), key);
   }
 }
 
-// --- What was never encoded ---
+// --- Corrupt data ---
 
 TEST(RowCodec, RefusesGarbage) {
   const Table table{
@@ -309,7 +309,7 @@ TEST(RowCodec, RefusesGarbage) {
   EXPECT_TRUE(refused(good.key, newer));
 }
 
-// No char(n) is longer than n, but garbage can be. What is read of it is what is written for it.
+// A corrupt char(n) can be longer than n. Its decoded value must still survive a round trip.
 TEST(RowCodec, BlanksBeyondALengthAreNotRead) {
   const Type five{.id = TypeId::kBpchar, .modifier = 9};
   ASSERT_EQ(LengthMax(five), 5);
