@@ -1,5 +1,5 @@
-// Aggregates: how many, how much, least and greatest, and what collects values. Those of statistics are in
-// aggregates_statistic.cc.
+// General aggregates: counts, sums, averages, min and max, and those that collect values. The
+// statistical aggregates are in aggregates_statistic.cc.
 #include "sql/expression/aggregates.h"
 
 #include <cstdint>
@@ -50,7 +50,7 @@ class CountValues : public CountRows {
   }
 };
 
-// What most aggregates have in common: nulls are passed over, and without a value the result is null.
+// The base of most aggregates. It skips nulls, and returns null if there were no values.
 class OfValues : public Accumulator {
  public:
   absl::Status Add(Values values) final {
@@ -69,7 +69,7 @@ class OfValues : public Accumulator {
   absl::Status Merge(Values values) override {
     const int64_t count = values[0].integer();
     if (count == 0) return absl::OkStatus();
-    // Like one more value, which then counts as many.
+    // Add the partial result as a single value, then correct the count.
     ++count_;
     RETURN_IF_ERROR(AddSaved(values.subspan(1)));
     count_ += count - 1;
@@ -77,7 +77,7 @@ class OfValues : public Accumulator {
   }
 
  protected:
-  // `count_` has the value already.
+  // `count_` already includes `value`.
   virtual absl::Status AddValue(const Datum& value) = 0;
   virtual absl::StatusOr<Datum> Result() = 0;
   virtual Datum Saved() const = 0;
@@ -88,7 +88,7 @@ class OfValues : public Accumulator {
 
 // --- Sums and averages ---
 
-// Of integers of any width: 64 more bits than any number of bigints needs.
+// Sums integers of any width in 128 bits, which no number of bigint rows can overflow.
 class IntegerSum : public OfValues {
  public:
   explicit IntegerSum(const Aggregate& aggregate) : result_(aggregate.result.id) {}
@@ -100,7 +100,7 @@ class IntegerSum : public OfValues {
   }
 
  protected:
-  // The lower half; the upper one stands behind it.
+  // Returns the lower 64 bits. Save() appends the upper 64 bits.
   Datum Saved() const final { return Datum(static_cast<int64_t>(static_cast<uint64_t>(sum_))); }
   absl::Status AddSaved(Values values) final {
     const auto low = static_cast<uint64_t>(values[0].integer());
@@ -119,7 +119,7 @@ class IntegerSum : public OfValues {
     ASSIGN_OR_RETURN(Decimal sum, Sum());
     return Datum(std::move(sum));
   }
-  // high * 2^32 + low
+  // Converts the sum to a Decimal. A large sum is built as high * 2^32 + low.
   absl::StatusOr<Decimal> Sum() const {
     if (static_cast<int64_t>(sum_) == sum_) return Decimal(static_cast<int64_t>(sum_));
     constexpr int kHalf = 32;
@@ -225,7 +225,7 @@ class IntervalAverage : public IntervalSum {
   }
 };
 
-// --- One of the values ---
+// --- Extremes, and Boolean and bitwise aggregates ---
 
 template <int kSign>
 class Extreme : public OfValues {
@@ -281,9 +281,9 @@ class Bits : public OfValues {
   int64_t bits_ = 0;
 };
 
-// --- All of the values ---
+// --- Aggregates that collect values ---
 
-// Of texts, each but the first behind its separator.
+// Implements string_agg(). Each value but the first is preceded by its own separator.
 class Joined : public Accumulator {
  public:
   explicit Joined(const Aggregate&) {}
@@ -303,7 +303,7 @@ class Joined : public Accumulator {
   bool any_ = false;
 };
 
-// Nulls are kept; without a row the result is null.
+// Implements array_agg(). It keeps nulls, and returns null if there were no rows.
 class Collected : public Accumulator {
  public:
   explicit Collected(const Aggregate&) {}
@@ -395,7 +395,7 @@ std::vector<Aggregate> BuildAggregates() {
   std::vector<Aggregate> aggregates;
   for (const auto& entries : {PlainAggregates(), StatisticAggregates()}) {
     for (const AggregateEntry& entry : entries) {
-      // Their signatures read like those of functions.
+      // Aggregate signatures have the same syntax as function signatures.
       for (Function& function : FunctionsOf({entry.signature, nullptr})) {
         aggregates.push_back({.name = std::move(function.name),
                               .arguments = std::move(function.arguments),

@@ -1,4 +1,5 @@
-// How aggregates are registered: one line each, as functions are (registry.h). `any` is any type as it is.
+// Aggregates are registered with one table line each, like functions (registry.h). In their
+// signatures, `any` accepts a value of any type without converting it.
 #ifndef SQL_EXPRESSION_AGGREGATES_H_
 #define SQL_EXPRESSION_AGGREGATES_H_
 
@@ -17,7 +18,7 @@ struct AggregateEntry {
 absl::Span<const AggregateEntry> PlainAggregates();
 absl::Span<const AggregateEntry> StatisticAggregates();
 
-// An Aggregate::make for an accumulator that is made of its aggregate.
+// Implements Aggregate::make for an accumulator whose constructor takes the Aggregate.
 template <typename T>
 std::unique_ptr<Accumulator> Make(const Aggregate& aggregate) {
   return std::make_unique<T>(aggregate);

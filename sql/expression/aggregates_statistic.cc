@@ -1,4 +1,4 @@
-// Aggregates of statistics: variances and deviations, and what two columns have to do with each other.
+// Statistical aggregates: variance, standard deviation, covariance, correlation and regression.
 #include <cmath>
 #include <cstdint>
 #include <optional>
@@ -23,7 +23,7 @@ constexpr bool IsDeviation(Spread spread) {
   return spread == Spread::kSampleDeviation || spread == Spread::kPopulationDeviation;
 }
 
-// Exact: of the sums of the values and of their squares.
+// Computes a variance or standard deviation from the exact sums of the values and their squares.
 template <Spread kSpread>
 class DecimalSpread : public Accumulator {
  public:
@@ -65,8 +65,8 @@ class DecimalSpread : public Accumulator {
   Decimal squares_;
 };
 
-// Sums of two columns, and of their squares and products around their means, after Youngs and Cramer: what is
-// large does not swallow what is small.
+// The sums of two columns, and the sums of squares and products of their deviations from the mean.
+// The Youngs-Cramer algorithm avoids losing precision when the values are large.
 struct Moments {
   double count = 0;
   double sum_x = 0, sum_y = 0;

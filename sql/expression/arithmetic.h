@@ -1,4 +1,4 @@
-// Arithmetic of SQL on machine numbers: what overflows is an error, never another number.
+// SQL arithmetic on machine numbers. Overflow is an error and never wraps around.
 #ifndef SQL_EXPRESSION_ARITHMETIC_H_
 #define SQL_EXPRESSION_ARITHMETIC_H_
 
@@ -16,7 +16,7 @@ inline absl::Status DivisionByZero() {
   return SqlError(sqlstate::kDivisionByZero, "division by zero");
 }
 
-// `Width` is int16_t, int32_t or int64_t: that of the result.
+// `Width` is the result's type: int16_t, int32_t or int64_t.
 template <typename Width>
 absl::Status IntegerOutOfRange() {
   return SqlError(sqlstate::kNumberOutOfRange, sizeof(Width) == 2   ? "smallint out of range"
@@ -53,8 +53,8 @@ inline absl::StatusOr<int64_t> IntegerRemainder(int64_t a, int64_t b) {
   return b == -1 ? 0 : a % b;
 }
 
-// `Width` is float or double. An infinity that comes of finite numbers is an error, and so is a zero that is
-// none.
+// Narrows `result` to `Width` (float or double). An unexpected infinity is an overflow error, and
+// an unexpected zero is an underflow error.
 template <typename Width>
 absl::StatusOr<double> CheckReal(double result, bool may_be_infinite, bool may_be_zero) {
   const auto narrowed = static_cast<Width>(result);

@@ -1,4 +1,4 @@
-// Texts of values in a session: its zone, its clock, and the names of its tables.
+// Conversions to and from text that depend on the session's time zone, clock or catalog.
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/registered.h"
@@ -49,11 +49,11 @@ std::string TextOf(const Type& type, const Datum& value, const Evaluation& in) {
 bool IsFixedText(const Type& type, absl::string_view text) {
   if (IsRegistered(type.id) && type.id != TypeId::kOid) return false;
   if (!IsMoment(type)) return true;
-  // It is if it means the same elsewhere, and at another time.
+  // The text is fixed if it parses to the same value in another time zone and at another time.
   static const TimeZone* const elsewhere = new TimeZone(TimeZone::OfOffset(3600));
   constexpr int64_t kLater = 2 * kPerDay + 1;
   const absl::StatusOr<Datum> here = FromText(type, text, FormatOptions());
-  if (!here.ok()) return true;  // A mistake, wherever it is read.
+  if (!here.ok()) return true;  // Invalid text fails in every session.
   const absl::StatusOr<Datum> there =
       FromText(type, text, FormatOptions{.time_zone = elsewhere, .now = kLater});
   return there.ok() && Compare(type, *here, *there) == 0;

@@ -26,7 +26,7 @@ struct Relabel {
   CastContext context;
 };
 
-// Casts that change nothing in how the value is held.
+// Casts that keep the value's representation.
 constexpr Relabel kRelabels[] = {
     {TypeId::kSmallint, TypeId::kInteger, kImplicit},
     {TypeId::kSmallint, TypeId::kBigint, kImplicit},
@@ -104,7 +104,7 @@ absl::StatusOr<Datum> FitModifier(const Function& self, const Datum& value, int6
   return Datum(result.Finish());
 }
 
-// Texts of these depend on the session: its zone, its tables, its settings.
+// The text of some types depends on the session's time zone, catalog or settings.
 Volatility TextVolatility(const Type& type) {
   switch (type.id) {
     case TypeId::kDate:
@@ -125,7 +125,7 @@ Volatility TextVolatility(const Type& type) {
   }
 }
 
-// All casts there are, between all types and arrays of them.
+// The casts between all pairs of types, including array types.
 class CastTable {
  public:
   CastTable() {
@@ -148,7 +148,7 @@ class CastTable {
   }
 
   const CastPath& Find(const Type& from, const Type& to) const {
-    // The same arrays, but for their text.
+    // int2vector and oidvector cast like ordinary arrays, except to text.
     if (IsVector(from) && !to.array && IsText(to.id)) {
       return vector_texts_[from.id == TypeId::kOid ? 1 : 0];
     }
@@ -182,7 +182,7 @@ class CastTable {
         Keep({.name = "text", .arguments = {type}, .result = kTextType, .evaluate = Wrap<Output>})};
   }
 
-  // To and from the kinds of text, where no other way is known.
+  // Adds casts to and from the string types, where no specific cast exists.
   void AddTexts(const Type& type) {
     outputs_[IndexOf(type)] = Keep({.name = "text",
                                     .arguments = {type},
@@ -216,8 +216,8 @@ class CastTable {
     const CastPath& element = At({from}, {to});
     CastPath& path = At({from, /*array=*/true}, {to, /*array=*/true});
     path = element;
-    // A text or a number may mean a table where one is wanted, but an array of them is never taken for one of
-    // tables.
+    // A string or number can convert implicitly to a reg* type, but an array of them needs an
+    // explicit cast.
     if (IsRegistered(to) && to != TypeId::kOid && !IsRegistered(from)) path.context = kExplicit;
     if (element.kind != CastPath::Kind::kFunction) return;
     path.function = Keep({.name = absl::StrCat(element.function->name, "[]"),

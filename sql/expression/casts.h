@@ -1,5 +1,5 @@
-// Casts: which type can become which, when, and how (pg_cast, and the casts through text that PostgreSQL adds
-// to it).
+// Casts: which conversions between types exist, in which contexts, and how they are computed. They
+// comprise pg_cast and PostgreSQL's automatic casts through text.
 #ifndef SQL_EXPRESSION_CASTS_H_
 #define SQL_EXPRESSION_CASTS_H_
 
@@ -20,30 +20,30 @@ namespace sql {
 struct CastPath {
   enum class Kind : uint8_t {
     kNone,
-    kRelabel,   // Both are held alike: the value stays.
-    kFunction,  // Of one argument.
+    kRelabel,   // Both types have the same representation, so the value is unchanged.
+    kFunction,  // A function of one argument converts the value.
   };
   Kind kind = Kind::kNone;
-  CastContext context = CastContext::kExplicit;  // The least explicit one in which it is done.
+  CastContext context = CastContext::kExplicit;  // The least explicit context that allows the cast.
   const Function* function = nullptr;
 };
 
-// Modifiers are not looked at.
+// Ignores type modifiers.
 const CastPath& FindCast(const Type& from, const Type& to);
 
-// What makes a value fit `type`'s modifier, of (value, modifier, whether to cut): ApplyModifier().
+// Returns ApplyModifier() for `type` as an SQL function of (value, modifier, cut).
 const Function* ModifierFunction(const Type& type);
-// The text that a client would see, of any type. concat() and its kin use it; a cast to text differs for
-// booleans and char(n).
+// Returns the function that formats a value as clients see it. concat() and similar functions use
+// it. A cast to text differs from it for booleans and char(n).
 const Function* OutputFunction(const Type& type);
 
-// A value as JSON.
+// Returns the function that formats a value of `type` as JSON.
 const Function* JsonFunction(const Type& type);
 
-// --- What the matrix is made of ---
+// --- Entries of the cast table ---
 
 struct CastEntry {
-  const char* signature;  // As those of functions (registry.h): "int4(float8) int4".
+  const char* signature;  // In the syntax of registry.h: "int4(float8) int4".
   decltype(Function::evaluate) evaluate;
   CastContext context = CastContext::kImplicit;
   unsigned traits = 0;
@@ -52,17 +52,18 @@ absl::Span<const CastEntry> NumberCasts();
 absl::Span<const CastEntry> TextCasts();
 absl::Span<const CastEntry> TimeCasts();
 
-// --- What only a session knows ---
+// --- Conversions that depend on the session ---
 
-// UTC outside of a session.
+// Returns the session's time zone, or UTC outside a session.
 const TimeZone& ZoneOf(const Evaluation& in);
 
-// 'now', names of tables...
+// Parses a value, resolving 'now', table names and the like in the session.
 absl::StatusOr<Datum> ReadText(const Type& type, absl::string_view text, const Evaluation& in);
 std::string WriteText(const Type& type, const Datum& value, const Evaluation& in);
-// As a cast to text gives it: "true" where a client would see "t".
+// Formats a value like a cast to text: "true" where a client would see "t".
 std::string TextOf(const Type& type, const Datum& value, const Evaluation& in);
-// Whether `text` means the same for ever, as a value of this type: not 'today', not a time without its zone.
+// Whether `text` parses to the same value in every session and at any time. This is false for
+// 'today' and for a timestamptz without a zone.
 bool IsFixedText(const Type& type, absl::string_view text);
 
 }  // namespace sql

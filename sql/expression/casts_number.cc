@@ -14,7 +14,7 @@ namespace {
 
 using enum CastContext;
 
-// The range of the integer type that `self` gives.
+// The range of an integer type.
 struct Range {
   int64_t low;
   int64_t high;
@@ -42,8 +42,8 @@ absl::StatusOr<int64_t> Narrow(const Function& self, int64_t value) {
 
 absl::StatusOr<int64_t> RealToInteger(const Function& self, double value) {
   const Range range = RangeOf(self.result.id);
-  const double rounded = std::nearbyint(value);  // Halves to the even number.
-  // The greatest bigint is no double: its successor is.
+  const double rounded = std::nearbyint(value);  // Rounds halves to even.
+  // Compare with the maximum plus one, because a double cannot represent the largest bigint.
   const double end = static_cast<double>(range.high / 2 + 1) * 2;
   if (!(rounded >= static_cast<double>(range.low) && rounded < end)) return OutOfRange(self.result);
   return static_cast<int64_t>(rounded);
@@ -90,7 +90,7 @@ absl::StatusOr<double> DecimalToReal(const Decimal& value) {
 int64_t BooleanToInteger(bool value) { return value ? 1 : 0; }
 bool IntegerToBoolean(int64_t value) { return value != 0; }
 
-// Oids have no sign; an integer has the same 32 bits.
+// An oid is unsigned. Casts to and from integer reinterpret the 32 bits.
 int64_t IntegerToOid(int64_t value) { return static_cast<uint32_t>(value); }
 int64_t OidToInteger(int64_t value) { return static_cast<int32_t>(value); }
 absl::StatusOr<int64_t> BigintToOid(int64_t value) {

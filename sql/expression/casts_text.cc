@@ -1,4 +1,4 @@
-// Casts between the kinds of text, and of booleans, whose text differs from what clients are sent.
+// Casts between the string types, and from boolean, which casts to "true" but is output as "t".
 #include <cstdint>
 #include <string>
 
@@ -16,7 +16,7 @@ std::string WithoutBlanks(const std::string& text) {
   return text.substr(0, text.find_last_not_of(' ') + 1);
 }
 
-// Names have at most 63 bytes; a character that is cut in two goes as a whole.
+// Truncates to the 63 bytes of a name, at a character boundary.
 std::string TextToName(const std::string& text) {
   constexpr size_t kNameMax = 63;
   if (text.size() <= kNameMax) return text;

@@ -11,7 +11,7 @@
 namespace sql {
 namespace {
 
-// The chooser narrows `left_`, the candidates that are still in the race, rule by rule.
+// Applies the resolution rules in turn to narrow down `left_`, the remaining candidates.
 class Chooser {
  public:
   Chooser(absl::Span<const Signature> signatures, absl::Span<const Type> arguments)
@@ -67,7 +67,7 @@ class Chooser {
   Choice Found() const { return {Choice::Result::kFound, left_.front()}; }
   static Choice Ambiguous() { return {Choice::Result::kAmbiguous}; }
 
-  // Keeps the candidates of which most arguments satisfy `matches`.
+  // Keeps the candidates with the most arguments that satisfy `matches`.
   template <typename Matches>
   void KeepThoseWithMost(Matches matches) {
     std::vector<size_t> best;
@@ -82,8 +82,9 @@ class Chooser {
     left_ = std::move(best);
   }
 
-  // What is taken at each unknown argument: text if any candidate does, otherwise the category that all
-  // agree on; of that, the preferred type if any candidate takes it.
+  // Selects a type category for each unknown argument: string if any candidate accepts it,
+  // otherwise the category that all candidates agree on. Within it, candidates that accept the
+  // preferred type win.
   void KeepByUnknowns() {
     std::vector<size_t> kept = left_;
     for (size_t i = 0; i < arguments_.size(); ++i) {
@@ -112,7 +113,7 @@ class Chooser {
     if (!kept.empty()) left_ = std::move(kept);
   }
 
-  // If all known arguments are of one type, the unknown ones are taken to be, too.
+  // If all known arguments have the same type, assumes that the unknown arguments have it too.
   Choice AssumeKnownType() {
     std::optional<Type> known;
     for (const Type& argument : arguments_) {

@@ -1,4 +1,4 @@
-// Which of several functions of one name a call means: PostgreSQL's rules (manual, 10.2 and 10.3).
+// Overload resolution for functions and operators (PostgreSQL's manual, sections 10.2 and 10.3).
 #ifndef SQL_EXPRESSION_CHOOSE_H_
 #define SQL_EXPRESSION_CHOOSE_H_
 
@@ -9,10 +9,10 @@
 
 namespace sql {
 
-// What a candidate takes. kUnknown takes anything.
+// The argument types of a candidate. kUnknown accepts any type.
 struct Signature {
   absl::Span<const Type> arguments;
-  bool variadic = false;  // The last one repeats.
+  bool variadic = false;  // The last argument may repeat.
 
   bool Takes(size_t count) const {
     return count == arguments.size() || (variadic && count > arguments.size());
@@ -25,12 +25,12 @@ struct Signature {
 struct Choice {
   enum class Result { kFound, kNone, kAmbiguous };
   Result result = Result::kNone;
-  size_t index = 0;  // Of the signature, if it was found.
+  size_t index = 0;  // The index of the chosen signature, if `result` is kFound.
 };
 
-// Candidates that do not take as many arguments are passed over. `arguments` are kUnknown where nothing has
-// decided yet. `is_operator`: a binary operator's argument of
-// unknown type is first tried as one of the other's.
+// Picks the best signature among those that accept this number of arguments. Unresolved arguments
+// have the type kUnknown. With `is_operator`, an unknown operand of a binary operator is first
+// assumed to have the other operand's type.
 Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
               bool is_operator);
 

@@ -57,7 +57,7 @@ int ScaleOf(int weight, const Decimal& a, const Decimal& b = Decimal()) {
   return std::min(std::max({kSignificantDigitsMin - weight, a.scale(), b.scale(), 0}), kScaleMax);
 }
 
-// The power of ten of the first digit. Not of zero.
+// Returns the decimal exponent of the leading digit of a nonzero value.
 int WeightOf(const Decimal& value) {
   return static_cast<int>(value.digits().size()) - value.scale() - 1;
 }
@@ -88,7 +88,7 @@ void ComputeLog(mpfr_ptr x, mpfr_ptr base) {
   mpfr_div(x, x, base, MPFR_RNDN);
 }
 
-// The power of ten of ln(value), about, as PostgreSQL guesses it.
+// Estimates the decimal exponent of ln(value) in the same way as PostgreSQL.
 int LogarithmWeight(const Decimal& value) {
   const double number = value.ToDouble();
   if (number >= 0.9 && number <= 1.1) {

@@ -16,7 +16,7 @@
 namespace sql {
 namespace {
 
-// What a condition comes to.
+// The result of a condition.
 enum class Truth : uint8_t { kFalse, kTrue, kNull, kError };
 
 Truth TruthOf(bool value) { return value ? Truth::kTrue : Truth::kFalse; }
@@ -31,13 +31,13 @@ const Datum* ValueAt(const Row* values, size_t index) {
   return values != nullptr && index < values->size() ? &(*values)[index] : MissingValue();
 }
 
-// Walks a tree. Values are not copied: what stands in the row or the plan is pointed to, and what is
-// computed is put into a place that whoever asks for it lends. Of conditions no value is made at all.
+// Evaluates a tree without copying values. Results point into the row or the plan, or to a Datum
+// that the caller provides for computed values. Conditions yield a Truth instead of a Datum.
 class Evaluator {
  public:
   explicit Evaluator(const Evaluation& in) : in_(in) {}
 
-  // Null: error() says why. Valid as long as `place` and the row.
+  // Returns null on failure; see error(). The result is valid as long as `place` and the row are.
   const Datum* Run(const Expression& expression, Datum* place) {
     if (const Datum* const standing = Standing(expression)) return standing;
     const ValueBudget before = held_;
@@ -46,7 +46,7 @@ class Evaluator {
     return result != place || Hold(*place) ? result : nullptr;
   }
 
-  // Of a boolean expression.
+  // Evaluates a boolean expression.
   Truth Decide(const Expression& expression) {
     const ValueBudget before = held_;
     const Truth truth = ComputeTruth(expression);
@@ -84,7 +84,7 @@ class Evaluator {
     return value->is_null() ? Truth::kNull : TruthOf(value->boolean());
   }
 
-  // A value that need not be computed; null: it has to be.
+  // Returns the value of a column, constant or parameter, or null if it must be computed.
   const Datum* Standing(const Expression& expression) const {
     if (const auto* column = std::get_if<ColumnRef>(&expression.node)) {
       return ValueAt(in_.row, column->slot);
@@ -170,7 +170,7 @@ class Evaluator {
 
   // --- Conditions ---
 
-  // left `function` right, of values that are there.
+  // Applies a comparison function to two evaluated operands.
   Truth Compare(const Function& function, const Datum& left, const Datum& right) {
     if (left.is_null() || right.is_null()) return Truth::kNull;
     if (function.comparison != Comparison::kNone) {
@@ -217,7 +217,8 @@ class Evaluator {
 
   Truth DecideNode(const AndExpression& node) { return DecideTerms(node.terms, Truth::kFalse); }
   Truth DecideNode(const OrExpression& node) { return DecideTerms(node.terms, Truth::kTrue); }
-  // The first term that is `decisive` decides; otherwise a null makes it null.
+  // Evaluates AND or OR, stopping at the first `decisive` term. Without one, any null term gives
+  // null.
   Truth DecideTerms(const std::vector<ExpressionPtr>& terms, Truth decisive) {
     Truth result = TruthOf(decisive == Truth::kFalse);
     for (const ExpressionPtr& term : terms) {
@@ -329,8 +330,8 @@ class Evaluator {
   }
 
   const Evaluation& in_;
-  ValueBudget held_;               // Results that wait for the rest of their expression.
-  const Row* operands_ = nullptr;  // Of the innermost with_operands().
+  ValueBudget held_;               // Counts the intermediate results that are still needed.
+  const Row* operands_ = nullptr;  // The operands of the innermost with_operands().
   absl::Status error_;
 };
 

@@ -1,4 +1,4 @@
-// Evaluate: an expression on a row.
+// Evaluates a bound expression on a row.
 #ifndef SQL_EXPRESSION_EVALUATE_H_
 #define SQL_EXPRESSION_EVALUATE_H_
 
@@ -23,7 +23,7 @@ namespace sql {
 class Catalog;
 struct RolesAndComments;
 
-// What functions may ask of the session that runs the statement. It outlives the statement.
+// The session state that functions can read. It must outlive the statement.
 class SessionFacts {
  public:
   virtual ~SessionFacts() = default;
@@ -37,12 +37,13 @@ class SessionFacts {
   virtual const std::string& user() const = 0;
   virtual const std::string& database() const = 0;
   virtual int32_t process_id() const = 0;
-  // Another number each time, in the whole cluster (row_ids.h).
+  // Returns a new number that is unique across the cluster (row_ids.h).
   virtual int64_t NewRowId() const = 0;
-  // SHOW; none: there is no such setting.
+  // Returns a setting as SHOW prints it, or nullopt for an unknown setting.
   virtual std::optional<std::string> Setting(absl::string_view name) const = 0;
   virtual const Catalog& catalog() const = 0;
-  // Read before each statement that needs them (object_lookup.h). Null outside a client's session.
+  // The session loads these before each statement that needs them (object_lookup.h). Returns null
+  // outside a client's session.
   virtual const RolesAndComments* roles_and_comments() const { return nullptr; }
 
   // Changes a setting for set_config(). Without a value the setting is reset.
@@ -53,25 +54,25 @@ class SessionFacts {
 };
 
 struct Evaluation {
-  const Row* row = nullptr;         // Of ColumnRef.
-  const Row* parameters = nullptr;  // Of ParameterRef.
-  const Row* variables = nullptr;   // Of VariableRef.
+  const Row* row = nullptr;         // The values that ColumnRef nodes read.
+  const Row* parameters = nullptr;  // The values that ParameterRef nodes read.
+  const Row* variables = nullptr;   // The values that VariableRef nodes read.
   const SessionFacts* session = nullptr;
 };
 
 absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& in);
-// Whether a condition holds: null is no.
+// Evaluates a condition. Null counts as false.
 absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in);
 
-// The same without a copy: the value where it stands, in the row or the plan, or else in *place. For inner
-// loops.
+// Like Evaluate(), but avoids a copy, for inner loops. The result points into the row or the plan,
+// or to `*place` if the value had to be computed.
 absl::StatusOr<const Datum*> Peek(const Expression& expression, const Evaluation& in, Datum* place);
 
-// The expression with all that is constant evaluated. An error stays where it is, for when the
-// expression is run.
+// Evaluates all constant subexpressions. A subexpression that fails is kept, so that its error
+// occurs at run time.
 ExpressionPtr Fold(const ExpressionPtr& expression);
-// Besides, all that stays the same while one statement runs: parameters, now(), texts that depend on
-// settings. Worth it before an expression is evaluated on many rows.
+// Like Fold(), but also evaluates values that are fixed for one execution: parameters, now() and
+// casts that depend on settings. Use it before evaluating an expression on many rows.
 ExpressionPtr FoldForRun(const ExpressionPtr& expression, const Evaluation& in);
 
 }  // namespace sql

@@ -45,7 +45,7 @@ struct PartLister {
   void operator()(const ArrayExpression& node) { Add(node.elements); }
 };
 
-// Puts other parts in the places of those that PartLister lists.
+// Replaces a node's children, in the order in which PartLister lists them.
 struct PartSetter {
   std::vector<ExpressionPtr>* parts;
   size_t next = 0;

@@ -1,8 +1,8 @@
-// Expressions that are bound: types are known, functions are chosen, names have become positions.
+// Bound expressions: types and functions are resolved, and column names have become positions.
 //
-// A tree is immutable and shared, so plans can be kept and run many times, side by side. Evaluate()
-// (evaluate.h) runs it; it never waits: what needs the database (subqueries) has been made into a
-// Variable by the planner.
+// Trees are immutable and shared, so a plan can be cached and run many times concurrently.
+// Evaluate() (evaluate.h) never waits, because the planner replaces subqueries, which need the
+// database, with a VariableRef.
 #ifndef SQL_EXPRESSION_EXPRESSION_H_
 #define SQL_EXPRESSION_EXPRESSION_H_
 
@@ -27,13 +27,13 @@ struct Constant {
 // A value of the row that the expression is evaluated on.
 struct ColumnRef {
   size_t slot = 0;
-  std::string name = {};  // For people: EXPLAIN, errors.
+  std::string name = {};  // Used only in EXPLAIN and error messages.
 };
 // $1 has index 0.
 struct ParameterRef {
   size_t index = 0;
 };
-// A value that the executor sets: the result of a subquery, or a column of the row around one.
+// A value that the executor sets: the result of a subquery, or a column of an outer query's row.
 struct VariableRef {
   size_t index = 0;
 };
@@ -41,7 +41,7 @@ struct Call {
   const Function* function = nullptr;  // Lives as long as the process.
   std::vector<ExpressionPtr> arguments;
 };
-// With SQL's three values.
+// AND, OR and NOT use SQL's three-valued logic.
 struct AndExpression {
   std::vector<ExpressionPtr> terms;
 };
@@ -54,13 +54,13 @@ struct NotExpression {
 struct IsNullExpression {
   ExpressionPtr operand;
 };
-// operand = any of the values, by `equal`; null as IN has it.
+// operand IN (values), compared with `equal` and with SQL's rules for nulls.
 struct InExpression {
   const Function* equal = nullptr;
   ExpressionPtr operand;
   std::vector<ExpressionPtr> values;
-  // Made by Fold() where all values are constants, so that none is compared with each: those that are not
-  // null, ascending.
+  // The non-null values in ascending order, for binary search. Fold() sets this for long lists of
+  // constants.
   std::shared_ptr<const std::vector<Datum>> sorted = {};
 };
 // operand `function` ANY (array), or ALL.
@@ -70,7 +70,7 @@ struct ArrayComparisonExpression {
   ExpressionPtr operand;
   ExpressionPtr array;
 };
-// The result beside the first condition that is true.
+// Yields the result that is paired with the first true condition.
 struct CaseExpression {
   std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
   ExpressionPtr otherwise;  // Never null.
@@ -90,30 +90,32 @@ struct Expression {
 
   Type type;
   Node node;
-  // Where in the statement an error at run time points. PostgreSQL does so only for literals; -1: nowhere.
+  // The position in the statement for run-time errors, or -1. PostgreSQL reports one only for
+  // literals.
   int position = -1;
 };
 
 ExpressionPtr MakeExpression(Type type, Expression::Node node, int position = -1);
 ExpressionPtr MakeConstant(Type type, Datum value);
 ExpressionPtr MakeColumnRef(Type type, size_t slot, std::string name);
-ExpressionPtr MakeAnd(std::vector<ExpressionPtr> terms);  // Of none: true. Flattens.
+// Flattens nested ANDs. No terms give TRUE.
+ExpressionPtr MakeAnd(std::vector<ExpressionPtr> terms);
 
-// The same value with a type that is held and ordered in the same way: integer as bigint. Such a
-// cast has no node of its own, so code that replaces an expression has to keep its type.
+// Changes an expression's type to one with the same representation and order, such as integer to
+// bigint. Such a cast has no node, so code that replaces an expression must keep its type.
 ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type);
 
-// Null if it is another kind.
+// Returns the node as a T, or null if it is of another kind.
 template <typename T>
 const T* As(const ExpressionPtr& expression) {
   return std::get_if<T>(&expression->node);
 }
 
-// The direct parts of an expression, in order; and the same expression with others in their places.
+// PartsOf() returns an expression's children in order. WithParts() copies it with new children.
 std::vector<ExpressionPtr> PartsOf(const Expression& expression);
 ExpressionPtr WithParts(const Expression& expression, std::vector<ExpressionPtr> parts);
 
-// As a person would write it, for EXPLAIN.
+// Formats the expression as SQL, for EXPLAIN.
 std::string ToText(const Expression& expression);
 
 }  // namespace sql

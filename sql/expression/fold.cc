@@ -1,4 +1,4 @@
-// Fold: what is constant is evaluated once, ahead of time.
+// Constant folding: implements Fold() and FoldForRun() from evaluate.h.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -21,7 +21,7 @@ bool AllConstant(const std::vector<ExpressionPtr>& expressions) {
   return std::all_of(expressions.begin(), expressions.end(), IsConstant);
 }
 
-// `terms` of AND (decisive: false) or OR (true) without those that cannot change the result.
+// Drops the terms that cannot change the result. `decisive` is false for AND and true for OR.
 ExpressionPtr FoldTerms(const ExpressionPtr& expression, const std::vector<ExpressionPtr>& terms,
                         bool decisive) {
   std::vector<ExpressionPtr> left;
@@ -40,12 +40,12 @@ ExpressionPtr FoldTerms(const ExpressionPtr& expression, const std::vector<Expre
                   : MakeAnd(std::move(left));
 }
 
-// So many values that searching beats comparing with each.
+// The length of an IN list from which binary search beats a linear scan.
 constexpr size_t kSortedValuesMin = 8;
 
 ExpressionPtr SortValues(const ExpressionPtr& expression, InExpression node) {
   if (node.values.size() < kSortedValuesMin || !AllConstant(node.values)) return expression;
-  // Held alike but ordered in two ways: char(n) against text.
+  // Do not sort if the two types may order values differently, as char(n) and text do.
   if (!SameKind(node.equal->arguments[0], node.equal->arguments[1]) &&
       !IsInteger(node.equal->arguments[0].id)) {
     return expression;
@@ -71,7 +71,8 @@ bool IsTooLargeToKeep(const Expression& expression, const Datum& value) {
   return value.bytes() > bytes_max;
 }
 
-// `run`: what a statement that runs knows; null: only what is the same for ever is evaluated.
+// `run` has the parameters and session of an execution. If it is null, only immutable expressions
+// are folded.
 class Folder {
  public:
   explicit Folder(const Evaluation* run) : run_(run) {}
@@ -127,7 +128,7 @@ class Folder {
     return Evaluated(expression);
   }
 
-  // Without the conditions that are never true, and what comes behind one that always is.
+  // Drops the branches that are never true, and all branches after one that is always true.
   static ExpressionPtr FoldCase(const ExpressionPtr& expression, const CaseExpression& node) {
     CaseExpression left;
     left.otherwise = node.otherwise;
@@ -159,7 +160,8 @@ class Folder {
     return MakeExpression(expression->type, std::move(left), expression->position);
   }
 
-  // Its value; or itself, if that is an error, which then comes when it is run.
+  // Returns the value as a constant. Keeps the expression if the value is too large, or if it
+  // fails, which defers the error to run time.
   ExpressionPtr Evaluated(const ExpressionPtr& expression) const {
     absl::StatusOr<Datum> value = Evaluate(*expression, run_ != nullptr ? *run_ : Evaluation());
     if (!value.ok() || IsTooLargeToKeep(*expression, *value)) return expression;

@@ -27,7 +27,7 @@ constexpr TypeId kElementTypes[] = {
     TypeId::kRegnamespace, TypeId::kRegprocedure,
 };
 
-// A type as signatures write it; `element` is what T stands for.
+// Parses a type in a signature, substituting `element` for T and V.
 Type TypeOf(absl::string_view written, TypeId element) {
   Type type;
   type.array = absl::ConsumeSuffix(&written, "[]");

@@ -1,4 +1,4 @@
-// Functions, operators, casts and aggregates, and how a call finds the right one.
+// Functions, operators, casts and aggregates, and the resolution of calls to them.
 #ifndef SQL_EXPRESSION_FUNCTION_H_
 #define SQL_EXPRESSION_FUNCTION_H_
 
@@ -20,11 +20,11 @@ namespace sql {
 
 struct Evaluation;  // evaluate.h
 
-// What the planner may do with a call.
+// Determines how early a call may be evaluated.
 enum class Volatility : uint8_t {
-  kImmutable,  // The same for ever: folded when it is planned.
-  kStable,     // The same within a statement: now(), settings.
-  kVolatile,   // random(): evaluated each time.
+  kImmutable,  // Depends only on its arguments; folded during planning.
+  kStable,     // Constant within a statement, like now() and settings.
+  kVolatile,   // Evaluated on every call, like random().
 };
 
 // The comparisons that the planner turns into ranges of keys and joins.
@@ -38,7 +38,7 @@ enum class Comparison : uint8_t {
   kGreaterEqual
 };
 
-// Whether two values compare so; `order` is what Compare() gives of them.
+// Whether `order`, a result of Compare(), satisfies `comparison`.
 inline bool Satisfies(Comparison comparison, int order) {
   switch (comparison) {
     case Comparison::kEqual:
@@ -59,7 +59,8 @@ inline bool Satisfies(Comparison comparison, int order) {
   return false;
 }
 
-// The values that a function is called with. They stay where they are: in the row, in the plan...
+// The argument values of a call. They are pointers, for example into the row or the plan, not
+// copies.
 class Arguments {
  public:
   explicit Arguments(absl::Span<const Datum* const> values) : values_(values) {}
@@ -75,20 +76,20 @@ struct Function {
   std::string name;
   std::vector<Type> arguments;
   Type result;
-  // None of the arguments is null if it is `strict`; then null in is null out. `result` may be one of the
-  // arguments.
+  // A `strict` function is never called with a null argument; its result is then null. `result` may
+  // alias an argument.
   absl::Status (*evaluate)(const Function& self, Arguments arguments, const Evaluation& in,
                            Datum* result) = nullptr;
   bool strict = true;
   bool variadic = false;  // The last argument's type repeats.
   Volatility volatility = Volatility::kImmutable;
-  // Its arguments may be numbers of two widths (integer = bigint), which are held in the same way; so a
-  // value may be one that a column of the other type cannot have.
+  // The operands may be numbers of different widths with the same representation (integer =
+  // bigint). One operand's value may therefore be out of range for the other's type.
   Comparison comparison = Comparison::kNone;
   bool is_operator = false;
   bool is_cast = false;
-  bool takes_json = false;  // What can be of any type is given to it as JSON, not as text.
-  // Of a cast of arrays: what is done with each element.
+  bool takes_json = false;  // Arguments of type `any` are passed as JSON instead of text.
+  // For an array cast, the cast that is applied to each element.
   const Function* element = nullptr;
 };
 
@@ -96,14 +97,14 @@ struct Function {
 class Accumulator {
  public:
   virtual ~Accumulator() = default;
-  // `arguments` as the aggregate has them. Nulls are passed on to it.
+  // Adds one row. `arguments` have the aggregate's argument types and may be null.
   virtual absl::Status Add(absl::Span<const Datum> arguments) = 0;
-  // The result of what was added so far. More may be added afterwards: aggregates over windows run on.
+  // Returns the result so far. More rows may be added afterwards, as window aggregates do.
   virtual absl::StatusOr<Datum> Finish() = 0;
-  virtual size_t bytes() const = 0;  // In memory, about.
+  virtual size_t bytes() const = 0;  // The approximate size in memory.
 
-  // Some can be made in parts, by several who have some of the rows each. Save() appends what was added so far,
-  // as so many values; Merge() adds what another one has saved. 0: they cannot.
+  // Partial aggregation: Save() appends the current state as saved_values() values, and Merge()
+  // adds the saved state of another accumulator. saved_values() is 0 if this is not supported.
   virtual size_t saved_values() const { return 0; }
   virtual void Save(std::vector<Datum>* /*values*/) const {}
   virtual absl::Status Merge(absl::Span<const Datum> /*values*/) { return absl::OkStatus(); }
@@ -111,35 +112,36 @@ class Accumulator {
 
 struct Aggregate {
   std::string name;
-  std::vector<Type> arguments;  // None: count(*).
+  std::vector<Type> arguments;  // Empty for count(*).
   Type result;
   std::unique_ptr<Accumulator> (*make)(const Aggregate& self) = nullptr;
 };
 
 enum class CastContext : uint8_t { kImplicit, kAssignment, kExplicit };
 
-// Types of parameters that the client left open: what uses one decides.
+// The types of a statement's parameters. If the client gave no type, the first use determines it.
 struct ParameterTypes {
-  std::vector<Type> types;  // kUnknown: not decided yet.
+  std::vector<Type> types;  // kUnknown until the type is determined.
 };
 
-// Makes bound expressions by PostgreSQL's rules of choosing a function (manual, chapter 10): literals and
-// parameters of unknown type take what fits, implicit casts are put in. Errors: 42883 with the types that
-// were given, 42725, 42804, 42846.
+// Builds bound expressions by PostgreSQL's type conversion rules (manual, chapter 10). It infers
+// the types of unknown literals and parameters, and inserts implicit casts.
+// Errors:      42883 (no match, listing the argument types), 42725 (ambiguous), 42804 (type
+//              mismatch), 42846 (no cast).
 class Resolver {
  public:
-  // `parameters` outlives it.
+  // `parameters` must outlive the resolver.
   explicit Resolver(ParameterTypes* parameters) : parameters_(*parameters) {}
 
   absl::StatusOr<ExpressionPtr> Parameter(int number, int position);
   absl::StatusOr<ExpressionPtr> MakeCall(absl::string_view name,
                                          std::vector<ExpressionPtr> arguments, int position);
-  // Unary: one argument. array[index] is the operator "[]".
+  // A unary operator has one argument. array[index] is the operator "[]".
   absl::StatusOr<ExpressionPtr> MakeOperator(absl::string_view name,
                                              std::vector<ExpressionPtr> arguments, int position);
   absl::StatusOr<ExpressionPtr> Cast(ExpressionPtr operand, const Type& to, CastContext context,
                                      int position);
-  // Whether Cast() knows a way; then only values can be wrong.
+  // Whether the cast exists in this context. It may still fail for particular values.
   static bool CanCast(const Type& from, const Type& to, CastContext context);
   // operand IN (values)
   absl::StatusOr<ExpressionPtr> MakeIn(ExpressionPtr operand, std::vector<ExpressionPtr> values,
@@ -148,17 +150,19 @@ class Resolver {
   absl::StatusOr<ExpressionPtr> MakeArrayComparison(absl::string_view name, bool all,
                                                     ExpressionPtr operand, ExpressionPtr array,
                                                     int position);
-  // ARRAY[...], COALESCE, CASE: cast to their common type. GREATEST and LEAST are functions.
+  // ARRAY[...], COALESCE and CASE cast their values to a common type. For GREATEST and LEAST, use
+  // MakeCall().
   absl::StatusOr<ExpressionPtr> MakeArray(std::vector<ExpressionPtr> elements, int position);
   absl::StatusOr<ExpressionPtr> MakeCoalesce(std::vector<ExpressionPtr> terms, int position);
-  // `otherwise` null: NULL.
+  // A null `otherwise` means ELSE NULL.
   absl::StatusOr<ExpressionPtr> MakeCase(std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens,
                                          ExpressionPtr otherwise, int position);
-  // The type that all of these can have (CASE, UNION, VALUES, IN...), and them with it.
+  // Returns the common type of the expressions in a CASE, UNION, VALUES, IN or similar construct.
   absl::StatusOr<Type> CommonType(const std::vector<ExpressionPtr>& expressions,
                                   absl::string_view of_what, int position) const;
 
-  // An aggregate, with the arguments cast to what it takes. Null: no aggregate has that name.
+  // An aggregate with its arguments cast to its argument types. `aggregate` is null if no aggregate
+  // has the name.
   struct AggregateCall {
     const Aggregate* aggregate = nullptr;
     std::vector<ExpressionPtr> arguments;
@@ -167,11 +171,12 @@ class Resolver {
                                               std::vector<ExpressionPtr> arguments, int position);
 
  private:
-  // A parameter, with the type that another use may have decided since it was made.
+  // Updates a parameter reference with the type that another use may have determined in the
+  // meantime.
   ExpressionPtr Decided(ExpressionPtr expression) const;
   absl::StatusOr<ExpressionPtr> CallOf(const Function* function,
                                        std::vector<ExpressionPtr> arguments, int position);
-  // Casts all of them to their common type.
+  // Casts all expressions to their common type.
   absl::StatusOr<Type> Unite(std::vector<ExpressionPtr*> expressions, absl::string_view of_what,
                              int position);
 
@@ -180,7 +185,7 @@ class Resolver {
 
 bool IsAggregate(absl::string_view name);
 
-// All there are, for pg_proc and the shell's completion.
+// All built-in functions and aggregates, for pg_proc and the shell's completion.
 const std::vector<Function>& AllFunctions();
 const std::vector<Aggregate>& AllAggregates();
 

@@ -1,4 +1,4 @@
-// Functions and operators of arrays, which have one dimension and begin at 1.
+// Array functions and operators. All arrays have one dimension and a lower bound of 1.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -19,7 +19,7 @@ namespace {
 
 using Elements = std::vector<Datum>;
 
-// Of the array that `self` takes first.
+// Returns the element type of the function's first argument.
 Type ElementType(const Function& self) { return Type{self.arguments[0].id}; }
 
 bool Same(const Type& type, const Datum& a, const Datum& b) {
@@ -47,7 +47,7 @@ Datum Element(const Array& array, int64_t index) {
   return array.elements[static_cast<size_t>(index - 1)];
 }
 
-// --- Made anew ---
+// --- Building arrays ---
 
 absl::StatusOr<Array> Append(const Datum& array, const Datum& element) {
   ArrayBuilder result;
@@ -104,9 +104,9 @@ absl::StatusOr<Datum> Fill(const Datum& element, const Datum& sizes) {
   return Datum(result.Finish());
 }
 
-// --- Searched ---
+// --- Searching ---
 
-// As an array; the planner makes rows of it.
+// Implements generate_subscripts() as an array, which the planner expands into rows.
 Array Subscripts(const Array& array, int64_t dimension) {
   Array subscripts;
   const size_t length = dimension == 1 ? array.elements.size() : 0;
@@ -141,7 +141,7 @@ std::optional<Array> Positions(const Function& self, const Datum& array, const D
   return positions;
 }
 
-// Null is in no array.
+// A null element never matches.
 bool Has(const Type& type, const Array& array, const Datum& element) {
   return !element.is_null() &&
          std::any_of(array.elements.begin(), array.elements.end(), [&](const Datum& other) {
@@ -181,7 +181,7 @@ absl::StatusOr<Datum> Join(const Function& self, const Evaluation& in, const Dat
   return JoinWithNulls(self, in, array, separator, Datum());
 }
 
-// A null separator cuts between all characters. Parts that equal `null` are null.
+// A null separator splits the text into characters. Parts that equal `null` become null.
 absl::StatusOr<Datum> SplitWithNulls(const Datum& text, const Datum& separator, const Datum& null) {
   if (text.is_null()) return Datum();
   ArrayBuilder parts;
@@ -223,7 +223,7 @@ constexpr FunctionEntry kArrayFunctions[] = {
     {"array_remove(T[], T) T[]", Wrap<Remove>, kTakesNulls},
     {"array_replace(T[], T, T) T[]", Wrap<Replace>, kTakesNulls},
     {"array_fill(T, int4[]) T[]", Wrap<Fill>, kTakesNulls},
-    // varchar || 'b' is a text: only text itself is an element here.
+    // The only string type accepted as an element is text, so that varchar || 'b' yields text.
     {"||(V[], V) V[]", Wrap<Append>, kTakesNulls},
     {"||(V, V[]) V[]", Wrap<Prepend>, kTakesNulls},
     {"||(text[], text) text[]", Wrap<Append>, kTakesNulls},

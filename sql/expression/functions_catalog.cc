@@ -1,4 +1,4 @@
-// Functions about the catalog, as psql's \d and the inspectors of drivers ask them.
+// Catalog information functions, used by psql's \d and by the schema introspection of drivers.
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -40,7 +40,7 @@ Datum FormatType(const Datum& oid, const Datum& modifier) {
   return Datum(TypeName(*type));
 }
 
-// All things belong to the one role that there always is, whatever a session calls itself.
+// The built-in role that owns all objects is shown under the name of the session's user.
 std::string UserOfId(const Evaluation& in, int64_t oid) {
   if (oid == kOwnerOid) return in.session->user();
   if (const RolesAndComments* const stored = in.session->roles_and_comments()) {
@@ -59,7 +59,7 @@ int64_t EncodingOfName(const std::string& name) {
   return absl::EqualsIgnoreCase(name, "utf8") || absl::EqualsIgnoreCase(name, "utf-8") ? 6 : -1;
 }
 
-// --- What is visible without its schema ---
+// --- Visibility in the search path ---
 
 std::optional<bool> TableIsVisible(const Evaluation& in, int64_t oid) {
   const CatalogObject object = ObjectOf(in, oid);
@@ -133,7 +133,7 @@ std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
   return text;
 }
 
-// Of one of its columns; of number 0 the whole.
+// Returns the definition of one index column, or of the whole index if `number` is 0.
 std::optional<std::string> IndexColumnDefinition(const Evaluation& in, int64_t oid, int64_t number,
                                                  bool) {
   if (number == 0) return IndexDefinition(in, oid);
@@ -147,7 +147,7 @@ std::optional<std::string> IndexColumnDefinition(const Evaluation& in, int64_t o
   return QuoteIdentifier(table->columns[column].name);
 }
 
-// `pretty`: without parentheses that mean nothing.
+// `pretty` omits redundant parentheses.
 std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int64_t oid,
                                                       bool pretty) {
   const auto [table, index, check] = ObjectOf(in, oid);
@@ -169,11 +169,11 @@ std::string ExpressionTextPretty(const std::string& expression, int64_t, bool) {
   return expression;
 }
 
-// --- What does not exist here: sequences of columns, sizes that are known at once ---
+// --- Unavailable information: sequences of columns, and immediately known sizes ---
 
 Datum Unknown(Arguments) { return Datum(); }
 
-// No table is cut into partitions that have names of their own.
+// There are no partitioned tables, so the list of partitions is empty.
 Array NoRelations(int64_t) { return {}; }
 
 // --- Comments ---

@@ -1,5 +1,5 @@
-// Values as JSON texts: to_json(), json_build_object(), json_build_array(). There is no type json, so these are
-// texts to SQL.
+// Formats values as JSON: to_json(), json_build_object() and json_build_array(). There is no json
+// type, so they return text.
 #include <cstdint>
 #include <map>
 #include <string>
@@ -63,7 +63,7 @@ absl::Status AppendJson(const Type& type, const Datum& value, const Evaluation& 
     return AppendLimited(out, {value.boolean() ? "true" : "false"});
   }
   std::string text = WriteText(type, value, in);
-  // JSON knows no infinities.
+  // JSON numbers cannot be NaN or infinite, so those values become strings.
   if (IsNumber(type.id) && text != "NaN" && !absl::StrContains(text, "Infinity")) {
     return AppendLimited(out, {text});
   }
@@ -118,7 +118,7 @@ absl::StatusOr<std::string> BuildArray(Arguments values) {
   return std::move(array) + "]";
 }
 
-// It is given the JSON.
+// Implements to_json(), whose argument has already been converted to JSON.
 std::string Unchanged(const std::string& json) { return json; }
 
 constexpr FunctionEntry kJsonFunctions[] = {

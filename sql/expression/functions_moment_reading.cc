@@ -49,7 +49,7 @@ struct FieldRule {
   MomentField field;
   int64_t Parts::* target;
   Convention convention = Convention::kAny;
-  // The digits it has if another number follows directly. 0: one for each letter of the pattern.
+  // The field's width if another number follows directly. 0 means one digit per pattern letter.
   size_t width = 0;
   absl::Span<const char* const> names = {};  // Empty for a number.
 };
@@ -179,7 +179,8 @@ class Reader {
     return BadMoment("conflicting values for \"", item.text, "\" field in formatting string");
   }
 
-  // A minus that was skipped as a separator is the sign if the text had separators to spare.
+  // A minus that was skipped as a separator is the sign if the text had more separators than the
+  // template.
   void ReadZoneSign() {
     bool negative = absl::ConsumePrefix(&rest_, "-");
     if (!negative && !absl::ConsumePrefix(&rest_, "+") && !absl::ConsumePrefix(&rest_, " ")) {
@@ -251,7 +252,7 @@ class Reader {
   absl::string_view rest_;
   Parts parts_;
   bool exact_ = false;  // FX
-  // How many more characters than the template has were skipped since the last field.
+  // The number of characters skipped since the last field, minus the number in the template.
   int64_t surplus_ = 0;
 };
 
@@ -260,7 +261,7 @@ absl::Status OutOfRange(absl::string_view text) {
                   absl::StrCat("date/time field value out of range: \"", text, "\""));
 }
 
-// 0 is 1 BC.
+// Combines the year, century and era. Year 0 is 1 BC.
 int64_t YearOf(const Parts& parts) {
   const int64_t sign = parts.before_christ != 0 ? -1 : 1;
   const int64_t century = sign * parts.century, year = sign * parts.year;

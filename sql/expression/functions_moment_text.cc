@@ -21,7 +21,7 @@ namespace {
 
 using enum MomentField;
 
-// What a template may ask for, of a timestamp or an interval.
+// The fields of a timestamp or an interval that a template can print.
 struct Fields {
   bool is_interval = false;
   CivilDate date;
@@ -66,12 +66,12 @@ class Writer {
   }
 
  private:
-  // --- How things are written ---
+  // --- Output helpers ---
 
   absl::Status PutNumber(const MomentItem& item, int64_t number, int width) {
     return PutDigits(item, number, item.unpadded ? 0 : width);
   }
-  // The sign of a negative `source` takes a place of its own.
+  // If `source` is negative, widens the field by one character for the sign.
   absl::Status PutSigned(const MomentItem& item, int64_t number, int width, int64_t source) {
     return PutNumber(item, number, width + (source < 0));
   }
@@ -173,7 +173,7 @@ class Writer {
     }
   }
 
-  // What an interval does not have.
+  // Writes a calendar field, which is an error for an interval.
   absl::Status PutOfCalendar(const MomentItem& item) {
     if (fields_.is_interval) {
       return SqlError({.sqlstate = sqlstate::kInvalidDatetime,

@@ -1,4 +1,4 @@
-// Functions of numbers.
+// Mathematical functions.
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
@@ -30,7 +30,7 @@ absl::StatusOr<double> OfAngle(double value) {
   if (std::isinf(value)) return SqlError(sqlstate::kNumberOutOfRange, "input is out of range");
   return kFunction(value);
 }
-// Of what is defined from -1 to 1.
+// Wraps a function whose domain is -1 to 1, such as asin().
 template <double (*kFunction)(double)>
 absl::StatusOr<double> OfRatio(double value) {
   if (value < -1 || value > 1) {
@@ -147,7 +147,7 @@ std::optional<int64_t> Scale(const Decimal& value) {
 std::optional<int64_t> LeastScale(const Decimal& value) { return Scale(value.Trimmed()); }
 Decimal TrimScale(const Decimal& value) { return value.Trimmed(); }
 
-// Of the numbers as if their points stood at the end.
+// Implements gcd() of numerics, which may have fractions, by Euclid's algorithm.
 absl::StatusOr<Decimal> DecimalDivisor(const Decimal& a, const Decimal& b) {
   if (!a.is_number() || !b.is_number()) return Decimal::OfKind(Decimal::Kind::kNaN);
   Decimal greater = AbsoluteDecimal(a), less = AbsoluteDecimal(b);
@@ -168,7 +168,7 @@ absl::StatusOr<Decimal> DecimalMultiple(const Decimal& a, const Decimal& b) {
 }
 
 absl::StatusOr<Decimal> Factorial(int64_t value) {
-  constexpr int64_t kValueMax = 32177;  // Beyond it a numeric is full.
+  constexpr int64_t kValueMax = 32177;  // A larger factorial overflows numeric.
   if (value < 0) {
     return SqlError(sqlstate::kNumberOutOfRange, "factorial of a negative number is undefined");
   }

@@ -182,7 +182,7 @@ std::string Roman(double number) {
   return text;
 }
 
-// What EEEE shows for NaN and the infinities.
+// Returns the output of the EEEE pattern for NaN and the infinities.
 std::string ScientificFiller(const NumberFormat& format) {
   return absl::StrCat(" ", std::string(format.whole, '#'), ".",
                       std::string(format.fraction + 4, '#'));

@@ -94,7 +94,7 @@ absl::StatusOr<CatalogObject> RelationGiven(const NameOrNumber& relation,
   return RequireRelation(name, session);
 }
 
-// For objects other than relations.
+// Checks that a named object other than a relation exists.
 absl::Status RequireSecurable(Securable kind, const std::string& name, const Evaluation& in) {
   if (kind == Securable::kSchema) return RequireSchema(name);
   if (kind == Securable::kDatabase) return RequireDatabase(name, *in.session);

@@ -24,7 +24,8 @@ Datum TextOf(const std::optional<absl::string_view>& part) {
   return part ? Datum(std::string(*part)) : Datum();
 }
 
-// `g`, which is no flag of a pattern but says that all matches count.
+// Removes the flag `g` and returns whether it was set. It selects all matches and is not a pattern
+// option.
 bool TakeGlobal(std::string* flags) { return std::erase(*flags, 'g') > 0; }
 
 // The captures of the first match, or the match itself if the pattern has no groups. The result is
@@ -57,7 +58,7 @@ absl::StatusOr<Datum> MatchFirstPlain(const std::string& text, const std::string
   return MatchFirst(text, pattern, "");
 }
 
-// What the first parentheses matched, or the whole pattern if it has none.
+// Returns the first capture group, or the whole match if the pattern has no groups.
 absl::StatusOr<Datum> SubstringOfMatch(const std::string& text, const std::string& pattern) {
   ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, FirstCaptures(text, pattern, ""));
   return groups.empty() ? Datum() : TextOf(groups[0]);
@@ -74,7 +75,7 @@ absl::StatusOr<bool> MatchesPlain(const std::string& text, const std::string& pa
 
 // --- Replacing ---
 
-// \1 stands for what the first parentheses matched, \& for the whole.
+// Expands a replacement text, in which \1 to \9 are capture groups and \& is the whole match.
 absl::Status AppendReplacement(std::string* result, absl::string_view replacement,
                                RegexMatcher* matcher) {
   if (!absl::StrContains(replacement, '\\')) return AppendLimited(result, {replacement});
@@ -94,7 +95,7 @@ absl::Status AppendReplacement(std::string* result, absl::string_view replacemen
   return absl::OkStatus();
 }
 
-// Replaces match number `count`; 0: all.
+// Replaces match number `count`, or all matches if `count` is 0.
 absl::StatusOr<std::string> ReplaceFrom(const std::string& text, const std::string& pattern,
                                         const std::string& replacement, int64_t begin,
                                         int64_t count, const std::string& flags) {
@@ -107,7 +108,7 @@ absl::StatusOr<std::string> ReplaceFrom(const std::string& text, const std::stri
                     absl::StrCat("invalid value for parameter \"n\": ", count));
   }
   std::string options = flags;
-  TakeGlobal(&options);  // `count` overrides it.
+  TakeGlobal(&options);  // `count` overrides the flag `g`.
   ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, options));
   matcher.StartAfter(static_cast<size_t>(begin - 1));
   const absl::string_view source = text;
@@ -232,7 +233,8 @@ class SimilarTranslator {
   bool may_negate_ = false;
 };
 
-// SQL's own patterns: % and _ as in LIKE, the rest as in regular expressions; they match the whole text.
+// Translates a SIMILAR TO pattern, which must match the whole text. % and _ work as in LIKE, and
+// the rest as in regular expressions.
 absl::StatusOr<std::string> SimilarPattern(const std::string& pattern, const std::string& escape) {
   if (CharactersOf(escape) > 1) {
     return SqlError({.sqlstate = "22025",

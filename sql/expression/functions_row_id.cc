@@ -1,4 +1,5 @@
-// isochron_row_id(): the default of serial columns, and of the one that tells rows without a primary key apart.
+// isochron_row_id(): the default of serial columns, and of the hidden key column of a table without
+// a primary key.
 #include <cstdint>
 
 #include "sql/expression/registry.h"

@@ -19,7 +19,7 @@
 namespace sql {
 namespace {
 
-// Drivers read the number behind the first word.
+// Drivers parse the version number after the word "PostgreSQL".
 std::string Version(const Evaluation& in) {
   return absl::StrCat("PostgreSQL ", in.session->Setting("server_version").value_or("15.0"),
                       " (Isochron) on x86_64-pc-linux-gnu, 64-bit");
@@ -77,7 +77,7 @@ absl::StatusOr<std::string> SetConfig(const Evaluation& in, const Datum& name, c
 
 // --- Others ---
 
-// Version 4: 122 bits of randomness.
+// Returns a version 4 UUID, which has 122 random bits.
 Uuid RandomUuid(const Evaluation& in) {
   Uuid uuid;
   for (size_t i = 0; i < uuid.size(); i += sizeof(uint64_t)) {
@@ -89,10 +89,10 @@ Uuid RandomUuid(const Evaluation& in) {
   return uuid;
 }
 
-// Of its first argument.
+// Implements pg_typeof().
 int64_t TypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
 
-// In the greatest unit of which there are ten or more.
+// Implements pg_size_pretty(), using the largest unit in which the size is at least 10.
 absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
   constexpr std::array<const char*, 6> kUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
   constexpr int64_t kMax = 10 * 1024;
@@ -129,7 +129,7 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_client_encoding() name", Wrap<ClientEncoding>, kStable},
     {"getdatabaseencoding() name", Wrap<ClientEncoding>, kStable},
     {"pg_is_in_recovery() bool", Wrap<No>, kStable},
-    // There are no such locks, so none is left behind.
+    // Advisory locks do not exist, so there is nothing to release.
     {"pg_advisory_unlock_all() void", Wrap<Nothing>, kVolatile},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},

@@ -1,4 +1,4 @@
-// Functions of texts. Lengths and positions count characters; the first is 1.
+// String functions. Lengths and positions count characters, and positions start at 1.
 #include <algorithm>
 #include <cstdint>
 #include <limits>
@@ -38,9 +38,9 @@ std::string LowerText(const std::string& text) { return ToLower(text); }
 std::string UpperText(const std::string& text) { return ToUpper(text); }
 std::string InitialCapitals(const std::string& text) { return ToTitle(text); }
 
-// --- Parts ---
+// --- Substrings ---
 
-// `kBytes`: positions count bytes, as those of bytea do.
+// Returns the substring [begin, end). With `kBytes`, positions count bytes, as for bytea.
 template <bool kBytes>
 std::string From(const std::string& text, int64_t begin, int64_t end) {
   begin = std::max<int64_t>(begin, 1);
@@ -62,7 +62,7 @@ absl::StatusOr<std::string> Substring(const std::string& text, int64_t begin, in
   return From<kBytes>(text, begin, begin + length);
 }
 
-// A count below 0: all but so many.
+// A negative count -n keeps all but the last n characters.
 std::string Left(const std::string& text, int64_t count) {
   return From<false>(text, 1, (count < 0 ? Length(text) + count : count) + 1);
 }
@@ -126,7 +126,7 @@ absl::StatusOr<std::string> SplitPart(const std::string& text, const std::string
   }
 }
 
-// --- Trimmed and padded ---
+// --- Trimming and padding ---
 
 enum Ends { kBegin = 1, kEnd = 2 };
 
@@ -192,7 +192,7 @@ absl::StatusOr<std::string> Repeat(const std::string& text, int64_t count) {
   return result;
 }
 
-// --- Changed ---
+// --- Replacing and converting ---
 
 absl::StatusOr<std::string> Replace(const std::string& text, const std::string& from,
                                     const std::string& to) {

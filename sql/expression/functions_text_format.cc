@@ -1,4 +1,5 @@
-// Functions that put texts together and encode them: format(), concat(), quote_literal(), encode(), md5()...
+// Functions that assemble and encode strings, such as format(), concat(), quote_literal(), encode()
+// and md5().
 #include <openssl/evp.h>
 
 #include <algorithm>
@@ -105,7 +106,7 @@ class Formatter {
     return number;
   }
 
-  // The argument at `position`; without one, the next.
+  // Returns the argument at `position`, or the next argument if no position is given.
   absl::StatusOr<const Datum*> Value(std::optional<int64_t> position) {
     const auto index = position ? static_cast<size_t>(*position) : next_;
     if (index >= values_.size()) return Refuse("too few arguments for format()");
@@ -192,7 +193,7 @@ absl::StatusOr<Datum> Format(Arguments values) {
 
 // --- Bytes as text ---
 
-// Lines of 76 characters, as in mail.
+// Breaks the output into lines of 76 characters, as MIME does.
 std::string ToBase64(absl::string_view bytes) {
   constexpr size_t kLine = 76;
   const std::string encoded = absl::Base64Escape(bytes);

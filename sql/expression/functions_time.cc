@@ -43,7 +43,8 @@ absl::StatusOr<Datum> DateTruncateIn(const Function& self, const std::string& un
   return Truncate(unit, self.arguments[1], value, zone);
 }
 
-// The beginning of the stretch, as long as `width` and counted from `origin`, that has `moment`.
+// Returns the start of the bin that contains `moment`. Bins are `width` long and aligned to
+// `origin`.
 absl::StatusOr<int64_t> DateBin(const Interval& width, int64_t moment, int64_t origin) {
   if (IsInfinite(moment)) return moment;
   if (IsInfinite(origin)) return SqlError(sqlstate::kDatetimeOverflow, "origin out of range");
@@ -69,7 +70,7 @@ absl::StatusOr<Interval> AgeBetween(int64_t a, int64_t b) { return Age(a, b); }
 absl::StatusOr<Interval> AgeBetweenMoments(const Evaluation& in, int64_t a, int64_t b) {
   return Age(ToLocal(a, ZoneOf(in)), ToLocal(b, ZoneOf(in)));
 }
-// Since then, at the last midnight.
+// Implements age() with one argument: the interval from `since` to the start of today.
 absl::StatusOr<Interval> AgeNow(const Evaluation& in, int64_t since) {
   const int64_t now = ToLocal(in.session->transaction_start(), ZoneOf(in));
   return Age(now - TimeOfDayOf(now), since);
@@ -78,7 +79,7 @@ absl::StatusOr<Interval> AgeOfMoment(const Evaluation& in, int64_t since) {
   return AgeNow(in, ToLocal(since, ZoneOf(in)));
 }
 
-// --- Made of parts ---
+// --- Construction from fields ---
 
 absl::StatusOr<int64_t> DateOfParts(int64_t year, int64_t month, int64_t day) {
   return MakeDate(year, month, day);
@@ -100,7 +101,7 @@ absl::StatusOr<int64_t> TimestamptzOfParts(const Evaluation& in, int64_t year, i
   return FromLocal(local, ZoneOf(in));
 }
 
-// Years, months, weeks, days, hours, minutes and seconds; those that are left out are zero.
+// Takes years, months, weeks, days, hours, minutes and seconds. Omitted arguments are zero.
 absl::StatusOr<Interval> IntervalOfParts(Arguments parts) {
   const auto part = [&](size_t index) { return index < parts.size() ? parts[index].integer() : 0; };
   const double seconds = parts.size() > 6 ? parts[6].real() : 0;
@@ -119,7 +120,7 @@ absl::StatusOr<Interval> IntervalOfParts(Arguments parts) {
                                   static_cast<int64_t>(std::rint(seconds * kPerSecond))};
 }
 
-// Seconds since 1970.
+// Converts seconds since 1970 to a timestamptz.
 absl::StatusOr<int64_t> TimestampOfUnix(double seconds) {
   if (std::isnan(seconds)) {
     return SqlError(sqlstate::kDatetimeOverflow, "timestamp cannot be NaN");
@@ -169,8 +170,8 @@ absl::StatusOr<int64_t> MomentAtOffset(const Interval& offset, int64_t timestamp
 bool IsFinite(int64_t moment) { return !IsInfinite(moment); }
 bool IsFiniteInterval(const Interval&) { return true; }
 
-// Whether two stretches of time, each from one moment to another, have a moment in common. An unknown end
-// may leave the answer open.
+// Implements OVERLAPS for two periods, each given by its endpoints. A null endpoint may make the
+// result null.
 Datum Overlaps(Arguments ends) {
   struct Stretch {
     Datum begin;

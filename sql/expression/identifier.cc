@@ -13,7 +13,7 @@
 namespace sql {
 namespace {
 
-// All words of PostgreSQL's grammar that are not names everywhere (pg_get_keywords()).
+// PostgreSQL's keywords that are reserved in at least some contexts (pg_get_keywords()).
 constexpr char kKeywords[] =
     "all analyse analyze and any array as asc asymmetric authorization between bigint binary "
     "bit boolean both case cast char character check coalesce collate collation column "

@@ -1,4 +1,4 @@
-// Identifiers as people write them: quotes where they are needed, and dots between schema and name.
+// Quotes identifiers and literals, and splits qualified names.
 #ifndef SQL_EXPRESSION_IDENTIFIER_H_
 #define SQL_EXPRESSION_IDENTIFIER_H_
 
@@ -10,12 +10,13 @@
 
 namespace sql {
 
-// In quotes unless it reads the same without.
+// Adds double quotes only if the name needs them.
 std::string QuoteIdentifier(absl::string_view name);
-// 'it''s', or with backslashes E'a\\b'.
+// Returns a literal like 'it''s', or like E'a\\b' if the text contains backslashes.
 std::string QuoteLiteral(absl::string_view text);
 
-// The parts of `public."Accounts"`: what is not in quotes is in lower case. 42602: it is no name.
+// Splits a name such as `public."Accounts"`, folding unquoted parts to lower case. Fails with 42602
+// for invalid syntax.
 absl::StatusOr<std::vector<std::string>> SplitIdentifiers(absl::string_view text);
 
 }  // namespace sql

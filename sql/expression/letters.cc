@@ -11,14 +11,14 @@
 namespace sql {
 namespace {
 
-// Unicode's own rules, whatever the machine's language is.
+// Returns a Unicode locale that does not depend on the machine's language settings.
 locale_t Unicode() {
   static const locale_t locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   CHECK(locale != nullptr) << "the C library has no locale C.UTF-8";
   return locale;
 }
 
-// `map` gives the character that takes the place of another.
+// Replaces each character c of `text` with map(c).
 template <typename Map>
 std::string Mapped(absl::string_view text, Map map) {
   std::string result;

@@ -1,4 +1,4 @@
-// Letters: characters of text one by one, and their upper and lower case. Text is UTF-8.
+// Decoding, classification and case conversion of UTF-8 characters.
 #ifndef SQL_EXPRESSION_LETTERS_H_
 #define SQL_EXPRESSION_LETTERS_H_
 
@@ -11,7 +11,7 @@
 
 namespace sql {
 
-// How many bytes the character takes that begins with this one.
+// Returns the byte length of the character whose lead byte is `first`.
 inline size_t CharacterBytes(char first) {
   const auto byte = static_cast<uint8_t>(first);
   return byte < 0x80 ? 1 : byte < 0xE0 ? 2 : byte < 0xF0 ? 3 : 4;
@@ -45,7 +45,7 @@ char32_t LowerCharacter(char32_t character);
 char32_t UpperCharacter(char32_t character);
 std::string ToLower(absl::string_view text);
 std::string ToUpper(absl::string_view text);
-// Words begin in upper case and go on in lower case.
+// Converts each word's first letter to upper case and the rest to lower case.
 std::string ToTitle(absl::string_view text);
 
 }  // namespace sql

@@ -18,8 +18,8 @@ void RemoveCharacter(absl::string_view* text) {
 
 template <bool kBytes>
 absl::StatusOr<bool> MatchWildcards(absl::string_view text, absl::string_view pattern) {
-  // Where to go on if what is behind the last % does not match here: there, one character later. Earlier
-  // ones need no second try, so this ends after text times pattern steps.
+  // On a mismatch, retry the pattern after the last % one character later in the text. An earlier %
+  // never needs a retry, so matching takes O(text * pattern) steps.
   absl::string_view pattern_behind_any, text_behind_any;
   bool has_any = false;
   for (int64_t steps = MatchingBudget(text); steps > 0; --steps) {
@@ -53,7 +53,7 @@ absl::StatusOr<bool> MatchWildcards(absl::string_view text, absl::string_view pa
     if (!has_any) return false;
     RemoveCharacter<kBytes>(&text_behind_any);
     if (!absl::StrContains("%_\\", pattern_behind_any[0])) {
-      // Nothing can match before the next such byte.
+      // Skip to the next occurrence of the literal byte that follows the %.
       const size_t next = text_behind_any.find(pattern_behind_any[0]);
       if (next == text_behind_any.npos) return false;
       text_behind_any.remove_prefix(next);
@@ -99,7 +99,7 @@ absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_v
       result += '\\';
       if (pattern.empty()) break;
     } else if (pattern[0] == '\\') {
-      result += '\\';  // It stands for itself.
+      result += '\\';  // Escape a literal backslash.
     }
     const size_t bytes = std::min(pattern.size(), CharacterBytes(pattern[0]));
     RETURN_IF_ERROR(AppendLimited(&result, {pattern.substr(0, bytes)}));

@@ -1,4 +1,4 @@
-// LIKE: % stands for any text, _ for one character, and the character behind \ for itself.
+// LIKE matching: % matches any text, _ matches one character, and \ escapes the next character.
 #ifndef SQL_EXPRESSION_LIKE_H_
 #define SQL_EXPRESSION_LIKE_H_
 
@@ -16,13 +16,13 @@ namespace sql {
 int64_t MatchingBudget(absl::string_view text);
 absl::Status MatchingBudgetExceeded();
 
-// 22025: the pattern ends in a backslash, and the text came as far as that.
+// Fails with 22025 if matching reaches a backslash at the end of the pattern.
 absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern);
-// The same for bytea, where _ matches one byte.
+// Like MatchesLike(), but for bytea, where _ matches one byte.
 absl::StatusOr<bool> MatchesLikeBytes(absl::string_view text, absl::string_view pattern);
 
-// `pattern` with another character in the place of the backslash, as LIKE ... ESCAPE has it; "" for none.
-// 22025: it is more than one character.
+// Rewrites the pattern of LIKE ... ESCAPE to use the backslash as its escape. An empty `escape`
+// disables escaping. Fails with 22025 if `escape` is longer than one character.
 absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_view escape);
 
 }  // namespace sql

@@ -21,7 +21,7 @@ struct Keyword {
   int digits = 0;
 };
 
-// Where one begins another, the longer comes first.
+// If one keyword is a prefix of another, the longer one comes first.
 constexpr Keyword kKeywords[] = {
     {"A.D.", kEraDots},
     {"A.M.", kAmPmDots},
@@ -84,7 +84,8 @@ bool IsName(MomentField field) {
          field == kMonthNameShort;
 }
 
-// The field at the beginning of `rest`, written all in one case; names may be capitalized.
+// Consumes a field's keyword from `rest`. It must be all upper or all lower case, except that day
+// and month names may be capitalized.
 bool TakeField(absl::string_view* rest, MomentItem* item) {
   for (const Keyword& keyword : kKeywords) {
     if (!absl::StartsWithIgnoreCase(*rest, keyword.text)) continue;

@@ -12,7 +12,7 @@
 namespace sql {
 
 enum class MomentField : uint8_t {
-  kLiteral,  // One character that stands for itself.
+  kLiteral,  // One literal character.
   kExact,    // FX
   kAmPm,
   kAmPmDots,
@@ -24,13 +24,13 @@ enum class MomentField : uint8_t {
   kDayOfYear,
   kDay,
   kDayOfWeek,
-  kFraction,  // FF1 to FF6: `digits` of the second.
+  kFraction,  // FF1 to FF6: a fraction of a second with `digits` digits.
   kHour24,
   kHour12,
   kIsoDayOfYear,
   kIsoDayOfWeek,
   kIsoWeek,
-  kIsoYear,  // `digits` of it.
+  kIsoYear,  // The last `digits` digits of the ISO year.
   kJulian,
   kMinute,
   kMonthName,
@@ -49,7 +49,7 @@ enum class MomentField : uint8_t {
   kWeekOfYear,
   kWeekOfMonth,
   kYearWithComma,
-  kYear,  // `digits` of it.
+  kYear,  // The last `digits` digits of the year.
 };
 
 struct MomentItem {
@@ -61,7 +61,7 @@ struct MomentItem {
   bool unpadded = false;  // FM
   bool quoted = false;
   enum class Ordinal : uint8_t { kNone, kUpper, kLower } ordinal = Ordinal::kNone;  // TH, th
-  std::string text = {};  // As it is written.
+  std::string text = {};  // The item as written in the template.
 };
 
 absl::StatusOr<std::vector<MomentItem>> ParseMomentFormat(absl::string_view format);

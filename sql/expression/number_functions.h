@@ -1,4 +1,4 @@
-// Functions of numbers that operators name, too: @, ^, |/ and ||/.
+// Mathematical functions that also implement the operators @, ^, |/ and ||/.
 #ifndef SQL_EXPRESSION_NUMBER_FUNCTIONS_H_
 #define SQL_EXPRESSION_NUMBER_FUNCTIONS_H_
 
@@ -18,12 +18,13 @@ absl::StatusOr<int64_t> AbsoluteInteger(int64_t value) {
 double AbsoluteReal(double value);
 Decimal AbsoluteDecimal(const Decimal& value);
 
-// 2201F: not a real number. 22003: beyond the range.
+// Fails with 2201F if the result is not a real number, and with 22003 if it is out of range.
 absl::StatusOr<double> Power(double base, double exponent);
 absl::StatusOr<double> SquareRoot(double value);
 double CubeRoot(double value);
 
-// --- Of decimals: at least 16 significant digits, and not fewer behind the point than the arguments have ---
+// The following results have at least 16 significant digits, and no fewer decimal places than the
+// arguments.
 
 absl::StatusOr<Decimal> DecimalPower(const Decimal& base, const Decimal& exponent);
 absl::StatusOr<Decimal> DecimalSquareRoot(const Decimal& value);

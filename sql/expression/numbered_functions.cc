@@ -33,7 +33,7 @@ std::vector<NumberedFunction> Number() {
   return numbered;
 }
 
-// As functions declare them: any type at all is "any".
+// Returns a type's name in a function declaration, where kUnknown is shown as "any".
 std::string Declared(const Type& type) {
   return type.id == TypeId::kUnknown ? "\"any\"" : TypeName(type);
 }
@@ -45,7 +45,7 @@ absl::StatusOr<std::vector<Type>> ParseArgumentTypes(absl::string_view list) {
     return SqlError(sqlstate::kInvalidText, "expected a right parenthesis");
   }
   std::vector<std::string> names(list.empty() ? 0 : 1);
-  int depth = 0;  // The comma of numeric(5,2) separates nothing.
+  int depth = 0;  // The comma in numeric(5,2) does not separate arguments.
   for (const char c : list) {
     if (c == '(') ++depth;
     if (c == ')') --depth;

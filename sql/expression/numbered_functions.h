@@ -1,6 +1,6 @@
-// The numbers of functions (pg_proc.oid), and what clients are told of one: so all who show or take them agree.
+// The OIDs of functions (pg_proc.oid) and their descriptions, shared by all views and functions.
 //
-// PostgreSQL's functions have numbers of their own; ours get some in their order, aggregates behind the others.
+// The OIDs differ from PostgreSQL's. They are assigned in registration order, with aggregates last.
 #ifndef SQL_EXPRESSION_NUMBERED_FUNCTIONS_H_
 #define SQL_EXPRESSION_NUMBERED_FUNCTIONS_H_
 
@@ -20,19 +20,19 @@ struct NumberedFunction {
   std::string name;
   std::vector<Type> arguments;
   Type result;
-  const Function* function = nullptr;  // Null: it is an aggregate.
+  const Function* function = nullptr;  // Null for an aggregate.
 };
 
-// Ascending by oid. Operators are not among them.
+// Returns all functions except operators, sorted by OID.
 const std::vector<NumberedFunction>& NumberedFunctions();
-// Null: no function has that number.
+// Returns null if no function has this OID.
 const NumberedFunction* FindNumberedFunction(int64_t oid);
-// "length", or "length(text)". 42883, 42725
+// Looks up "length" or "length(text)". Fails with 42883 if unknown, and with 42725 if ambiguous.
 absl::StatusOr<int64_t> FindFunctionOid(absl::string_view text);
 
-// "text, integer", as pg_get_function_arguments() has them.
+// Returns the result of pg_get_function_arguments(), such as "text, integer".
 std::string ArgumentsText(const NumberedFunction& function);
-// What pg_get_functiondef() says.
+// Returns the result of pg_get_functiondef().
 std::string DefinitionText(const NumberedFunction& function);
 
 }  // namespace sql

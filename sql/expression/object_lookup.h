@@ -17,16 +17,20 @@ namespace sql {
 // Checks the length of [[database.]schema.]name, and that the database is the session's (0A000).
 absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& session);
 
-// A table or an index. 42P01, 3F000
+// Finds a table or an index. Fails with 42P01, or with 3F000 for an unknown schema.
 absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
                                               const SessionFacts& session);
-absl::Status RequireSchema(absl::string_view name);                                 // 3F000
-absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session);  // 3D000
-absl::Status RequireRole(const std::string& name, const SessionFacts& session);     // 42704
+absl::Status RequireSchema(absl::string_view name);  // Fails with 3F000.
+// Fails with 3D000.
+absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session);
+// Fails with 42704.
+absl::Status RequireRole(const std::string& name, const SessionFacts& session);
 
-// Without its modifier. 0A000: it is a type of PostgreSQL that Isochron lacks. 42704: it is unknown.
+// Returns the type without its modifier. Fails with 0A000 for a PostgreSQL type that Isochron
+// lacks, and with 42704 for an unknown type.
 absl::StatusOr<Type> RequireType(const syntax::TypeName& name);
-// The same from text, such as "character varying(10)[]". 42601: it is not a type name.
+// Like RequireType(), but parses text such as "character varying(10)[]". Bad syntax fails with
+// 42601.
 absl::StatusOr<Type> ParseTypeName(absl::string_view text);
 
 // Whether the function with this name reads SessionFacts::roles_and_comments().

@@ -22,12 +22,12 @@ constexpr Operator kComparisonOperators[] = {
     {">", Comparison::kGreater}, {">=", Comparison::kGreaterEqual},
 };
 
-// varchar compares as text, and what is registered as an oid.
+// varchar uses the operators of text, and the reg* types use those of oid.
 bool HasOwnOperators(TypeId type) {
   return type != TypeId::kVarchar && (!IsRegistered(type) || type == TypeId::kOid);
 }
 
-// Of those that are not null.
+// Implements greatest() and least(), which ignore nulls.
 template <int kSign>
 Datum Extreme(const Function& self, Arguments values) {
   const Datum* extreme = &values[0];
@@ -78,7 +78,7 @@ std::vector<Function> ComparisonOperators() {
     if (HasOwnOperators(type)) add({type}, {type});
     add({type, /*array=*/true}, {type, /*array=*/true});
   }
-  // Of two widths, so that neither side is cast.
+  // Mixed-width comparisons let both operands stay uncast.
   const auto add_mixed = [&](absl::Span<const TypeId> widths) {
     for (const TypeId left : widths) {
       for (const TypeId right : widths) {

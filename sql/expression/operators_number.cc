@@ -1,4 +1,4 @@
-// Operators of numbers.
+// Arithmetic and bitwise operators.
 #include <cmath>
 #include <cstdint>
 
@@ -11,7 +11,7 @@
 namespace sql {
 namespace {
 
-// --- Integers. The other widths are cast to the greater one, which costs nothing ---
+// --- Integers. Mixed widths are cast to the wider type, at no cost ---
 
 template <typename Width>
 absl::StatusOr<int64_t> Negate(int64_t value) {
@@ -23,7 +23,7 @@ int64_t Or(int64_t a, int64_t b) { return a | b; }
 int64_t Xor(int64_t a, int64_t b) { return a ^ b; }
 int64_t Not(int64_t value) { return ~value; }
 
-// Shifts go round the width, as the machine's do.
+// The shift count is taken modulo the width, as the hardware does.
 template <typename Width>
 int64_t ShiftLeft(int64_t value, int64_t bits) {
   constexpr int64_t kMask = sizeof(Width) * 8 - 1;

@@ -52,7 +52,7 @@ int64_t TimeMinus(int64_t time, const Interval& interval) {
 }
 Interval TimeMinusTime(int64_t a, int64_t b) { return {.microseconds = a - b}; }
 
-// `kPlus` with the interval's opposite, or with both sides changed.
+// Derives subtraction from `kPlus` by negating the interval. IntervalPlus() swaps its operands.
 template <auto kPlus>
 absl::StatusOr<int64_t> Minus(int64_t moment, const Interval& interval) {
   ASSIGN_OR_RETURN(const Interval opposite, Negate(interval));

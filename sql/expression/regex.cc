@@ -132,7 +132,8 @@ class Divider {
     return StartsOf({&node}, begin, end).size() > end - begin;
   }
 
-  // The end of `head` that its greediness prefers, among those at which the rest can start.
+  // Picks where `head` ends: the latest position at which the rest can start, or the earliest if
+  // `head` is non-greedy.
   size_t Cut(Part head, size_t begin, size_t end, const Starts& rest, bool may_be_empty = true) {
     size_t cut = end;
     compiled_.Scan(head, Direction::kForward, text_, begin, end, steps_, [&](size_t at) {
@@ -147,7 +148,7 @@ class Divider {
   void DivideRepeat(const Node& node, size_t begin, size_t end) {
     const Node& body = node.children[0];
     if (node.min > 0) {
-      // All iterations but the last take their share together.
+      // Match all iterations but the last as one unit.
       begin = Cut({&node, 1}, begin, end, StartsOf({&body}, begin, end));
     } else if (begin == end) {
       if (body.greed == Greed::kShortest || !MatchesExactly(body, begin, end)) return;

@@ -6,7 +6,8 @@ namespace sql::regex {
 namespace {
 
 constexpr size_t kStateBytesMax = size_t{2} << 20;
-constexpr int64_t kStepsPerTransition = 100;  // Computing one, compared with following one.
+// The cost of computing a transition; following one costs 1.
+constexpr int64_t kStepsPerTransition = 100;
 constexpr char32_t kNoCharacter = 0xFFFFFFFF;
 
 constexpr int kAccept = 0;  // The instruction that completes a match.
@@ -187,10 +188,10 @@ Automaton::Transition Automaton::Compute(int16_t state, char32_t character, int6
     if (transition.matched && shortest_) next.resize(earlier);
     std::sort(next.begin() + static_cast<ptrdiff_t>(earlier), next.end());
     if (next.size() > earlier) next.push_back(kGroupEnd);
-    if (transition.matched) break;  // Matches that begin later have lost.
+    if (transition.matched) break;  // The leftmost match wins, so drop later starts.
     if (thread == kRestart) next.push_back(kRestart);
   }
-  if (*steps < 0) return {.dead = true};  // It is incomplete and must not be cached.
+  if (*steps < 0) return {.dead = true};  // An incomplete transition must not be cached.
   transition.dead = next.empty();
   transition.state = Intern(std::move(next), NeighbourOf(character));
   cached_bytes_ += sizeof(decltype(beyond_ascii_)::value_type);

@@ -52,7 +52,7 @@ class Automaton {
     int next = 0;
     int other = 0;
   };
-  // What constraints need to know about a neighbouring character.
+  // The class of an adjacent character, which constraints such as ^ and \m test.
   enum class Neighbour : uint8_t { kNone, kNewline, kWord, kOther };
   // The NFA's active instructions, in groups by where their match began, the earliest first.
   using Threads = std::vector<int>;
@@ -89,7 +89,7 @@ class Automaton {
   std::vector<State> states_;
   absl::flat_hash_map<std::pair<Threads, Neighbour>, int16_t> state_numbers_;
   absl::flat_hash_map<std::pair<int16_t, uint32_t>, Transition> beyond_ascii_;
-  std::array<std::optional<int16_t>, 4> initial_;  // By Neighbour.
+  std::array<std::optional<int16_t>, 4> initial_;  // The start states, indexed by Neighbour.
   size_t cached_bytes_ = 0;
 
   // For each instruction, the last call of Compute() that reached it.

@@ -16,7 +16,7 @@ namespace sql::regex {
 
 struct CharacterSet {
   std::vector<std::pair<char32_t, char32_t>> ranges = {};
-  // Each class with false for its complement, as in \W.
+  // A class paired with false means its complement, as in \W.
   std::vector<std::pair<CharacterClass, bool>> classes = {};
   bool negated = false;
   bool any_case = false;

@@ -1,4 +1,4 @@
-// Registered names: the texts of regclass, regtype and regproc, which the catalog knows.
+// Converts between OIDs and names for regclass, regtype, regproc and the other reg* types.
 #ifndef SQL_EXPRESSION_REGISTERED_H_
 #define SQL_EXPRESSION_REGISTERED_H_
 
@@ -12,9 +12,9 @@
 
 namespace sql {
 
-// A number stands for itself, "-" for 0. 42P01, 42704, 42883: there is no such thing.
+// Parses a name, a number, or "-" for 0. An unknown name fails with 42P01, 42704 or 42883.
 absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, const Evaluation& in);
-// Numbers that nothing has stay numbers.
+// Returns the object's name, or the number if no object has this OID.
 std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in);
 
 }  // namespace sql

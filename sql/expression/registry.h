@@ -3,9 +3,9 @@
 //   {"lpad(text, int4, text) text", Wrap<LeftPad>},
 //   {"now() timestamptz", Wrap<Now>, kStable},
 //
-// In signatures types have PostgreSQL's short names. `T` is each type there is, `V` each that is no kind of
-// text, the same wherever it stands in a line; `any` is any type, handed over as its text. `...` behind the
-// last argument repeats it.
+// Signatures use PostgreSQL's short type names. `T` expands to every type and `V` to every
+// non-string type; all occurrences in one line are the same type. `any` accepts any type and passes
+// the value as text. `...` makes the last argument variadic.
 #ifndef SQL_EXPRESSION_REGISTRY_H_
 #define SQL_EXPRESSION_REGISTRY_H_
 
@@ -18,12 +18,12 @@
 
 namespace sql {
 
-// What is not as with most functions, which are immutable and give null for null.
+// Exceptions to the default: functions are immutable, and return null if any argument is null.
 enum FunctionTrait : unsigned {
   kStable = 1,
   kVolatile = 2,
   kTakesNulls = 4,
-  kTakesJson = 8,  // `any` is handed over as JSON.
+  kTakesJson = 8,  // Arguments of type `any` are passed as JSON.
 };
 
 struct FunctionEntry {
@@ -54,9 +54,9 @@ FunctionEntries TimeOperators();
 // =, <>, <, <=, >, >= of all types that have an order.
 std::vector<Function> ComparisonOperators();
 
-// What an entry stands for: one function, or one for each type that `T` can be.
+// Expands an entry to one function, or to one function for each type that `T` can be.
 std::vector<Function> FunctionsOf(const FunctionEntry& entry);
-// Those that columns can have, without arrays.
+// Returns all non-array types that a column can have.
 absl::Span<const TypeId> ElementTypes();
 
 // All functions, or operators, of this name.

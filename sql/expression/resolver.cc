@@ -1,4 +1,5 @@
-// Resolver: calls, operators, parameters and casts. Those with a common type are in resolver_common.cc.
+// Resolves calls, operators, parameters and casts. Constructs that need a common type are in
+// resolver_common.cc.
 #include <utility>
 #include <vector>
 
@@ -84,10 +85,10 @@ Choice ChooseAmong(absl::Span<const Candidate* const> candidates, const std::vec
   return Choose(signatures, types, is_operator);
 }
 
-// `constant`, a literal of unknown type, as a value of `to`.
+// Converts a literal of unknown type to the type `to`.
 absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Datum& value, Type to,
                                           int position) {
-  // The fields of an interval say what a bare number counts: interval '5' hour.
+  // Keep the modifier for parsing: it gives the unit of the number in interval '5' hour.
   const Type written = to;
   to.modifier = -1;
   if (value.is_null()) return MakeExpression(to, Constant{}, literal->position);
@@ -122,7 +123,7 @@ ExpressionPtr WithModifier(ExpressionPtr operand, const Type& to, bool cut) {
   return ModifierCall(std::move(operand), to, cut);
 }
 
-// The text of a value, for functions that take anything.
+// Converts a value to its output text, for an argument of type `any`.
 ExpressionPtr AsOutput(ExpressionPtr operand) {
   if (IsUnknown(operand->type) || (IsText(operand->type.id) && !operand->type.array)) {
     return Relabelled(std::move(operand), kTextType);
@@ -146,7 +147,7 @@ ExpressionPtr Resolver::Decided(ExpressionPtr expression) const {
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::Parameter(int number, int position) {
-  constexpr int kNumberMax = 65535;  // The protocol counts them in 16 bits.
+  constexpr int kNumberMax = 65535;  // The protocol counts parameters in 16 bits.
   if (number < 1 || number > kNumberMax) {
     return SqlError(sqlstate::kUndefinedParameter, absl::StrCat("there is no parameter $", number),
                     position);
@@ -170,7 +171,7 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
     if (IsUnknown(to)) return operand;
     if (const auto* constant = As<Constant>(operand)) {
       ASSIGN_OR_RETURN(ExpressionPtr read, ReadLiteral(operand, constant->value, to, position));
-      // A literal is fitted now, so that who wrote it is told where it stands.
+      // Apply the modifier to a literal now, so that an error is reported while binding.
       ExpressionPtr fitted = WithModifier(read, to, cut);
       if (As<Constant>(fitted) || !As<Constant>(read)) return fitted;
       absl::StatusOr<Datum> value = Evaluate(*fitted, Evaluation());
@@ -182,7 +183,7 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
       type = {to.id, to.array};
       return WithModifier(Relabelled(std::move(operand), type), to, cut);
     }
-    // What came out of a subquery: PostgreSQL calls it text.
+    // As in PostgreSQL, a subquery's result of unknown type is text.
     operand = Relabelled(std::move(operand), kTextType);
   }
   if (!SameKind(operand->type, to)) {
@@ -225,7 +226,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
                                                  int position) {
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   if (name == "greatest" || name == "least") {
-    // These are grammar, as CASE is, and their arguments get one type in the same way.
+    // GREATEST and LEAST cast their arguments to a common type, as CASE does.
     std::vector<ExpressionPtr*> all;
     for (ExpressionPtr& argument : arguments) all.push_back(&argument);
     RETURN_IF_ERROR(Unite(std::move(all), absl::AsciiStrToUpper(name), position).status());
@@ -236,7 +237,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
   if (choice.result == Choice::Result::kFound) {
     return CallOf(candidates[choice.index], std::move(arguments), position);
   }
-  // int4(x) and its kin are casts.
+  // A call of a type name, such as int4(x), is a cast.
   if (const std::optional<TypeId> type = FindType(name); type && types.size() == 1) {
     if (CanCast(types[0], {*type}, CastContext::kExplicit)) {
       return Cast(std::move(arguments[0]), {*type}, CastContext::kExplicit, position);

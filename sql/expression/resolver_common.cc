@@ -1,4 +1,5 @@
-// Resolver: what has one type for several expressions: IN, CASE, COALESCE, ARRAY, UNION (manual, 10.5).
+// Resolves constructs whose expressions need a common type: IN, CASE, COALESCE, ARRAY and UNION
+// (PostgreSQL's manual, section 10.5).
 #include <optional>
 #include <utility>
 #include <vector>
@@ -43,7 +44,7 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
       common->modifier = -1;
     }
   }
-  // A literal may be longer than the columns beside it.
+  // Drop the modifier, because a literal may exceed the other expressions' length limit.
   if (common && has_unknown) common->modifier = -1;
   return common.value_or(kTextType);
 }
@@ -62,8 +63,8 @@ absl::StatusOr<Type> Resolver::Unite(std::vector<ExpressionPtr*> expressions,
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
                                                std::vector<ExpressionPtr> values, int position) {
-  // One comparison for all, if the values have a type in common with the operand; otherwise each is compared
-  // in its own way.
+  // If the operand and the values have a common type, one operator compares them all. Otherwise
+  // each comparison is resolved separately.
   std::vector<ExpressionPtr> all = values;
   all.push_back(operand);
   const absl::StatusOr<Type> type = CommonType(all, "IN", position);
@@ -93,7 +94,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
   operand = Decided(std::move(operand));
   array = Decided(std::move(array));
   if (IsUnknown(array->type)) {
-    // '{1,2}' or $1: an array of what stands on the other side.
+    // An untyped '{1,2}' or $1 becomes an array of the left operand's type.
     const Type element = IsUnknown(operand->type) ? kTextType : operand->type;
     if (element.array)
       return WantsArray("op ANY/ALL (array) requires array on right side", position);
@@ -139,7 +140,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCase(
     std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens, ExpressionPtr otherwise,
     int position) {
   if (otherwise == nullptr) otherwise = MakeConstant(kUnknownType, Datum());
-  // ELSE comes first where types are compared, as PostgreSQL has it.
+  // As in PostgreSQL, the ELSE branch is considered first for the common type.
   std::vector<ExpressionPtr*> results = {&otherwise};
   for (auto& [condition, result] : whens) {
     ASSIGN_OR_RETURN(condition,

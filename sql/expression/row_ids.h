@@ -1,9 +1,9 @@
-// RowIds: numbers that no other call gives, on any node and at any time: isochron_row_id(), by which rows
-// without a primary key are told apart, and the default of serial columns.
+// RowIds: generates numbers that are unique across all nodes and over time, for isochron_row_id().
+// They identify rows without a primary key and fill serial columns.
 //
-// They ascend on a node, and about so between nodes. A number is the time in microseconds, times 4096, plus the
-// node. So no two nodes whose numbers are equal modulo 4096 may be in one cluster, and a node may give a
-// million a second on average.
+// Ids ascend on one node, and roughly ascend across nodes. An id is the time in microseconds times
+// 4096, plus the node number. Node numbers in a cluster must therefore differ modulo 4096, and a
+// node may generate at most a million ids per second on average.
 #ifndef SQL_EXPRESSION_ROW_IDS_H_
 #define SQL_EXPRESSION_ROW_IDS_H_
 

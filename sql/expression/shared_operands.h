@@ -29,7 +29,7 @@ inline const Function kSharedOperand{.name = "operand",
 
 class SharedOperands {
  public:
-  // What stands for `operand` in the body.
+  // Returns the placeholder to use for `operand` in the body.
   ExpressionPtr Share(const ExpressionPtr& operand) {
     const Datum index(static_cast<int64_t>(operands_.size()));
     operands_.push_back(operand);
@@ -37,7 +37,7 @@ class SharedOperands {
                           Call{&kSharedOperand, {MakeConstant(kIntegerType, index)}});
   }
 
-  // The whole expression.
+  // Wraps `body` in with_operands() if any operand was shared.
   ExpressionPtr Around(const ExpressionPtr& body) const {
     if (operands_.empty()) return body;
     std::vector<ExpressionPtr> arguments = operands_;

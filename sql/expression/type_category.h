@@ -23,12 +23,12 @@ enum class TypeCategory : uint8_t {
 };
 
 TypeCategory CategoryOf(const Type& type);
-// Whether it is the one to take where its category leaves a choice.
+// Whether the type is the preferred type of its category, which wins ties between overloads.
 bool IsPreferred(const Type& type);
-// Whether it is still open, as that of a quoted literal is.
+// Whether the type is still unresolved, like that of a quoted literal.
 inline bool IsUnknown(const Type& type) { return SameKind(type, kUnknownType); }
 
-// As errors about types name them: without modifier.
+// Returns the type's name without its modifier, for error messages.
 std::string KindName(const Type& type);
 
 }  // namespace sql

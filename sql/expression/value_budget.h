@@ -1,7 +1,7 @@
 // ValueBudget: bounds the values that one expression or one computed row holds at the same time.
 //
-// Functions limit each single result. Without this bound, many such results side by side could still
-// take all memory. A copy of a budget remembers its state; assigning it back releases later values.
+// Functions limit each single result, but many such results together could still exhaust memory. A
+// copy of a budget is a checkpoint: assigning it back releases the values added since.
 #ifndef SQL_EXPRESSION_VALUE_BUDGET_H_
 #define SQL_EXPRESSION_VALUE_BUDGET_H_
 
@@ -18,7 +18,7 @@ class ValueBudget {
  public:
   static constexpr size_t kBytesMax = size_t{256} << 20;
 
-  // False: the values are too large, which Exceeded() reports.
+  // Returns false if the budget is exceeded. The caller then reports Exceeded().
   [[nodiscard]] bool Add(const Datum& value) {
     if (value.kind() == Datum::Kind::kText) bytes_ += value.text().size();
     if (value.kind() == Datum::Kind::kArray) bytes_ += value.bytes();

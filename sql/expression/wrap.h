@@ -1,11 +1,13 @@
-// Wrap: an ordinary C++ function as a Function::evaluate.
+// Wrap: adapts an ordinary C++ function to the signature of Function::evaluate.
 //
 //   std::string Repeat(const std::string& text, int64_t count);   ->   Wrap<Repeat>
 //
-// Its parameters take what Datum holds: bool, int64_t, double, const std::string&, const Decimal&...; `const
-// Datum&` takes any value, and null where the function takes nulls; `Arguments` takes all. Before them may
-// stand `const Function&` and `const Evaluation&`. It returns such a value, or std::optional of it (none is
-// null), or Datum; each also in an absl::StatusOr.
+// Parameters have Datum's representation types: bool, int64_t, double, const std::string&, const
+// Decimal& and so on. `const Datum&` accepts any value, including null if the function takes nulls.
+// `Arguments` receives all arguments. `const Function&` and `const Evaluation&` may come first.
+//
+// The result is a representation type, a std::optional of one (nullopt is NULL), or a Datum. Each
+// may be wrapped in absl::StatusOr.
 #ifndef SQL_EXPRESSION_WRAP_H_
 #define SQL_EXPRESSION_WRAP_H_
 

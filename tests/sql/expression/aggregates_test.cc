@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers when values are aggregated.
+// Compares the results of aggregates with those of PostgreSQL 15.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -121,7 +121,7 @@ TEST(Aggregates, AnswerAsPostgresql) {
 }
 
 TEST(Aggregates, GoOnAfterAResult) {
-  // As over a window, whose result is asked for at each row.
+  // A window aggregate calls Finish() after every row.
   for (const Aggregate& aggregate : AllAggregates()) {
     if (aggregate.name != "sum" || aggregate.arguments[0].id != TypeId::kInteger) continue;
     const std::unique_ptr<Accumulator> sum = aggregate.make(aggregate);

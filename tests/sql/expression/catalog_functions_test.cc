@@ -1,4 +1,4 @@
-// What clients ask about the session and the catalog.
+// Tests the functions that describe the session and the catalog.
 #include <gtest/gtest.h>
 
 #include "absl/strings/match.h"

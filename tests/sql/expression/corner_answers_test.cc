@@ -69,7 +69,7 @@ TEST(CornerAnswers, LikeCountsTheBytesOfBytea) {
   EXPECT_EQ(Answer(R"('\xff61'::bytea like '%a')"), "t");
 }
 
-// PostgreSQL needs a blank here.
+// PostgreSQL requires a blank between a unit and the next number; Isochron does not.
 TEST(CornerAnswers, ANumberMayDirectlyFollowAUnit) {
   EXPECT_EQ(Answer("interval '1hr30min'"), "01:30:00");
 }

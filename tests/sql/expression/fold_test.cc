@@ -1,4 +1,4 @@
-// What is constant is evaluated ahead of time, and nothing else.
+// Tests that folding evaluates constant expressions and nothing else.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -40,7 +40,7 @@ TEST(Fold, KnowsWhatDecides) {
 TEST(Fold, LeavesWhatDependsOnTheSession) {
   EXPECT_EQ(Folded("now()"), "now()");
   EXPECT_EQ(Folded("random()"), "random()");
-  // A time without its zone, or relative to now.
+  // A time without a zone, or relative to now, depends on the session.
   EXPECT_EQ(Folded("timestamptz '2024-01-01 00:00'"),
             "('2024-01-01 00:00'::text)::timestamp with time zone");
   EXPECT_EQ(Folded("date 'today'"), "('today'::text)::date");
@@ -71,7 +71,7 @@ TEST(Fold, SearchesLongLists) {
     return *Evaluate(*in, {.row = &row});
   };
   EXPECT_TRUE(holds(4).boolean());
-  EXPECT_TRUE(holds(5).is_null());  // It might be the null.
+  EXPECT_TRUE(holds(5).is_null());  // A list with a null gives null when nothing matches.
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers to expressions of to_char(), to_date() and their kin.
+// Compares to_char(), to_date() and the other formatting functions with PostgreSQL 15.
 #include <gtest/gtest.h>
 
 #include "tests/sql/expression/sql_reader.h"
@@ -153,7 +153,7 @@ constexpr FormatQuestion kFormatQuestions[] = {
     {"to_char(5, '99V')", "  5"},
     {"to_char(12.45, 'FM99V99')", "1245"},
 
-    // Read by a format.
+    // Parsing with a template.
     {"to_date('05 Dec 2000', 'DD Mon YYYY')", "2000-12-05"},
     {"to_date('20240229', 'YYYYMMDD')", "2024-02-29"},
     {"to_date('2024-02-30', 'YYYY-MM-DD')",

@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers to expressions of numbers.
+// Compares the results of numeric expressions with those of PostgreSQL 15.
 #include <gtest/gtest.h>
 
 #include "tests/sql/expression/sql_reader.h"

@@ -1,4 +1,4 @@
-// Which function a call means, what literals and parameters become, and what is said where nothing fits.
+// Tests overload resolution, type inference for literals and parameters, and their error messages.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -67,7 +67,7 @@ TEST_F(ResolverTest, GivesParametersTheTypeOfTheirFirstUse) {
   EXPECT_EQ(parameters_.types[1], kUnknownType);
   EXPECT_EQ(parameters_.types[2], kTextType);
   EXPECT_EQ(parameters_.types[3], Type{TypeId::kDate});
-  // Later uses have to do with that.
+  // Later uses of a parameter keep the type from its first use.
   EXPECT_EQ(TextOf("$1 = 1.5"), "(($1)::numeric = 1.5)");
   EXPECT_EQ(ErrorOf("$0").message, "there is no parameter $0");
 }
@@ -79,7 +79,7 @@ TEST_F(ResolverTest, TakesTheTypeThatTheClientSaid) {
 }
 
 TEST_F(ResolverTest, LeavesColumnsBareWhereTheyAreHeldAlike) {
-  // So that the planner sees them: nothing is computed by these casts.
+  // These casts compute nothing, so they must not hide the columns from the planner.
   const ExpressionPtr name = MakeColumnRef(Type{TypeId::kVarchar, false, 24}, 0, "name");
   const ExpressionPtr number = MakeColumnRef(kIntegerType, 1, "number");
   const auto left = [&](ExpressionPtr column, ExpressionPtr value) {

@@ -62,7 +62,7 @@ class Reader {
   }
 
  private:
-  // --- Words and signs ---
+  // --- Tokens ---
 
   void SkipBlanks() { rest_ = absl::StripLeadingAsciiWhitespace(rest_); }
   int position() const { return static_cast<int>(rest_.data() - text_.data()); }
@@ -88,7 +88,7 @@ class Reader {
   absl::string_view Operator() {
     SkipBlanks();
     size_t size = std::min(rest_.find_first_not_of("+-*/<>=~!@#%^&|"), rest_.size());
-    // "2 ^-1" is a sign behind an operator.
+    // A trailing + or - is a sign, unless the operator contains one of ~!@#%^&|.
     while (size > 1 && (rest_[size - 1] == '-' || rest_[size - 1] == '+') &&
            rest_.substr(0, size).find_first_of("~!@#%^&|") == absl::string_view::npos) {
       --size;
@@ -334,7 +334,7 @@ std::string Answer(absl::string_view text, const TestSession& session) {
   const auto show = [&]() -> absl::StatusOr<std::string> {
     ASSIGN_OR_RETURN(ExpressionPtr expression, ReadSql(text, &resolver));
     ASSIGN_OR_RETURN(const Datum value, Evaluate(*expression, in));
-    // What is folded ahead of time gives the same.
+    // Constant folding must not change the result.
     ASSIGN_OR_RETURN(const Datum folded, Evaluate(*Fold(expression), in));
     const Type& type = expression->type;
     if (value.is_null()) {

@@ -1,7 +1,7 @@
-// SqlReader: expressions of SQL for tests of this floor, which stands below the parser's users.
+// SqlReader: a small expression parser for the tests of this layer, which lies below the binder.
 //
-// Reads what a test needs: literals, type 'literal', casts, calls, operators by PostgreSQL's precedence, arrays,
-// IN, IS NULL, ANY and ALL, $1.
+// It supports literals, type 'literal', casts, calls, operators with PostgreSQL's precedence,
+// arrays, IN, IS NULL, ANY, ALL and $1.
 #ifndef TESTS_SQL_EXPRESSION_SQL_READER_H_
 #define TESTS_SQL_EXPRESSION_SQL_READER_H_
 
@@ -16,7 +16,7 @@
 
 namespace sql {
 
-// Bound by `resolver`. CHECKs that it can read the text.
+// Parses `text` and binds it with `resolver`. CHECKs that the syntax is supported.
 absl::StatusOr<ExpressionPtr> ReadSql(absl::string_view text, Resolver* resolver);
 
 // A session at 2024-02-29 12:34:56.789 UTC, in a database with the table
@@ -52,7 +52,8 @@ class TestSession : public SessionFacts {
   mutable int64_t row_id_ = 0;
 };
 
-// What SELECT `text` shows: "NULL" for null, "22012: division by zero" for an error.
+// Returns the output of SELECT `text`: "NULL" for null, and "22012: division by zero" or similar
+// for an error.
 std::string Answer(absl::string_view text, const TestSession& session);
 std::string Answer(absl::string_view text);
 

@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers to expressions of texts and arrays.
+// Compares the results of string and array expressions with those of PostgreSQL 15.
 #include <gtest/gtest.h>
 
 #include "tests/sql/expression/sql_reader.h"
@@ -44,7 +44,7 @@ constexpr TextQuestion kTextQuestions[] = {
      R"([1.50, "NaN", "2024-01-02T03:04:05"])"},
     {"to_json(array['a', null])", R"(["a",null])"},
 
-    // Lengths, cases.
+    // Lengths and case conversion.
     {"length('grün')", "4"},
     {"octet_length('grün')", "5"},
     {"bit_length('ab')", "16"},
@@ -55,7 +55,7 @@ constexpr TextQuestion kTextQuestions[] = {
     {"upper('grün')", "GRÜN"},
     {"initcap('hELLO wORLD o''neil x1y')", "Hello World O'Neil X1y"},
 
-    // Parts.
+    // Substrings.
     {"substr('alphabet', 3)", "phabet"},
     {"substr('alphabet', 3, 2)", "ph"},
     {"substr('alphabet', -1, 4)", "al"},
@@ -82,7 +82,7 @@ constexpr TextQuestion kTextQuestions[] = {
     {"overlay('Txxxxas', 'hom', 2, 4)", "Thomas"},
     {"overlay('abcdef', 'XY', 3)", "abXYef"},
 
-    // Trimmed, padded, changed.
+    // Trimming, padding and replacing.
     {"btrim('  a b ')", "a b"},
     {"ltrim('  a ') || '|'", "a |"},
     {"rtrim(' a  ') || '|'", " a|"},

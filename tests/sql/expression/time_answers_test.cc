@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers to expressions of dates, times and intervals.
+// Compares the results of date, time and interval expressions with those of PostgreSQL 15.
 #include <gtest/gtest.h>
 
 #include "tests/sql/expression/sql_reader.h"
@@ -83,7 +83,7 @@ constexpr TimeQuestion kTimeQuestions[] = {
     {"date_bin('1 month', timestamp '2024-01-01 10:07', timestamp '2024-01-01')",
      "0A000: timestamps cannot be binned into intervals containing months or years"},
 
-    // Made of parts, ages.
+    // Construction from fields, and age().
     {"make_date(2024, 2, 29)", "2024-02-29"},
     {"make_date(2023, 2, 29)", "22008: date field value out of range: 2023-02-29"},
     {"make_time(8, 15, 23.5)", "08:15:23.5"},
