@@ -14,7 +14,7 @@ namespace {
 
 using syntax::AlterTable;
 
-// Whether it may leave something pending.
+// Whether the action may need a scan of all rows, and so leave a pending change.
 bool MayLookAtRows(const AlterTable::Action& action) {
   if (const auto* const add = std::get_if<AlterTable::AddColumn>(&action)) {
     return add->column.not_null || !add->constraints.empty();
@@ -24,7 +24,7 @@ bool MayLookAtRows(const AlterTable::Action& action) {
          (not_null != nullptr && not_null->not_null);
 }
 
-// What the first step can do, because it can be taken back.
+// Whether the action can be rolled back, and so belongs in the first step.
 bool IsFirstStep(const AlterTable::Action& action) {
   return MayLookAtRows(action) || std::holds_alternative<AlterTable::AddColumn>(action);
 }

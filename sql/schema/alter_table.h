@@ -1,9 +1,9 @@
-// ALTER TABLE, as changes of a Table.
+// Applies ALTER TABLE to a table definition.
 //
-// What has to look at all rows (a new key, NOT NULL, CHECK) takes two steps. The first one adds it, so that all
-// writes from then on respect it, and notes it in Table::pending. Once the rows that were there have been seen
-// (row_work.h), Finish() makes it final, or TakeBack() leaves the table as it was. Actions that cannot be taken
-// back wait for the second step.
+// An action that must scan all rows (a new key, NOT NULL, CHECK) takes two steps. The first adds
+// the constraint, so that new writes obey it, and records it in Table::pending. After the scan of
+// the existing rows (row_work.h), Finish() finalizes the change or TakeBack() rolls it back.
+// Irreversible actions are deferred to the second step.
 #ifndef SQL_SCHEMA_ALTER_TABLE_H_
 #define SQL_SCHEMA_ALTER_TABLE_H_
 
@@ -20,11 +20,12 @@ namespace sql {
 
 class TableAlteration {
  public:
-  // `claim`: for Table::pending. What is a pointer outlives it.
+  // `claim` is recorded in Table::pending. `written` and `session` must outlive this object.
   TableAlteration(const syntax::AlterTable* written, const SessionFacts* session, uint64_t claim)
       : written_(*written), session_(*session), claim_(claim) {}
 
-  // Does all, unless that leaves something pending: then End() does the rest behind Finish().
+  // Begin() applies all actions, unless the statement needs a scan. In that case, End() applies the
+  // remaining actions after Finish().
   absl::Status Begin(TableId id, TablesEditor* tables, Notices* notices) const;
   absl::Status End(TableId id, TablesEditor* tables, Notices* notices) const;
 
@@ -34,7 +35,7 @@ class TableAlteration {
   const uint64_t claim_;
 };
 
-// All rows satisfy what is pending.
+// Finalizes the pending change. All rows must be known to satisfy it.
 void Finish(Table* table);
 void TakeBack(Table* table);
 

@@ -1,7 +1,8 @@
-// Claims: by them it is seen that somebody is at work on a pending change of a table (Table::pending). Whoever
-// is at it renews its claim; when that has run out he has crashed, and others take the change back.
+// A claim shows that a node is still working on a pending schema change (Table::pending). The node
+// renews its claim periodically. If the claim expires, other nodes assume a crash and roll the
+// change back.
 //
-// Nothing is safe only because of a claim: who was too slow finds the change gone.
+// Safety does not depend on claims: a node that was merely slow finds its change rolled back.
 #ifndef SQL_SCHEMA_CLAIMS_H_
 #define SQL_SCHEMA_CLAIMS_H_
 
@@ -23,11 +24,11 @@ namespace sql {
 
 inline constexpr runtime::Duration kClaimLength = std::chrono::seconds(15);
 
-// From now on, for kClaimLength.
+// Makes the claim valid for kClaimLength from now.
 runtime::Task<absl::Status> RenewClaim(txn::Gateway* gateway, truetime::TrueTime* truetime,
                                        uint64_t claim);
 runtime::Task<absl::Status> GiveUpClaim(txn::Gateway* gateway, uint64_t claim);
-// False: nobody is at it any more.
+// Returns false if the claim has expired or was given up.
 runtime::Task<absl::StatusOr<bool>> IsClaimed(txn::Gateway* gateway, truetime::TrueTime* truetime,
                                               uint64_t claim);
 

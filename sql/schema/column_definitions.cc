@@ -1,4 +1,4 @@
-// Columns, their defaults, and checks.
+// Builds the definitions of columns, defaults and checks (definitions.h).
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -22,22 +22,22 @@ namespace {
 
 constexpr size_t kColumnsMax = 1600;
 
-// What is wrong in a text that the catalog keeps has its place in the statement, not in that text.
+// Replaces an error's position in a stored expression's text with a position in the statement.
 absl::Status Placed(int position, const absl::Status& error) {
   ErrorReport report = ReportOf(error);
   report.position = position;
   return SqlError(std::move(report));
 }
 
-// serial, bigserial and the like, which are no types but columns with a default.
+// Recognizes serial, bigserial and similar names. They are shorthand for a column with a default.
 bool IsSerial(const syntax::TypeName& type) {
   static constexpr absl::string_view kNames[] = {"serial",  "serial4",     "bigserial",
                                                  "serial8", "smallserial", "serial2"};
   return type.name.size() == 1 && std::count(std::begin(kNames), std::end(kNames), type.name[0]);
 }
 
-// A column that fills itself with numbers that are unique in the cluster, for which nobody is asked. They
-// want 64 bits.
+// Gives the column a default that generates cluster-wide unique numbers without coordination. These
+// numbers need 64 bits.
 absl::Status MakeSerial(const syntax::ColumnDefinition& written, const Table& table, Column* column,
                         Notices* notices) {
   if (!column->default_text.empty()) {
@@ -87,7 +87,7 @@ absl::Status CheckColumnType(const Column& column, int position) {
   }
 }
 
-// Where the expression names columns: the position in its text, and the column.
+// Collects each column reference as its position in the text and the column's index.
 void FindColumnRefs(const ExpressionPtr& expression, std::vector<std::pair<int, size_t>>* refs) {
   if (const ColumnRef* const ref = As<ColumnRef>(expression)) {
     refs->emplace_back(expression->position, ref->slot);
@@ -95,7 +95,7 @@ void FindColumnRefs(const ExpressionPtr& expression, std::vector<std::pair<int, 
   for (const ExpressionPtr& part : PartsOf(*expression)) FindColumnRefs(part, refs);
 }
 
-// The end of the name that begins at `begin`, with all its parts: public."T".a
+// Returns the end of the possibly qualified name (public."T".a) that starts at `begin`.
 size_t EndOfName(const std::string& text, size_t begin) {
   size_t end = begin;
   for (;; ++end) {
@@ -220,7 +220,7 @@ absl::StatusOr<std::string> RenameColumns(const std::string& text, const Table& 
     done = EndOfName(text, begin);
   }
   renamed += text.substr(done);
-  // What was folded away may have named columns, too.
+  // Constant folding may have hidden column references, so check that the new text still binds.
   if (!BindTableExpression(renamed, &after, kBooleanType).ok()) {
     return NotSupported(absl::StrCat("renaming a column of CHECK (", text, ")"));
   }

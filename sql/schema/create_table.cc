@@ -15,7 +15,7 @@ namespace {
 
 using syntax::Constraint;
 
-// The primary key first: the table's indexes begin with it.
+// Adds the primary key before the unique keys, because it must be the table's first index.
 absl::Status AddKeys(const syntax::CreateTable& written, const TablesEditor& tables, Table* table) {
   for (const Constraint& constraint : written.constraints) {
     if (constraint.kind != Constraint::Kind::kPrimaryKey) continue;

@@ -16,26 +16,28 @@
 
 namespace sql {
 
-// The table with this id, as it fits among the others.
+// Builds the definition of a new table and validates it against the existing tables.
 absl::StatusOr<Table> DefineTable(const syntax::CreateTable& written, TableId id,
                                   const TablesEditor& tables, Notices* notices);
 
-// WITH (...) of a table. interleave_in, split_at and those of `placement` are Isochron's own; PostgreSQL's have no
-// effect, which is said in a notice. 22023: nobody knows it.
+// A table's WITH (...) parameters. interleave_in, split_at and the placement parameters are
+// specific to Isochron. PostgreSQL's parameters are ignored with a notice. An unknown parameter
+// fails with 22023.
 struct StorageOptions {
   std::string interleave_in = {};
   std::string split_at = {};
   TablePlacement placement = {};
-  int position = -1;  // Of the last of these.
+  int position = -1;  // The position of the last of these parameters.
 };
 absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StorageParameter>& written,
                                            Notices* notices);
-// Whether the parameter says where shards are to be.
+// Stores a shard placement parameter in `placement`. Returns false for any other parameter.
 absl::StatusOr<bool> ReadPlacement(const syntax::StorageParameter& parameter,
                                    TablePlacement* placement);
 
-// The key ranges that Table::split_at cuts the table into: "(1000), (2000)" are three. None if there is
-// nothing to cut. 22023: these are no values of the first columns of the primary key.
+// Returns the key ranges that Table::split_at divides the table into: "(1000), (2000)" gives three,
+// and an empty split_at gives none. Fails with 22023 if a split point is not a valid prefix of the
+// primary key.
 absl::StatusOr<std::vector<storage::KeyRange>> SplitRanges(const Catalog& catalog,
                                                            const Table& table);
 

@@ -1,5 +1,5 @@
-// Definitions: what stands in CREATE TABLE, ALTER TABLE and CREATE INDEX, as parts of a Table. Each takes its
-// id of the table, and checks all that PostgreSQL does; errors have its words.
+// Builds columns, checks and indexes from the clauses of CREATE TABLE, ALTER TABLE and CREATE
+// INDEX. New ids come from the table's counters. Validation and error messages follow PostgreSQL.
 #ifndef SQL_SCHEMA_DEFINITIONS_H_
 #define SQL_SCHEMA_DEFINITIONS_H_
 
@@ -16,37 +16,37 @@
 
 namespace sql {
 
-// Of a table that nobody gave a primary key: its rows are told apart by a column that * does not show.
+// The hidden column that identifies the rows of a table without a declared primary key.
 inline constexpr char kRowIdColumn[] = "isochron_row_id";
-// The default of that column, and of serial ones.
+// The default of the row id column and of serial columns.
 inline constexpr char kRowIdDefault[] = "isochron_row_id()";
 
-// Adds a column at the end. serial and its kin become bigint, with a default that is unique and ascends,
-// but has gaps.
+// Appends a column. All serial types become bigint, with a default that generates unique, ascending
+// values with gaps.
 absl::Status AddColumn(const syntax::ColumnDefinition& written, Table* table, Notices* notices);
 absl::Status AddRowIdColumn(Table* table);
 
-// Whether a column of this type can have such a DEFAULT.
+// Checks that `text` is a valid DEFAULT for a column of this type.
 absl::Status CheckDefault(const std::string& text, const Type& type, int position);
 
-// CHECK. The text names columns alone, without the table's name, so that the table can get another one.
+// Builds a CHECK constraint. Its text uses unqualified column names, so the table can be renamed.
 absl::StatusOr<Check> DefineCheck(const syntax::Constraint& written, const Table& table);
-// `text` as it reads when the columns have the names that they have in `after`. 0A000: it cannot be said.
+// Rewrites an expression to use the column names of `after`. Fails with 0A000 if it cannot.
 absl::StatusOr<std::string> RenameColumns(const std::string& text, const Table& before,
                                           const Table& after);
-// Which columns the check is about.
+// Returns the positions of the columns that the check refers to.
 absl::StatusOr<std::vector<size_t>> ColumnsOf(const std::string& check, const Table& table);
 
-// PRIMARY KEY and UNIQUE. The columns of a primary key are yet to become NOT NULL.
+// Builds the index for PRIMARY KEY or UNIQUE. The caller must make primary key columns NOT NULL.
 absl::StatusOr<Index> DefineKey(const syntax::Constraint& written, const TablesEditor& tables,
                                 Table* table);
 absl::StatusOr<Index> DefineIndex(const syntax::CreateIndex& written, const TablesEditor& tables,
                                   Table* table);
 
-// 42703: `relation` has no such column that a statement may name.
+// Returns the column's position. Fails with 42703 if `table` has no such visible column.
 absl::StatusOr<size_t> RequireColumn(const Table& table, const std::string& column, int position);
 
-// The default of a column, evaluated once for rows that are there already. 0A000 if each would have another.
+// Evaluates a new column's default once, for all existing rows. Fails with 0A000 if it is volatile.
 absl::StatusOr<Datum> ValueForOldRows(const Column& column, const SessionFacts& session,
                                       int position);
 

@@ -52,7 +52,7 @@ absl::Status WrongKind(const Drop& written, const std::string& name, const char*
                    .position = written.position});
 }
 
-// Those that are interleaved in it go first, if the statement allows that.
+// First drops the tables interleaved in `table`, if the statement names them or has CASCADE.
 absl::Status DropTable(const Drop& written, const Table& table, TablesEditor* tables,
                        std::set<std::string>* dropped, Notices* notices) {
   for (const Table* const child : tables->InterleavedIn(table.id)) {
@@ -108,7 +108,7 @@ absl::Status DropRelations(const Drop& written, TablesEditor* tables, Notices* n
     const Table* const table = tables->Find(name);
     const bool is_index = tables->FindIndexOwner(name) != nullptr;
     if (table == nullptr && !is_index) {
-      // It may have gone with the table that it was interleaved in.
+      // The table may already have been dropped with its parent.
       if (dropped.contains(name)) continue;
       RETURN_IF_ERROR(NotThere(written, name, notices));
     } else if (written.kind == Drop::Kind::kTable && table != nullptr) {

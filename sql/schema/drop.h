@@ -1,4 +1,4 @@
-// DROP and TRUNCATE, as changes of the catalog. What the store still has of it is removed later
+// Applies DROP and TRUNCATE to the catalog. The stored rows are deleted later
 // (sql/catalog/removals.h).
 #ifndef SQL_SCHEMA_DROP_H_
 #define SQL_SCHEMA_DROP_H_
@@ -12,7 +12,7 @@ namespace sql {
 
 absl::Status DropRelations(const syntax::Drop& written, TablesEditor* tables, Notices* notices);
 
-// Gives the tables new indexes, which are empty: all at one moment, however many rows there are.
+// Replaces the tables' indexes with new, empty indexes. This is atomic for any number of rows.
 absl::Status Truncate(const syntax::Truncate& written, TablesEditor* tables);
 
 }  // namespace sql

@@ -22,7 +22,7 @@ using runtime::Task;
 
 namespace {
 
-// Of one transaction, which locks what it reads.
+// Limits for one backfill transaction, which locks the rows that it reads.
 constexpr size_t kRowsMax = 1000;
 constexpr size_t kBytesMax = 256 << 10;
 
@@ -31,7 +31,7 @@ absl::Status Gone() {
                   "the table was dropped or changed by another while its rows were read");
 }
 
-// PostgreSQL's words.
+// Builds PostgreSQL's error for a duplicate key in a new unique index.
 absl::Status Duplicate(const Table& table, const Index& index, const Row& row) {
   std::vector<std::string> names;
   std::vector<std::string> values;
@@ -48,7 +48,8 @@ absl::Status Duplicate(const Table& table, const Index& index, const Row& row) {
                    .constraint = index.name});
 }
 
-// Whether an entry that is there already is that of `row`: then a write has put it there.
+// Whether an existing entry belongs to `row`. If so, an earlier write added it and it is no
+// duplicate.
 absl::StatusOr<bool> IsOwn(const IndexCodec& codec, const Table& table, const StoredRow& there,
                            const Row& row) {
   const std::vector<size_t> columns = codec.OwnerColumns();
@@ -60,7 +61,7 @@ absl::StatusOr<bool> IsOwn(const IndexCodec& codec, const Table& table, const St
   return true;
 }
 
-// Goes through the rows, a page in each transaction. A page can be done again without harm.
+// Backfills the indexes with one page of rows per transaction. Repeating a page is harmless.
 class IndexFiller {
  public:
   IndexFiller(txn::Gateway* gateway, VersionedCatalog* catalogs, TableId table)
@@ -69,11 +70,11 @@ class IndexFiller {
   Task<absl::Status> Run();
 
  private:
-  // An entry that is to be put, and whose row it is.
+  // An index entry to write, and the row that it belongs to.
   struct Entry {
     const Index* index = nullptr;
     StoredRow stored;
-    size_t row = 0;  // In the page.
+    size_t row = 0;  // The row's position in the page.
     bool unique = false;
   };
 
@@ -87,7 +88,7 @@ class IndexFiller {
   txn::Gateway& gateway_;
   VersionedCatalog& catalogs_;
   const TableId table_;
-  // What is left; none: the beginning is yet to be found.
+  // The range still to fill; empty before the first page and after the last.
   std::optional<storage::KeyRange> rest_;
   std::optional<storage::KeyRange> rest_after_page_;
   bool started_ = false;
@@ -98,7 +99,7 @@ Task<absl::Status> IndexFiller::Run() {
     const absl::Status filled = (co_await gateway_.Run([this](txn::Transaction* transaction) {
                                   return FillPage(transaction);
                                 })).status();
-    // Whether an unknown commit has come to something does not matter.
+    // After an unknown commit outcome, repeat the page. That is safe in either case.
     if (absl::IsUnknown(filled)) continue;
     CO_RETURN_IF_ERROR(filled);
     started_ = true;
@@ -143,7 +144,7 @@ std::vector<IndexFiller::Entry> IndexFiller::EntriesOf(const Catalog& catalog, c
     if (index.state != Index::State::kFilling) continue;
     const IndexCodec codec(catalog, table, index);
     for (size_t i = 0; i < rows.size(); ++i) {
-      // Rows with a null are all different.
+      // A row with a null in an index column never counts as a duplicate.
       const bool unique = index.unique && std::none_of(index.columns.begin(), index.columns.end(),
                                                        [&row = rows[i]](const IndexColumn& column) {
                                                          return row[column.column].is_null();
@@ -168,7 +169,7 @@ Task<absl::Status> IndexFiller::CheckUnique(txn::Transaction* transaction,
   if (keys.empty()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const txn::Values there,
                       co_await transaction->Get(std::move(keys), txn::LockMode::kExclusive));
-  // By its key, which row of this page has an entry.
+  // Maps each entry's key to its row, to detect duplicates within the page.
   std::map<absl::string_view, size_t> in_page;
   for (size_t i = 0; i < checked.size(); ++i) {
     const Entry& entry = *checked[i];
@@ -189,7 +190,7 @@ Task<absl::Status> FillIndexes(txn::Gateway* gateway, VersionedCatalog* catalogs
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs->Newest());
   const Table* const now = lease.catalog->FindTable(table);
   if (now == nullptr) co_return Gone();
-  // Checks alone have none.
+  // A change that adds only checks has no index to fill.
   const bool any = std::any_of(now->indexes.begin(), now->indexes.end(), [](const Index& index) {
     return index.state == Index::State::kFilling;
   });

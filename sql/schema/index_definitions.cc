@@ -1,4 +1,4 @@
-// Primary keys, unique constraints and indexes.
+// Builds the definitions of primary keys, unique constraints and indexes (definitions.h).
 #include <algorithm>
 #include <utility>
 
@@ -105,7 +105,7 @@ absl::StatusOr<Index> DefineIndex(const syntax::CreateIndex& written, const Tabl
       RETURN_IF_ERROR(CheckOperatorClass(order.operator_class, type));
     }
     names.push_back(order.column);
-    if (Has(index, column)) continue;  // It would sort nothing any more.
+    if (Has(index, column)) continue;  // A repeated column does not affect the order.
     index.columns.push_back({column,
                              {.descending = order.descending,
                               .nulls_first = order.nulls_first.value_or(order.descending)}});

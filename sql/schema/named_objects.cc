@@ -16,7 +16,7 @@
 namespace sql {
 namespace {
 
-// The table with this name, or with `index` the table that has the index with this name.
+// Returns the named table or, if `index` is set, the table that owns the named index.
 absl::StatusOr<const Table*> RequireOfKind(const syntax::Name& name, bool index,
                                            const SessionFacts& session) {
   ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(name, session));

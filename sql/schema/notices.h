@@ -1,4 +1,4 @@
-// Notices: what a client is told besides the result.
+// Notices: informational messages that a client receives along with a statement's result.
 #ifndef SQL_SCHEMA_NOTICES_H_
 #define SQL_SCHEMA_NOTICES_H_
 

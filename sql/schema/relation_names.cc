@@ -11,14 +11,14 @@ namespace {
 
 constexpr size_t kNameBytesMax = 63;
 
-// Not within a character.
+// Truncates at a character boundary.
 absl::string_view Cut(absl::string_view text, size_t bytes) {
   if (text.size() <= bytes) return text;
   while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xC0) == 0x80) --bytes;
   return text.substr(0, bytes);
 }
 
-// The longer one loses first.
+// Joins the parts of a name, shortening the longer of `table` and `columns` until it fits.
 std::string Join(absl::string_view table, absl::string_view columns, const std::string& label) {
   const size_t rest = kNameBytesMax - label.size() - 1 - (columns.empty() ? 0 : 1);
   size_t of_table = table.size();

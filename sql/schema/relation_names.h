@@ -1,4 +1,4 @@
-// Names of tables, indexes and constraints: where one is meant, and those that PostgreSQL makes itself.
+// Resolves the names of tables, indexes and constraints, and generates names as PostgreSQL does.
 #ifndef SQL_SCHEMA_RELATION_NAMES_H_
 #define SQL_SCHEMA_RELATION_NAMES_H_
 
@@ -13,12 +13,13 @@
 
 namespace sql {
 
-// The name within schema public, which has all tables that people make. 3F000: there is no such schema;
-// 42501: it is the system's.
+// Returns the unqualified name of a relation in schema public, which holds all user tables. Fails
+// with 3F000 for an unknown schema, and with 42501 for a system schema.
 absl::StatusOr<std::string> PublicName(const syntax::Name& name, int position);
 
-// "t_a_b_idx" of table t, columns a and b, and "idx"; without columns "t_pkey". Cut to 63 bytes as
-// PostgreSQL does it, and with a number behind it as long as it is taken.
+// Generates a name: table t, columns a and b and the label "idx" give "t_a_b_idx"; without columns
+// it looks like "t_pkey". As in PostgreSQL, the name is truncated to 63 bytes, and a number is
+// appended if it is taken.
 std::string MakeName(absl::string_view table, const std::vector<std::string>& columns,
                      absl::string_view label, absl::FunctionRef<bool(const std::string&)> is_taken);
 

@@ -17,7 +17,7 @@ using runtime::operator""s;
 
 namespace {
 
-// After a failure, at first and at most. What is left after the last one waits for the next Wake().
+// The backoff after a failure. After kFailuresMax failures, the work waits for the next Wake().
 constexpr Duration kPauseMin = 1s;
 constexpr Duration kPauseMax = 60s;
 constexpr int kFailuresMax = 100;

@@ -1,6 +1,6 @@
-// RemovalWorker: removes, in the background, the entries of indexes that the catalog has no more.
+// RemovalWorker: deletes the entries of dropped indexes in the background.
 //
-// Sleeps until somebody says that there is something. Several nodes may do the same work without harm.
+// It is idle until Wake() is called. Several nodes may safely do the same work.
 // Concurrency: one loop.
 #ifndef SQL_SCHEMA_REMOVAL_WORKER_H_
 #define SQL_SCHEMA_REMOVAL_WORKER_H_
@@ -20,11 +20,11 @@ namespace sql {
 
 class RemovalWorker {
  public:
-  // They outlive it.
+  // The arguments must outlive the worker.
   RemovalWorker(txn::Gateway* gateway, truetime::TrueTime* truetime)
       : gateway_(*gateway), truetime_(*truetime), scope_(runtime::Executor::Current()) {}
 
-  // There may be something to remove.
+  // Makes the worker check for unfinished removals.
   void Wake();
   runtime::Task<void> Close() { return scope_.Close(); }
 
@@ -35,7 +35,7 @@ class RemovalWorker {
   txn::Gateway& gateway_;
   truetime::TrueTime& truetime_;
   bool running_ = false;
-  bool again_ = false;  // Somebody called Wake() since it has looked.
+  bool again_ = false;  // Wake() was called since the last check.
   runtime::TaskScope scope_;
 };
 

@@ -20,7 +20,7 @@ Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<tx
   co_return absl::OkStatus();
 }
 
-// What is damaged belongs to the index if nothing else can stand there.
+// An undecodable row counts as an entry only if no other table can share the range (`alone`).
 bool IsEntry(const IndexCodec& codec, const txn::ScannedRow& stored, bool alone) {
   const absl::StatusOr<std::optional<Row>> row = codec.Decode(stored.key, stored.value, {});
   return row.ok() ? row->has_value() : alone;
@@ -44,7 +44,8 @@ Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed) {
       const absl::Status deleted = (co_await gateway->Run([&keys](txn::Transaction* transaction) {
                                      return DeleteAll(transaction, &keys);
                                    })).status();
-      // One that is not known to have come to something is done again with the next attempt of all.
+      // An unknown commit outcome is an error too. The next attempt at the removal covers this
+      // page.
       CO_RETURN_IF_ERROR(deleted);
     }
     if (!page.rest) co_return absl::OkStatus();

@@ -1,5 +1,5 @@
-// What a change of the schema does with rows, in steps that are short transactions or reads of one snapshot,
-// beside all other traffic.
+// The row-level work of a schema change. It runs in short transactions or snapshot reads,
+// concurrently with other traffic.
 #ifndef SQL_SCHEMA_ROW_WORK_H_
 #define SQL_SCHEMA_ROW_WORK_H_
 
@@ -17,18 +17,18 @@ namespace sql {
 
 class VersionedCatalog;
 
-// Puts the rows of a table into those of its indexes that are being filled. All writes have maintained these
-// since they are in the catalog. 23505: a unique one would have two rows. 55000: the table was dropped
-// meanwhile, or the change taken back.
+// Backfills the table's indexes that are in state kFilling. Writes have maintained them since they
+// entered the catalog. Fails with 23505 for a duplicate in a unique index, and with 55000 if the
+// table was dropped or the change rolled back in the meantime.
 runtime::Task<absl::Status> FillIndexes(txn::Gateway* gateway, VersionedCatalog* catalogs,
                                         TableId table);
 
-// Whether all rows satisfy the checks that are pending. All writes have to since they are in the catalog.
-// 23502, 23514
+// Validates existing rows against the pending checks. Writes have obeyed the checks since they
+// entered the catalog. Fails with 23502 (NOT NULL) or 23514 (CHECK).
 runtime::Task<absl::Status> ValidateRows(txn::Gateway* gateway, VersionedCatalog* catalogs,
                                          TableId table, const SessionFacts* session);
 
-// Removes the entries of an index that the catalog has no more. Nobody writes there any longer.
+// Deletes the entries of a dropped index. Writes to the index must have stopped.
 runtime::Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed);
 
 }  // namespace sql

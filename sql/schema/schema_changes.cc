@@ -82,29 +82,30 @@ class SchemaChanges::Core {
  private:
   using Edit = std::function<absl::Status(TablesEditor*)>;
 
-  // Commits an edit; while another change of the same table is pending it waits.
+  // Commits an edit, after waiting for any pending change of the same table.
   Task<absl::StatusOr<CatalogLease>> Change(Edit edit);
-  // Ends when nothing is pending under this claim.
+  // Waits until no change is pending under this claim.
   Task<absl::Status> AwaitClaim(uint64_t claim);
   Task<absl::Status> TakeBackAll(uint64_t claim);
-  // For who was cancelled, and cannot wait for anything any more.
+  // Runs TakeBackAll() in the background, for a cancelled caller that can no longer wait.
   Task<void> TakeBackLater(uint64_t claim);
 
   Task<absl::Status> Create(const syntax::CreateTable* written, Notices* notices);
   Task<absl::Status> Place(TableId table, const std::vector<syntax::StorageParameter>* storage);
-  // ALTER TABLE ... SET (...) that says where shards are to be. None: it is another one.
+  // Runs an ALTER TABLE ... SET (...) that sets shard placement. Returns nullopt for any other
+  // ALTER.
   Task<std::optional<absl::Status>> AlterPlacement(const syntax::AlterTable* written);
   Task<absl::Status> CreateIndex(const syntax::CreateIndex* written, const SessionFacts* session,
                                  Notices* notices);
   Task<absl::Status> Alter(const syntax::AlterTable* written, const SessionFacts* session,
                            Notices* notices);
 
-  // Looks at all rows for what `table` has pending under `claim`, and then finishes it, with `end` behind that,
-  // or takes it back.
+  // Scans the rows for the change that is pending under `claim`. On success, finalizes the change
+  // and applies `end`. On failure, rolls it back.
   Task<absl::Status> Complete(TableId table, uint64_t claim, const SessionFacts* session, Edit end);
   Task<absl::Status> LookAtRows(TableId table, const SessionFacts* session);
   Task<void> KeepClaim(uint64_t claim);
-  // What was pending when this node started, unless somebody finishes it.
+  // Rolls back changes that were pending when this node started, unless another node finishes them.
   Task<void> TakeBackOld();
 
   txn::Gateway& gateway_;
@@ -168,7 +169,7 @@ Task<void> SchemaChanges::Core::TakeBackLater(uint64_t claim) {
   }
 }
 
-// --- Changes that look at rows ---
+// --- Changes that scan rows ---
 
 Task<void> SchemaChanges::Core::KeepClaim(uint64_t claim) {
   while ((co_await runtime::SleepFor(kClaimLength / 5)).ok()) {
@@ -223,7 +224,7 @@ Task<absl::Status> SchemaChanges::Core::Create(const syntax::CreateTable* writte
   TablesEditor::Tables present = lease.catalog->tables();
   const TablesEditor before(&present);
   if (skips(before)) co_return absl::OkStatus();
-  // What is wrong with it is found before it costs anything.
+  // Validate a draft first, so that an invalid statement uses up no table id.
   CO_ASSIGN_OR_RETURN(const Table draft, DefineTable(*written, TableId(), before, notices));
   const auto place = draft.split_at.empty() ? VersionedCatalog::Place::kAnyShard
                                             : VersionedCatalog::Place::kOwnShards;
@@ -263,12 +264,12 @@ Task<std::optional<absl::Status>> SchemaChanges::Core::AlterPlacement(
     Notices ignored;
     const absl::StatusOr<StorageOptions> options = ReadStorage(set->storage, &ignored);
     if (!options.ok()) co_return options.status();
-    // TableAlteration refuses these.
+    // TableAlteration rejects split_at and interleave_in.
     if (!options->split_at.empty() || !options->interleave_in.empty()) co_return std::nullopt;
     if (!options->placement.empty()) storage = &set->storage;
   }
   if (storage == nullptr) co_return std::nullopt;
-  // What is half done would stay so after an error.
+  // Placement is not atomic with other actions, so an error would leave the statement half done.
   if (written->actions.size() > 1) {
     co_return NotSupported("placing a table together with other changes", written->position);
   }
@@ -277,7 +278,7 @@ Task<std::optional<absl::Status>> SchemaChanges::Core::AlterPlacement(
   TablesEditor::Tables present = lease->catalog->tables();
   const TablesEditor tables(&present);
   const absl::StatusOr<const Table*> table = tables.Require(written->table, written->position);
-  // It says how that is answered.
+  // The ordinary ALTER TABLE path handles a missing table.
   if (!table.ok()) co_return std::nullopt;
   if ((*table)->interleave_in) {
     co_return SqlError(
@@ -402,11 +403,11 @@ Task<absl::StatusOr<SchemaChanges::Result>> SchemaChanges::Core::Run(
   co_return result;
 }
 
-// --- The beginning and the end ---
+// --- Startup and shutdown ---
 
 Task<void> SchemaChanges::Core::TakeBackOld() {
   absl::StatusOr<CatalogLease> lease = co_await catalogs_.Newest();
-  while (!lease.ok()) {  // The shards may have to be founded first.
+  while (!lease.ok()) {  // The initial shards may not exist yet.
     if (!(co_await runtime::SleepFor(kRetryPause)).ok()) co_return;
     lease = co_await catalogs_.Newest();
   }

@@ -2,14 +2,15 @@
 //
 //   CO_ASSIGN_OR_RETURN(SchemaChanges::Result result, co_await schema.Run(&statement, &session));
 //
-// In force:    when Run() ends the change is in force on every node, whatever becomes of a transaction around
-//              the statement. After an error all is as it was.
-// Online:      rows are read and written all the while. What has to look at all rows does so in small
-//              transactions; a change that another one of the same table is pending for waits.
-// Crash:       what is pending is taken back by whoever next changes the table, or by the next node that starts.
-// Rows that nobody can reach any more (DROP, TRUNCATE) are removed in the background.
+// In force:    when Run() returns, the change is in force on every node, even if an enclosing
+//              transaction rolls back. After an error, the schema is unchanged.
+// Online:      reads and writes continue throughout. Scans of all rows use small transactions. A
+//              change waits for any pending change of the same table.
+// Crash:       a pending change is rolled back by the next change of that table, or by the next
+//              node that starts.
+// Cleanup:     unreachable rows (DROP, TRUNCATE) are deleted in the background.
 //
-// Place:       one per node, on the loop of its gateway. What it is given outlives it.
+// Place:       one per node, on its gateway's loop. The constructor's arguments must outlive it.
 // Concurrency: one loop; any number of calls at a time.
 #ifndef SQL_SCHEMA_SCHEMA_CHANGES_H_
 #define SQL_SCHEMA_SCHEMA_CHANGES_H_
@@ -37,8 +38,8 @@ class VersionedCatalog;  // sql/catalog/versioned_catalog.h
 
 class SchemaChanges {
  public:
-  // Begins, in the background, with what a crash has left. `shards` may be null: then no table can have shards
-  // of its own.
+  // Starts background cleanup of changes that a crash interrupted. If `shards` is null, tables
+  // cannot have dedicated shards.
   SchemaChanges(txn::Gateway* gateway, truetime::TrueTime* truetime, VersionedCatalog* catalogs,
                 TableShards* shards);
   ~SchemaChanges();
@@ -46,14 +47,14 @@ class SchemaChanges {
   SchemaChanges& operator=(const SchemaChanges&) = delete;
 
   struct Result {
-    std::string tag;  // "CREATE TABLE"
+    std::string tag;  // The command tag, such as "CREATE TABLE".
     Notices notices;
   };
-  // CHECKs that it is one of these statements. The arguments outlive the call.
+  // CHECKs that `statement` is a schema change. The arguments must outlive the call.
   runtime::Task<absl::StatusOr<Result>> Run(const syntax::Statement* statement,
                                             const SessionFacts* session);
 
-  // No call of Run() is left. Ends the work in the background.
+  // Stops the background work. All calls of Run() must have returned.
   runtime::Task<void> Close();
 
  private:

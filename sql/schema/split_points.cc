@@ -1,4 +1,4 @@
-// WITH (split_at = '(1000), (2000)')
+// Turns WITH (split_at = '(1000), (2000)') into key ranges.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -27,7 +27,7 @@ absl::Status Refuse(const Table& table) {
        .hint = "It is a list of values of the primary key's first columns: '(1000), (2000)'."});
 }
 
-// As rows of VALUES are written.
+// Parses the split points, which have the syntax of a VALUES list.
 absl::StatusOr<std::vector<syntax::Expressions>> ReadTuples(const Table& table) {
   absl::StatusOr<std::vector<syntax::Statement>> parsed =
       syntax::Parse(absl::StrCat("VALUES ", table.split_at));
@@ -58,7 +58,7 @@ absl::StatusOr<std::vector<KeyRange>> SplitRanges(const Catalog& catalog, const 
   }
   std::sort(cuts.begin(), cuts.end());
   cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
-  // The first range and the last one reach to the ends of the table, so its other indexes are there, too.
+  // The first and last ranges extend to the ends of the table, so they cover its other indexes too.
   const KeyRange all = TableRange(table.id);
   std::vector<KeyRange> ranges = {all};
   for (storage::Key& cut : cuts) {

@@ -105,7 +105,7 @@ absl::Status CheckHint(const Hint* hint, const syntax::StorageParameter& paramet
                    .position = parameter.position});
 }
 
-// Whether the class accepts the type. None: there is no such class.
+// Whether the operator class accepts the type. Returns nullopt for an unknown class.
 std::optional<bool> ClassAccepts(absl::string_view name, const Type& type) {
   if (!absl::ConsumeSuffix(&name, "_ops")) return std::nullopt;
   if (name == "array") return type.array;

@@ -12,13 +12,13 @@
 
 namespace sql {
 
-// 22023: the parameter is unknown, or its value is invalid.
+// Fails with 22023 if the parameter is unknown or its value is invalid.
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter);
 absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters);
 
-// 42704: there is no such class. 42804: it is for another type.
+// Fails with 42704 for an unknown operator class, and with 42804 if it is for another type.
 absl::Status CheckOperatorClass(absl::string_view name, const Type& type);
-// 42804: the type takes no COLLATE.
+// Fails with 42804 if the type does not support COLLATE.
 absl::Status CheckCollatable(const Type& type);
 
 }  // namespace sql

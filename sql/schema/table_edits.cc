@@ -42,7 +42,7 @@ absl::Status RequireIdentity(const Column& column, const Table& table) {
                   OfRelation("column", column.name, table) + " is not an identity column");
 }
 
-// Until it is known of all rows, a check says so.
+// Adds a temporary check that enforces NOT NULL until the existing rows have been validated.
 void BeginNotNull(Table* table, size_t position) {
   const Column& column = table->columns[position];
   const auto is_taken = [table](const std::string& name) {
@@ -54,8 +54,8 @@ void BeginNotNull(Table* table, size_t position) {
   table->pending.not_null.push_back({column.id, std::move(name)});
 }
 
-// The rows get a second place, in the order of the new key, and each index a twin that leads there. All
-// writes go to both until the old ones are dropped.
+// Adds a second primary index for the new key, and a twin of each secondary index that points to
+// it. Writes maintain both sets until the old indexes are dropped.
 absl::Status BeginPrimaryKey(const Constraint& constraint, const TableEdit& edit) {
   Table* const table = edit.table;
   if (!table->columns[table->primary().columns[0].column].hidden) {
@@ -73,7 +73,7 @@ absl::Status BeginPrimaryKey(const Constraint& constraint, const TableEdit& edit
   const size_t before = table->indexes.size();
   table->indexes.insert(table->indexes.begin() + 1, std::move(primary));
   for (size_t i = 2; i <= before; ++i) {
-    if (table->indexes[i].state == Index::State::kFilling) {  // It came with the same statement.
+    if (table->indexes[i].state == Index::State::kFilling) {  // This statement added the index.
       table->indexes[i].next = true;
       continue;
     }
@@ -182,7 +182,7 @@ absl::Status Apply(const AlterTable::DropColumn& action, const TableEdit& edit) 
   if (Has(table->primary(), *found)) {
     return NotSupported("dropping a column of the primary key", edit.position);
   }
-  // As in PostgreSQL, what is about the column goes with it.
+  // As in PostgreSQL, checks and indexes that use the column are dropped with it.
   std::vector<Check> checks;
   for (Check& check : table->checks) {
     ASSIGN_OR_RETURN(const std::vector<size_t> columns, ColumnsOf(check.text, *table));

@@ -1,4 +1,4 @@
-// What ALTER TABLE can do to a table: a function for each action. Errors have PostgreSQL's words.
+// The actions of ALTER TABLE, with one function for each. Error messages follow PostgreSQL.
 #ifndef SQL_SCHEMA_TABLE_EDITS_H_
 #define SQL_SCHEMA_TABLE_EDITS_H_
 
@@ -13,22 +13,22 @@
 
 namespace sql {
 
-// What every edit gets.
+// The context that is passed to every action.
 struct TableEdit {
   Table* table = nullptr;
-  TablesEditor* tables = nullptr;  // Not to be edited meanwhile.
+  TablesEditor* tables = nullptr;  // Must not be modified during the action.
   const SessionFacts* session = nullptr;
   Notices* notices = nullptr;
-  int position = -1;  // Of the statement's table.
+  int position = -1;  // The position of the table's name in the statement.
 };
 
-// --- Those that may leave something pending ---
+// --- Actions that may leave a pending change ---
 
 absl::Status Apply(const syntax::AlterTable::AddColumn& action, const TableEdit& edit);
 absl::Status Apply(const syntax::AlterTable::AddConstraint& action, const TableEdit& edit);
 absl::Status Apply(const syntax::AlterTable::SetNotNull& action, const TableEdit& edit);
 
-// --- Those that are done at once ---
+// --- Actions that complete immediately ---
 
 absl::Status Apply(const syntax::AlterTable::DropColumn& action, const TableEdit& edit);
 absl::Status Apply(const syntax::AlterTable::SetDefault& action, const TableEdit& edit);
@@ -39,7 +39,7 @@ absl::Status Apply(const syntax::AlterTable::SetStorage& action, const TableEdit
 absl::Status Apply(const syntax::AlterTable::SetGenerated& action, const TableEdit& edit);
 absl::Status Apply(const syntax::AlterTable::DropIdentity& action, const TableEdit& edit);
 
-// Takes a column out that no index has any more.
+// Removes a column. No index may still refer to it.
 void EraseColumn(size_t position, Table* table);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// WITH (replicas = 5, zones = 'a, b', leader_zone = 'a', max_shard_size = '64MB')
+// Parses WITH (replicas = 5, zones = 'a, b', leader_zone = 'a', max_shard_size = '64MB').
 #include <string>
 #include <vector>
 
@@ -22,7 +22,7 @@ absl::Status Refuse(const syntax::StorageParameter& parameter, absl::string_view
                    .position = parameter.position});
 }
 
-// Bytes, or with a unit as PostgreSQL has them.
+// Parses a size in bytes, or with one of PostgreSQL's units kB, MB and GB.
 absl::StatusOr<uint64_t> ReadSize(const syntax::StorageParameter& parameter) {
   absl::string_view text = parameter.value;
   int shift = 0;

@@ -1,5 +1,5 @@
-// TableShards: gives a table shards of its own, and says where they are to be. Whoever puts the cluster together has
-// it.
+// TableShards: the interface for creating a table's dedicated shards and setting their placement.
+// The server implements it.
 #ifndef SQL_SCHEMA_TABLE_SHARDS_H_
 #define SQL_SCHEMA_TABLE_SHARDS_H_
 
@@ -15,12 +15,13 @@
 
 namespace sql {
 
-// WITH (replicas = ..., zones = ..., ...): what is not given stays as it is, or as it is for all tables.
+// The parameters of WITH (replicas = ..., zones = ..., ...). An unset field keeps the table's
+// current setting, or else the cluster's default.
 struct TablePlacement {
-  std::optional<uint32_t> replicas = {};  // 0: as for all tables.
+  std::optional<uint32_t> replicas = {};  // 0 selects the cluster's default.
   std::optional<std::vector<std::string>> zones = {};
   std::optional<std::string> leader_zone = {};
-  std::optional<uint64_t> min_shard_size = {};  // In bytes; 0: as for all tables.
+  std::optional<uint64_t> min_shard_size = {};  // In bytes; 0 selects the cluster's default.
   std::optional<uint64_t> max_shard_size = {};
 
   bool empty() const {
@@ -32,12 +33,12 @@ class TableShards {
  public:
   virtual ~TableShards() = default;
 
-  // Makes each of these ranges a shard of its own. They stand next to each other, ascending, and have no rows
-  // yet. When this ends, all nodes find the shards there.
+  // Creates one shard per range. The ranges must be adjacent, ascending and without rows. When this
+  // returns, every node can find the new shards.
   virtual runtime::Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) = 0;
 
-  // From now on the table's shards are wanted so; they become so by and by. 22023 with one sentence: the cluster cannot
-  // do that.
+  // Sets the desired placement of the table's shards, which they reach gradually. Fails with 22023
+  // and a one-sentence reason if the cluster cannot satisfy it.
   virtual runtime::Task<absl::Status> Place(TableId table, TablePlacement placement) = 0;
 };
 

@@ -1,6 +1,7 @@
 // TablesEditor: the tables of a catalog while a statement changes them.
 //
-// Lives within one call of a CatalogChange. What it gives is looked up anew after each change.
+// An editor lives for one call of a CatalogChange. Look tables up again after each modification,
+// which may invalidate returned pointers.
 #ifndef SQL_SCHEMA_TABLES_EDITOR_H_
 #define SQL_SCHEMA_TABLES_EDITOR_H_
 
@@ -23,23 +24,24 @@ class TablesEditor {
 
   explicit TablesEditor(Tables* tables) : tables_(*tables) {}
 
-  // Null: there is none.
+  // These return null if there is no such table.
   const Table* Find(std::string_view name) const;
   const Table* Find(TableId id) const;
   const Table* FindIndexOwner(std::string_view index) const;
-  // A table or an index has this name.
+  // Whether a table or an index has this name.
   bool IsTaken(std::string_view name) const;
-  // 42P01
+  // Fails with 42P01 if there is no such table.
   absl::StatusOr<const Table*> Require(const syntax::Name& name, int position) const;
-  // Refuses if another change of the table is pending: then waits_for() is its claim, and who asked comes again
-  // when that is gone.
+  // Fails if the table has a pending change. waits_for() then returns that change's claim, and the
+  // caller retries once the claim is gone.
   absl::Status RequireIdle(const Table& table);
   uint64_t waits_for() const { return waits_for_; }
-  // Those whose rows stand behind rows of this one.
+  // Returns the tables that are interleaved in table `id`.
   std::vector<const Table*> InterleavedIn(TableId id) const;
 
   void Add(Table table);
-  // A copy that takes the table's place, to be changed until the next call of Edit(). CHECKs that it is there.
+  // Replaces the table with a copy, which the caller may modify until the next Edit(). CHECKs that
+  // the table exists.
   Table* Edit(TableId id);
   void Remove(TableId id);
 

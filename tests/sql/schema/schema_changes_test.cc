@@ -1,4 +1,4 @@
-// CREATE, ALTER, DROP and TRUNCATE, by what rows and statements see of them afterwards.
+// Tests CREATE, ALTER, DROP and TRUNCATE through their effects on rows and later statements.
 #include "sql/schema/schema_changes.h"
 
 #include <gmock/gmock.h>
@@ -18,7 +18,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-// Statements one after the other, on any nodes.
+// Runs statements sequentially, each on the next node.
 class SchemaChangesTest : public ::testing::Test {
  protected:
   std::string Run(std::string statement) {
@@ -184,7 +184,7 @@ TEST_F(SchemaChangesTest, NewConstraintsHoldForOldRowsOrFail) {
        "23505 could not create unique index \"t_b_idx\" / Key (b)=(1) is duplicated."},
   };
   for (const auto& [statement, expected] : cases) EXPECT_EQ(Run(statement), expected);
-  // All is as it was.
+  // The failed statements left the table unchanged.
   EXPECT_THAT(IndexesOf("t"), ElementsAre("t_pkey"));
   EXPECT_TRUE(Find("t")->checks.empty());
   EXPECT_EQ(Find("t")->columns.size(), 3u);
@@ -291,7 +291,7 @@ TEST_F(SchemaChangesTest, WhatACrashHasLeftPendingIsTakenBack) {
   EXPECT_EQ(sql_.StoredRows(), 3001u);
 }
 
-// Cancels it as soon as the change is pending.
+// Runs the statement and cancels it as soon as its change is pending.
 runtime::Task<std::string> RunAndCancel(SqlCluster* sql, std::string statement) {
   runtime::TaskScope scope(runtime::Executor::Current());
   auto result = std::make_shared<std::optional<std::string>>();
@@ -335,7 +335,7 @@ TEST_F(SchemaChangesTest, AnIndexIsFilledWhileLeadersCrash) {
   EXPECT_EQ(sql_.Run(4, "select count(*) from t where b >= 0"), "10000");
 }
 
-// --- Shards of a table's own ---
+// --- Dedicated shards ---
 
 class RecordedShards final : public TableShards {
  public:

@@ -52,7 +52,7 @@ Task<absl::Status> RunPlan(txn::Transaction* transaction, const PlannedStatement
   co_return absl::OkStatus();
 }
 
-// Planned anew for each attempt: its catalog may not be in force any more.
+// Plans the statement again for each attempt, because the catalog may have changed.
 Task<absl::StatusOr<std::string>> RunQuery(const syntax::Statement* statement,
                                            txn::Gateway* gateway, VersionedCatalog* catalogs,
                                            const SessionFacts* session) {

@@ -1,4 +1,4 @@
-// SqlCluster: statements on any node of a cluster, run as a session would, with what they give as text.
+// SqlCluster: runs statements on any node of a cluster, like a session, and returns text results.
 //
 //   sql.Run(1, "create table t (a int primary key)")    "CREATE TABLE"
 //   sql.Run(2, "insert into t values (1), (2)")         "(2)", which is how many rows it changed
@@ -22,7 +22,7 @@
 
 namespace sql {
 
-// A session of a node, as far as functions ask for it.
+// The minimal session state that functions need on a node.
 class NodeSession final : public SessionFacts {
  public:
   NodeSession(int node, txn::TransactionNode* program)
@@ -59,23 +59,23 @@ class SqlCluster {
   ~SqlCluster();
 
   std::string Run(int node, std::string statement);
-  // The same, as a task of that node.
+  // Like Run(), but returns a task to run on that node.
   runtime::Task<std::string> Start(int node, std::string statement);
 
-  // No statement can run there any more.
+  // Crashes the node. It cannot run statements afterwards.
   void Crash(int node);
 
   CatalogCluster& nodes() { return nodes_; }
   txn::TransactionCluster& cluster() { return nodes_.cluster(); }
   SchemaChanges* schema(int node) { return schemas_[static_cast<size_t>(node)]; }
   const SessionFacts* session(int node) const { return sessions_[static_cast<size_t>(node)].get(); }
-  // How many rows the store has of tables, with all that is waiting to be removed.
+  // Counts the stored rows and index entries of all tables, including those that await removal.
   size_t StoredRows();
 
  private:
   CatalogCluster nodes_;
   std::array<std::unique_ptr<NodeSession>, CatalogCluster::kNodes + 1> sessions_;
-  // The nodes own them; null after a crash.
+  // Each node owns its SchemaChanges. An entry is null after a crash.
   std::array<SchemaChanges*, CatalogCluster::kNodes + 1> schemas_ = {};
 };
 
