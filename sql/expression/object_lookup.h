@@ -20,10 +20,11 @@ absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& se
 // Finds a table or an index. Fails with 42P01, or with 3F000 for an unknown schema.
 absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
                                               const SessionFacts& session);
-absl::Status RequireSchema(absl::string_view name);  // Fails with 3F000.
-// Fails with 3D000.
+// Fails with 3F000 if the schema does not exist.
+absl::Status RequireSchema(absl::string_view name);
+// Fails with 3D000 if the database does not exist.
 absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session);
-// Fails with 42704.
+// Fails with 42704 if the role does not exist.
 absl::Status RequireRole(const std::string& name, const SessionFacts& session);
 
 // Returns the type without its modifier. Fails with 0A000 for a PostgreSQL type that Isochron
