@@ -1,4 +1,4 @@
-// Commands and records as bytes: what is written is read again, and everything else is refused.
+// Tests that commands and records survive encoding, and that malformed bytes are refused.
 #include "txn/shard/commands.h"
 
 #include <gmock/gmock.h>
@@ -80,7 +80,7 @@ TEST(Commands, BadBytesAreDataLoss) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeCommand("\x01").status()));
   for (const ShardCommand& command : OneOfEach()) {
     const std::string bytes = EncodeCommand(command);
-    // Cut anywhere, it is refused, or has become another command that is as it must be.
+    // A truncated command is either refused or decodes to another valid command.
     for (size_t size = 0; size < bytes.size(); ++size) {
       const absl::StatusOr<ShardCommand> cut = DecodeCommand(bytes.substr(0, size));
       if (!cut.ok()) {
@@ -103,7 +103,7 @@ TEST(CommandsDeathTest, ListsAreInOrder) {
       "InOrder");
 }
 
-// TX-COMMIT-WAIT: what commits nothing is not waited for.
+// TX-COMMIT-WAIT: a command that commits nothing needs no commit wait.
 TEST(Commands, SayUntilWhenTheyAreWaitedFor) {
   const Timestamp t(50);
   const auto shown = [&](const ShardCommand& command) {

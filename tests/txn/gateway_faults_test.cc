@@ -1,5 +1,5 @@
-// Transactions while nodes die, leaders change and answers are lost; and reads without locks, fresh
-// and old, at whichever replica can answer.
+// Tests transactions under crashes, leader changes and lost replies, and strong and stale snapshot
+// reads at any replica.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -131,7 +131,7 @@ TEST(ReadOnlyTest, AReplicaThatIsCutOffFromTheLeaderStillReadsThePast) {
   cluster.universe().Partition({{Node(follower)}, others});
   const auto bounded = ReadAt(cluster, follower, {"a"}, ReadBound::Bounded(2s));
   EXPECT_EQ(Text(bounded), "1 ");
-  // As new as the replica has it.
+  // A bounded read uses the replica's newest safe timestamp.
   EXPECT_GT(bounded->at, at + Duration(1s));
   EXPECT_EQ(Text(ReadAt(cluster, follower, {"a"}, ReadBound::At(at))), "1 ");
   const auto strong = ReadAt(cluster, follower, {"a"}, ReadBound::Strong());
@@ -151,7 +151,7 @@ TEST(ReadOnlyTest, FreshReadsFindTheLeader) {
   }
 }
 
-// The nodes are 20 ms apart; what is old enough is read where the gateway is.
+// The nodes are 20 ms apart, so a read that may be stale is served on the gateway's node.
 TEST(ReadOnlyTest, TheNearestReplicaIsAsked) {
   TransactionClusterOptions options;
   options.universe.link = {.delay_min = 20ms, .delay_mean = 0ms};
@@ -234,7 +234,7 @@ TEST(GatewayTest, TheLocksOfAGatewayThatDiedAreFreed) {
   cluster.RunFor(5s);
   cluster.world(4).Crash();
   const Timestamp died = cluster.universe().true_time();
-  // Younger, and so it waits.
+  // This transaction is younger, so it waits until the dead gateway's locks expire.
   const auto at = cluster.Await(1, cluster.gateway(1)->Run([](Transaction* transaction) {
     return PutRow(transaction, "a", "1");
   }));
@@ -259,7 +259,7 @@ TEST(GatewayTest, ATransactionThatIsDroppedFreesItsLocks) {
   EXPECT_LT(cluster.universe().true_time() - begin, 100ms);
 }
 
-// --- Leaders and answers that are lost ---
+// --- Lost leaders and replies ---
 
 Task<absl::StatusOr<Timestamp>> CommitAfter(Gateway* gateway, std::vector<Key> keys,
                                             runtime::Event* locked, runtime::Event* go) {
@@ -276,7 +276,7 @@ Task<void> SetEvent(runtime::Event* event) {
   co_return;
 }
 
-// Its locks are gone with their leader (TX-EPOCH).
+// A change of leader drops the transaction's locks (TX-EPOCH).
 TEST(GatewayTest, ATransactionWhoseLeaderChangedIsAborted) {
   for (const std::vector<Key>& keys : {std::vector<Key>{"a"}, std::vector<Key>{"a", "z"}}) {
     TransactionCluster cluster(1);
@@ -291,13 +291,13 @@ TEST(GatewayTest, ATransactionWhoseLeaderChangedIsAborted) {
     cluster.Begin(4, SetEvent(&go));
     ASSERT_TRUE(cluster.RunUntil([&] { return end->has_value(); }));
     EXPECT_TRUE(absl::IsAborted((*end)->status())) << (*end)->status();
-    // Nothing of it is left.
+    // The aborted transaction left no rows and no locks.
     EXPECT_EQ(Text(ReadAt(cluster, 4, {"a", "z"}, ReadBound::Strong())), "- - ");
     MustWrite(cluster, 4, "z", "2");
   }
 }
 
-// TX-ONCE: what became of a commit whose answer was lost is found out.
+// TX-ONCE: the gateway learns the outcome of a commit whose reply was lost.
 TEST(GatewayTest, ACommitWithoutAnAnswerIsAskedAbout) {
   for (const std::vector<Key>& keys : {std::vector<Key>{"a"}, std::vector<Key>{"a", "z"}}) {
     TransactionCluster cluster(2);
@@ -306,14 +306,14 @@ TEST(GatewayTest, ACommitWithoutAnAnswerIsAskedAbout) {
     runtime::Event go;
     cluster.Begin(4, KeepResult(CommitAfter(cluster.gateway(4), keys, &locked, &go), end));
     ASSERT_TRUE(cluster.RunUntil([&] { return locked.is_set(); }));
-    // What it asks arrives; what is answered does not.
+    // Deliver the gateway's requests, but drop the replies.
     for (const int node : {1, 2, 3}) cluster.universe().link(Node(node), Node(4)).cut = true;
     cluster.Begin(4, SetEvent(&go));
     cluster.RunFor(3s);
     EXPECT_FALSE(end->has_value());
     cluster.universe().Heal();
     ASSERT_TRUE(cluster.RunUntil([&] { return end->has_value(); }));
-    // The node's answer to a prepare may have been lost, too.
+    // The commit succeeds although the reply to a prepare may also have been lost.
     ASSERT_TRUE((*end)->ok()) << (*end)->status();
     EXPECT_EQ(Text(ReadAt(cluster, 1, keys, ReadBound::At(***end))),
               keys.size() == 1 ? "1 " : "1 1 ");
@@ -349,7 +349,7 @@ Task<absl::Status> AskForOutcomes(Gateway* gateway) {
   CO_ASSIGN_OR_RETURN(const Outcome committed,
                       co_await gateway->Conclude(transaction->id(), *transaction->coordinator()));
   EXPECT_EQ(committed, Outcome::Committed(at));
-  // One that nobody commits never does, from then on.
+  // Asking for the outcome of an open transaction aborts it for good.
   const std::unique_ptr<Transaction> open = gateway->Begin();
   CO_RETURN_IF_ERROR(open->Put("a", "2"));
   CO_ASSIGN_OR_RETURN(const Outcome aborted, co_await gateway->Conclude(open->id(), GroupId(1)));
@@ -387,7 +387,7 @@ Task<absl::StatusOr<Timestamp>> ReadAndWrite(Gateway* gateway, runtime::Event* l
   co_return co_await transaction->Commit();
 }
 
-// TX-READ-GUARD.
+// TX-READ-GUARD: the transaction may still commit, so it keeps its read locks.
 TEST(GatewayTest, WhatWasReadStaysLockedWhileTheOutcomeIsUnknown) {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
     TransactionCluster cluster(seed);
@@ -484,7 +484,7 @@ int64_t Sum(const std::vector<std::string>& balances) {
   return sum;
 }
 
-// By a scan with locks, or by one without.
+// Repeatedly checks the total balance, with locking scans and snapshot scans.
 Task<void> CheckForEver(Gateway* gateway, runtime::World* world, Bank* bank) {
   while ((co_await runtime::SleepFor(world->random().Uniform(1ms, 40ms))).ok()) {
     std::vector<std::string> balances;
@@ -527,7 +527,7 @@ int total_committed = 0;
 int total_unknown = 0;
 int total_checked = 0;
 
-// Crashes, partitions and lost messages, one at a time.
+// Runs transfers under crashes, partitions and lost messages, one fault at a time.
 std::string WalkBank(uint64_t seed) {
   TransactionClusterOptions options;
   options.gateway.call_max = 5s;

@@ -1,4 +1,4 @@
-// Those who wait at a leader's lock table.
+// Tests coroutines that wait for locks in LeaderLocks.
 #include "txn/leader/leader_locks.h"
 
 #include <gmock/gmock.h>
@@ -41,7 +41,7 @@ TEST(LeaderLocksTest, WhoEndsRightAfterItsGrantHoldsNothing) {
     executor.Run();
     EXPECT_EQ(first, absl::OkStatus());
     EXPECT_EQ(second.message(), "no answer");
-    // Both in one turn, as when nothing was heard of either.
+    // Release both before the waiter resumes, as when both miss their keep-alives.
     locks.Release(Id(1));
     locks.Release(Id(2));
     executor.Run();
@@ -49,7 +49,7 @@ TEST(LeaderLocksTest, WhoEndsRightAfterItsGrantHoldsNothing) {
   });
 }
 
-// A commit that comes just before the lead ends is looked at just after that.
+// A commit can arrive just before leadership ends, and request its locks just after.
 TEST(LeaderLocksTest, WhoComesWhenTheBallotIsOverGetsNothing) {
   runtime::InlineExecutor executor;
   executor.Do([&] {

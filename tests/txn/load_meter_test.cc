@@ -1,4 +1,4 @@
-// What is asked of a shard, as its leader counts it.
+// Tests LoadMeter's request rates and split keys.
 #include "txn/kernel/load_meter.h"
 
 #include <gmock/gmock.h>
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 std::string Number(int64_t number) { return absl::StrFormat("%06d", number); }
 
-// A minute of requests, so many a second, for keys that `draw` gives.
+// Simulates one minute of requests at the given rate, with keys from `draw`.
 template <typename Draw>
 void Serve(LoadMeter* meter, int per_second, Draw draw) {
   MonotonicTime now = MonotonicTime() + 1s;
@@ -40,12 +40,12 @@ TEST(LoadMeterTest, TheRateIsWhatWasAsked) {
 TEST(LoadMeterTest, HalfOfTheRequestsAreBelowTheKeyThatHalvesThem) {
   LoadMeter meter;
   runtime::Random random(1);
-  // Nine in ten are for the last tenth of the keys.
+  // Nine requests in ten go to the last tenth of the keys.
   Serve(&meter, 5000, [&random] {
     return Number(random.Chance(0.9) ? random.Uniform(9000, 9999) : random.Uniform(0, 8999));
   });
   const LoadMeter::Halves halves = meter.FindHalves();
-  // The half is at 9444; the sample is small.
+  // The true median is 9444. The tolerance is wide because the sample is small.
   EXPECT_EQ(halves.eighths.size(), 7u);
   EXPECT_LT(halves.eighths.front(), halves.eighths.back());
   EXPECT_GT(halves.at, Number(9250));

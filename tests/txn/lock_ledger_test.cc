@@ -1,4 +1,4 @@
-// What a transaction remembers of its locks, and the order in which a gateway asks replicas.
+// Tests the gateway's lock ledger, its ranking of replicas, and the static shard map.
 #include "txn/gateway/lock_ledger.h"
 
 #include <gmock/gmock.h>
@@ -43,7 +43,7 @@ TEST(RangeSet, JoinsWhatOverlapsOrTouches) {
 std::string WalkRanges(uint64_t seed) {
   runtime::Random random(seed);
   RangeSet set;
-  // Whether each of the keys a, b ... is in it; the last stands for all above.
+  // The model has one flag per key a, b, ... The last flag covers all higher keys too.
   std::vector<bool> in(11, false);
   const auto key = [](int64_t i) { return i == 11 ? Key() : Key(1, static_cast<char>('a' + i)); };
   for (int step = 0; step < 20; ++step) {
@@ -134,7 +134,7 @@ TEST(Nearest, AFollowerThatIsLittleBehindIsNearerThanALeaderFarAway) {
   nearest.Answered(NodeId(3), 100ms, kNow);
   nearest.Behind(kLedgerGroup, NodeId(1), 30ms, kNow);
   EXPECT_THAT(Order(nearest, 0s), ElementsAre(1, 3, 2));
-  // That was long ago.
+  // Ten seconds later, the lag measurement has expired.
   EXPECT_THAT(Order(nearest, 0s, NodeId(3), kNow + 10s), ElementsAre(3, 1, 2));
 }
 

@@ -1,4 +1,4 @@
-// Protocol: a cluster, and single calls to its groups.
+// Protocol: a test fixture that sends individual RPCs to the groups of a simulated cluster.
 #ifndef TESTS_TXN_PROTOCOL_FIXTURE_H_
 #define TESTS_TXN_PROTOCOL_FIXTURE_H_
 
@@ -27,7 +27,7 @@ class Protocol : public ::testing::Test {
   std::shared_ptr<paxos::Group> Group(int node, int group) {
     return cluster.program(node)->host()->FindGroup(storage::GroupId(static_cast<uint64_t>(group)));
   }
-  // Another leader than now has the lead.
+  // Moves the group's leadership to another replica.
   void HandOver(int group) {
     const int leader = cluster.AwaitLeader(group);
     const int next = cluster.FollowerOf(group);
@@ -35,7 +35,7 @@ class Protocol : public ::testing::Test {
                         Group(leader, group)->Abdicate(Group(next, group)->replica().self()));
     ASSERT_TRUE(cluster.RunUntil([&] { return Group(next, group)->leading().has_value(); }));
   }
-  // It has exclusive locks on "a", of group 1, and on "k", of group 2.
+  // Starts a transaction with exclusive locks on "a" (group 1) and "k" (group 2).
   Caller BeginInBothGroups() {
     Caller caller = calls.Begin();
     CHECK(calls.LockKey(&caller, 1, "a").ok() && calls.LockKey(&caller, 2, "k").ok());

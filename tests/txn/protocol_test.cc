@@ -1,5 +1,5 @@
-// The rules of protocol.md for transactions, as stories of single calls. Sections are those of Corbett
-// et al. 2012.
+// Tests the transaction rules of protocol.md with sequences of individual RPCs. Section numbers
+// refer to Corbett et al. 2012.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,8 +28,8 @@ class ProtocolWithWideClocks : public Protocol {
   ProtocolWithWideClocks() : Protocol({.epsilon = 50ms}) {}
 };
 
-// 4.1.2, Start: "The coordinator leader for a write Ti assigns a commit timestamp si no less than the
-// value of TT.now().latest, computed after e_i^server."
+// 4.1.2, Start: "The coordinator leader for a write Ti assigns a commit timestamp si no less than
+// the value of TT.now().latest, computed after e_i^server."
 TEST_F(ProtocolWithWideClocks, StartRule) {
   const Timestamp asked = Now();
   EXPECT_GE(MustCommit(1, {Put("a", "1")}), asked);
@@ -51,7 +51,7 @@ TEST_F(Protocol, ACommitThatIsRepeatedHasTheSameAnswer) {
   EXPECT_EQ(*calls.Conclude(one, 1), Outcome::Committed(*first));
 }
 
-// 4.2.1: wound-wait; who is prepared is not wounded, since its commit may be decided elsewhere.
+// 4.2.1: wound-wait spares a prepared transaction, because it may have committed elsewhere.
 TEST_F(Protocol, WhoIsPreparedIsNotWounded) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
@@ -59,7 +59,7 @@ TEST_F(Protocol, WhoIsPreparedIsNotWounded) {
   ASSERT_TRUE(calls.LockKey(&younger, 2, "k").ok());
   ASSERT_TRUE(calls.Prepare(younger, 2, 1, {Put("k", "1")}).ok());
   calls.AwaitPrepared(younger, 2);
-  // The older one waits; it wounds whoever is not prepared.
+  // The older transaction waits. It would have wounded an unprepared holder.
   EXPECT_THAT(calls.LockKey(&older, 2, "k").status().message(),
               AllOf(HasSubstr("prepared"), HasSubstr(ToText(younger.id))));
   const absl::StatusOr<Timestamp> committed = calls.Commit(younger, 1, {Put("a", "1")}, {2});
@@ -79,7 +79,7 @@ TEST_F(Protocol, WhoIsWoundedHearsItAtPrepare) {
 }
 
 // 4.2.1: a participant "chooses a prepare timestamp that must be larger than any timestamps it has
-// assigned to previous transactions". Promises for reads count like those.
+// assigned to previous transactions". It must also exceed the timestamps made safe for reads.
 TEST_F(Protocol, PrepareTimestampsAreAbovePromisesAndPinnedReads) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
@@ -106,7 +106,7 @@ TEST_F(Protocol, WhoIsPreparedAndHearsNothingAsksTheCoordinatorsGroup) {
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
   ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
   calls.AwaitPrepared(caller, 2);
-  // The commit never comes: group 1 writes an abort, and stays with it.
+  // No commit request arrives, so group 1 logs an abort, which is final.
   const int leader = cluster.AwaitLeader(2);
   EXPECT_TRUE(cluster.RunUntil([&] { return calls.MachineAt(leader, 2).prepared().size() == 0; }));
   EXPECT_EQ(Row(leader, 2, "k", std::nullopt), "-");
@@ -125,7 +125,8 @@ class ProtocolWithLateOutcomes : public Protocol {
   ProtocolWithLateOutcomes() : Protocol(Options()) {}
 };
 
-// TX-2PC: it has committed when all are prepared, and is acknowledged then. The next leader comes to the same.
+// TX-2PC: a commit is acknowledged once all groups are prepared. The next leader must reach the
+// same outcome.
 TEST_F(ProtocolWithLateOutcomes, ACommitThatWasAcknowledgedIsFoundByTheNextLeader) {
   const Caller caller = BeginInBothGroups();
   ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
@@ -161,7 +162,7 @@ TEST_F(Protocol, AParticipantWhoseReportIsLostIsAsked) {
   EXPECT_EQ(Row(cluster.AwaitLeader(2), 2, "k", *committed), "1");
 }
 
-// Whoever does not know better sends it there: it must not end with somebody who has no use for it.
+// A report may be misrouted to a follower, which must redirect it rather than drop it.
 TEST_F(Protocol, AReportIsNotTakenByAFollower) {
   const Caller caller = BeginInBothGroups();
   proto::ReportRequest report;
@@ -175,7 +176,8 @@ TEST_F(Protocol, AReportIsNotTakenByAFollower) {
   EXPECT_EQ(refusal->leader, NodeId(static_cast<uint32_t>(leader)));
 }
 
-// It may be without its state for as long as a snapshot takes: whoever believes that it leads must not stay with it.
+// A replica has no state until its snapshot arrives. It must redirect callers, or they would keep
+// retrying there.
 TEST_F(Protocol, AReplicaWithoutItsStateSendsWhoAsksForAnOutcomeToTheLeader) {
   const Caller caller = calls.Begin();
   const int leader = cluster.AwaitLeader(1);
@@ -192,7 +194,7 @@ TEST_F(Protocol, AReplicaWithoutItsStateSendsWhoAsksForAnOutcomeToTheLeader) {
   EXPECT_EQ(refusal->leader, NodeId(static_cast<uint32_t>(leader)));
 }
 
-// Its gateway has died in between.
+// Simulates a gateway that died after sending the commit and before sending the prepare.
 TEST_F(Protocol, ACommitThatAParticipantNeverHeardOfAborts) {
   const Caller caller = BeginInBothGroups();
   const absl::Status refused = calls.Commit(caller, 1, {Put("a", "1")}, {2}).status();
@@ -211,7 +213,7 @@ TEST_F(Protocol, WhoIsPreparedHearsSoonThatTheCommitWasRefused) {
   ASSERT_TRUE(calls.Prepare(younger, 2, 1, {Put("k", "1")}).ok());
   calls.AwaitPrepared(younger, 2);
   EXPECT_TRUE(absl::IsAborted(calls.Commit(younger, 1, {Put("a", "1")}, {2}).status()));
-  cluster.RunFor(100ms);  // It would ask by itself after a second.
+  cluster.RunFor(100ms);  // Well before the participant would ask, after one second.
   EXPECT_EQ(calls.MachineAt(cluster.AwaitLeader(2), 2).prepared().size(), 0);
 }
 
@@ -234,7 +236,7 @@ TEST_F(ProtocolWithTooManyCommits, WhoIsPreparedHearsItSoon) {
   EXPECT_EQ(calls.MachineAt(cluster.AwaitLeader(2), 2).prepared().size(), 0);
 }
 
-// TX-ONCE: who asks is told of an abort, and then the commit arrives that it had given up.
+// Participants never ask for outcomes here, so the coordinator must notify them.
 class ProtocolWithoutQuestions : public Protocol {
  protected:
   static TransactionClusterOptions Options() {
@@ -244,7 +246,7 @@ class ProtocolWithoutQuestions : public Protocol {
   }
   ProtocolWithoutQuestions() : Protocol(Options()) {}
 
-  // Group 2 is prepared, and the coordinator, group 1, waits for a reader's report that never comes.
+  // Prepares group 2, and leaves the coordinator (group 1) waiting for a reader's missing report.
   void BeginCommitThatWaits() {
     Caller caller = BeginInBothGroups();
     ASSERT_TRUE(calls.LockKey(&caller, 3, "x", LockMode::kShared).ok());
@@ -268,7 +270,7 @@ Task<bool> ToRest(ShardServer* shards) {
   co_return true;
 }
 
-// Whose node is stopped, say.
+// A node that shuts down waits only until its coordinators are idle.
 TEST_F(ProtocolWithoutQuestions, WhoIsPreparedHearsItBeforeTheCoordinatorIsIdle) {
   if (cluster.AwaitLeader(2) == cluster.AwaitLeader(1)) HandOver(2);
   BeginCommitThatWaits();
@@ -290,7 +292,7 @@ TEST_F(Protocol, WhatWasToldToHaveAbortedNeverCommits) {
   EXPECT_EQ(Row(cluster.AwaitLeader(1), 1, "a", std::nullopt), "-");
 }
 
-// Waits for so many turns of the node's time, and then of its ready queue.
+// Waits for `timers` zero-length timers, then yields `yields` times.
 Task<void> Wait(int timers, int yields) {
   for (int i = 0; i < timers; ++i) (co_await runtime::SleepFor(Duration(0))).IgnoreError();
   for (int i = 0; i < yields; ++i) (co_await runtime::Yield()).IgnoreError();
@@ -307,7 +309,7 @@ Task<absl::StatusOr<proto::CommitReply>> CommitLater(runtime::Network* network,
   co_return co_await CallNode(network, kCommit, network->self(), std::move(request), Duration(5s));
 }
 
-// SH-SPLIT: in whichever turn of its leader a commit loses its keys, it has committed or is told to begin anew.
+// SH-SPLIT: however a split interleaves with a commit, the commit succeeds or can be retried.
 TEST_F(Protocol, ACommitWhoseKeysAreGivenAwayMeanwhileIsAborted) {
   const int leader = cluster.AwaitLeader(1);
   std::set<absl::StatusCode> ends;
@@ -365,7 +367,7 @@ TEST_F(ProtocolThatForgets, AnOutcomeThatIsForgottenIsNeverAnAbort) {
   MustCommit(1, {Put("b", "1")});
   cluster.RunFor(10s);
   EXPECT_TRUE(absl::IsOutOfRange(calls.Conclude(caller, 1).status()));
-  // Nor is it committed again.
+  // The forgotten transaction cannot commit a second time either.
   EXPECT_TRUE(absl::IsOutOfRange(calls.Commit(caller, 1, {Put("a", "3")}).status()));
   EXPECT_EQ(Row(cluster.AwaitLeader(1), 1, "a", std::nullopt), "1");
 }
@@ -402,7 +404,7 @@ TEST_F(Protocol, WhoseReportWasLostReportsAgainIfAsked) {
     Caller caller = calls.Begin();
     ASSERT_TRUE(calls.LockKey(&caller, 1, "a").ok());
     ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
-    // The report comes with the reply, and goes no further.
+    // The test drops the report in the first reply. The repeated Prepare must resend it.
     ASSERT_TRUE(calls.Prepare(caller, 2, 1, writes, /*report_here=*/true).ok());
     ASSERT_TRUE(calls.Prepare(caller, 2, 1, writes, /*report_here=*/true).ok());
     const std::vector<int> writers = writes.empty() ? std::vector<int>() : std::vector<int>{2};

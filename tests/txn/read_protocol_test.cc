@@ -1,5 +1,6 @@
-// The rules of protocol.md for reads, as stories of single calls: what has been read is overwritten above
-// who read it, and a read sees all that is below its time. Sections are those of Corbett et al. 2012.
+// Tests the read rules of protocol.md with individual RPCs: a row is overwritten only above its
+// readers' commits, and a read sees all writes up to its timestamp. Section numbers refer to
+// Corbett et al. 2012.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -17,7 +18,7 @@ using runtime::operator""ms;
 using runtime::operator""s;
 using ::testing::HasSubstr;
 
-// TX-READ-GUARD: whatever the next leader writes is above what a reader's commit may get.
+// TX-READ-GUARD: the next leader writes above any timestamp at which the reader can commit.
 TEST_F(Protocol, AGuardHoldsAcrossAChangeOfTheLeader) {
   Caller reader = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&reader, 1, "a").ok());
@@ -33,7 +34,7 @@ TEST_F(Protocol, AGuardHoldsAcrossAChangeOfTheLeader) {
   }
 }
 
-// It committed by a clock that is ahead of that of this group's leader.
+// The reader's commit timestamp comes from a clock that is ahead of this group's leader.
 TEST_F(Protocol, WhatWasReadIsOverwrittenAboveTheCommitOfWhoReadIt) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k", LockMode::kShared).ok());
@@ -42,7 +43,7 @@ TEST_F(Protocol, WhatWasReadIsOverwrittenAboveTheCommitOfWhoReadIt) {
   EXPECT_GT(MustCommit(2, {Put("k", "1")}), committed);
 }
 
-// Nor need it be heard of again, or the same replica lead.
+// The order holds even if no release reports the commit timestamp, or the leader changes.
 TEST_F(Protocol, WhatWasReadIsOverwrittenAboveACommitWithoutWrites) {
   for (const bool hand_over : {false, true}) {
     Caller caller = calls.Begin();
@@ -61,14 +62,14 @@ TEST_F(Protocol, ACommitAfterItsGuardsAborts) {
   ASSERT_TRUE(calls.LockKey(&reader, 2, "k", LockMode::kShared).ok());
   ASSERT_TRUE(calls.Prepare(reader, 2, 1, {}).ok());
   cluster.RunFor(3s);
-  // Its locks have gone meanwhile: somebody else writes.
+  // The reader's locks have expired, so another transaction can write the key.
   MustCommit(2, {Put("k", "2")});
   const absl::Status committed = calls.Commit(reader, 1, {Put("a", "1")}, {}, {2}).status();
   EXPECT_TRUE(absl::IsAborted(committed));
   EXPECT_THAT(committed.message(), HasSubstr("read locks expired"));
 }
 
-// 4.2.2: LastTS; 4.2.4 for who is prepared on other keys.
+// 4.2.2: LastTS. 4.2.4: transactions prepared on other keys do not affect it.
 TEST_F(Protocol, AReadTakesTheLastCommitUnlessSomethingIsPreparedThere) {
   const Timestamp last = MustCommit(2, {Put("k", "1"), Put("l", "1")});
   Caller caller = calls.Begin();
@@ -79,7 +80,7 @@ TEST_F(Protocol, AReadTakesTheLastCommitUnlessSomethingIsPreparedThere) {
   const auto beside = calls.Read(leader, 2, "l", std::nullopt);
   ASSERT_TRUE(beside.ok()) << beside.status();
   EXPECT_EQ(Timestamp(beside->timestamp()), last);
-  // There it is as of now, and has to wait.
+  // A read of the prepared key uses the current time, which is not yet safe.
   const absl::Status there = calls.Read(leader, 2, "k", std::nullopt).status();
   const std::optional<Refusal> refusal = RefusalOf(there);
   ASSERT_TRUE(refusal) << there;
@@ -87,7 +88,7 @@ TEST_F(Protocol, AReadTakesTheLastCommitUnlessSomethingIsPreparedThere) {
   EXPECT_EQ(refusal->safe_time, prepared - Duration(1));
 }
 
-// 4.1.3: t_TM_safe, by key.
+// 4.1.3: t_TM_safe, tracked per key.
 TEST_F(Protocol, SafeTimeIsHeldBackForTheKeysConcernedOnly) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
@@ -99,7 +100,7 @@ TEST_F(Protocol, SafeTimeIsHeldBackForTheKeysConcernedOnly) {
   EXPECT_TRUE(absl::IsUnavailable(calls.Read(leader, 2, "k", prepared).status()));
 }
 
-// A promise for the future would make every commit wait for it.
+// The leader must not make a future timestamp safe: every commit would have to wait until then.
 TEST_F(Protocol, AReadInTheFutureWaitsForIt) {
   const int leader = cluster.AwaitLeader(2);
   const Timestamp later = Now() + 2s;
@@ -118,11 +119,11 @@ class ProtocolWithASlowReplay : public Protocol {
   ProtocolWithASlowReplay() : Protocol(Options()) {}
 };
 
-// A lock says that nobody else writes, not that what was written is there.
+// A lock excludes other writers, but does not prove that the store has all earlier writes.
 TEST_F(ProtocolWithASlowReplay, ALeaderWhoseStoreIsMadeAnewGivesNoOldRows) {
   for (int i = 0; i <= 100; ++i) MustCommit(1, {Put("a", absl::StrCat(i))});
   storage::Store& store = *cluster.program(cluster.AwaitLeader(1))->host()->store();
-  // As any read would say that meets a bad block.
+  // Report corruption, as a read of a bad block would.
   EXPECT_FALSE((*store.database())->Judge(absl::DataLossError("a bad block")).ok());
   int refused = 0;
   int given = 0;

@@ -1,6 +1,6 @@
-// What was read at a safe time never changes (TX-SAFE-TIME): random transactions on three replicas
-// that crash, or whose disk is full, now and then, and reads at any replica, at any moment, of what
-// it calls safe. In the end all are read again, everywhere.
+// Tests that a read at a safe time is repeatable (TX-SAFE-TIME). Random transactions run on three
+// replicas, with crashes and full disks. Random replicas are read at their safe times, and at the
+// end every read is repeated on every replica.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class ReadWalk {
  public:
   explicit ReadWalk(uint64_t seed)
       : random_(seed), cluster_(seed, {.epsilon = random_.Uniform(1ms, 10ms)}) {
-    // Between any two events, so also while a batch is being written.
+    // Reads happen between any two events, including while a batch is being written.
     cluster_.universe().AddWatcher([this] {
       if (random_.Chance(0.1)) Look(static_cast<int>(random_.Uniform(1, 3)));
     });
@@ -62,7 +62,7 @@ class ReadWalk {
 
   Key SomeKey() { return Key(1, static_cast<char>('b' + random_.Uniform(0, kKeys - 1))); }
   TransactionId Begins() { return {cluster_.universe().true_time(), NodeId(1), ++sequence_}; }
-  // The node that leads now; 0: none.
+  // Returns the current leader's node, or 0.
   int Leader() {
     for (int node = 1; node <= 3; ++node) {
       const auto group = cluster_.group(node);
@@ -77,7 +77,7 @@ class ReadWalk {
   void Act() {
     simulated::NodeWorld& world = cluster_.world(static_cast<int>(random_.Uniform(1, 3)));
     if (random_.Chance(0.005)) world.Restart();
-    // A disk that is full for a while makes a store open anew, also under a leader.
+    // A temporarily full disk forces the store to reopen, even at a leader.
     if (random_.Chance(0.01)) world.disk().SetCapacity(world.disk().used_bytes() + 100);
     if (random_.Chance(0.1)) GiveRoom();
     const int leader = Leader();
@@ -111,7 +111,7 @@ class ReadWalk {
             .writes = {{one.key, absl::StrCat("p", one.id.sequence)}}};
   }
 
-  // Of one that the leader shows as prepared, at its prepare timestamp or later.
+  // Resolves a transaction that is prepared at the leader, at or above its prepare timestamp.
   void TellOutcome(int leader, size_t place) {
     const TransactionId id = pending_[place].id;
     const PreparedTransaction* const found = cluster_.machine(leader).prepared().Find(id);
@@ -120,15 +120,15 @@ class ReadWalk {
     const Timestamp s = random_.Chance(0.5) ? found->timestamp : std::max(found->timestamp, now);
     const Outcome outcome =
         random_.Chance(0.8) ? Outcome::Committed(s) : Outcome::Aborted("given up");
-    // The first decision counts.
+    // A repeated Resolve reuses the first outcome.
     cluster_.Begin(leader, Resolve{id, decided_.emplace(id, outcome).first->second});
   }
 
-  // Reads a key at a replica, as late as it may be read.
+  // Reads a random key at the replica's safe time.
   void Look(int node) {
     const auto group = cluster_.group(node);
     if (group == nullptr) return;
-    // The lock of what has ended is free when that is shown.
+    // A transaction's lock is free once the listener has seen its outcome.
     std::erase_if(pending_, [&](const Pending& one) {
       return cluster_.program(node)->witness().ended.contains(one.id);
     });
@@ -175,7 +175,7 @@ class ReadWalk {
   runtime::Random random_;
   ShardCluster cluster_;
   uint64_t sequence_ = 0;
-  std::vector<Pending> pending_;  // Prepared, perhaps, and holding the lock of their key.
+  std::vector<Pending> pending_;  // Possibly prepared transactions, each with a lock on its key.
   std::map<TransactionId, Outcome> decided_;
   std::vector<Read> reads_;
 };

@@ -1,4 +1,4 @@
-// Which orders to split and to merge shards are refused, and how.
+// Tests the errors for invalid split and merge orders.
 #include "txn/leader/reshaping.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// Programs that run where rows are read: at a replica of the same node, and at another one, over several shards.
+// Tests row programs on local and remote replicas, in scans across several shards.
 #include "txn/calls/row_program.h"
 
 #include <gmock/gmock.h>
@@ -18,7 +18,7 @@ namespace {
 using runtime::Task;
 using ::testing::ElementsAre;
 
-// Keeps the rows with this value, and says how many there were.
+// A program that keeps the rows with a given value, and reports how many rows it examined.
 class KeepValue final : public RowProgram {
  public:
   explicit KeepValue(std::string value) : value_(std::move(value)) {}
@@ -46,7 +46,7 @@ Task<absl::Status> PutAll(Transaction* transaction) {
   co_return absl::OkStatus();
 }
 
-// Page after page, what each gave.
+// Scans to the end and returns each page as text.
 Task<absl::StatusOr<std::vector<std::string>>> ScanAll(Gateway* gateway, std::string value,
                                                        bool backward, size_t rows_max) {
   const std::unique_ptr<ReadOnly> reads = gateway->BeginReadOnly({});
@@ -89,7 +89,7 @@ class RowPrograms : public ::testing::TestWithParam<int> {
 
 TEST_P(RowPrograms, GivePageByPageWhatTheyMakeOfTheRows) {
   EXPECT_THAT(*Scan("small", false, 100), ElementsAre("a b of 3", "of 2", "of 1"));
-  // A page that is full does not know that nothing comes behind it.
+  // A full page may be followed by an empty one, because the scan does not look ahead.
   EXPECT_THAT(*Scan("small", false, 2), ElementsAre("a b of 2", "of 1", "of 2", "of 0", "of 1"));
   EXPECT_THAT(*Scan("large", true, 2), ElementsAre("z of 1", "l k of 2", "of 0", "c of 2", "of 1"));
 }

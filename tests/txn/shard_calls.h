@@ -1,5 +1,5 @@
-// ShardCalls: asks the shards of a TransactionCluster what gateways and coordinators ask them, one
-// call at a time and in any order: also what no gateway would.
+// ShardCalls: sends individual RPCs to the shards of a TransactionCluster in any order, including
+// sequences that no gateway would send.
 #ifndef TESTS_TXN_SHARD_CALLS_H_
 #define TESTS_TXN_SHARD_CALLS_H_
 
@@ -18,7 +18,7 @@
 
 namespace txn {
 
-// A transaction whose gateway is node 4, and where it has locks.
+// A transaction whose gateway is node 4, with its ballot in each group where it has locks.
 struct Caller {
   TransactionId id;
   Age age;
@@ -31,10 +31,10 @@ class ShardCalls {
 
   explicit ShardCalls(TransactionCluster* cluster) : cluster_(*cluster) {}
 
-  // A transaction that begins now; later ones are younger.
+  // Starts a transaction that is younger than all earlier ones.
   Caller Begin();
 
-  // What the leader of the group answers, or the node that is given. The ballot is remembered.
+  // Requests locks at the group's leader, and saves the reply's ballot in `caller`.
   absl::StatusOr<proto::AccessReply> Lock(Caller* caller, int group, std::vector<struct Lock> locks,
                                           runtime::Duration wait_max = std::chrono::seconds(1),
                                           std::vector<Key> get = {});
@@ -42,26 +42,26 @@ class ShardCalls {
                                              LockMode mode = LockMode::kExclusive) {
     return Lock(caller, group, {{PointRange(std::move(key)), mode}});
   }
-  // With `report_here` nobody but the reply tells how it went, and that is lost.
+  // With `report_here`, the report comes in the reply and is dropped, to simulate its loss.
   absl::Status Prepare(const Caller& caller, int group, int coordinator, std::vector<Write> writes,
                        bool report_here = false);
   absl::StatusOr<Timestamp> Commit(const Caller& caller, int group, std::vector<Write> writes,
                                    std::vector<int> writers = {}, std::vector<int> readers = {});
-  // The same, over several groups, without waiting for an answer.
+  // Sends a multi-group commit without waiting for the reply.
   void BeginCommit(const Caller& caller, int group, std::vector<Write> writes,
                    std::vector<int> writers, std::vector<int> readers = {});
   absl::StatusOr<Outcome> Conclude(const Caller& caller, int group);
-  // At any replica.
+  // Sends a report to `node`, which need not lead.
   absl::StatusOr<proto::ReportReply> Report(int node, int group, proto::ReportRequest request);
-  // It has written nothing, and commits at this time if it still has its locks.
+  // Commits a transaction without writes at `commits_at`, if it still has its locks.
   absl::Status CommitReads(const Caller& caller, int group, runtime::Timestamp commits_at);
-  // `committed`: when it has.
+  // `committed` is the commit timestamp, if the transaction has one.
   void Release(const Caller& caller, int group, std::optional<runtime::Timestamp> committed = {});
-  // Of one key, at any replica, without waiting: "-" if there is no row.
+  // Reads one key at `node`. By default, does not wait for safe time.
   absl::StatusOr<proto::ReadReply> Read(int node, int group, Key key, std::optional<Timestamp> at,
                                         runtime::Duration wait_max = runtime::Duration(0));
 
-  // Runs until the leader of the group has the transaction prepared; its prepare timestamp.
+  // Runs until the transaction is prepared at the leader, and returns the prepare timestamp.
   Timestamp AwaitPrepared(const Caller& caller, int group);
   ShardMachine& MachineAt(int node, int group);
 
@@ -77,7 +77,6 @@ class ShardCalls {
   uint64_t begun_ = 0;
 };
 
-// A row that is to be written.
 inline Write Put(Key key, std::string value) { return {std::move(key), std::move(value)}; }
 
 }  // namespace txn

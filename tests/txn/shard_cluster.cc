@@ -23,7 +23,7 @@ using runtime::operator""s;
 
 namespace {
 
-// TX-COMMIT-TS: at a timestamp of at least Now().latest.
+// Proposes with a timestamp of at least Now().latest (TX-COMMIT-TS).
 Task<absl::StatusOr<CommandResult>> ProposeAt(ShardNode* node, storage::GroupId id,
                                               std::string command, Timestamp at_least) {
   const std::shared_ptr<paxos::Group> group = node->group(id);
@@ -90,7 +90,7 @@ Task<void> ShardNode::Main() {
               &world_, &truetime_, group,
               founder_ && group == kShardGroup ? options_.founding : ShardDescriptor(),
               options_.shard);
-          // The node outlives its machines.
+          // A non-owning pointer is safe: the node outlives its machines.
           if (group == kShardGroup) {
             machine->SetListener(
                 std::shared_ptr<ShardListener>(std::shared_ptr<void>(), &witness_));

@@ -1,5 +1,5 @@
-// ShardCluster: one shard on simulated nodes, each with a clock of a given width and a host of Paxos
-// groups. Everywhere it is watched that nothing is shown before its time (TX-COMMIT-WAIT).
+// ShardCluster: one shard on simulated nodes, each with a Paxos host and a clock of given epsilon.
+// Every node checks that no commit is visible before its timestamp (TX-COMMIT-WAIT).
 #ifndef TESTS_TXN_SHARD_CLUSTER_H_
 #define TESTS_TXN_SHARD_CLUSTER_H_
 
@@ -21,7 +21,7 @@ namespace txn {
 
 inline constexpr storage::GroupId kShardGroup{1};
 
-// What a node's shard told.
+// Records the events of one node's shard.
 class ShardWitness final : public ShardListener {
  public:
   explicit ShardWitness(simulated::Universe* universe) : universe_(*universe) {}
@@ -33,7 +33,7 @@ class ShardWitness final : public ShardListener {
   void RangeChanged(const ShardDescriptor& changed) override { descriptor = changed; }
 
   std::vector<TransactionId> prepared;
-  // When it was shown that they had ended.
+  // The true time at which each outcome became visible.
   std::map<TransactionId, Timestamp> ended;
   bool leads = false;
   ShardDescriptor descriptor;
@@ -56,7 +56,7 @@ class ShardNode final : public simulated::NodeProgram {
             const ShardClusterOptions* options, bool founder);
   ~ShardNode() override;
 
-  // Null while it is not open.
+  // Returns null until the host is open.
   paxos::Host* host() { return host_.get(); }
   std::shared_ptr<paxos::Group> group(storage::GroupId id);
   truetime::TrueTime& truetime() { return truetime_; }
@@ -77,7 +77,7 @@ class ShardNode final : public simulated::NodeProgram {
 
 class ShardCluster {
  public:
-  // Nodes 1 to 4, of which the first three have the shard.
+  // Starts nodes 1 to 4. The first three have replicas of the shard.
   explicit ShardCluster(uint64_t seed, ShardClusterOptions options = {});
 
   simulated::Universe& universe() { return universe_; }
@@ -85,27 +85,27 @@ class ShardCluster {
     return universe_.node(runtime::NodeId(static_cast<uint32_t>(node)));
   }
   ShardNode* program(int node) { return static_cast<ShardNode*>(world(node).program()); }
-  // Null if it is not there.
+  // Returns null if the node has no such replica.
   std::shared_ptr<paxos::Group> group(int node, storage::GroupId id = kShardGroup);
   ShardMachine& machine(int node, storage::GroupId id = kShardGroup);
   bool RunUntil(const std::function<bool()>& condition);
   void RunFor(runtime::Duration length) { universe_.RunFor(length); }
 
   int AwaitLeader(storage::GroupId id = kShardGroup);
-  // Proposes at the leader, again until it is known what came of it.
+  // Proposes a command at the leader, and retries until its result is known.
   CommandResult Do(const ShardCommand& command, Timestamp at_least = Timestamp::Min(),
                    storage::GroupId id = kShardGroup);
   // Proposes at a node, and does not wait.
   void Begin(int node, const ShardCommand& command) { BeginRaw(node, EncodeCommand(command)); }
   void BeginRaw(int node, std::string command, storage::GroupId id = kShardGroup);
-  // A row at a timestamp, by a replica that waits until that is safe.
+  // Reads a row at `node`, after waiting for `at` to become safe.
   absl::StatusOr<std::string> Read(int node, const Key& key, Timestamp at,
                                    storage::GroupId id = kShardGroup);
-  // All rows and the state of the group at a node.
+  // Returns a dump of the replica's rows and group state.
   std::string Contents(int node, storage::GroupId id = kShardGroup);
-  // Runs until these nodes have applied all that is chosen, and the store has it.
+  // Runs until these nodes have applied all chosen entries to their stores.
   bool AwaitApplied(const std::vector<int>& nodes, storage::GroupId id = kShardGroup);
-  // The result of a task on a node; none if it went down.
+  // Runs a task on a node and returns its result, or nullopt if the node went down.
   template <typename T>
   std::optional<T> Await(int node, runtime::Task<T> task);
 

@@ -1,5 +1,4 @@
-// A shard with three replicas on simulated nodes: when commits are shown, what may be read when, and
-// what comes back after crashes.
+// Tests commit wait, safe time and crash recovery of a shard with three simulated replicas.
 #include "tests/txn/shard_cluster.h"
 
 #include <gmock/gmock.h>
@@ -17,7 +16,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using Kind = CommandResult::Kind;
 
-// A transaction that begins now.
+// Returns the id of a transaction that begins now.
 TransactionId Begins(ShardCluster& cluster) {
   static uint64_t sequence = 0;
   return {cluster.universe().true_time(), NodeId(1), ++sequence};
@@ -48,7 +47,7 @@ TEST(ShardClusterTest, ACommitIsAcknowledgedAndShownWhenItsTimestampHasPassed) {
       EXPECT_LT(result.timestamp, cluster.universe().true_time());
     }
     ASSERT_TRUE(cluster.AwaitApplied({1, 2, 3}));
-    // It was watched at all replicas.
+    // Every replica checked commit wait for all ten commits.
     EXPECT_TRUE(cluster.universe().violation().ok()) << cluster.universe().violation();
     for (const int node : {1, 2, 3}) EXPECT_EQ(cluster.program(node)->witness().ended.size(), 10u);
   }
@@ -75,8 +74,7 @@ TEST(ShardClusterTest, NoCommitWaitsForTheTimestampOfALaterOne) {
     const auto outcome = cluster.machine(leader).OutcomeOf(commit.id);
     ASSERT_TRUE(outcome.ok() && *outcome) << outcome.status();
     const Timestamp shown = cluster.program(leader)->witness().ended.at(commit.id);
-    // By its clock, which is not sure by up to 20 ms on either side, its time has passed; a little
-    // for the store.
+    // The bound allows 20 ms of clock uncertainty and a little time for the store.
     EXPECT_LT(shown - *(*outcome)->committed, 25ms);
   }
 }
@@ -104,7 +102,7 @@ TEST(ShardClusterTest, EveryReplicaServesAReadThatIsSafe) {
   }
 }
 
-// TX-SAFE-TIME, for the keys read.
+// TX-SAFE-TIME applies per key.
 TEST(ShardClusterTest, APreparedTransactionHoldsBackReadsOfItsKeysOnly) {
   ShardCluster cluster(1);
   const Prepare prepare = PrepareOf(cluster, "c", "1");
@@ -122,7 +120,7 @@ TEST(ShardClusterTest, APreparedTransactionHoldsBackReadsOfItsKeysOnly) {
     EXPECT_EQ(*cluster.Read(node, "c", prepared - 1ns), "-");
     EXPECT_EQ(*cluster.Read(node, "d", later), "1");
   }
-  // The commit is below a timestamp at which "d" was read already, and nobody has read "c" there.
+  // Committing below `later` is safe: only "d" was read at that timestamp, not "c".
   cluster.Do(Resolve{prepare.id, Outcome::Committed(prepared)}, prepared);
   for (const int node : {1, 2, 3}) EXPECT_EQ(*cluster.Read(node, "c", later), "1");
 }
@@ -132,14 +130,14 @@ TEST(ShardClusterTest, WithoutSafeTimeACommitAppearsWhereWasReadAlready) {
   const Prepare prepare = PrepareOf(cluster, "c", "1");
   const Timestamp prepared = cluster.Do(prepare).timestamp;
   const Timestamp later = cluster.Do(CommitOf(cluster, "d", "1")).timestamp;
-  // Who only follows may not have applied it yet, and without safe time would not wait for that.
+  // Read at the leader: a follower may lag, and without safe time it would not wait.
   const int leader = cluster.AwaitLeader();
   EXPECT_EQ(*cluster.Read(leader, "c", later), "-");
   cluster.Do(Resolve{prepare.id, Outcome::Committed(prepared)}, prepared);
   EXPECT_EQ(*cluster.Read(leader, "c", later), "1") << "the same read, another answer";
 }
 
-// What the ranges of a read say is checked by it, and what is read in them is all that is there.
+// One ShardRead serves several keys and scans within its ranges, and returns all their rows.
 TEST(ShardClusterTest, ReadsComeInBatches) {
   ShardCluster cluster(1);
   Commit commit = CommitOf(cluster, "c", "1");
@@ -166,7 +164,7 @@ TEST(ShardClusterTest, ReadsComeInBatches) {
   EXPECT_TRUE(absl::IsFailedPrecondition(machine.NewLockedRead({{"y", ""}}).status()));
 }
 
-// TX-READ-ONLY: LastTS.
+// Tests the LastTS optimization of TX-READ-ONLY.
 TEST(ShardClusterTest, AReadMayTakeTheLastCommitWhileNothingIsPreparedThere) {
   ShardCluster cluster(1);
   cluster.Do(CommitOf(cluster, "c", "1"));
@@ -204,7 +202,7 @@ TEST(ShardClusterTest, TheHorizonStaysBelowWhatIsPrepared) {
   EXPECT_EQ(*cluster.Read(leader, "c", prepared), "1");
 }
 
-// --- What comes back ---
+// --- Recovery ---
 
 TEST(ShardClusterTest, ANewLeaderFindsWhatIsPreparedAndWhomOutcomesHaveToReach) {
   ShardCluster cluster(1);
@@ -247,7 +245,7 @@ TEST(ShardClusterTest, ReplicasAreEqualAfterCrashesInTheMiddle) {
       if (i % 10 == 7) cluster.world(1 + i / 10).Restart();
     }
     for (const Prepare& prepare : prepares) {
-      const CommandResult known = cluster.Do(prepare);  // Perhaps it was lost.
+      const CommandResult known = cluster.Do(prepare);  // A crash may have lost the first proposal.
       ASSERT_EQ(known.kind, Kind::kPrepared);
       const bool commits = prepare.id.sequence % 2 == 0;
       cluster.Do(Resolve{prepare.id, commits ? Outcome::Committed(known.timestamp)
@@ -262,7 +260,7 @@ TEST(ShardClusterTest, ReplicasAreEqualAfterCrashesInTheMiddle) {
   }
 }
 
-// It does not know the range before the snapshot comes.
+// The new member learns even the shard's range from the snapshot.
 TEST(ShardClusterTest, ANewMemberGetsAllOfItWithASnapshot) {
   ShardCluster cluster(1);
   cluster.Do(CommitOf(cluster, "c", "1"));
@@ -289,7 +287,7 @@ TEST(ShardClusterDeathTest, ACommitOfWhatIsLockedByAPreparedTransactionStopsTheP
   EXPECT_DEATH(cluster.Do(CommitOf(cluster, "c", "2")), "TX-LOCKS.*has locked and prepared");
 }
 
-// It neither guesses nor stops the process.
+// The replica stops applying. It neither skips the unknown command nor crashes.
 TEST(ShardClusterTest, AReplicaStandsStillAtACommandThatItDoesNotKnow) {
   ShardCluster cluster(1);
   const Timestamp before = cluster.Do(CommitOf(cluster, "c", "1")).timestamp;
@@ -304,7 +302,7 @@ TEST(ShardClusterTest, AReplicaStandsStillAtACommandThatItDoesNotKnow) {
   EXPECT_EQ(*cluster.machine(leader).LastCommit(PointRange("c")), before);
 }
 
-// TX-ONCE.
+// TX-ONCE: a repeated commit gets the same result until its outcome is trimmed.
 TEST(ShardClusterTest, OutcomesAreForgottenWhenTheirTimeHasPassed) {
   ShardCluster cluster(1, {.shard = {.outcome_retention = 2s}});
   const Commit commit = CommitOf(cluster, "c", "1");

@@ -1,4 +1,4 @@
-// SH-MERGE: two neighbours become one, and each way in which a member can miss that moment.
+// Tests merges (SH-MERGE), including each way in which a replica can miss one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ Timestamp WriteTo(ShardCluster& cluster, const Key& key, const std::string& valu
   return result.timestamp;
 }
 
-// From "a" to "m", and from "m" to "z".
+// Creates the shards ["a", "m") and ["m", "z").
 void MakeNeighbours(ShardCluster& cluster) {
   WriteTo(cluster, "c", "1");
   WriteTo(cluster, "t", "1");
@@ -39,7 +39,7 @@ void MakeNeighbours(ShardCluster& cluster) {
   WriteTo(cluster, "t", "2", kRight);
 }
 
-// What the leaders of the two do one after the other, in txn/leader/merge_protocol.cc.
+// The state of a merge that the test drives step by step, as txn/leader/merge_protocol.cc would.
 struct Merging {
   TransactionId id;
   Timestamp offered_at = Timestamp::Min();
@@ -86,7 +86,7 @@ void ExpectSameOf(ShardCluster& cluster, GroupId group) {
   EXPECT_EQ(cluster.Contents(3, group), contents) << "group " << group;
 }
 
-// The left shard has all, and every member the same.
+// Checks that the left shard has all keys, and that all replicas agree.
 void ExpectOne(ShardCluster& cluster) {
   ExpectSameOf(cluster, kShardGroup);
   ExpectSameOf(cluster, kRight);
@@ -135,7 +135,7 @@ TEST(ShardMergeTest, AnOfferThatIsNotTakenLeavesTheKeysWhereTheyWere) {
   MakeNeighbours(cluster);
   const Merging merging = OfferKeys(cluster);
   cluster.Do(Abort{.id = merging.id, .why = "a replica is behind", .participants = {kRight}});
-  // What comes too late changes nothing (TX-2PC).
+  // A Merge that arrives after the abort has no effect (TX-2PC).
   EXPECT_EQ(cluster.Do(merging.command(), merging.offered_at).kind, Kind::kAborted);
   TellRight(cluster, merging, Outcome::Aborted("a replica is behind"));
   WriteTo(cluster, "t", "3", kRight);
@@ -143,7 +143,7 @@ TEST(ShardMergeTest, AnOfferThatIsNotTakenLeavesTheKeysWhereTheyWere) {
   EXPECT_EQ(cluster.machine(1, kRight).descriptor().range, (KeyRange{"m", "z"}));
 }
 
-// SH-FENCE.
+// SH-FENCE: an offer or merge for a stale generation is refused.
 TEST(ShardMergeTest, HappensInTheGenerationsThatItWasOrderedForOrNotAtAll) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
@@ -151,7 +151,7 @@ TEST(ShardMergeTest, HappensInTheGenerationsThatItWasOrderedForOrNotAtAll) {
   const Offer old{.id = id, .age = Age::Of(id), .generation = 1, .to = kShardGroup};
   EXPECT_EQ(cluster.Do(old, Timestamp::Min(), kRight).kind, Kind::kWrongRange);
   const Merging merging = OfferKeys(cluster);
-  // Its left neighbour is another one by now.
+  // Split the left shard, so that the right shard has a different neighbour.
   EXPECT_EQ(cluster.Do(Split{.generation = 2, .at = "f", .child = GroupId(3)}).kind, Kind::kDone);
   EXPECT_EQ(cluster.Do(merging.command(), merging.offered_at).kind, Kind::kWrongRange);
 }
@@ -175,9 +175,9 @@ TEST(ShardMergeTest, AShardThatOffersItsKeysIsNotSplit) {
   EXPECT_EQ(cluster.Do(split, Timestamp::Min(), kRight).kind, Kind::kWrongRange);
 }
 
-// --- Members that miss the moment ---
+// --- Replicas that miss the merge ---
 
-// Before its store has the rows in their new place, and after.
+// Crashes a replica both before and after its store has moved the rows.
 TEST(ShardMergeTest, AMemberMayCrashAtAnyMomentOfIt) {
   for (const int victim : kBothOn) {
     for (runtime::Duration delay = 100us; delay < 12ms; delay += 400us) {
@@ -211,7 +211,7 @@ TEST(ShardMergeTest, AllMayCrashAtOnce) {
   }
 }
 
-// Merges two neighbours while one node is away, which has the offer; that node.
+// Merges the shards while one node, which has applied the offer, is down. Returns that node.
 int MergeWithoutOne(ShardCluster& cluster) {
   MakeNeighbours(cluster);
   const Merging merging = OfferKeys(cluster);
@@ -222,7 +222,7 @@ int MergeWithoutOne(ShardCluster& cluster) {
   return away;
 }
 
-// Its replica of the right shard hears first that it has no keys any more, and keeps the rows for the left one.
+// The node's right replica applies the outcome first, and must keep the rows for the left replica.
 TEST(ShardMergeTest, WhoWasAwayTakesTheRowsWhenItComesBack) {
   ShardCluster cluster(1);
   const int away = MergeWithoutOne(cluster);
@@ -282,7 +282,7 @@ TEST(ShardMergeTest, WhoseOutcomesAreForgottenEnds) {
   for (const int node : kBothOn) {
     if (node != away) EXPECT_TRUE(cluster.RunUntil([&] { return has_ended(node); })) << node;
   }
-  // Who has missed it is told.
+  // The replica that missed the Close learns of it after its restart.
   cluster.world(away).Restart();
   EXPECT_TRUE(cluster.RunUntil([&] { return has_ended(away); }));
   ExpectSameOf(cluster, kShardGroup);

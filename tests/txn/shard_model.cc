@@ -123,7 +123,7 @@ CommandResult ShardModel::Do(const Trim& trim, Timestamp) {
   return {};
 }
 
-// Of what it gives away nothing is known any more.
+// The model drops the keys that move to the new shard.
 CommandResult ShardModel::Do(const Split& split, Timestamp) {
   const bool inside = descriptor_.range.Contains(split.at) && split.at != descriptor_.range.start;
   if (split.generation != descriptor_.generation || !inside) return Refuse();

@@ -1,5 +1,5 @@
-// ShardModel: what a shard is, told plainly: all outcomes in one map, nothing on disk, no batches.
-// Beside it ShardState is walked.
+// ShardModel: a naive reference model of ShardState for random walks. It keeps all outcomes in one
+// map, and has no disk and no batches.
 #ifndef TESTS_TXN_SHARD_MODEL_H_
 #define TESTS_TXN_SHARD_MODEL_H_
 
@@ -29,7 +29,7 @@ class ShardModel {
   Timestamp forgotten_before = Timestamp::Min();
 
   bool TooOld(const TransactionId& id) const { return id.begun < forgotten_before; }
-  // Whether a prepared transaction writes it.
+  // Whether a prepared transaction writes the key.
   bool IsPrepared(const Key& key) const;
 
  private:
@@ -42,7 +42,7 @@ class ShardModel {
   CommandResult Do(const Forget& forget, Timestamp t);
   CommandResult Do(const Trim& trim, Timestamp t);
   CommandResult Do(const Split& split, Timestamp t);
-  // Of two shards, and the model knows one: see shard_merge_test.cc.
+  // Merges need two shards and are not modelled. See shard_merge_test.cc.
   CommandResult Do(const Offer&, Timestamp) { return Refuse(); }
   CommandResult Do(const Merge&, Timestamp) { return Refuse(); }
   CommandResult Do(const Close&, Timestamp) { return {}; }

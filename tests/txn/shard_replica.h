@@ -1,5 +1,5 @@
-// ShardReplica: a shard's state and its rows on a simulated machine with a store, fed with commands
-// by hand: in batches of any size, with restarts in between. It has the log that a group would have.
+// ShardReplica: a ShardState with a simulated store, and a plain list in place of the Paxos log.
+// Tests apply commands in batches of any size, with restarts in between.
 #ifndef TESTS_TXN_SHARD_REPLICA_H_
 #define TESTS_TXN_SHARD_REPLICA_H_
 
@@ -27,18 +27,18 @@ class ShardReplica {
 
   // Adds a command to the log, without applying it.
   void Choose(const ShardCommand& command, Timestamp t);
-  // Applies the next so many commands of the log as one batch; what they came to. The batch may leave the checkpoint
-  // to a later one.
+  // ApplyNext() applies the next `count` commands as one batch and returns their results. kLater
+  // leaves the checkpoint to a later batch.
   enum class Checkpoint { kNow, kLater };
   std::vector<CommandResult> ApplyNext(size_t count, Checkpoint checkpoint = Checkpoint::kNow);
-  // Both, with all that was chosen before.
+  // Logs a command, applies the log up to it, and returns its result.
   CommandResult Do(const ShardCommand& command, int64_t t);
-  // What the last batch changed.
+  // The changes made by the last batch.
   const std::vector<ShardChange>& changes() const { return changes_; }
 
-  // Reads the state anew from the store: as of the last checkpoint.
+  // Reloads the state from the store's last checkpoint.
   void Restore();
-  // Loses what the disk has not got, and begins anew with what the store has.
+  // Discards unsynced data and restarts from the store.
   void Crash();
 
   size_t applied() const { return applied_; }
@@ -46,9 +46,9 @@ class ShardReplica {
   ShardState& state() { return *state_; }
   storage::View NewView() { return rig_.NewView(); }
   std::optional<Outcome> OutcomeOf(const TransactionId& id);
-  // The row of a key at a timestamp, "-" if there is none.
+  // Returns the key's value at a timestamp, or "-" if there is no row.
   std::string Read(const Key& key, int64_t at);
-  // All rows with their versions and the whole state of the group, as text: equal for equal states.
+  // Returns all row versions and the group state as text, for comparing replicas.
   std::string Contents();
 
  private:

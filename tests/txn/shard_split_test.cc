@@ -1,4 +1,4 @@
-// SH-SPLIT: a shard gives a part of its keys to a new one, and each way in which a member can miss that moment.
+// Tests splits (SH-SPLIT), including each way in which a replica can miss one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -29,7 +29,7 @@ Commit CommitOf(ShardCluster& cluster, const Key& key, const std::string& value)
 }
 Split SplitAt(const Key& key) { return {.generation = 1, .at = key, .child = kChild}; }
 
-// Logs are cut as soon as they may be, so that who was away needs a snapshot.
+// Truncates logs as early as possible, so that a replica that was down needs a snapshot.
 ShardClusterOptions ShortLogs() {
   ShardClusterOptions options;
   options.host.log_retained_bytes = 0;
@@ -43,14 +43,14 @@ void WriteTo(ShardCluster& cluster, const Key& key, const std::string& value, Gr
   ASSERT_EQ(result.kind, Kind::kCommitted) << result;
 }
 
-// All that is in the store is found to be damaged when it is opened, and thrown away.
+// Corrupts every file of the store, so that it is discarded when next opened.
 void LoseStore(simulated::SimulatedDisk& disk) {
   for (const std::string& path : disk.Paths()) {
     if (absl::StrContains(path, "store/")) disk.FlipBit(path, 77);
   }
 }
 
-// All members have both shards, and the same of each.
+// Checks that all members have both shards, with identical contents.
 void ExpectWhole(ShardCluster& cluster) {
   for (const GroupId group : {kShardGroup, kChild}) {
     ASSERT_TRUE(cluster.AwaitApplied(kMembers, group))
@@ -82,7 +82,7 @@ TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirPast) {
   EXPECT_EQ(cluster.Do(CommitOf(cluster, "t", "3")).kind, Kind::kWrongRange);
 }
 
-// Its keys wait for no election among nodes that all wait for each other.
+// The new shard must not be unavailable for an election timeout.
 TEST(ShardSplitTest, WhoLeadsTheOldShardLeadsTheNewOneAtOnce) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     ShardCluster cluster(seed);
@@ -94,7 +94,7 @@ TEST(ShardSplitTest, WhoLeadsTheOldShardLeadsTheNewOneAtOnce) {
   }
 }
 
-// SH-FENCE.
+// SH-FENCE: a split for another generation is refused.
 TEST(ShardSplitTest, HappensInTheGenerationThatItWasOrderedForOrNotAtAll) {
   ShardCluster cluster(1);
   EXPECT_EQ(cluster.Do(Split{.generation = 2, .at = "m", .child = kChild}).kind, Kind::kWrongRange);
@@ -103,7 +103,7 @@ TEST(ShardSplitTest, HappensInTheGenerationThatItWasOrderedForOrNotAtAll) {
   EXPECT_EQ(cluster.machine(cluster.AwaitLeader()).descriptor().range, (KeyRange{"a", "m"}));
 }
 
-// PX-MONOTONE, TX-READ-GUARD: what was promised for its keys holds in the new shard.
+// PX-MONOTONE, TX-READ-GUARD: the new shard honours the old leader's timestamp promises.
 TEST(ShardSplitTest, TheNewShardWritesAboveWhatWasPromised) {
   ShardCluster cluster(1);
   const Timestamp promised = cluster.universe().true_time() + 1500ms;
@@ -114,7 +114,7 @@ TEST(ShardSplitTest, TheNewShardWritesAboveWhatWasPromised) {
   EXPECT_GT(result.timestamp, promised);
 }
 
-// TX-2PC: both halves are ended by the coordinator's outcome, the new one by way of the old one.
+// TX-2PC: both halves get the coordinator's outcome. The old shard forwards it to the new one.
 TEST(ShardSplitTest, WhoIsPreparedOnBothSidesIsEndedOnBoth) {
   ShardCluster cluster(1);
   const TransactionId id = Begins(cluster);
@@ -151,7 +151,7 @@ TEST(ShardSplitTest, WhoIsPreparedOnBothSidesIsEndedOnBoth) {
   EXPECT_EQ(*cluster.Read(1, "t", prepared, kChild), "1");
 }
 
-// A commit may rest on locks that it had on keys which are another shard's by now.
+// A commit from before the split might rely on locks on keys that have since moved.
 TEST(ShardSplitTest, NoCommitRestsOnLocksOfAnEarlierGeneration) {
   ShardCluster cluster(1);
   Commit before = CommitOf(cluster, "c", "1");
@@ -165,9 +165,9 @@ TEST(ShardSplitTest, NoCommitRestsOnLocksOfAnEarlierGeneration) {
   EXPECT_EQ(cluster.Do(late).kind, Kind::kCommitted);
 }
 
-// --- Members that miss the moment ---
+// --- Replicas that miss the split ---
 
-// Before its log has the new replica, before its store has the new state, and after both.
+// Crashes a node before it logs the new replica, before it stores the new state, and after both.
 TEST(ShardSplitTest, AMemberMayCrashAtAnyMomentOfIt) {
   for (const int victim : kMembers) {
     for (runtime::Duration delay = 100us; delay < 12ms; delay += 400us) {
@@ -180,7 +180,7 @@ TEST(ShardSplitTest, AMemberMayCrashAtAnyMomentOfIt) {
       cluster.world(victim).Crash();
       cluster.RunFor(50ms);
       cluster.world(victim).Restart();
-      // It is in the log of some by then, or never happens.
+      // The crash may have lost the proposal. If so, propose it again.
       if (cluster.machine(cluster.AwaitLeader()).descriptor().generation == 1) {
         cluster.Do(SplitAt("m"));
       }
@@ -222,7 +222,7 @@ TEST(ShardSplitTest, WhoWasAwayGetsASnapshotOfEach) {
   ExpectWhole(cluster);
 }
 
-// What a store has not synced is gone after a crash, and the split is applied anew from the log.
+// A crash loses unsynced store data, so the split is replayed from the log.
 TEST(ShardSplitTest, AReplicaThatHasMovedAwayIsNotMadeAnew) {
   ShardCluster cluster(1);
   WriteTo(cluster, "t", "1", kShardGroup);
@@ -264,7 +264,7 @@ void Remove(ShardCluster& cluster, GroupId group, int node) {
   }
 }
 
-// The one node that has the new shard has left the old one, and nobody could apply the split there again.
+// The new shard's only node has left the old shard, so it cannot recover by replaying the split.
 TEST(ShardSplitWalkTest, TheNewShardIsThereAfterACrashWhenTheOldOneHasGone) {
   tests::WalkSeeds(5, [](uint64_t seed) -> std::string {
     ShardCluster cluster(seed);

@@ -1,4 +1,4 @@
-// What each command does to a shard, alone and after others.
+// Tests each command's effect on ShardState, alone and after other commands.
 #include "txn/shard/shard_state.h"
 
 #include <gmock/gmock.h>
@@ -27,7 +27,7 @@ Prepare PrepareOf(const TransactionId& id, std::vector<Write> writes) {
 Resolve CommittedAt(const TransactionId& id, int64_t s) {
   return {id, Outcome::Committed(Timestamp(s))};
 }
-// At its coordinator, which is this group.
+// Returns a Prepare whose coordinator is this group.
 Prepare OwnPrepareOf(const TransactionId& id, std::vector<Write> writes) {
   Prepare prepare = PrepareOf(id, std::move(writes));
   prepare.coordinator = ShardReplica::kGroup;
@@ -55,7 +55,7 @@ TEST_F(ShardStateTest, CommitWritesAtItsEntrysTimestamp) {
   EXPECT_EQ(shard_.Read("d", 100), "-");
 }
 
-// TX-ONCE.
+// TX-ONCE holds across a restart too.
 TEST_F(ShardStateTest, CommitThatComesAgainGetsTheSameAnswer) {
   shard_.Do(Commit{.id = kId, .writes = {{"c", "1"}}}, 100);
   for (const bool restarted : {false, true}) {
@@ -69,7 +69,7 @@ TEST_F(ShardStateTest, CommitThatComesAgainGetsTheSameAnswer) {
   EXPECT_EQ(shard_.NewView().Versions("c", Timestamp::Max(), 10)->size(), 1u);
 }
 
-// TX-READ-GUARD: the read locks in another group hold through `valid_through`, that moment included.
+// TX-READ-GUARD: read locks in other groups hold up to and including `valid_through`.
 TEST_F(ShardStateTest, NothingCommitsAfterItsGuardHasPassed) {
   const Timestamp guard(100);
   EXPECT_EQ(shard_.Do(Commit{.id = kId, .writes = {{"c", "1"}}, .valid_through = guard}, 100).kind,
@@ -79,7 +79,7 @@ TEST_F(ShardStateTest, NothingCommitsAfterItsGuardHasPassed) {
   EXPECT_EQ(late.kind, Kind::kAborted);
   EXPECT_THAT(late.why, HasSubstr("1 ns after its deadline"));
   EXPECT_EQ(shard_.Read("d", 200), "-");
-  // It stays so.
+  // The abort is final, even for a retry without a guard.
   EXPECT_EQ(shard_.Do(Commit{.id = kOther, .writes = {{"d", "1"}}}, 102).kind, Kind::kAborted);
   Prepare prepare = OwnPrepareOf(IdOf(1000, 3), {{"e", "1"}});
   prepare.valid_through = guard;
@@ -101,7 +101,7 @@ TEST_F(ShardStateTest, WritesOutsideOfTheRangeAreRefusedWithTheDescriptor) {
     EXPECT_EQ(result.descriptor, kShard);
   }
   EXPECT_EQ(shard_.Read("c", 200), "-");
-  // It was not judged: elsewhere, or with other keys, it may commit.
+  // No outcome is recorded, so the transaction may still commit elsewhere or with other keys.
   EXPECT_EQ(shard_.OutcomeOf(kId), std::nullopt);
 }
 
@@ -147,7 +147,7 @@ TEST_F(ShardStateTest, OnlyItsCoordinatorEndsWhoIsPrepared) {
   EXPECT_EQ(shard_.Do(AbortedOf(kId), 150).kind, Kind::kAborted);
   EXPECT_TRUE(shard_.state().prepared().empty());
   EXPECT_EQ(shard_.Read("c", 500), "-");
-  // It began before what is forgotten: what comes again is too old.
+  // The transaction began before the Trim mark, so a repeated Prepare is too old.
   EXPECT_EQ(shard_.Do(PrepareOf(kId, {{"c", "1"}}), 160).kind, Kind::kTooOld);
 }
 
@@ -169,7 +169,7 @@ TEST_F(ShardStateTest, TheCoordinatorsGroupKeepsTheOutcomeForAllOthers) {
   EXPECT_EQ(shard_.Do(prepare, 100).kind, Kind::kPrepared);
   shard_.Restore();
   EXPECT_EQ(shard_.state().prepared().at(kId)->participants, prepare.participants);
-  // At the latest prepare timestamp, which is another group's.
+  // Commit at the largest prepare timestamp, which is another group's.
   EXPECT_EQ(shard_.Do(Decide{kId, Outcome::Committed(Timestamp(110))}, 120).timestamp,
             Timestamp(110));
   EXPECT_EQ(shard_.Read("c", 109), "-");
@@ -182,7 +182,7 @@ TEST_F(ShardStateTest, TheCoordinatorsGroupKeepsTheOutcomeForAllOthers) {
   EXPECT_EQ(shard_.OutcomeOf(kId), Outcome::Committed(Timestamp(110)));
 }
 
-// Two leaders may have come to different ends, of which nobody has heard but from the log.
+// Two leaders may propose different outcomes. That is safe if only the logged one is reported.
 TEST_F(ShardStateTest, OfTwoDecisionsTheFirstOneStands) {
   shard_.Do(OwnPrepareOf(kId, {{"c", "1"}}), 100);
   shard_.Do(OwnPrepareOf(kOther, {{"d", "1"}}), 101);
@@ -234,7 +234,8 @@ TEST_F(ShardStateTest, ALateResolveOfWhatBeganBeforeTheMarkCommitsAndLeavesNoRec
   EXPECT_EQ(shard_.Do(CommittedAt(kId, 105), 130).kind, Kind::kTooOld);
 }
 
-// More than one Trim removes, and replicas whose batches end elsewhere; one has no checkpoint before the end.
+// Uses more outcomes than one Trim removes. The replicas batch differently, and one checkpoints
+// only at the end.
 TEST(ShardState, ManyOutcomesAreForgottenBitByBit) {
   ShardReplica one(1, kShard, 10);
   ShardReplica other(2, kShard);
@@ -300,7 +301,7 @@ TEST_F(ShardStateDeathTest, ADecisionAboutWhatAnotherGroupCoordinatesStopsThePro
 
 enum class Step : uint8_t { kPrepare, kAbort, kCommit, kCommitted, kAborted };
 
-// What is left of a transaction whose commands come in this order.
+// Applies a transaction's commands in the given order, and describes its final state.
 std::string EndOf(const std::vector<Step>& steps) {
   ShardReplica shard(1, kShard);
   int64_t t = 100;
@@ -328,7 +329,7 @@ std::string EndOf(const std::vector<Step>& steps) {
   return shard.OutcomeOf(kId)->committed ? "committed, " + shard.Read("c", 500) : "aborted";
 }
 
-// Whatever ends the transaction first stands, and who is prepared is ended by a Resolve alone.
+// The first outcome wins, and only a Resolve ends a prepared transaction.
 std::string ExpectedEnd(const std::vector<Step>& steps) {
   bool prepared = false;
   for (const Step step : steps) {
@@ -341,8 +342,8 @@ std::string ExpectedEnd(const std::vector<Step>& steps) {
   return "prepared";
 }
 
-// No protocol lets it come to this: a commit follows from a prepare here, and a group has one
-// outcome.
+// Whether the protocol excludes this order: a committing Resolve needs an earlier Prepare, and a
+// transaction has only one outcome.
 bool CannotBe(const std::vector<Step>& steps) {
   const auto first = [&](Step step) {
     return std::find(steps.begin(), steps.end(), step) - steps.begin();
@@ -370,7 +371,7 @@ TEST(ShardState, EveryOrderOfCommandsEndsAsItsFirstOutcomeSays) {
       ++ends[end];
     } while (std::ranges::next_permutation(steps).found);
   }
-  // All ends were met.
+  // All four final states occurred.
   EXPECT_THAT(ends, testing::SizeIs(4));
 }
 

@@ -14,7 +14,7 @@ constexpr int kKeys = 12;
 constexpr int kIds = 16;
 constexpr Timestamp kUnbounded = Timestamp::Max();
 
-// The model knows nothing of reasons.
+// Clears the abort reason, which the model does not track.
 CommandResult WithoutReason(CommandResult result) {
   result.why.clear();
   return result;
@@ -33,7 +33,7 @@ ShardWalk::ShardWalk(uint64_t seed)
     : random_(seed),
       descriptor_{.range = {"b", "l"}, .generation = 4},
       model_(descriptor_),
-      // Some outcomes are in memory, or hardly any, or all.
+      // The first replica caches few outcomes or none; the second caches all.
       first_{ShardReplica(seed * 2, descriptor_, static_cast<size_t>(random_.Uniform(0, 6))), {}},
       second_{ShardReplica(seed * 2 + 1, descriptor_), {}} {}
 
@@ -73,7 +73,7 @@ std::string ShardWalk::Run(int steps) {
   return wrong;
 }
 
-// --- What is drawn ---
+// --- Random inputs ---
 
 TransactionId ShardWalk::SomeId() {
   if (ids_.size() < kIds || random_.Chance(0.1)) {
@@ -81,7 +81,7 @@ TransactionId ShardWalk::SomeId() {
     const int64_t begun = now_.nanoseconds() + random_.Uniform(-300, 100);
     ids_.push_back(IdOf(begun, ids_.size()));
   }
-  // Mostly the newest ones.
+  // Prefer the newest ids.
   const auto last = static_cast<int64_t>(ids_.size()) - 1;
   const int64_t back =
       random_.Chance(0.8) ? random_.Uniform(0, kIds - 1) : random_.Uniform(0, last);
@@ -115,7 +115,7 @@ std::vector<GroupId> ShardWalk::SomeGroups() {
 Timestamp ShardWalk::SomeTime() { return now_ + runtime::Duration(random_.Uniform(-3, 10)); }
 
 ShardCommand ShardWalk::SomeOutcome() {
-  // Mostly of what is prepared.
+  // Prefer a prepared transaction.
   TransactionId id = SomeId();
   if (!model_.prepared.empty() && random_.Chance(0.8)) {
     auto at = model_.prepared.begin();
@@ -134,11 +134,11 @@ ShardCommand ShardWalk::SomeOutcome() {
     return Resolve{id, outcome};
   }
   if (const auto at = model_.outcomes.find(id); at != model_.outcomes.end()) {
-    // Again; of two decisions the first one stands.
+    // Repeat the outcome, or send a second Decide, which must lose to the first.
     if (random_.Chance(0.3)) return Decide{id, Outcome::Aborted("given up")};
     return Resolve{id, at->second};
   }
-  // Again, of what is forgotten.
+  // Repeat a commit whose outcome is already forgotten.
   if (model_.TooOld(id) && random_.Chance(0.5)) return Resolve{id, Outcome::Committed(now_)};
   return Resolve{id, Outcome::Aborted("given up")};
 }
@@ -190,7 +190,7 @@ ShardCommand ShardWalk::SomeCommand() {
   }
 }
 
-// --- What is compared ---
+// --- Comparison with the model ---
 
 std::string ShardWalk::Apply(Replica* replica, size_t count) {
   const size_t from = replica->shard.applied();

@@ -1,6 +1,6 @@
-// ShardWalk: two replicas of a shard and its plain model, given the same random commands: late,
-// repeated, in any order that the rules allow. The replicas take them in batches of their own, and
-// begin anew from their stores now and then, one of them after crashes. One seed, one walk.
+// ShardWalk: a seeded random test that gives two replicas and ShardModel the same commands: late,
+// repeated, and in any order that the rules allow. The replicas batch differently and sometimes
+// reload from their stores. One of them also crashes.
 #ifndef TESTS_TXN_SHARD_WALK_H_
 #define TESTS_TXN_SHARD_WALK_H_
 
@@ -18,10 +18,10 @@ class ShardWalk {
  public:
   explicit ShardWalk(uint64_t seed);
 
-  // What went wrong, and in which step; empty if nothing did.
+  // Returns the first failure and its step, or "" on success.
   std::string Run(int steps);
 
-  // How many commands came to something new.
+  // Counts of the commands that changed a transaction's state, by result.
   int committed = 0;
   int aborted = 0;
   int prepared = 0;
@@ -30,24 +30,23 @@ class ShardWalk {
  private:
   struct Replica {
     ShardReplica shard;
-    // What the model says of its next commands.
+    // The model's results for the commands in this replica's log.
     std::vector<CommandResult> expected;
   };
 
   ShardCommand SomeCommand();
   ShardCommand SomeOutcome();
-  // Several of those.
   OutcomeBatch SomeOutcomeBatch();
   TransactionId SomeId();
-  // Of keys that nobody has prepared, mostly in the range.
+  // Returns writes to unprepared keys, mostly within the shard's range.
   std::vector<Write> SomeWrites();
   std::vector<GroupId> SomeGroups();
-  // Around the next entry's.
+  // Returns a time near the next entry's timestamp.
   Timestamp SomeTime();
 
-  // Lets a replica apply some of what it has not.
+  // Applies the replica's next `count` commands and checks their results.
   std::string Apply(Replica* replica, size_t count);
-  // Whether a replica that has applied all is as the model says.
+  // Compares a caught-up replica with the model. Returns the difference, or "".
   std::string Compare(Replica* replica);
   std::string CompareRows(Replica* replica);
 

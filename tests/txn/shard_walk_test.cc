@@ -1,5 +1,5 @@
-// Random walks of a shard's replicas beside its model (shard_walk.h). ISOCHRON_WALK_SEEDS=FROM-TO
-// walks more of them.
+// Random walks that compare a shard's replicas with its model (shard_walk.h). Set
+// ISOCHRON_WALK_SEEDS=FROM-TO to run more seeds.
 #include "tests/txn/shard_walk.h"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,5 @@
-// TransactionCluster: all of the transaction layer on simulated nodes: clocks, hosts, shards and
-// gateways. Three groups, with the keys below "h", below "p", and all others, on nodes 1 to 3; node 4
-// is a gateway only.
+// TransactionCluster: the whole transaction layer on simulated nodes: clocks, hosts, shards and
+// gateways. Nodes 1 to 3 replicate three shards, split at "h" and "p". Node 4 is only a gateway.
 #ifndef TESTS_TXN_TRANSACTION_CLUSTER_H_
 #define TESTS_TXN_TRANSACTION_CLUSTER_H_
 
@@ -23,7 +22,8 @@ namespace txn {
 struct TransactionClusterOptions {
   simulated::UniverseOptions universe = {};
   runtime::Duration epsilon = std::chrono::milliseconds(1);
-  // What node 4's clock is ahead, and does not admit. Then nobody looks at the clocks of others, either.
+  // An error in node 4's clock that its interval does not cover. Setting it also disables the clock
+  // checks between nodes.
   runtime::Duration gateway_ahead = {};
   paxos::HostOptions host = {};
   ShardServerOptions shards = {};
@@ -36,7 +36,7 @@ class TransactionNode final : public simulated::NodeProgram {
                   const TransactionClusterOptions* options, const StaticShardMap* map);
   ~TransactionNode() override;
 
-  // Null while it is not open.
+  // Returns null until the host is open.
   paxos::Host* host() { return host_.get(); }
   Gateway* gateway() { return &gateway_; }
   ShardServer& shards() { return shards_; }
@@ -62,14 +62,14 @@ class TransactionCluster {
   static constexpr int kNodes = 4;
   static constexpr int kGroups = 3;
 
-  // Somebody leads every group.
+  // Starts the cluster and runs until every group has a leader.
   explicit TransactionCluster(uint64_t seed, TransactionClusterOptions options = {});
 
   simulated::Universe& universe() { return universe_; }
   simulated::NodeWorld& world(int node) {
     return universe_.node(runtime::NodeId(static_cast<uint32_t>(node)));
   }
-  // Null: the node is down.
+  // Returns null if the node is down.
   TransactionNode* program(int node) {
     return static_cast<TransactionNode*>(world(node).program());
   }
@@ -80,14 +80,14 @@ class TransactionCluster {
   }
   void RunFor(runtime::Duration length) { universe_.RunFor(length); }
 
-  // Who leads a group, once somebody does.
+  // Runs until the group has a leader, and returns its node.
   int AwaitLeader(int group);
-  // Neither leads the group nor is `other`, but has a replica.
+  // Returns a node, other than `other`, with a follower of the group.
   int FollowerOf(int group, int other = 0);
-  // Runs a task on a node to its end; none if the node went down.
+  // Runs a task on a node and returns its result, or nullopt if the node went down.
   template <typename T>
   std::optional<T> Await(int node, runtime::Task<T> task);
-  // Runs it, and does not wait.
+  // Starts a task on a node without waiting for it.
   void Begin(int node, runtime::Task<void> task) { program(node)->scope().Spawn(std::move(task)); }
 
  private:
@@ -98,8 +98,7 @@ class TransactionCluster {
   simulated::Universe universe_;
 };
 
-// Spawned on a node, it has the object for as long as the node runs: a crash destroys it with all else
-// that was there.
+// A task that ties an object's lifetime to a node: a crash destroys both the task and the object.
 template <typename T>
 runtime::Task<void> BeOwner([[maybe_unused]] std::unique_ptr<T> object) {
   runtime::Event never;

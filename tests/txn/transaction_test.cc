@@ -142,7 +142,7 @@ TEST(Transactions, EndOnce) {
 
 // --- Commits ---
 
-// The nodes are 10 ms apart: to the leader and back, and a majority's answer in between.
+// With nodes 10 ms apart, a commit takes 40 ms: one round trip to the leader and one to replicate.
 TEST(Transactions, ACommitInOneGroupTakesOneRound) {
   TransactionClusterOptions options;
   options.universe.link = {.delay_min = 10ms, .delay_mean = 0ms};
@@ -200,7 +200,7 @@ Task<absl::Status> IgnoreValues(Task<absl::StatusOr<Values>> read) {
   co_return (co_await std::move(read)).status();
 }
 
-// Writes in one group what it read in another (TX-READ-GUARD).
+// Copies a row, so that one group is only read and another is written (TX-READ-GUARD).
 Task<absl::Status> CopyRow(Transaction* transaction, Key from, Key to) {
   CO_ASSIGN_OR_RETURN(const Values values, co_await transaction->Get({from}, LockMode::kShared));
   co_return transaction->Put(to, values[0].value_or("-"));
@@ -214,11 +214,11 @@ TEST(Transactions, CommitInOneGroupWhatWasReadInAnother) {
   }));
   ASSERT_TRUE(at && at->ok()) << at->status();
   EXPECT_THAT(MustRead(cluster, 2, {"m"}), ElementsAre(Optional(std::string("100"))));
-  // The read lock is free.
+  // The commit released the read lock.
   MustWrite(cluster, 2, {{"a", "200"}});
 }
 
-// Who writes nothing has a time of its own as well, and those who read at a timestamp see it there.
+// A transaction without writes also gets a timestamp, at which a snapshot sees the rows it read.
 TEST(Transactions, ThatOnlyReadCommitAfterAllThatTheyHaveRead) {
   TransactionCluster cluster(6, {.gateway_ahead = -100ms});
   const Timestamp written = MustWrite(cluster, 1, {{"a", "1"}});
@@ -241,7 +241,7 @@ Task<absl::Status> WoundTheYounger(Gateway* gateway) {
   const absl::StatusOr<Timestamp> lost = co_await younger->Commit();
   EXPECT_TRUE(absl::IsAborted(lost.status())) << lost.status();
   EXPECT_THAT(std::string(lost.status().message()), HasSubstr(ToText(younger->id())));
-  // Again, in the same words.
+  // Later calls return the same error.
   EXPECT_EQ((co_await younger->Get({"b"}, LockMode::kShared)).status(), lost.status());
   co_return absl::OkStatus();
 }
@@ -252,7 +252,7 @@ TEST(Transactions, TheYoungerIsWoundedAndHearsWhy) {
   EXPECT_THAT(MustRead(cluster, 1, {"a"}), ElementsAre(Optional(std::string("older"))));
 }
 
-// The first attempt is wounded by one that is older.
+// A transaction body whose first attempt is wounded by `older`.
 Task<absl::Status> BeWoundedOnce(Transaction* transaction, std::unique_ptr<Transaction>* older,
                                  std::vector<Age>* ages) {
   ages->push_back(transaction->age());
@@ -365,7 +365,7 @@ Task<absl::StatusOr<Timestamp>> ReadBy(Gateway* gateway, Timestamp latest) {
   co_return co_await transaction->Commit();
 }
 
-// SC-VERSIONED rests on it.
+// Versioned schemas (SC-VERSIONED) rely on this commit deadline.
 TEST(Transactions, CommitByTheTimeTheyAreGivenOrNotAtAll) {
   TransactionCluster cluster(8);
   const Timestamp written = MustWrite(cluster, 4, {{"a", "1"}, {"k", "1"}});
@@ -384,7 +384,7 @@ TEST(Transactions, CommitByTheTimeTheyAreGivenOrNotAtAll) {
   EXPECT_LE(**in_time, limit);
 }
 
-// --- Where the time goes ---
+// --- Timelines ---
 
 struct Timed {
   Duration took{};
@@ -433,7 +433,7 @@ TEST(Transactions, ATimelineAddsUpToWhatTheSessionWaitedFor) {
   EXPECT_EQ(sum, (*timed)->took);
   EXPECT_GE(lasted[TimelineStep::Kind::kLockWait], 30ms);
   EXPECT_GE(lasted[TimelineStep::Kind::kSession], 3ms);
-  // Twice the uncertainty, less what replication took meanwhile.
+  // The whole commit wait is twice epsilon. The kCommitWait step excludes the replication time.
   const Duration whole = lasted[TimelineStep::Kind::kWholeCommitWait];
   EXPECT_GE(whole, 9ms);
   EXPECT_LE(whole, 12ms);

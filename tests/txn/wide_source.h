@@ -1,4 +1,4 @@
-// WideSource: time that is never sure by less than a given width, and right, unless it is to lie.
+// WideSource: a simulated time source with a fixed epsilon and an optional hidden error.
 #ifndef TESTS_TXN_WIDE_SOURCE_H_
 #define TESTS_TXN_WIDE_SOURCE_H_
 
@@ -12,7 +12,7 @@ namespace txn {
 
 class WideSource final : public truetime::TimeSource {
  public:
-  // `ahead`: of true time, which it does not admit.
+  // `ahead` shifts the readings from true time without widening their interval.
   WideSource(simulated::Universe* universe, simulated::NodeWorld* world, runtime::Duration epsilon,
              runtime::Duration ahead = {})
       : universe_(*universe), world_(*world), epsilon_(epsilon), ahead_(ahead) {}

@@ -1,5 +1,5 @@
-// A transaction's writes: savepoints, bounds, and pages of scans with them laid over, alone and on
-// random walks beside the plainest model. ISOCHRON_WALK_SEEDS=FROM-TO walks more.
+// Tests WriteBuffer and PageMaker with examples, and with random walks against a naive model. Set
+// ISOCHRON_WALK_SEEDS=FROM-TO to run more seeds.
 #include "txn/gateway/write_buffer.h"
 
 #include <gmock/gmock.h>
@@ -180,7 +180,7 @@ KeyRange RandomRange(runtime::Random* random) {
 
 size_t BytesOf(const ScannedRow& row) { return row.key.size() + row.value.size(); }
 
-// As a shard gives it.
+// Returns the rows and the unread range, as a shard's scan would.
 std::pair<std::vector<ScannedRow>, std::optional<KeyRange>> StoredPage(const Model& stored,
                                                                        const ScanQuery& query) {
   std::vector<ScannedRow> rows;
@@ -204,7 +204,7 @@ std::pair<std::vector<ScannedRow>, std::optional<KeyRange>> StoredPage(const Mod
   return {rows, rest};
 }
 
-// The next page, over shards that end at random keys.
+// Builds the next page, with shard boundaries at random keys.
 ScanPage MakePage(const Model& stored, const WriteBuffer& writes, const ScanQuery& query,
                   runtime::Random* random) {
   PageMaker page(query, &writes);
@@ -223,7 +223,7 @@ ScanPage MakePage(const Model& stored, const WriteBuffer& writes, const ScanQuer
   return page.Take();
 }
 
-// All rows of a range, page by page; what is wrong with the pages.
+// Scans a random range page by page. Returns the difference from the model, or "".
 std::string CheckScan(const Model& stored, const Model& seen, const WriteBuffer& writes,
                       runtime::Random* random) {
   ScanQuery query{.range = RandomRange(random), .backward = random->Chance(0.5)};

@@ -1,5 +1,4 @@
-// The parts that calls (txn/service.proto) share, to and from their wire forms. For what is inside
-// txn/.
+// Wire encoding of the fields that several RPCs of txn/service.proto share. Internal to txn/.
 #ifndef TXN_CALLS_CALL_PARTS_H_
 #define TXN_CALLS_CALL_PARTS_H_
 
@@ -22,16 +21,16 @@ using Cells = google::protobuf::RepeatedPtrField<proto::Cell>;
 void Encode(paxos::Ballot ballot, proto::Ballot* out);
 paxos::Ballot Decode(const proto::Ballot& in);
 void Encode(const std::vector<Lock>& locks, Locks* out);
-// INVALID_ARGUMENT: a range without keys.
+// Returns INVALID_ARGUMENT if a range is empty.
 absl::StatusOr<std::vector<Lock>> Decode(const Locks& in);
 void Encode(const ScanQuery& scan, proto::Scan* out);
 ScanQuery Decode(const proto::Scan& in);
 
-// Of one scan, whatever is asked for.
+// Hard limits on one scan, whatever the request asks for.
 inline constexpr size_t kScanRowsMax = 100'000;
 inline constexpr size_t kScanBytesMax = 8 << 20;
 
-// What a request asks to read: its `get` and `scan`. INVALID_ARGUMENT: a range without keys.
+// Extracts a request's `get` and `scan`. Returns INVALID_ARGUMENT if the scan's range is empty.
 template <typename Request>
 absl::StatusOr<RowsWanted> TakeWanted(Request* request) {
   RowsWanted wanted;
@@ -43,7 +42,7 @@ absl::StatusOr<RowsWanted> TakeWanted(Request* request) {
   return wanted;
 }
 
-// What was found, into a reply's `cells` and `rest`.
+// Moves the result of a read into a reply's `cells` and `rest`.
 void Encode(RowsFound found, Cells* cells, std::optional<KeyRange>* rest);
 template <typename Reply>
 void SetFound(RowsFound found, Reply* reply) {

@@ -1,8 +1,10 @@
-// The calls that gateways and shards make (txn/service.proto), and how a refusal gets from one end
-// to the other: a handler ends with an error, whoever called sees it as one again.
+// The RPC methods of gateways and shards (txn/service.proto). A handler's error travels in the
+// reply as a refusal, and CallNode() converts it back to a status.
 //
-//   absl::StatusOr<proto::CommitReply> reply = co_await CallNode(&network, kCommit, node, request, 2s);
-//   // RefusalOf(reply.status()): the shard said no. No refusal: nobody knows what happened.
+//   auto reply = co_await CallNode(&network, kCommit, node, request, 2s);
+//
+// RefusalOf(reply.status()) returns the shard's refusal. After an error without a refusal, the
+// request may or may not have taken effect.
 #ifndef TXN_CALLS_CALLS_H_
 #define TXN_CALLS_CALLS_H_
 
@@ -45,9 +47,8 @@ inline constexpr runtime::Method<proto::ReadRequest, proto::ReadReply> kRead{
 inline constexpr runtime::Method<proto::ConfirmLeaderRequest, proto::ConfirmLeaderReply>
     kConfirmLeader{"/isochron.txn.Shard/ConfirmLeader"};
 
-// On the shared lane: a transaction makes several small calls.
-//
-// The reply, without a refusal; or the refusal as a status; or why no reply came.
+// Calls one node and returns its reply, its refusal as a status, or the transport error. Uses the
+// shared lane, because a transaction makes several small calls.
 template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> CallNode(runtime::Network* network,
                                               runtime::Method<Request, Reply> method,

@@ -17,7 +17,7 @@ namespace {
 
 std::string Name(GroupId group) { return absl::StrCat("group ", group.value()); }
 
-// Whether asking the same again, here or elsewhere, may help.
+// Whether a retry, at the same node or another, may succeed.
 bool MayBeRepeated(Refusal::Kind kind) {
   return kind == Refusal::Kind::kNotLeader || kind == Refusal::Kind::kNotNow ||
          kind == Refusal::Kind::kNotSafeYet;
@@ -39,7 +39,7 @@ Task<GroupCaller::Next> GroupCaller::Judge(GroupId group, NodeId asked, absl::St
   if (!refusal && repeat == Repeat::kOnce) {
     co_return Next{.end = Refuse(Refusal::Kind::kUnknown, error.message())};
   }
-  // Whoever gave up the call says nothing about the node.
+  // A cancellation by the caller is no evidence that the node has failed.
   const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   if (cancel != nullptr && cancel->cancelled()) co_return Next{.end = cancel->reason()};
   tries->last = error;

@@ -1,16 +1,16 @@
-// GroupCaller: calls whoever leads a group, and remembers who that is.
+// GroupCaller: sends RPCs to a group's leader, and caches which node leads each group.
 //
-// Place:       one for all calls of a node to leaders: its gateway's, and those of its shards to other
-//              groups. On the loop where it was made; network and map outlive it.
-// Repeats:     what certainly was not done is tried again, with backoff and jitter: at the leader
-//              that is named, at the next member if none is, or if a node does not answer. Until the
-//              call's deadline. Refusals that only the caller can judge end it: kOverloaded,
-//              kWrongRange, kAborted, kTooOld, kInvalid, kUnknown.
-// Waiting:     a request that may wait at the leader (`wait_max`) is told with each try how long: for
-//              as long as the call lasts, and a little less, so that the reason arrives.
+// Place:       carries the calls that a node's gateway and shards make to leaders. It stays on the
+//              loop that created it. The network and the map must outlive it.
+// Retries:     a request that certainly had no effect is retried until the deadline, with backoff
+//              and jitter. The retry goes to the leader named in the refusal, or to the next member
+//              if none is named or the node does not answer. These refusals go to the caller
+//              instead: kOverloaded, kWrongRange, kAborted, kTooOld, kInvalid, kUnknown.
+// Waiting:     each try sets the request's `wait_max` to slightly less than the remaining time, so
+//              that the reason for a timeout arrives before the deadline.
 // Failover:    a try at a silent node ends early when the group has a new leader (leader_watch.h).
-// Once:        a request that must not arrive twice (kOnce) ends with Refusal::kUnknown as soon as
-//              nobody knows whether it did.
+// Once:        a request that must not arrive twice (kOnce) fails with Refusal::kUnknown as soon as
+//              its delivery is uncertain.
 // Concurrency: one loop.
 #ifndef TXN_CALLS_GROUP_CALLER_H_
 #define TXN_CALLS_GROUP_CALLER_H_
@@ -34,9 +34,9 @@ namespace txn {
 using runtime::MonotonicTime;
 
 struct GroupCallerOptions {
-  // One try at one node. A node that does not answer is passed by after that.
+  // Timeout of one try at one node. The next try goes to another member.
   runtime::Duration attempt_max = std::chrono::seconds(2);
-  // Between two tries, at first; it doubles, with jitter, up to the other.
+  // The pause between tries starts at the minimum and doubles, with jitter, up to the maximum.
   runtime::Duration backoff_min = std::chrono::milliseconds(2);
   runtime::Duration backoff_max = std::chrono::milliseconds(200);
 };
@@ -54,16 +54,16 @@ class GroupCaller {
   GroupCaller(const GroupCaller&) = delete;
   GroupCaller& operator=(const GroupCaller&) = delete;
 
-  // The reply of the group's leader; a refusal (see above); or kNotNow with what went wrong last
-  // when the deadline has come.
+  // Returns the leader's reply, or a refusal that is not retried. At the deadline, returns kNotNow
+  // with the last error.
   template <typename Request, typename Reply>
   runtime::Task<absl::StatusOr<Reply>> Call(runtime::Method<Request, Reply> method,
                                             storage::GroupId group, Request request,
                                             MonotonicTime deadline, Repeat repeat = Repeat::kSafe);
 
-  // Where the next call goes: to who led last, or some member. None: the map does not know the group.
+  // Returns the last known leader, or else any member; nullopt if the map lacks the group.
   std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
-  // Somebody said who leads; 0: he does not know.
+  // Records a hint about the group's leader. Node 0 means unknown and is ignored.
   void Learn(storage::GroupId group, runtime::NodeId leader) {
     if (leader != runtime::NodeId()) Follow(group, leader);
   }
@@ -74,9 +74,9 @@ class GroupCaller {
   // What to do after a try.
   struct Next {
     bool again = false;
-    absl::Status end = {};  // If not again.
+    absl::Status end = {};  // The call's final status, if `again` is false.
   };
-  // One call's tries.
+  // The retry state of one call.
   struct Tries {
     runtime::Duration backoff;
     int failures = 0;
@@ -88,20 +88,20 @@ class GroupCaller {
   static absl::Status Late(storage::GroupId group, const Tries& tries);
   static absl::Status UnknownGroup(storage::GroupId group);
   void Follow(storage::GroupId group, runtime::NodeId leader) { leaders_[group] = leader; }
-  // Leaves this node for the next member.
+  // Directs later calls to the member after `node`.
   void PassBy(storage::GroupId group, runtime::NodeId node);
 
   runtime::World& world_;
   const ShardMap& map_;
   const GroupCallerOptions options_;
-  std::map<storage::GroupId, runtime::NodeId> leaders_;  // The last that was known.
+  std::map<storage::GroupId, runtime::NodeId> leaders_;  // Each group's last known leader.
   LeaderWatch watch_;
 };
 
 namespace internal {
 
-// A try that ends before the call does is repeated, and goes on waiting: who waits for a lock is in
-// line by age (TX-LOCKS).
+// Sets `wait_max` from the time left for the whole call. A try that times out earlier is retried
+// and keeps its place in the lock queue, which is ordered by age (TX-LOCKS).
 template <typename Request>
 void LimitWait(Request* request, runtime::Duration left) {
   if constexpr (requires { request->set_wait_max(int64_t{}); }) {

@@ -31,8 +31,8 @@ class LeaderWatch {
   LeaderWatch(runtime::World* world, const ShardMap* map, LeaderFound found)
       : world_(*world), map_(*map), found_(std::move(found)) {}
 
-  // Runs `call`, which is addressed to `node` as the leader of `group`. If another node turns out to
-  // lead, the call is cancelled with UNAVAILABLE. It may still have taken effect.
+  // Runs `call`, which is addressed to `node` as the leader of `group`. If another node turns out
+  // to lead, the call is cancelled with UNAVAILABLE. It may still have taken effect.
   template <typename T>
   runtime::Task<T> Run(storage::GroupId group, runtime::NodeId node, runtime::Task<T> call) {
     Watched watched(this, group, node, co_await runtime::CurrentCancelScope());

@@ -7,7 +7,7 @@
 namespace txn {
 namespace {
 
-// As many are read in the time that two changes of threads take.
+// Reading this number of rows takes about as long as switching to a helper thread and back.
 constexpr size_t kFewRows = 16;
 
 void RunProgram(const RowProgram& program, storage::ScanResult* scanned) {

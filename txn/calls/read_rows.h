@@ -1,4 +1,4 @@
-// What one request reads of a shard, keys or a range of them, and how: away from the loop.
+// Reads the keys or the range that one request asks of a shard. Large reads use a helper thread.
 #ifndef TXN_CALLS_READ_ROWS_H_
 #define TXN_CALLS_READ_ROWS_H_
 
@@ -19,9 +19,9 @@ namespace txn {
 struct RowsWanted {
   std::vector<Key> get = {};
   std::optional<ScanQuery> scan = {};
-  RowProgramPtr program = {};  // For what is scanned; null: it is wanted as it is.
+  RowProgramPtr program = {};  // Applied to the scanned rows. Null returns them unchanged.
 
-  // All keys that are looked at.
+  // Returns the ranges of all keys that the request reads.
   std::vector<KeyRange> ranges() const;
   bool empty() const { return get.empty() && !scan; }
 };

@@ -1,9 +1,9 @@
-// RowProgram: what a reader has done with the rows of a scan where they are read, before they travel: a filter, or sums
-// of them. What it does is no business of the shards.
+// RowProgram: a filter or aggregation that is pushed down to the replica that serves a scan, so
+// that fewer rows cross the network. Shards treat it as opaque.
 //
-// On other nodes it is made again of its bytes, by the RowProgramReader that they were given.
+// A remote node rebuilds the program from its bytes with a RowProgramReader.
 //
-// Concurrency: immutable. It runs on helper threads, any number of times at once, and outlives whoever asked.
+// Concurrency: immutable. Several helper threads may run it at once, even after the caller is gone.
 #ifndef TXN_CALLS_ROW_PROGRAM_H_
 #define TXN_CALLS_ROW_PROGRAM_H_
 
@@ -22,13 +22,13 @@ class RowProgram {
  public:
   virtual ~RowProgram() = default;
 
-  // What becomes of rows that follow each other. It cannot fail: what goes wrong is said in what it gives.
+  // Transforms a batch of consecutive rows. Errors are encoded in the returned rows.
   virtual std::vector<ScannedRow> Run(std::vector<ScannedRow> rows) const = 0;
   virtual std::string ToBytes() const = 0;
 };
 using RowProgramPtr = std::shared_ptr<const RowProgram>;
 
-// An error: no node of this version has sent these bytes.
+// Parses a serialized program. Fails if no node of this version could have produced the bytes.
 using RowProgramReader = std::function<absl::StatusOr<RowProgramPtr>(absl::string_view bytes)>;
 
 }  // namespace txn

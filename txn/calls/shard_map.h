@@ -1,8 +1,7 @@
-// ShardMap: which group has which keys, and on which nodes its replicas are.
+// ShardMap: maps keys to groups, and groups to the nodes of their replicas.
 //
-// Place:       above the groups' names, below the gateway, which routes by it. What it says is a
-//              hint: each shard knows its own range, and refuses what is outside of it
-//              (WRONG_RANGE), so a map that is out of date costs time and nothing else.
+// Place:       below the gateway, which routes requests by it. Its answers are hints: each shard
+//              refuses keys outside its own range (WRONG_RANGE), so a stale map only costs time.
 // Concurrency: one loop.
 #ifndef TXN_CALLS_SHARD_MAP_H_
 #define TXN_CALLS_SHARD_MAP_H_
@@ -22,8 +21,8 @@ namespace txn {
 struct ShardLocation {
   storage::GroupId group;
   storage::KeyRange range;
-  uint64_t generation = 0;                  // As in the shard's descriptor.
-  std::vector<runtime::NodeId> nodes = {};  // Of its replicas; any order.
+  uint64_t generation = 0;                  // The version of the shard's range.
+  std::vector<runtime::NodeId> nodes = {};  // The nodes of its replicas, in any order.
 
   friend bool operator==(const ShardLocation&, const ShardLocation&) = default;
 };
@@ -32,14 +31,14 @@ class ShardMap {
  public:
   virtual ~ShardMap() = default;
 
-  // The shard that has the key, as far as is known here; none if nothing is.
+  // Returns the shard that is believed to contain the key, or nullopt if none is known.
   virtual std::optional<ShardLocation> Find(const storage::Key& key) const = 0;
-  // The one that has the keys just below `end`; an empty `end` is infinity.
+  // Returns the shard with the keys just below `end`. An empty `end` means infinity.
   virtual std::optional<ShardLocation> FindBelow(const storage::Key& end) const = 0;
   virtual std::optional<ShardLocation> FindGroup(storage::GroupId group) const = 0;
 
-  // What it said of this group is wrong: the shard is not there, or has another range by now, of
-  // this generation or a later one. Ends when something newer is known, or with UNAVAILABLE.
+  // Reports that the group's entry is stale: the shard has moved, or has a new range of at least
+  // this generation. Returns when the map has a newer entry, or fails with UNAVAILABLE.
   virtual runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t generation) = 0;
 };
 

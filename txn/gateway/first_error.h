@@ -1,8 +1,8 @@
-// AllOrFirstError: tasks side by side, of which the first error ends the others.
+// AllOrFirstError: runs tasks concurrently, and cancels the rest when one fails.
 //
 //   CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
 //
-// Structured, as runtime/when.h: when it returns, no task is left running.
+// As with runtime/when.h, no task is still running when it returns.
 #ifndef TXN_GATEWAY_FIRST_ERROR_H_
 #define TXN_GATEWAY_FIRST_ERROR_H_
 
@@ -29,7 +29,7 @@ inline runtime::Task<void> KeepFirstError(runtime::Task<absl::Status> task, absl
 }  // namespace internal
 
 inline runtime::Task<absl::Status> AllOrFirstError(std::vector<runtime::Task<absl::Status>> tasks) {
-  // Most often there is one.
+  // Fast path for the common case of a single task.
   if (tasks.size() == 1) co_return co_await std::move(tasks.front());
   absl::Status first;
   runtime::TaskScope scope(runtime::Executor::Current(), co_await runtime::CurrentCancelScope());

@@ -1,14 +1,16 @@
-// Gateway: where transactions begin. Any node is one.
+// Gateway: the entry point for transactions. Every node has one.
 //
 //   CO_ASSIGN_OR_RETURN(Timestamp s, co_await gateway.Run([](Transaction* t) { return Pay(t); }));
 //
-// Place:       one per node, on the loop where it was made; world, clock, map and shards outlive it.
-// Routing:     by the map of shards, and by who was the leader last; redirects are followed.
-// Retries:     a call that certainly did nothing is repeated with backoff and jitter until its
-//              deadline; a commit is sent once, and then asked about (TX-ONCE). Run() tries an
-//              aborted transaction again, with its age kept, so that it wins in the end.
-// Alive:       tells the groups of its open transactions that they are (TX-ALIVE).
-// Bounds:      on open transactions; more are refused with RESOURCE_EXHAUSTED when they first ask.
+// Place:       stays on the loop that created it. The world, the clock, the map and the local
+//              shards must outlive it.
+// Routing:     uses the shard map and each group's last known leader, and follows redirects.
+// Retries:     a call that certainly had no effect is retried with backoff and jitter until its
+//              deadline. A commit is sent once; if the reply is lost, the gateway asks for the
+//              outcome (TX-ONCE). Run() retries an aborted transaction with its original age, so it
+//              eventually wins.
+// Keep-alives: go to the groups in which open transactions hold locks (TX-ALIVE).
+// Limits:      beyond `transactions_max`, a transaction's first call fails with RESOURCE_EXHAUSTED.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_GATEWAY_H_
 #define TXN_GATEWAY_GATEWAY_H_
@@ -42,55 +44,56 @@ class ShardMap;
 class ShardServer;
 
 struct GatewayOptions {
-  // A read, a commit, and whatever else is waited for, from its call on.
+  // Timeout of a whole read, commit or other call, including its retries.
   runtime::Duration call_max = std::chrono::seconds(10);
-  // One try of it at one node. A node that does not answer is passed by after that.
+  // Timeout of one try at one node. The next try goes to another member.
   runtime::Duration attempt_max = std::chrono::seconds(2);
-  // Between two tries, at first; it doubles, with jitter, up to the other.
+  // The pause between tries starts at the minimum and doubles, with jitter, up to the maximum.
   runtime::Duration backoff_min = std::chrono::milliseconds(2);
   runtime::Duration backoff_max = std::chrono::milliseconds(200);
-  // A read that has no answer after so long goes to a second replica as well.
+  // How long a snapshot read waits for one replica before it also asks the next.
   runtime::Duration hedge_after = std::chrono::milliseconds(20);
-  // Attempts of Run().
+  // Limit on the attempts of one Run().
   int attempts_max = 50;
-  // Keep-alives, for as long as a transaction is open.
+  // The interval between an open transaction's keep-alives.
   runtime::Duration keep_alive_every = std::chrono::seconds(2);
   size_t transactions_max = 10'000;
-  // What one transaction may write: keys and values, and a little for each. What it writes in one
-  // group has to fit into one entry of that group's log.
+  // Limit on one transaction's writes: keys, values and a fixed overhead per write. Its writes to
+  // one group must fit in one log entry.
   size_t write_bytes_max = 3 << 20;
 };
 
 class Gateway {
  public:
-  // `local`: the shards of this node, which are asked without the network; may be null.
+  // `local` gives access to this node's shards without the network. It may be null.
   Gateway(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map, ShardServer* local,
           GatewayOptions options);
-  // Close() has ended, or the node has crashed.
+  // Requires that Close() has finished, or that the node has crashed.
   ~Gateway();
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  // No transaction is left: what was begun has been destroyed.
+  // Stops the background work. All transactions must have been destroyed.
   runtime::Task<void> Close();
 
-  // `age`: of an earlier attempt that was aborted.
+  // Starts an attempt. To retry an aborted transaction, pass its `age`.
   std::unique_ptr<Transaction> Begin(std::optional<Age> age = std::nullopt);
   std::unique_ptr<ReadOnly> BeginReadOnly(ReadBound bound);
 
-  // Runs `body`, and commits, again as long as that is aborted. An error of the body other than
-  // ABORTED rolls back and is given. The commit timestamp. `age`: that of an earlier run which gave up, if
-  // there is one, and afterwards that of this one; null: it begins as the youngest.
+  // Run() executes `body`, commits, and returns the commit timestamp. It retries on ABORTED. Any
+  // other error from the body rolls the transaction back and is returned. The optional `age` passes
+  // in the age of an earlier failed run, and receives this run's age. Without an age, the
+  // transaction starts as the youngest.
   using Body = std::function<runtime::Task<absl::Status>(Transaction*)>;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Run(Body body,
                                                         std::optional<Age>* age = nullptr);
 
-  // How a transaction ended whose commit gave UNKNOWN (TX-ONCE), by its Transaction::coordinator().
-  // Sees to it that it ends. OUT_OF_RANGE: too old to be known.
+  // Forces and returns the outcome of a commit that returned UNKNOWN (TX-ONCE). `coordinator` is
+  // Transaction::coordinator(). Returns OUT_OF_RANGE if the outcome is no longer kept.
   runtime::Task<absl::StatusOr<Outcome>> Conclude(TransactionId id, storage::GroupId coordinator);
 
   const GatewayOptions& options() const;
-  // Where keys are, as far as is known here.
+  // This node's possibly stale map of keys to shards.
   const ShardMap& map() const;
 
  private:

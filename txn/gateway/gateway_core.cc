@@ -23,11 +23,11 @@ using storage::GroupId;
 
 namespace {
 
-// How exactly the time between keep-alives is kept.
+// How often per keep-alive interval the gateway checks which keep-alives are due.
 constexpr int kLooksPerKeepAlive = 4;
 
-// A gateway that starts again begins anywhere: no two of its lives give the same number, but for one
-// chance in 2^62.
+// Each run of a gateway starts at a random 62-bit sequence number, so the chance of reusing an id
+// after a restart is negligible.
 uint64_t FirstSequence(runtime::World* world) { return world->random().Next() >> 2; }
 
 }  // namespace
@@ -58,7 +58,7 @@ Task<void> GatewayCore::Close() {
 
 absl::StatusOr<Timestamp> GatewayCore::NowLatest() const {
   const Timestamp latest = truetime_.Now().latest;
-  // PX-STALL: what was taken before is good if this says so after it.
+  // PX-STALL: the clock is checked after it is read, so the check covers the reading.
   RETURN_IF_ERROR(truetime_.CheckSafe());
   return latest;
 }
@@ -82,7 +82,7 @@ Task<absl::Status> GatewayCore::Refresh(GroupId group, absl::Status wrong_range,
   const uint64_t generation = refusal ? refusal->shard.generation : 0;
   const std::optional<ShardLocation> known = map_.FindGroup(group);
   if (generation != 0 && known && generation < known->generation) {
-    // Who answered has not come as far as others of its shard, and is about to have these keys (SH-MERGE).
+    // The map is right: the replica lags, and has yet to apply a merge (SH-MERGE).
     co_return co_await runtime::SleepUntil(std::min(Now() + options_.backoff_min, deadline));
   }
   co_return co_await runtime::WithDeadline(deadline, map_.Refresh(group, generation));
@@ -124,7 +124,7 @@ void GatewayCore::Release(const TransactionId& id, const std::vector<GroupId>& g
   wire::Encode(id, request.mutable_id());
   if (committed) request.set_committed(committed->nanoseconds());
   for (const GroupId group : groups) {
-    // What is not released is freed when it has been silent for long enough.
+    // A release may be skipped, because the leader eventually frees a silent transaction's locks.
     if (releases_.size() < options_.transactions_max) releases_.Spawn(SendRelease(group, request));
   }
 }

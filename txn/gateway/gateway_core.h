@@ -1,5 +1,5 @@
-// GatewayCore: what the transactions of a gateway share: the way to the shards, the ids, and the
-// work that goes on without them: keep-alives and releases.
+// GatewayCore: the services that a gateway's transactions share: calls to shards, transaction ids,
+// and background keep-alives and releases.
 //
 // Place:       owned by the Gateway, and outlives its transactions.
 // Concurrency: one loop.
@@ -35,7 +35,7 @@ class GatewayCore {
   GatewayCore(const GatewayCore&) = delete;
   GatewayCore& operator=(const GatewayCore&) = delete;
 
-  // The releases under way still end. CHECKs that no transaction is left.
+  // Waits for the releases in flight. CHECKs that no transaction is open.
   runtime::Task<void> Close();
 
   runtime::World& world() { return world_; }
@@ -45,33 +45,35 @@ class GatewayCore {
   const GatewayOptions& options() const { return options_; }
 
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
-  // Of a call that begins now.
+  // Returns the deadline for a call that starts now.
   MonotonicTime Deadline() const { return Now() + options_.call_max; }
-  // At or above it is above all that was acknowledged. UNAVAILABLE while the clock cannot be trusted.
+  // Returns Now().latest, which is above every acknowledged commit, or UNAVAILABLE while the node
+  // is not time-safe.
   absl::StatusOr<runtime::Timestamp> NowLatest() const;
-  // Until it has passed. A refusal at the deadline.
+  // Waits until `time` has certainly passed. Refuses with kNotNow at the deadline.
   runtime::Task<absl::Status> WaitUntilAfter(runtime::Timestamp time, MonotonicTime deadline);
-  // The same as Gateway::Conclude(), with errors as refusals. `give_up`: why a commit under way is to
-  // be given up; empty: it is not. `participants` may be prepared, and hear at once if it is aborted.
+  // Like Gateway: Conclude(), but errors are refusals. A non-empty `give_up` asks to abort a commit
+  //              in progress, with that reason. `participants` may be prepared, and are notified of
+  //              an abort.
   runtime::Task<absl::StatusOr<Outcome>> Conclude(TransactionId id, storage::GroupId coordinator,
                                                   std::string give_up,
                                                   std::vector<storage::GroupId> participants,
                                                   MonotonicTime deadline);
-  // The map was wrong about the group. Ends when it knows better.
+  // Updates the map after a kWrongRange refusal. Returns when the request is worth retrying.
   runtime::Task<absl::Status> Refresh(storage::GroupId group, absl::Status wrong_range,
                                       MonotonicTime deadline);
 
-  // A new one, with `*refused` OK; or one that is good for nothing.
+  // Returns a new id. If `*refused` is set to an error, the transaction must not run.
   TransactionId NewId(absl::Status* refused);
-  // It is open, and kept alive.
+  // Registers an open transaction for keep-alives.
   void Add(ReadWrite* transaction);
-  // It has ended. May have been removed before.
+  // Unregisters an ended transaction. Idempotent.
   void Remove(ReadWrite* transaction);
-  // Frees what the transaction may hold in these groups, in the background, as well as it can be done. `committed`:
-  // when it has, if so.
+  // Releases the transaction's locks in `groups`, in the background and best effort. `committed` is
+  // its commit timestamp, if it has one.
   void Release(const TransactionId& id, const std::vector<storage::GroupId>& groups,
                std::optional<runtime::Timestamp> committed);
-  // TX-ALIVE: in the background; the transaction hears the answer if it is still there.
+  // Sends a keep-alive in the background (TX-ALIVE). The transaction gets the result if still open.
   void KeepAlive(const TransactionId& id, storage::GroupId group,
                  isochron::txn::KeepAliveRequest request);
 

@@ -74,7 +74,7 @@ bool LockLedger::Holds(GroupId group) const {
 std::optional<GroupId> LockLedger::FindEarlierOwner(GroupId group,
                                                     const std::vector<Lock>& locks) const {
   for (const auto& [other, known] : groups_) {
-    // Whoever holds any lock holds a shared one.
+    // The set for shared mode includes the locks of every mode.
     const RangeSet& held = known.held[static_cast<size_t>(LockMode::kShared)];
     if (other == group || held.empty()) continue;
     const bool had =

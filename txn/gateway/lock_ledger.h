@@ -1,8 +1,8 @@
-// LockLedger: what a transaction holds where, as far as its gateway was told: the ballots of its
-// locks (TX-EPOCH), and which locks it need not ask for again.
+// LockLedger: the gateway's record of a transaction's locks in each group, and of their ballots
+// (TX-EPOCH). It avoids requesting a held lock again.
 //
-// Place:       one for each read-write transaction, at its gateway. The shards' lock tables decide;
-//              this only remembers their answers.
+// Place:       one per read-write transaction. It only records replies; the shards' lock tables are
+//              authoritative.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_LOCK_LEDGER_H_
 #define TXN_GATEWAY_LOCK_LEDGER_H_
@@ -19,7 +19,7 @@
 
 namespace txn {
 
-// Keys, as ranges of which no two overlap or touch.
+// A set of keys, stored as ranges that neither overlap nor touch.
 class RangeSet {
  public:
   void Add(const KeyRange& range);
@@ -29,37 +29,37 @@ class RangeSet {
   size_t size() const { return ends_.size(); }
 
  private:
-  std::map<Key, Key> ends_;  // Of the ranges, by their starts.
+  std::map<Key, Key> ends_;  // Maps each range's start to its end.
 };
 
 class LockLedger {
  public:
   struct Group {
-    // Under which it holds locks there; none before the first answer: then it may hold some, or not.
+    // The ballot of the locks. Absent before the first reply, when locks may or may not be held.
     std::optional<isochron::txn::Ballot> ballot = {};
-    // By mode; whoever holds one holds all weaker ones.
+    // The locked keys, indexed by mode. A lock also appears under all weaker modes.
     std::array<RangeSet, 3> held = {};
-    // TX-ALIVE: when the group last heard of the transaction for certain, and whether it is being told.
+    // The last confirmed contact with the group, and whether a keep-alive is in flight (TX-ALIVE).
     runtime::MonotonicTime heard_at = {};
     bool telling = false;
   };
 
-  // It is asked from now on.
+  // Returns the group's entry. Creating it records that the group is being contacted.
   Group& At(storage::GroupId group) { return groups_[group]; }
-  // Null: it was never asked.
+  // Returns null if the group was never contacted.
   const Group* Find(storage::GroupId group) const;
   const std::map<storage::GroupId, Group>& groups() const { return groups_; }
   std::map<storage::GroupId, Group>& groups() { return groups_; }
 
-  // Those of `wants` that are not held in this mode or a stronger one.
+  // Returns the locks of `wants` that are not yet held in their mode or a stronger one.
   std::vector<Lock> Missing(storage::GroupId group, std::vector<Lock> wants) const;
   void Granted(storage::GroupId group, const std::vector<Lock>& locks,
                const isochron::txn::Ballot& ballot, runtime::MonotonicTime now);
 
-  // Whether locks are certainly held there.
+  // Whether the group has confirmed any lock.
   bool Holds(storage::GroupId group) const;
-  // Another group that has granted a lock on some of these keys. It had them then, and has given them away since: such locks
-  // end with that (SH-SPLIT, SH-MERGE).
+  // Returns another group that earlier granted a lock on any of these keys. The keys have then
+  // moved between shards, which invalidated that lock (SH-SPLIT, SH-MERGE).
   std::optional<storage::GroupId> FindEarlierOwner(storage::GroupId group,
                                                    const std::vector<Lock>& locks) const;
 

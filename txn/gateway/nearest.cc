@@ -14,15 +14,15 @@ using storage::GroupId;
 
 namespace {
 
-// Of a node that was never heard of: near, so that it is tried.
+// An unmeasured node is assumed to be near, so that it gets tried.
 constexpr Duration kRoundTripAssumed = 1ms;
-// Of a replica that was not: what is older than this is tried at the nearest.
+// The lag assumed for an unmeasured replica. Staler reads simply go to the nearest replica.
 constexpr Duration kLagAssumed = 1s;
-// A lag is believed for so long.
+// How long a lag measurement stays valid.
 constexpr Duration kLagKept = 5s;
-// Who did not answer comes last for so long.
+// How long a node that did not answer is ranked last.
 constexpr Duration kSilenceKept = 1s;
-// The weight of what is new.
+// A new sample has weight 1 / kWeight in the moving average.
 constexpr int64_t kWeight = 4;
 
 }  // namespace

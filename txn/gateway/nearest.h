@@ -1,10 +1,9 @@
-// Nearest: in which order replicas are asked, by how long each will probably take: the way there and
-// back, as it was measured, and the wait until a timestamp is safe there, as far as the replica was
-// behind when it last answered.
+// Nearest: ranks replicas by expected read latency: the measured round trip plus the wait for safe
+// time, estimated from the lag in the replica's recent replies.
 //
-// Place:       one at each gateway.
-// Guesses:     nothing rests on them but time. What was not heard of for a while is not known.
-// Concurrency: one loop. Decides, and never waits.
+// Place:       one per gateway.
+// Estimates:   affect latency only, never correctness. Lag estimates expire.
+// Concurrency: one loop. No method suspends.
 #ifndef TXN_GATEWAY_NEAREST_H_
 #define TXN_GATEWAY_NEAREST_H_
 
@@ -23,29 +22,29 @@ class Nearest {
  public:
   struct Candidate {
     runtime::NodeId node;
-    // Until a timestamp is safe there.
+    // The expected wait for safe time. `all` is the total expected latency.
     runtime::Duration wait{};
     runtime::Duration all{};
   };
   struct Question {
     storage::GroupId group;
-    std::vector<runtime::NodeId> nodes;  // That have replicas of it.
+    std::vector<runtime::NodeId> nodes;  // The nodes of the group's replicas.
     runtime::NodeId self;
-    // Makes any timestamp safe that has come.
+    // The leader needs no wait: it can make any current timestamp safe.
     std::optional<runtime::NodeId> leader;
-    // How far the timestamp that is to be read lies back.
+    // How far in the past the read timestamp is.
     runtime::Duration ago{};
   };
 
-  // The node answered after so long.
+  // Records a measured round trip.
   void Answered(runtime::NodeId node, runtime::Duration round_trip, runtime::MonotonicTime now);
-  // It did not.
+  // Records that the node did not answer.
   void Silent(runtime::NodeId node, runtime::MonotonicTime now);
-  // The replica's safe time was so far behind.
+  // Records how far the replica's safe time lagged behind the clock.
   void Behind(storage::GroupId group, runtime::NodeId node, runtime::Duration lag,
               runtime::MonotonicTime now);
 
-  // The best first.
+  // Returns the replicas, fastest first.
   std::vector<Candidate> Order(const Question& question, runtime::MonotonicTime now) const;
 
  private:

@@ -8,14 +8,14 @@
 namespace txn {
 namespace {
 
-// Own writes that are looked at to see how many stored rows they hide.
+// Limit on the buffered writes examined to estimate how many stored rows they hide.
 constexpr size_t kLookedAtMax = 1000;
 
 }  // namespace
 
 PageMaker::PageMaker(ScanQuery query, const WriteBuffer* writes)
     : query_(std::move(query)), writes_(*writes) {
-  // At least one row is given.
+  // A page always has room for at least one row.
   query_.rows_max = std::max<size_t>(query_.rows_max, 1);
   query_.bytes_max = std::max<size_t>(query_.bytes_max, 1);
   if (!query_.range.empty()) left_ = query_.range;
@@ -37,7 +37,7 @@ void PageMaker::Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
   KeyRange covered = stretch;
   if (rest && query_.backward) covered.start = rest->end;
   if (rest && !query_.backward) covered.end = rest->start;
-  // Nothing was covered: what is infinite above begins at its end.
+  // The shard covered no keys. `covered` cannot always show that: an empty end means infinity.
   if (rest && (query_.backward ? rest->end == stretch.end : rest->start == stretch.start)) return;
   WriteCursor own(&writes_, covered, query_.backward);
   for (size_t i = 0; own.Peek() != nullptr || i < rows.size();) {

@@ -1,17 +1,16 @@
-// PageMaker: one page of a scan, made of stretches of stored rows as the shards give them, with a
-// transaction's own writes laid over them.
+// PageMaker: builds one page of a scan by merging stored rows with the transaction's own writes.
+// The stored rows arrive in stretches: sub-ranges that each come from one shard.
 //
 //   PageMaker page(query, &writes);
 //   while (!page.done()) {
-//     ... ask for a stretch at the near end of page.left(), rows_wanted() and bytes_wanted() of it ...
+//     ... read the next stretch of page.left(), up to rows_wanted() and bytes_wanted() ...
 //     page.Add(stretch, rows, rest);
 //   }
 //   return page.Take();
 //
-// Guarantee:   the page is what a scan of the stored rows with the writes applied gives: as long as
-//              its limits allow, and `rest` begins with the first row that is not on it, or with what
-//              was not asked for.
-// Concurrency: one loop. Decides, and never waits.
+// Guarantee:   the page equals a scan of the stored rows with the writes applied, and is as full as
+//              its limits allow. `rest` starts at the first omitted row or the first unread key.
+// Concurrency: one loop. No method suspends.
 #ifndef TXN_GATEWAY_PAGE_MAKER_H_
 #define TXN_GATEWAY_PAGE_MAKER_H_
 
@@ -26,24 +25,24 @@ namespace txn {
 
 class PageMaker {
  public:
-  // `writes` outlives it.
+  // `writes` must outlive this object.
   PageMaker(ScanQuery query, const WriteBuffer* writes);
 
   // Whether the page is full, or nothing is left to scan.
   bool done() const { return !left_ || full(); }
-  // What has not been scanned. Not when done().
+  // The range still to be scanned. Requires !done().
   const KeyRange& left() const { return *left_; }
   bool backward() const { return query_.backward; }
-  // How much to ask for.
+  // The limits for the next request to a shard.
   size_t rows_wanted() const;
   size_t bytes_wanted() const { return query_.bytes_max > bytes_ ? query_.bytes_max - bytes_ : 1; }
 
-  // The stored rows of `stretch`, in the order of the scan, but for `rest`. The stretch is a part of
-  // left(): its beginning, or its end when scanning backward.
+  // Adds the stored rows of `stretch`, in scan order. `rest` is the part that the shard did not
+  // reach. `stretch` must be a prefix of left(), or a suffix in a backward scan.
   void Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
            const std::optional<KeyRange>& rest);
 
-  // Once, when done().
+  // Returns the page. Call it once, when done() is true.
   ScanPage Take();
 
  private:

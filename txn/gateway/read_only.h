@@ -4,15 +4,13 @@
 //   auto reads = gateway.BeginReadOnly(ReadBound::Stale(10s));   // as it was ten seconds ago
 //   CO_ASSIGN_OR_RETURN(Values values, co_await reads->Get({"a", "b"}));
 //
-// Guarantee:   all reads of one see exactly the writes at or below its timestamp. That of kStrong is
-//              at or above those of all commits that were acknowledged before its first read began
-//              (TX-EXTERNAL).
-// Timestamp:   is known after the first read at the latest. If that is the only one, and in one
-//              group, kStrong takes the timestamp of the last commit there: then the read waits for
-//              nothing.
-// Holds nothing: it may be dropped at any time.
-// Concurrency: one loop, that of its gateway, which outlives it. One call at a time until timestamp() is
-//              known; then any number.
+// Guarantee:   every read sees exactly the writes at or below the snapshot's timestamp. With
+//              kStrong, these include all commits acknowledged before the first read (TX-EXTERNAL).
+// Timestamp:   is fixed by the first read at the latest. A single kStrong read within one group
+//              uses that group's last commit timestamp, and so does not wait.
+// Lifetime:    the object holds no locks and may be destroyed at any time.
+// Concurrency: the loop of its gateway, which must outlive it. One call at a time until timestamp()
+//              is known; then any number.
 #ifndef TXN_GATEWAY_READ_ONLY_H_
 #define TXN_GATEWAY_READ_ONLY_H_
 
@@ -28,18 +26,18 @@
 
 namespace txn {
 
-// How new what is read has to be.
+// How a snapshot chooses its timestamp.
 struct ReadBound {
   enum class Kind : uint8_t {
-    kStrong,   // All that was committed before.
+    kStrong,   // Sees all earlier commits.
     kAt,       // At `timestamp` exactly.
     kStale,    // `staleness` ago, exactly.
-    kBounded,  // At most `staleness` ago: as new as the nearest replica has it.
+    kBounded,  // The nearest replica's newest data, at most `staleness` old.
   };
   Kind kind = Kind::kStrong;
   runtime::Timestamp timestamp = runtime::Timestamp::Min();
   runtime::Duration staleness{};
-  // Of kStrong: only one read will be asked for, be it of many keys.
+  // With kStrong, promises that there will be only one read call, which may have many keys.
   bool single = false;
 
   static ReadBound Strong() { return {}; }
@@ -60,14 +58,15 @@ class ReadOnly {
   ReadOnly(const ReadOnly&) = delete;
   ReadOnly& operator=(const ReadOnly&) = delete;
 
-  // None before it is known.
+  // Returns nullopt until the timestamp is chosen.
   virtual std::optional<runtime::Timestamp> timestamp() const = 0;
 
-  // OUT_OF_RANGE: the timestamp is below what is kept. UNAVAILABLE: no replica could answer in time.
+  // Reads fail with OUT_OF_RANGE if the timestamp is older than the retained versions, and with
+  // UNAVAILABLE if no replica answers in time.
   virtual runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys) = 0;
   virtual runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query) = 0;
-  // The same, but the page has what `program` makes of the rows, which are those of one shard at most. The
-  // query's bounds are those of what is read.
+  // Like Scan(), but returns the output of `program` for the rows of at most one shard. The query's
+  // limits apply to the program's input.
   virtual runtime::Task<absl::StatusOr<ScanPage>> ScanWith(ScanQuery query,
                                                            RowProgramPtr program) = 0;
 

@@ -1,4 +1,4 @@
-// The transaction while it is open. read_write_commit.cc is how it commits.
+// The reads, writes and keep-alives of an open transaction. The commit is in read_write_commit.cc.
 #include "txn/gateway/read_write.h"
 
 #include <utility>
@@ -120,7 +120,7 @@ void ReadWrite::KeptAlive(GroupId group, const absl::Status& kept) {
   LockLedger::Group& known = ledger_.At(group);
   known.telling = false;
   if (kept.ok()) known.heard_at = GatewayCore::Now();
-  // A commit finds out by itself, and may have ended there meanwhile.
+  // Ignore an abort while committing: the commit detects it, and may itself have freed the locks.
   if (state_ == State::kOpen && absl::IsAborted(kept)) Fail(kept).IgnoreError();
 }
 
@@ -131,7 +131,7 @@ Task<absl::StatusOr<Values>> ReadWrite::Get(std::vector<Key> keys, LockMode mode
   Spend(TimelineStep::Kind::kSession);
   std::set<Key> wanted;
   for (const Key& key : keys) {
-    // What it wrote itself is no news, and will be locked.
+    // A shared read of a buffered write needs no request. The commit will lock the key.
     if (mode != LockMode::kShared || visible_->Find(key) == nullptr) wanted.insert(key);
   }
   Rows rows;
@@ -250,7 +250,8 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   if (reply.ok()) {
     ledger_.Granted(group, locks, reply->ballot(), GatewayCore::Now());
     read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
-    // Others may have written there since, and it would see that beside what it saw before.
+    // If locked keys have moved, others may have written them, and this read could contradict an
+    // earlier one.
     if (const std::optional<GroupId> owner = ledger_.FindEarlierOwner(group, locks)) {
       co_return LocksMoved(absl::StrCat("group ", owner->value(), " has given them away"));
     }

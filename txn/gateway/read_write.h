@@ -1,14 +1,13 @@
 // ReadWrite: a read-write transaction at its gateway (TX-LOCKS, TX-EPOCH, TX-2PC, TX-ONCE).
 //
-// States:      open -> committing -> ended. An error ends it from either of the first two; what
-//              follows is told the same error.
-// Locks:       are taken at the leaders of the groups; each group's ballot is kept and sent again, so
-//              that locks which another leader does not know of are missed (TX-EPOCH).
-// Commit:      Commit() in read_write_commit.cc reads from top to bottom as docs/transactions.md tells
-//              it.
-// Wrong map:   what is not in a shard any more is asked for again where it is, unless locks are held
-//              there, too: then the transaction is aborted, and its next attempt knows the way.
-// Concurrency: one loop, and one call at a time. Keep-alives come in between.
+// States:      open -> committing -> ended. An error ends the transaction, and later calls return
+//              the same error.
+// Locks:       are taken at the groups' leaders. Each request repeats the group's ballot, so locks
+//              lost in a change of leader are detected (TX-EPOCH).
+// Commit:      Commit() in read_write_commit.cc follows the steps in docs/transactions.md.
+// Stale map:   a request for keys that have moved is retried at their new shard. If the transaction
+//              holds locks in the old shard, it aborts instead, and its retry uses the updated map.
+// Concurrency: one loop, and one call at a time. Keep-alives run concurrently with calls.
 #ifndef TXN_GATEWAY_READ_WRITE_H_
 #define TXN_GATEWAY_READ_WRITE_H_
 
@@ -32,7 +31,7 @@ namespace txn {
 
 class ReadWrite final : public Transaction {
  public:
-  // `refused`, if not OK, is what all its calls end with.
+  // If `refused` is an error, every call returns it.
   ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused);
   ~ReadWrite() override;
 
@@ -57,7 +56,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() override;
   runtime::Task<void> Rollback() override;
 
-  // TX-ALIVE: tells the groups that have not heard of it for a while.
+  // Sends keep-alives to the groups with no recent contact (TX-ALIVE).
   void KeepAlive(MonotonicTime now);
   void KeptAlive(storage::GroupId group, const absl::Status& kept);
 
@@ -65,32 +64,31 @@ class ReadWrite final : public Transaction {
   enum class State : uint8_t { kOpen, kCommitting, kEnded };
   using Groups = std::vector<storage::GroupId>;
   using Rows = std::map<Key, std::optional<std::string>>;
-  // What is written where. Each list is ascending by key.
+  // The writes for each group, sorted by key.
   using Plan = std::map<storage::GroupId, std::vector<Write>>;
 
-  // What the last shard that was asked said of its locks.
+  // The lock wait reported in the most recent reply.
   struct LockWait {
     storage::GroupId group;
     runtime::Duration length{};
     std::string waited_for = {};
   };
-  // Of the timeline, if there is one: a call of the session begins; what it waited for ends now, of which
-  // reads have the waits for locks apart.
+  // These record the time since the previous step, if a timeline is kept. SpendOnLocks() lists the
+  // lock wait separately, and SpendOnCommit() lists the leader's phases.
   void Spend(TimelineStep::Kind kind);
   void SpendOnLocks(TimelineStep::Kind kind);
   void SpendOnCommit(storage::GroupId group, const isochron::txn::CommitTimes& times);
 
-  // OK while it is open.
   absl::Status CheckOpen() const;
-  // Ends it with an error, for its user, and frees its locks. The error that it ended with, which is
-  // another one if it had ended.
+  // Ends the transaction, releases its locks and returns the error for the session. If it had
+  // already ended, returns the earlier error.
   absl::Status Fail(const absl::Status& error);
   void End(State state, absl::Status end);
   void ReleaseAllBut(const Plan& kept, std::optional<runtime::Timestamp> committed = {});
 
   // --- Reads: errors are refusals ---
 
-  // Rows that are stored, locked.
+  // Locks the keys and reads their stored rows.
   runtime::Task<absl::Status> Fetch(std::set<Key> keys, LockMode mode, MonotonicTime deadline,
                                     Rows* rows);
   runtime::Task<absl::Status> FetchFrom(storage::GroupId group, std::vector<Key> keys,
@@ -99,7 +97,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
       storage::GroupId group, isochron::txn::AccessRequest request, std::vector<Lock> locks,
       MonotonicTime deadline);
-  // The map was wrong: OK if the group may be passed by.
+  // Handles a kWrongRange refusal. Returns OK if the request may be retried at another shard.
   runtime::Task<absl::Status> Moved(storage::GroupId group, absl::Status wrong_range,
                                     MonotonicTime deadline);
   absl::Status LocksMoved(absl::string_view why) const;
@@ -111,25 +109,25 @@ class ReadWrite final : public Transaction {
                                                                      MonotonicTime deadline);
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitInGroups(const Plan* plan,
                                                                    MonotonicTime deadline);
-  // Sends the commit, once, and finds out what came of it (TX-ONCE).
+  // Sends the commit request once, and determines the outcome (TX-ONCE).
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Decide(storage::GroupId coordinator,
                                                            isochron::txn::CommitRequest request,
                                                            MonotonicTime deadline);
   absl::StatusOr<Plan> MakePlan() const;
   bool HoldsBesides(storage::GroupId group) const;
-  // On what is written in a group, as far as it is not held.
+  // Returns the locks that `writes` need and that the transaction does not yet hold.
   std::vector<Lock> MissingLocks(storage::GroupId group, const std::vector<Write>& writes) const;
   runtime::Task<absl::Status> LockWrites(const Plan* plan, MonotonicTime deadline);
   runtime::Task<absl::Status> LockIn(storage::GroupId group, std::vector<Lock> locks,
                                      MonotonicTime deadline);
-  // That it still has them, and that it commits then.
+  // Checks that the locks in `group` are still held, and sends it the commit timestamp.
   runtime::Task<absl::Status> ConfirmLocks(storage::GroupId group, runtime::Timestamp commits_at,
                                            MonotonicTime deadline);
   storage::GroupId ChooseCoordinator(const Plan& plan) const;
   isochron::txn::PrepareRequest PrepareFor(storage::GroupId group, const Plan& plan) const;
   runtime::Task<void> SendPrepare(storage::GroupId group, isochron::txn::PrepareRequest request,
                                   MonotonicTime deadline);
-  // Who asks, in a request.
+  // Sets the transaction's id, age and ballot in a request.
   template <typename Request>
   void SignRequest(storage::GroupId group, Request* request) const;
 
@@ -137,15 +135,15 @@ class ReadWrite final : public Transaction {
   const TransactionId id_;
   const Age age_;
   State state_ = State::kOpen;
-  absl::Status end_;  // Of an ended one: what its calls end with.
+  absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;
   const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
   LockLedger ledger_;
   std::optional<storage::GroupId> coordinator_;
-  Groups participants_;  // Of the commit: they may be prepared.
+  Groups participants_;  // The groups that the commit may have prepared.
   runtime::Timestamp commit_by_ = runtime::Timestamp::Max();
   runtime::Timestamp read_through_ =
-      runtime::Timestamp::Min();  // It has read nothing that is later.
+      runtime::Timestamp::Min();  // An upper bound on the timestamps of the rows read.
   std::optional<Timeline> timeline_;
   LockWait last_wait_;
 };

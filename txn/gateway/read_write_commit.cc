@@ -1,4 +1,4 @@
-// How a transaction commits.
+// The gateway's commit paths: without writes, in one group, and across groups.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -24,7 +24,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   const bool over_groups =
       plan->size() > 1 || (plan->size() == 1 && HoldsBesides(plan->begin()->first));
   if (over_groups) {
-    // TX-2PC: whoever is prepared waits for no lock, so all are taken before.
+    // TX-2PC: a prepared transaction must not wait for a lock, so all locks are taken first.
     const absl::Status locked = co_await LockWrites(&*plan, deadline);
     SpendOnLocks(TimelineStep::Kind::kLock);
     if (!locked.ok()) co_return Fail(locked);
@@ -42,11 +42,11 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   Spend(TimelineStep::Kind::kWay);
   if (!committed.ok()) {
     if (!absl::IsUnknown(committed.status())) co_return Fail(committed.status());
-    // It may still commit, and relies on what it has read, too (TX-READ-GUARD).
+    // The transaction may still commit, so its read locks must stay too (TX-READ-GUARD).
     End(State::kEnded, TransactionError(committed.status()));
     co_return end_;
   }
-  // The locks on what was written end with the outcome.
+  // The written groups release their locks when they apply the outcome.
   ReleaseAllBut(*plan, *committed);
   End(State::kEnded, absl::FailedPreconditionError("the transaction has committed"));
   co_return committed;
@@ -80,8 +80,9 @@ std::vector<Lock> ReadWrite::MissingLocks(GroupId group, const std::vector<Write
 // --- Without writes ---
 
 Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
-  // It comes after all that it has read, also where that has a time that this node's clock has not reached; and if all
-  // locks are still held when this time has passed, what is written there later gets a higher one (TX-COMMIT-WAIT).
+  // The timestamp is at least that of every version read, even if this node's clock is behind. If
+  // all locks are still held after it has passed, later writes to those keys get higher timestamps
+  // (TX-COMMIT-WAIT).
   CO_ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
   const Timestamp commits_at = std::max(now, read_through_);
   if (commits_at > commit_by_) {
@@ -143,7 +144,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(const Plan* plan,
   co_return decided;
 }
 
-// All or none: who waits here is not prepared anywhere.
+// Takes the missing write locks in all groups, before any group prepares.
 Task<absl::Status> ReadWrite::LockWrites(const Plan* plan, MonotonicTime deadline) {
   std::vector<Task<absl::Status>> tasks;
   for (const auto& [group, writes] : *plan) {
@@ -192,7 +193,7 @@ Task<void> ReadWrite::SendPrepare(GroupId group, proto::PrepareRequest request,
         .status()
         .IgnoreError();
   }
-  // No refusal: the commit has ended before.
+  // Only a refusal calls for an abort. Any other error means that the commit has already ended.
   if (!RefusalOf(begun.status())) co_return;
   (co_await core_.Conclude(id_, *coordinator_, std::string(begun.status().message()), participants_,
                            core_.Deadline()))

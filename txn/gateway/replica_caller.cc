@@ -28,12 +28,12 @@ namespace {
 
 using runtime::Now;
 
-// What every replica would say.
+// Whether every other replica would return the same error.
 bool IsFinal(const ShardMap& map, GroupId group, const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
   if (!refusal) return false;
   if (refusal->kind == Refusal::Kind::kWrongRange) {
-    // One that is behind lacks keys that its shard has come to have (SH-MERGE).
+    // A lagging replica may not yet have the keys that its shard gained in a merge (SH-MERGE).
     const std::optional<ShardLocation> known = map.FindGroup(group);
     return !known || refusal->shard.generation >= known->generation;
   }
@@ -87,10 +87,10 @@ Task<absl::Status> WaitFor(runtime::Event* event) { co_return co_await event->Wa
 
 }  // namespace
 
-// One round of asking. Lives in the frame of Hedged().
+// The state of one round of hedged requests. Lives in the frame of Hedged().
 struct ReplicaCaller::Race {
   ReplicaRead read;
-  std::optional<absl::StatusOr<ReplicaRows>> won = {};  // Or lost for good.
+  std::optional<absl::StatusOr<ReplicaRows>> won = {};  // The first success or final error.
   absl::Status last = {};
   size_t running = 0;
   runtime::Event changed = {};
@@ -105,7 +105,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
   Duration backoff = options_.backoff_min;
   absl::Status last = Refuse(Refusal::Kind::kNotNow,
                              absl::StrCat("no replica of group ", read.group.value(), " is known"));
-  // What the last round said tells more than that no time is left for another one.
+  // Start no round after the deadline: its timeout would hide the previous, more useful error.
   for (bool first = true; first || Now() < deadline; first = false) {
     if (const std::optional<ShardLocation> location = map_.FindGroup(read.group);
         location && !location->nodes.empty()) {
@@ -135,7 +135,7 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
                                           .ago = truetime_.Now().latest - read.timestamp},
                                          Now());
   for (Nearest::Candidate& candidate : candidates) {
-    // Who leads has changed, or the leader is not there: then followers, too, have time.
+    // After a failed round the leader may have changed or died, so followers get the full wait too.
     const bool waits = all_wait || candidate.node == leader;
     candidate.wait = waits ? options_.attempt_max : 2 * candidate.wait;
   }
@@ -181,7 +181,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
   co_await scope.Join();
   if (race.won) co_return *std::move(race.won);
   if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
-  // Nobody was asked.
+  // No error was recorded, so no replica was asked.
   if (race.last.ok()) co_return Refuse(Refusal::Kind::kNotNow, "no time is left to ask a replica");
   co_return race.last;
 }
@@ -190,7 +190,7 @@ Task<void> ReplicaCaller::Run(Race* race, Nearest::Candidate candidate, Monotoni
   const MonotonicTime asked = Now();
   const Duration timeout = std::min(deadline - asked, options_.attempt_max);
   ReplicaRead read = race->read;
-  // A little less, so that the reason arrives.
+  // The replica waits slightly less than the timeout, so that its refusal arrives in time.
   read.wait_max = std::min(candidate.wait, timeout - timeout / 16);
   absl::StatusOr<ReplicaRows> rows = timeout <= Duration(0)
                                          ? absl::DeadlineExceededError("no time is left")

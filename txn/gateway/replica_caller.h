@@ -1,12 +1,12 @@
 // ReplicaCaller: reads at whichever replica of a group can probably answer first (TX-READ-ONLY,
 // TX-STALE).
 //
-// Place:       one at each gateway. The replica of the same node is asked without the network.
-// Order:       by Nearest. A replica that cannot answer, or has not answered after `hedge_after`, is
-//              followed by the next one; the first good answer wins. The leader waits for a
-//              timestamp to become safe, the others only for as long as they are probably behind.
-// Errors:      refusals: kTooOld, kWrongRange and kInvalid are final; kNotNow when the deadline has
-//              come, with what went wrong last.
+// Place:       one per gateway. A local replica is called without the network.
+// Hedging:     replicas are tried in the order given by Nearest. The next is asked when one fails
+//              or is silent for `hedge_after`, and the first success wins. The leader waits for the
+//              timestamp to become safe; a follower's wait is limited by its estimated lag.
+// Errors:      kTooOld, kWrongRange and kInvalid are final. Other errors are retried until the
+//              deadline, which returns kNotNow with the last error.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_REPLICA_CALLER_H_
 #define TXN_GATEWAY_REPLICA_CALLER_H_
@@ -28,7 +28,7 @@ namespace txn {
 
 class ReplicaCaller {
  public:
-  // All outlive it; `local` may be null.
+  // The pointer arguments must outlive this object. `local` may be null.
   ReplicaCaller(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
                 GroupCaller* leaders, ReplicaReads* local, const GatewayOptions& options)
       : world_(*world),

@@ -37,7 +37,7 @@ absl::StatusCode CodeOf(Kind kind) {
 absl::Status TransactionError(const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
   if (!refusal) return error;
-  // Its next attempt is new, and knows where the keys are.
+  // A retry cures kTooOld and kWrongRange: it has a new id and an updated map.
   const bool again = refusal->kind == Kind::kTooOld || refusal->kind == Kind::kWrongRange;
   return {again ? absl::StatusCode::kAborted : CodeOf(refusal->kind), refusal->why};
 }

@@ -1,13 +1,12 @@
-// The errors that a session sees, made of what shards refused: one code for each thing that the
-// session can do.
+// Converts shard refusals to the errors that a session sees. Each code implies one reaction:
 //
-//   ABORTED             The transaction, again: with the age of this attempt (Gateway::Run()).
-//   UNAVAILABLE         The same, later. Nothing was done.
-//   RESOURCE_EXHAUSTED  Less, or later.
-//   OUT_OF_RANGE        Another timestamp, or another question: what is asked for is not kept.
-//   UNKNOWN             Gateway::Conclude() can tell whether it was committed.
-//   FAILED_PRECONDITION The transaction has ended.
-//   INTERNAL            Nothing: gateway and shards do not understand each other.
+//   ABORTED             Retry the transaction with this attempt's age (Gateway::Run()).
+//   UNAVAILABLE         Retry later. The call had no effect.
+//   RESOURCE_EXHAUSTED  Ask for less, or retry later.
+//   OUT_OF_RANGE        The versions or outcome are no longer kept. Read at a later timestamp.
+//   UNKNOWN             Ask Gateway::Conclude() whether the transaction committed.
+//   FAILED_PRECONDITION The transaction has already ended.
+//   INTERNAL            Give up: the gateway and the shard disagree about the protocol.
 #ifndef TXN_GATEWAY_SESSION_ERRORS_H_
 #define TXN_GATEWAY_SESSION_ERRORS_H_
 
@@ -16,12 +15,12 @@
 
 namespace txn {
 
-// Of a read-write transaction. What is no refusal stays as it is: why a task was cancelled.
+// Converts a read-write transaction's refusal. Other errors, such as cancellation, pass through.
 absl::Status TransactionError(const absl::Status& error);
-// Of a read without locks, or of a question for an outcome.
+// Converts the refusal of a snapshot read or of a request for an outcome.
 absl::Status ReadError(const absl::Status& error);
 
-// The map knows no shard with these keys.
+// Returns the error for keys that are in no shard of the map.
 absl::Status NoShard(const KeyRange& keys);
 bool IsWrongRange(const absl::Status& error);
 

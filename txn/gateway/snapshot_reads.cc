@@ -94,7 +94,7 @@ Task<absl::Status> SnapshotReads::Fetch(std::set<Key> keys, MonotonicTime deadli
       CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(group, split.size() == 1));
       read.wanted.get = std::move(its_keys);
       tasks.push_back(FetchFrom(std::move(read), deadline, rows, &keys));
-      // The others are read at the timestamp that this one finds.
+      // The other groups must wait for the timestamp that this first read chooses.
       if (!timestamp_) break;
     }
     CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
@@ -105,7 +105,7 @@ Task<absl::Status> SnapshotReads::Fetch(std::set<Key> keys, MonotonicTime deadli
 Task<absl::Status> SnapshotReads::FetchFrom(ReplicaRead read, MonotonicTime deadline, Rows* rows,
                                             std::set<Key>* missing) {
   absl::StatusOr<ReplicaRows> found = co_await Read(read, deadline);
-  // Their keys are asked for again, wherever they are then.
+  // The keys stay in `missing`, and are retried with the refreshed map.
   if (IsWrongRange(found.status())) {
     co_return co_await core_.Refresh(read.group, found.status(), deadline);
   }
@@ -171,7 +171,7 @@ Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgr
                                                             /*alone=*/true, core_.Deadline()));
   ScanPage page;
   page.rows = std::move(stretch.rows);
-  // What the shard has left, and what lies beyond it.
+  // The rest of the scan is this shard's unread part plus the range beyond the shard.
   const std::optional<KeyRange>& rest = stretch.rest;
   const bool whole = backward ? stretch.range.start == left.start : stretch.range.end == left.end;
   if (!rest && whole) co_return page;

@@ -1,7 +1,7 @@
-// SnapshotReads: reads at one timestamp at a gateway (TX-READ-ONLY, TX-STALE).
+// SnapshotReads: the gateway's implementation of ReadOnly (TX-READ-ONLY, TX-STALE).
 //
-// Timestamp:   is chosen with the first read, on this node's clock; but by the replica that answers
-//              first, for a bounded staleness, and for the only read of one group.
+// Timestamp:   the first read takes it from this node's clock. For bounded staleness, and for a
+//              single read within one group, the answering replica chooses it instead.
 // Concurrency: one loop, and one call at a time.
 #ifndef TXN_GATEWAY_SNAPSHOT_READS_H_
 #define TXN_GATEWAY_SNAPSHOT_READS_H_
@@ -33,27 +33,27 @@ class SnapshotReads final : public ReadOnly {
  private:
   using Rows = std::map<Key, std::optional<std::string>>;
 
-  // Most reads are of one key, and need nothing to sort them by.
+  // Fast path for a single key, which needs no sorting or grouping by shard.
   runtime::Task<absl::StatusOr<Values>> GetOne(Key key);
   runtime::Task<absl::StatusOr<Values>> GetAll(std::vector<Key> keys);
 
-  // What one replica has given of a scan: of `range`, all but `rest`.
+  // One replica's part of a scan. `rows` covers `range` except for `rest`.
   struct Stretch {
     KeyRange range;
     std::vector<ScannedRow> rows = {};
     std::optional<KeyRange> rest = {};
   };
-  // The near end of the query's range, as far as one shard has it. `alone`: nothing else is read.
+  // Reads the query's first shard in scan order. `alone` means that nothing else will be read.
   runtime::Task<absl::StatusOr<Stretch>> ReadStretch(ScanQuery query, RowProgramPtr program,
                                                      bool alone, MonotonicTime deadline);
 
-  // Errors are refusals from here on.
+  // The methods below return errors as refusals.
   runtime::Task<absl::Status> Fetch(std::set<Key> keys, MonotonicTime deadline, Rows* rows);
   runtime::Task<absl::Status> FetchFrom(ReplicaRead read, MonotonicTime deadline, Rows* rows,
                                         std::set<Key>* missing);
-  // Which may choose the timestamp.
+  // Reads at a replica, and adopts the reply's timestamp if none is chosen yet.
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
-  // At which time a read of a group asks, which is all that is read if `alone`.
+  // Builds a request with the right timestamp bound. `alone` means that it is the only read.
   absl::StatusOr<ReplicaRead> ReadOf(storage::GroupId group, bool alone);
 
   GatewayCore& core_;

@@ -1,7 +1,7 @@
-// Timeline: where the time of a transaction went, as its gateway saw it.
+// Timeline: a breakdown of a transaction's latency, as seen by its gateway.
 //
-// Steps are what stood between the session and its answer, one after the other: their lengths add up to
-// what the session waited for, and to what it took itself in between. Some things went on beside them.
+// The steps are consecutive and add up to the elapsed time, including the session's own work
+// between calls. Steps for which beside() is true overlap the others and are not part of the sum.
 // Nothing is measured unless Transaction::KeepTimeline() was called.
 #ifndef TXN_GATEWAY_TIMELINE_H_
 #define TXN_GATEWAY_TIMELINE_H_
@@ -19,39 +19,39 @@ struct TimelineStep {
   enum class Kind : uint8_t {
     kSession,      // The session's own work, between its calls.
     kLockWait,     // Waiting for locks that others held.
-    kRead,         // Reading, with its way there and back.
-    kLock,         // Taking the locks on what was written, before a commit over groups.
+    kRead,         // Reading, including the round trip.
+    kLock,         // Taking write locks before a multi-group commit.
     kPrepare,      // Waiting for other groups: for guards, or for their prepares (TX-2PC).
-    kReplication,  // At the group that decides: until its own entry was chosen.
-    kCommitWait,   // What was left of commit wait after that.
-    kApply,        // Until the rows were there.
-    kWay,          // Messages and queues between the gateway and the group that decided.
-    // Beside these:
-    kWholeCommitWait,  // From when the timestamp was assigned until it had passed (TX-COMMIT-WAIT).
-    kSave,             // On the disk of the leader that decided.
+    kReplication,  // Replicating the coordinator's entry until it was chosen.
+    kCommitWait,   // The part of commit wait that remained after replication.
+    kApply,        // Applying the commit until its rows were readable.
+    kWay,          // Network and queueing between the gateway and the coordinator.
+    // These overlap the steps above:
+    kWholeCommitWait,  // From the timestamp's assignment until it had passed (TX-COMMIT-WAIT).
+    kSave,             // Writing the entry to the coordinator's disk.
   };
 
   Kind kind = Kind::kSession;
-  runtime::Duration begin{};  // Since the timeline began.
+  runtime::Duration begin{};  // The offset from the start of the timeline.
   runtime::Duration length{};
-  storage::GroupId group = {};  // 0: none, or several.
-  std::string detail = {};      // For people: who held the locks.
+  storage::GroupId group = {};  // 0 unless the step concerns exactly one group.
+  std::string detail = {};      // For a lock wait, a description of the blocker.
 
   bool beside() const { return kind >= Kind::kWholeCommitWait; }
 };
-// In words: "commit wait".
+// Returns a step's display name, such as "commit wait".
 const char* StepName(TimelineStep::Kind kind);
 
 class Timeline {
  public:
   explicit Timeline(runtime::MonotonicTime begin) : begin_(begin), end_(begin) {}
 
-  // The step that ends now and began where the last one ended. Nothing if that is no time.
+  // Appends a step from the end of the previous one until `now`, unless its length is zero.
   void Spend(TimelineStep::Kind kind, runtime::MonotonicTime now, storage::GroupId group = {});
-  // A step of this length after the last one, but not beyond `now`.
+  // Appends a step of the given length, cut off at `now`.
   void Add(TimelineStep::Kind kind, runtime::Duration length, runtime::MonotonicTime now,
            storage::GroupId group = {}, std::string detail = {});
-  // Something that began `before` the end of the last step.
+  // Adds an overlapping step that started `before` ahead of the last step's end.
   void AddBeside(TimelineStep::Kind kind, runtime::Duration before, runtime::Duration length,
                  storage::GroupId group);
 
@@ -60,7 +60,7 @@ class Timeline {
 
  private:
   const runtime::MonotonicTime begin_;
-  runtime::MonotonicTime end_;  // Of the last step.
+  runtime::MonotonicTime end_;  // The end of the last step.
   std::vector<TimelineStep> steps_;
 };
 

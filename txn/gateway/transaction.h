@@ -1,20 +1,20 @@
-// Transaction: one attempt of a read-write transaction, as its session drives it (TX-LOCKS, TX-2PC).
+// Transaction: a session's interface to one attempt of a read-write transaction (TX-LOCKS, TX-2PC).
 //
 //   std::unique_ptr<Transaction> transaction = gateway.Begin();
-//   CO_ASSIGN_OR_RETURN(Values values, co_await transaction->Get({"a", "b"}, LockMode::kExclusive));
+//   CO_ASSIGN_OR_RETURN(Values values, co_await transaction->Get({"a"}, LockMode::kExclusive));
 //   CO_RETURN_IF_ERROR(transaction->Put("a", "1"));
 //   CO_ASSIGN_OR_RETURN(Timestamp s, co_await transaction->Commit());
 //
-// Reads:       lock what they read at the leaders, key ranges with their gaps included, and see the
-//              newest rows with this transaction's own writes laid over them.
-// Writes:      are kept here until Commit(), which locks them.
-// Isolation:   strict serializability (TX-EXTERNAL) of what commits. What was read before a commit
-//              that fails may never have been together.
-// Ends:        with Commit() or Rollback(). One that is destroyed before releases its locks in the
-//              background. After an error other than of the arguments it has ended (see errors.h);
-//              ABORTED may be tried again, as a new attempt of the same Age.
-// Alive:       its gateway keeps its locks while it lives (TX-ALIVE).
-// Concurrency: one loop, that of its gateway, and one call at a time.
+// Reads:       lock their keys or ranges at the leaders, including gaps. They see the newest rows
+//              and this transaction's own writes.
+// Writes:      are buffered until Commit(), which locks their keys.
+// Isolation:   committed transactions are strictly serializable (TX-EXTERNAL). A transaction that
+//              fails to commit may have read an inconsistent state.
+// End:         call Commit() or Rollback(); otherwise the destructor releases the locks in the
+//              background. Any error but a rejected argument ends the transaction
+//              (session_errors.h). After ABORTED, retry with a new attempt of the same Age.
+// Keep-alives: the gateway keeps the locks from expiring while the transaction is open (TX-ALIVE).
+// Concurrency: the gateway's loop, and one call at a time.
 #ifndef TXN_GATEWAY_TRANSACTION_H_
 #define TXN_GATEWAY_TRANSACTION_H_
 
@@ -46,27 +46,26 @@ class Transaction {
 
   virtual const TransactionId& id() const = 0;
   virtual const Age& age() const = 0;
-  // Others were in its way, or its shards were: it ended with ABORTED or UNAVAILABLE. The attempt after it may
-  // have its age, and so wins in the end.
+  // Whether the attempt ended with ABORTED or UNAVAILABLE. The next attempt may then reuse its age,
+  // so that the transaction eventually wins.
   virtual bool lost() const = 0;
-  // The group that decides, from Commit() on; none if there was nothing to decide.
+  // The group that records the outcome. Nullopt before Commit(), or if nothing was written.
   virtual std::optional<storage::GroupId> coordinator() const = 0;
 
-  // The rows of these keys, locked in `mode`: kShared to read, kUpdate or kExclusive to write them
-  // later.
+  // Locks the keys and returns their values. Use kShared to read, and kUpdate or kExclusive for
+  // keys that will be written.
   virtual runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) = 0;
-  // The rows of a range. What the page covers, from where the scan began to where `rest` begins, is
-  // locked, gaps included.
+  // Returns one page of a range. Locks all keys from the scan's start up to `rest`, including gaps.
   virtual runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) = 0;
 
-  // RESOURCE_EXHAUSTED: it would be more than a transaction may write; it goes on without this.
+  // A write over the size limit fails with RESOURCE_EXHAUSTED, but the transaction stays open.
   virtual absl::Status Put(Key key, std::string value) = 0;
   virtual absl::Status Delete(Key key) = 0;
 
-  // Savepoints undo writes. Locks stay.
+  // Rolling back to a savepoint undoes writes but keeps locks.
   using Savepoint = size_t;
   virtual Savepoint Save() = 0;
-  // Forgets what was written since. The savepoint stays, later ones do not.
+  // Undoes the writes since `savepoint`, which stays valid. Later savepoints are discarded.
   virtual void RollBackTo(Savepoint savepoint) = 0;
 
   // For readers that must not see later writes, such as cursors. While `earlier`, a copy of
@@ -74,15 +73,15 @@ class Transaction {
   virtual const WriteBuffer& writes() const = 0;
   virtual void ReadWith(const WriteBuffer* earlier) = 0;
 
-  // From now on it is kept where its time goes; timeline() is null without that.
+  // Starts recording a latency breakdown. Until then, timeline() returns null.
   virtual void KeepTimeline() = 0;
   virtual const Timeline* timeline() const = 0;
 
-  // Commit() gives a timestamp at or below this one, or ABORTED. The last call counts.
+  // Makes Commit() return ABORTED rather than commit above `latest`. Replaces any earlier limit.
   virtual void CommitBy(runtime::Timestamp latest) = 0;
-  // The commit timestamp. It has passed, everywhere, when this ends (TX-COMMIT-WAIT). A transaction
-  // that wrote nothing gets one above all that it read. UNKNOWN: it may have committed, or may
-  // still; Gateway::Conclude() can tell later.
+  // Commits and returns the timestamp, which has certainly passed by then (TX-COMMIT-WAIT). A
+  // transaction without writes is ordered after all versions that it read. After UNKNOWN, the
+  // transaction may have committed or may still commit; ask Gateway::Conclude().
   virtual runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() = 0;
   virtual runtime::Task<void> Rollback() = 0;
 

@@ -41,7 +41,7 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
 }
 
 WriteBuffer::Savepoint WriteBuffer::Save() {
-  // Two with nothing between them are one: so there are no more of them than writes.
+  // Savepoints with no write between them share a number, so the writes bound their count.
   if (savepoints_.empty() || savepoints_.back() != undo_.size()) {
     savepoints_.push_back(undo_.size());
   }

@@ -1,9 +1,9 @@
-// WriteBuffer: what a transaction has written and not committed yet, with savepoints.
+// WriteBuffer: a transaction's uncommitted writes, with savepoints.
 //
 // Place:       one for each read-write transaction, at its gateway.
-// Savepoints:  are numbered from 0. Behind one, the value that a key had before is kept once, so that
-//              writing a key again and again takes no more room.
-// Bounds:      on the bytes of keys and values, those that a savepoint keeps included.
+// Savepoints:  are numbered from 0. A key's previous value is saved once per savepoint, so repeated
+//              writes to a key use no more memory.
+// Limit:       counts the bytes of keys and values, including those saved for undo.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_WRITE_BUFFER_H_
 #define TXN_GATEWAY_WRITE_BUFFER_H_
@@ -22,35 +22,34 @@ namespace txn {
 
 class WriteBuffer {
  public:
-  using Value = std::optional<std::string>;  // None: the row is deleted.
+  using Value = std::optional<std::string>;  // Nullopt deletes the row.
   using Savepoint = size_t;
   struct Written {
     Value value;
-    size_t layer = 0;  // How many savepoints there were.
+    size_t layer = 0;  // The number of savepoints at the time of the write.
   };
   using Writes = std::map<Key, Written>;
 
-  // Counted for each write besides its bytes: what it takes to keep it.
+  // The bookkeeping bytes charged for each write, on top of its key and value.
   static constexpr size_t kWriteOverhead = 64;
 
   explicit WriteBuffer(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // RESOURCE_EXHAUSTED: it would be too much; nothing has changed.
+  // Returns RESOURCE_EXHAUSTED, and changes nothing, if the write would exceed the limit.
   absl::Status Set(Key key, Value value);
 
   Savepoint Save();
-  // Forgets what was written since. The savepoint stays, later ones do not. CHECKs that it is there.
+  // Undoes the writes since `savepoint` and discards later savepoints. CHECKs that it exists.
   void RollBackTo(Savepoint savepoint);
 
-  // Null: it was not written.
+  // Returns null if the key was not written.
   const Value* Find(const Key& key) const;
-  // Ascending by key.
   const Writes& writes() const { return writes_; }
   bool empty() const { return writes_.empty(); }
   size_t bytes() const { return bytes_; }
 
  private:
-  // What undoes a write.
+  // An undo record: a key's entry before it was written.
   struct Before {
     Key key;
     std::optional<Written> written;
@@ -62,16 +61,16 @@ class WriteBuffer {
   const size_t bytes_max_;
   Writes writes_;
   std::vector<Before> undo_;
-  std::vector<size_t> savepoints_;  // How long undo_ was.
+  std::vector<size_t> savepoints_;  // The size of undo_ at each savepoint.
   size_t bytes_ = 0;                // Invariant: the cost of writes_ and undo_.
 };
 
-// Own writes of a range, in the order of a scan.
+// Iterates over the buffered writes in a range, in scan order.
 class WriteCursor {
  public:
   WriteCursor(const WriteBuffer* writes, const KeyRange& range, bool backward);
 
-  // Null: at the end.
+  // Returns the current write, or null at the end.
   const WriteBuffer::Writes::value_type* Peek() const;
   void Next();
 

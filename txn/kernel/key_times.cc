@@ -37,7 +37,7 @@ std::optional<Timestamp> KeyTimes::EarliestIn(const KeyRange& range) const {
   auto by_time = by_time_.begin();
   for (auto by_key = times_.lower_bound(range.start);
        by_key != times_.end() && range.Contains(by_key->first); ++by_key, ++by_time) {
-    // The first of all in the order of time that lies in the range is the earliest one in it.
+    // In timestamp order, the first entry inside the range is the range's earliest.
     if (range.Contains(by_time->second)) return by_time->first;
     if (!earliest || by_key->second < *earliest) earliest = by_key->second;
   }

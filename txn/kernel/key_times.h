@@ -1,10 +1,9 @@
-// KeyTimes: keys, each with a timestamp, and the earliest one in a range of keys.
+// KeyTimes: a map from keys to timestamps that can find the earliest timestamp in a key range.
 //
-// Cost:        a change is logarithmic. A question walks in the order of the keys over those in the
-//              range and, side by side, in the order of the timestamps over all, until one of the
-//              walks has the answer. So it is fast for narrow ranges, in which there are few keys,
-//              and for wide ones, in which one of the first timestamps lies; in between it takes
-//              at most twice as many steps as there are keys in the range.
+// Cost:        an update is logarithmic. A query runs two scans in lockstep until either has the
+//              answer: over the range in key order, and over all keys in timestamp order. The first
+//              is fast for narrow ranges, the second for wide ones. The worst case is two steps per
+//              key in the range.
 // Concurrency: one loop.
 #ifndef TXN_KERNEL_KEY_TIMES_H_
 #define TXN_KERNEL_KEY_TIMES_H_
@@ -33,17 +32,17 @@ class KeyTimes {
 
   // Sets the timestamp of a key.
   void Set(const Key& key, Timestamp time);
-  // Whether it was there.
+  // Returns whether the key was present.
   bool Erase(absl::string_view key);
   void Clear();
 
   std::optional<Timestamp> Find(absl::string_view key) const;
-  // None: no key of it is there.
+  // Returns nullopt if the map has no key in the range.
   std::optional<Timestamp> EarliestIn(const KeyRange& range) const;
 
  private:
   std::map<Key, Timestamp, std::less<>> times_;
-  // Invariant: the same; the keys are those of times_.
+  // The entries of times_ in timestamp order. The views point to the keys of times_.
   std::set<std::pair<Timestamp, absl::string_view>> by_time_;
 };
 

@@ -14,18 +14,18 @@ using storage::Key;
 
 namespace {
 
-// How far the averages look back.
+// The time constant of the moving averages.
 constexpr double kMemorySeconds = 10;
-// Two looks that are closer together would measure chance.
+// The minimum time between updates of the averages. A shorter one would measure noise.
 constexpr double kLookSeconds = 0.2;
 constexpr double kSamplesPerSecond = 16;
-// With fewer keys a half is a guess.
+// Fewer samples than this give no reliable median.
 constexpr size_t kSamplesMin = 32;
-// A cut that leaves less than this on one side does not help.
+// A split must leave at least this share of the load on each side.
 constexpr double kShareMin = 0.2;
-// The same of the newer half of the requests, where chance counts for more.
+// The minimum share among the newer half of the samples, which is noisier.
 constexpr double kNewestShareMin = 0.1;
-// Looked at for as long as the averages look back.
+// The weight that an average has accumulated after kMemorySeconds.
 const double kSettled = 1 - std::exp(-1.0);
 
 double Seconds(runtime::Duration length) { return std::chrono::duration<double>(length).count(); }
@@ -39,7 +39,7 @@ uint64_t LoadMeter::Draw(uint64_t below) {
 }
 
 void LoadMeter::Sample(const Key& key) {
-  // Not at even distances: requests may come in a rhythm.
+  // The interval is random because requests may follow a periodic pattern.
   next_sample_ = requests_ + 1 + Draw(2 * stride_ - 1);
   if (samples_.size() < kSamplesMax) {
     samples_.push_back({key, requests_});
@@ -96,7 +96,7 @@ LoadMeter::Halves LoadMeter::FindHalves() const {
   for (size_t begin = 0; begin < count;) {
     size_t end = begin + 1;
     while (end < count && keys[end] == keys[begin]) ++end;
-    // A cut before this key; never before the first, which would leave nothing below.
+    // Consider a split before this key. The first key never wins: its lower half is empty.
     if (std::min(begin, count - begin) > std::min(best, count - best)) best = begin;
     if (end - begin > hottest) {
       hottest = end - begin;
@@ -121,7 +121,7 @@ LoadMeter::Halves LoadMeter::FindHalves() const {
   return halves;
 }
 
-// Rows that are written in the order of their keys are all above those of a moment ago.
+// Detects sequential writes: their newest keys all fall on one side, so a split would not help.
 bool LoadMeter::PartsTheNewest(const Key& at) const {
   std::vector<Taken> newest = samples_;
   const auto middle = newest.begin() + static_cast<ptrdiff_t>(newest.size() / 2);

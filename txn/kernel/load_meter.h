@@ -1,13 +1,14 @@
-// LoadMeter: counts what is asked of a shard, and keeps a few of the keys, so that it is known where the shard
-// would have to be cut for each half to have half of the requests.
+// LoadMeter: counts a shard's requests and samples their keys, to find the split key that would
+// halve the load.
 //
-// Cost:        Count() is two additions; one request in many copies its key. How many is set by the rate, so that
-//              about as many keys are taken in each second whatever the load.
-// Forgetting:  the rate is a moving average. A new key takes the place of one drawn at random, so what is kept
-//              becomes old exponentially: half of it is newer than about ten seconds.
-// Beginning:   with each lead and each new range it counts anew. Averages are right from the second look on, and
-//              chance has little part in them when it is settled().
-// Concurrency: one loop. It is told the time, and draws from a sequence of its own: the same calls, the same answers.
+// Cost:        Count() is two additions, and occasionally copies the key. The sampling interval
+//              follows the request rate, so samples per second stay about constant.
+// Decay:       rates are moving averages. A new sample replaces a random old one, so samples decay
+//              exponentially, with a half-life of about ten seconds.
+// Start:       the meter restarts when the leader or the range changes. Averages are unbiased from
+//              the second Look() on, and have little noise once settled() is true.
+// Concurrency: one loop. Deterministic: the caller passes the time, and the meter has its own
+//              random sequence.
 #ifndef TXN_KERNEL_LOAD_METER_H_
 #define TXN_KERNEL_LOAD_METER_H_
 
@@ -23,34 +24,36 @@ namespace txn {
 
 class LoadMeter {
  public:
-  // A request that begins with this key.
+  // Counts a request whose first key is `key`.
   void Count(const storage::Key& key) {
     ++requests_;
     if (requests_ >= next_sample_) Sample(key);
   }
-  // A command that was applied.
+  // Counts an applied command.
   void CountWrite(size_t bytes) {
     ++writes_;
     bytes_written_ += bytes;
   }
 
-  // Forgets what it knows of requests: from now on others are asked for here.
+  // Discards the request statistics, because this replica's workload has changed.
   void Restart();
-  // Takes what was counted since the last time into the averages. To be called now and then.
+  // Folds the counts since the last call into the averages. Call it periodically.
   void Look(runtime::MonotonicTime now);
-  // Whether it has looked for so long that the averages can be built on.
+  // Whether the meter has run long enough for the averages to be reliable.
   bool settled() const;
-  // A second, as of the last Look().
+  // Rates per second, as of the last Look().
   double requests() const { return request_rate_.value(); }
   double writes() const { return write_rate_.value(); }
-  // Since the meter is there.
+  // The total since the meter was created.
   uint64_t bytes_written() const { return bytes_written_; }
 
   struct Halves {
-    storage::Key at = {};  // The upper half begins here; empty: there is no such key.
-    std::vector<storage::Key> eighths = {};  // With it: where the seven upper eighths begin.
-    std::string why_not = {};                // One sentence then. Empty: too little is known.
-    // The key that is asked for most, and its share of the requests.
+    storage::Key at = {};  // The split key, or empty if there is no good one.
+    // If `at` is set, the seven keys that divide the load into eighths.
+    std::vector<storage::Key> eighths = {};
+    // A sentence on why there is no split key. Empty if there are too few samples.
+    std::string why_not = {};
+    // The most requested key, and its share of the requests.
     storage::Key hottest = {};
     double hottest_share = 0;
   };
@@ -59,7 +62,7 @@ class LoadMeter {
  private:
   static constexpr size_t kSamplesMax = 256;
 
-  // A moving average that gives each moment its share also while it is young.
+  // An exponential moving average, corrected for its start-up bias.
   class Rate {
    public:
     void Add(uint64_t count, double seconds);
@@ -68,14 +71,14 @@ class LoadMeter {
 
    private:
     double sum_ = 0;
-    double known_ = 0;  // How much of the whole memory is filled.
+    double known_ = 0;  // The total weight of the observations, from 0 to 1.
   };
   struct Taken {
     storage::Key key;
-    uint64_t request;  // Its number.
+    uint64_t request;  // The request's sequence number.
   };
 
-  // Whether of the newest requests, too, some are on each side.
+  // Whether the newer half of the samples also has enough keys on each side of `at`.
   bool PartsTheNewest(const storage::Key& at) const;
   void Sample(const storage::Key& key);
   uint64_t Draw(uint64_t below);
@@ -83,7 +86,7 @@ class LoadMeter {
   uint64_t requests_ = 0;
   uint64_t writes_ = 0;
   uint64_t bytes_written_ = 0;
-  uint64_t next_sample_ = 1;  // At this number of requests.
+  uint64_t next_sample_ = 1;  // The sequence number of the next request to sample.
   uint64_t stride_ = 1;       // Requests between two samples, on average.
   std::vector<Taken> samples_;
   uint64_t drawn_ = 1;

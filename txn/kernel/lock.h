@@ -1,6 +1,5 @@
-// Lock: a range of keys and the mode in which it is wanted or held. It covers every key of the
-// range, also those that do not exist, so that none can appear in what was read (TX-LOCKS,
-// phantoms).
+// Lock: a key range and a lock mode. A lock also covers the keys of its range that do not exist,
+// which prevents phantoms (TX-LOCKS).
 #ifndef TXN_KERNEL_LOCK_H_
 #define TXN_KERNEL_LOCK_H_
 
@@ -17,8 +16,8 @@ namespace txn {
 using storage::Key;
 using storage::KeyRange;
 
-// Locks that are asked for at once, as their asker names them: no two that wait at one lock table
-// have the same.
+// Identifies a request for a batch of locks. The caller chooses it, and it must be unique among the
+// waiting requests of one lock table.
 using RequestId = runtime::StrongId<struct RequestIdTag, uint64_t>;
 
 struct Lock {
@@ -28,7 +27,7 @@ struct Lock {
   friend bool operator==(const Lock&, const Lock&) = default;
 };
 
-// The range of one key.
+// Returns the range that contains only `key`.
 inline KeyRange PointRange(Key key) {
   Key after = storage::KeyAfter(key);
   return {std::move(key), std::move(after)};
@@ -38,7 +37,7 @@ inline bool IsPoint(const KeyRange& range) {
          range.end.compare(0, range.start.size(), range.start) == 0;
 }
 
-// The keys that are in both; an empty range if there are none.
+// Returns the keys common to both ranges, which may be an empty range.
 inline KeyRange Intersection(const KeyRange& a, const KeyRange& b) {
   const Key& end = a.end.empty() || (!b.end.empty() && b.end < a.end) ? b.end : a.end;
   return {std::max(a.start, b.start), end};

@@ -1,5 +1,5 @@
-// LockConflict: why a transaction did not get, or lost, its locks, and the sentence that says so to
-// its user (TX-WHY).
+// LockConflict: why a transaction lost its locks or did not get them, and the message that explains
+// this to the user (TX-WHY).
 #ifndef TXN_KERNEL_LOCK_CONFLICT_H_
 #define TXN_KERNEL_LOCK_CONFLICT_H_
 
@@ -14,34 +14,34 @@ namespace txn {
 
 struct LockConflict {
   enum class Kind : uint8_t {
-    kWounded,    // The loser's locks were freed for the other, which is older.
-    kWaited,     // The loser's request was given up before the other let it through.
-    kForgotten,  // The loser was wounded; nothing else is known any more.
+    kWounded,    // An older transaction wounded the loser and took its locks.
+    kWaited,     // The loser's request was cancelled while it waited for `other`.
+    kForgotten,  // The loser was wounded, but the details were discarded.
   };
   struct Party {
     TransactionId transaction;
     Age age;
     LockMode mode = LockMode::kShared;
-    bool holds = false;          // The lock; otherwise it waits for it.
-    bool prepared = false;       // To commit, and so cannot be wounded.
+    bool holds = false;          // Whether it holds the lock or only waits for it.
+    bool prepared = false;       // A prepared transaction cannot be wounded.
     runtime::Duration lasted{};  // How long it had held the lock, or waited for it.
   };
 
   Kind kind = Kind::kForgotten;
   Party loser;
   Party other;
-  KeyRange range;  // Where the two locks meet.
+  KeyRange range;  // The overlap of the two locks.
 };
 
-// Keys in words, such as `key "a"`. Floors that know tables bring one of their own.
+// Formats keys for messages, such as `key "a"`. The SQL layer supplies one that names tables.
 using KeyPrinter = std::function<std::string(const KeyRange&)>;
-// The bytes of the keys, escaped.
+// The default KeyPrinter: prints the escaped bytes.
 std::string PrintKeys(const KeyRange& range);
 
-// One sentence without its full stop.
+// Describes the conflict in one sentence, without a full stop.
 std::string Explain(const LockConflict& conflict, const KeyPrinter& print_keys = PrintKeys);
 
-// Who was in the way: "transaction 1gy... held an exclusive lock on key "a"".
+// Describes the blocker: "transaction 1gy... held an exclusive lock on key "a"".
 std::string ExplainOther(const LockConflict& conflict, const KeyPrinter& print_keys = PrintKeys);
 
 }  // namespace txn

@@ -1,17 +1,17 @@
-// LockMode: how a lock is held, and which modes bear each other.
+// LockMode: the lock modes and their compatibility.
 //
 //                 another holds
 //   wanted        shared   update   exclusive
-//   shared         yes      yes        no        what is read
-//   update         yes      no         no        what is read, and will probably be written
-//   exclusive      no       no         no        what is written
+//   shared         yes      yes        no        for reads
+//   update         yes      no         no        for reads that will probably lead to a write
+//   exclusive      no       no         no        for writes
 //
-// An update lock keeps two transactions that both read in order to write from doing so at once:
-// with shared locks one of them would have to be aborted when both come to write. Readers pass it
-// by. The table is symmetric on purpose: were a held update lock closed to new readers, an older
-// reader would wound a transaction that has only read.
+// An update lock serializes two transactions that read a key in order to write it. With shared
+// locks, one of them would abort when both upgrade. Update locks do not block readers. The table is
+// symmetric on purpose: if a held update lock excluded new readers, an older reader would wound a
+// transaction that has only read.
 //
-// Modes are ordered by strength: who holds one holds all weaker ones.
+// Modes are ordered by strength, and each mode implies the weaker ones.
 #ifndef TXN_KERNEL_LOCK_MODE_H_
 #define TXN_KERNEL_LOCK_MODE_H_
 
@@ -21,13 +21,12 @@ namespace txn {
 
 enum class LockMode : uint8_t { kShared, kUpdate, kExclusive };
 
-// Whether two transactions cannot hold these at once on one key.
+// Whether two transactions cannot hold these modes on the same key at once.
 constexpr bool Conflicts(LockMode a, LockMode b) {
   if (a == LockMode::kExclusive || b == LockMode::kExclusive) return true;
   return a == LockMode::kUpdate && b == LockMode::kUpdate;
 }
 
-// "shared", "update", "exclusive".
 constexpr const char* LockModeName(LockMode mode) {
   switch (mode) {
     case LockMode::kShared:

@@ -1,5 +1,5 @@
-// What the lock table remembers of each transaction and of each request that waits. Inside of
-// lock_table.h; the segments point to these.
+// The lock table's records of transactions and waiting requests. Internal to lock_table.h.
+// LockSegments points to these records.
 #ifndef TXN_KERNEL_LOCK_RECORDS_H_
 #define TXN_KERNEL_LOCK_RECORDS_H_
 
@@ -27,13 +27,13 @@ struct LockOwner {
   TransactionId id;
   Age age;
   bool prepared = false;
-  // As they were asked for; they may overlap. Invariant: in every segment of the table the owner's
-  // mode is the strongest of those that cover it.
+  // The locks as requested, which may overlap. Invariant: the owner's mode in each segment is the
+  // strongest of the locks that cover the segment.
   std::vector<HeldLock> held = {};
   std::vector<RequestId> waiting = {};
-  // Not null: it was wounded, holds nothing and waits for nothing.
+  // Set if the transaction was wounded. It then has no locks and no waiting requests.
   std::unique_ptr<LockConflict> wound = nullptr;
-  uint64_t wound_number = 0;  // In the order of the wounds.
+  uint64_t wound_number = 0;  // The wound's sequence number in this table.
 };
 
 struct LockWaiter {
@@ -43,13 +43,13 @@ struct LockWaiter {
   MonotonicTime since;
 };
 
-// Whether `a` goes before `b`. Two attempts of one transaction can meet, when what is left of the
-// earlier one was not cleared away yet: then the later one is alive and goes first.
+// Whether `a` has priority over `b`. Two attempts of one transaction meet if the earlier one's
+// locks are not yet released. The later attempt is the live one, so it has priority.
 inline bool IsOlder(const LockOwner& a, const LockOwner& b) {
   return a.age != b.age ? a.age < b.age : a.id > b.id;
 }
 
-// Requests in the order in which they are granted.
+// The order in which waiting requests are granted.
 inline bool GoesBefore(const LockWaiter& a, const LockWaiter& b) {
   return a.owner != b.owner ? IsOlder(*a.owner, *b.owner) : a.id < b.id;
 }

@@ -6,7 +6,7 @@
 namespace txn {
 namespace {
 
-// Where `owner` is among the holders, or belongs.
+// Returns the position of `owner` among the holders, or its insertion point.
 template <typename Holders>
 auto PlaceOf(Holders& holders, const LockOwner& owner) {
   return std::lower_bound(holders.begin(), holders.end(), owner,
@@ -15,7 +15,7 @@ auto PlaceOf(Holders& holders, const LockOwner& owner) {
                           });
 }
 
-// Where `waiter` is among the waiters, or belongs.
+// Returns the position of `waiter` among the waiters, or its insertion point.
 template <typename Waiters>
 auto PlaceOf(Waiters& waiters, const LockWaiter& waiter) {
   return std::lower_bound(waiters.begin(), waiters.end(), waiter,
@@ -103,7 +103,7 @@ void LockSegments::Remove(const KeyRange& range, RemoveFrom remove) {
     entries_ += at->second.entries();
     at = JoinWithPrevious(at);
   }
-  // The one after them may be like the last of them now.
+  // The segment after the range may now equal the last one in the range.
   if (at != segments_.end()) JoinWithPrevious(at);
 }
 

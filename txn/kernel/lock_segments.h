@@ -1,12 +1,12 @@
-// LockSegments: the key space cut where the locks on it begin and end. Between two cuts all keys
-// have the same holders and waiters, so a lock is found by any key of it, and gaps are covered as
-// keys are.
+// LockSegments: the key space, divided into segments at the bounds of the locks. All keys of a
+// segment have the same holders and waiters. Any key of a lock therefore finds the lock, and gaps
+// between rows are covered too.
 //
 //     locks      [b, f) of T1,  d of T2          segments   b       d       d\0      f
 //                                                           T1      T1 T2   T1       -
 //
-// Memory follows the locks: neighbours that have become equal are one again, and with no lock there
-// is no segment. Belongs to a LockTable, which alone calls it.
+// Equal neighbours are merged, so memory shrinks as locks are released, down to no segment at all.
+// Only the owning LockTable uses this class.
 #ifndef TXN_KERNEL_LOCK_SEGMENTS_H_
 #define TXN_KERNEL_LOCK_SEGMENTS_H_
 
@@ -33,7 +33,7 @@ class LockSegments {
 
     friend bool operator==(const Waiter&, const Waiter&) = default;
   };
-  // Both oldest first, each owner and each request once: so equal segments compare equal.
+  // Both lists are sorted oldest first and have no duplicates, so equal segments compare equal.
   struct Segment {
     absl::InlinedVector<Holder, 2> holders;
     absl::InlinedVector<Waiter, 1> waiters;
@@ -42,11 +42,11 @@ class LockSegments {
     friend bool operator==(const Segment&, const Segment&) = default;
   };
 
-  // Adds to all keys of `range`; who is there already keeps the stronger mode.
+  // Adds an entry for all keys of `range`. An existing entry keeps the stronger mode.
   void AddHolder(const KeyRange& range, LockOwner* owner, LockMode mode);
   void AddWaiter(const KeyRange& range, LockWaiter* waiter, LockMode mode);
-  // Removes from all segments that `range` touches. Neighbouring locks of one owner, or wants of
-  // one request, can have become one segment: so whoever removes one of them removes them all.
+  // Removes the entry from all segments that `range` touches. Adjacent locks of one owner or
+  // request may share a segment, so a caller that removes one lock must remove them all.
   void RemoveHolder(const KeyRange& range, const LockOwner* owner);
   void RemoveWaiter(const KeyRange& range, const LockWaiter* waiter);
 
@@ -59,7 +59,7 @@ class LockSegments {
     for (auto at = FirstOf(segments_, range); IsIn(segments_, at, range); ++at) visit(at->second);
   }
 
-  // Whether `test` is true of one of them; asks no further than that.
+  // Whether `test` is true for any segment that `range` touches. Stops at the first match.
   template <typename Test>
   bool AnyOf(const KeyRange& range, Test test) const {
     for (auto at = FirstOf(segments_, range); IsIn(segments_, at, range); ++at) {
@@ -69,11 +69,11 @@ class LockSegments {
   }
 
   size_t size() const { return segments_.size(); }
-  // Holders and waiters of all segments.
+  // The total number of holders and waiters in all segments.
   size_t entries() const { return entries_; }
 
  private:
-  // By its first key; it reaches to the next one's, and the last to infinity.
+  // Segments by first key. Each ends where the next begins; the last is unbounded.
   using Map = std::map<Key, Segment>;
 
   // The segment in which `range` begins, or the first one after that.
@@ -90,13 +90,13 @@ class LockSegments {
 
   // Makes a segment begin at `key`; `next` is the first one that begins there or later.
   Map::iterator CutAt(Map::iterator next, const Key& key);
-  // Calls `add` with each segment of `range`, which begins and ends at cuts.
+  // Splits segments at both bounds of `range`, then calls `add` with each segment in it.
   template <typename AddTo>
   void Add(const KeyRange& range, AddTo add);
   // Calls `remove` with each segment that `range` touches, and joins those that are equal now.
   template <typename RemoveFrom>
   void Remove(const KeyRange& range, RemoveFrom remove);
-  // Removes the segment if it equals the one before it; the next one.
+  // Removes the segment if it equals its predecessor. Returns the next segment.
   Map::iterator JoinWithPrevious(Map::iterator at);
 
   Map segments_;

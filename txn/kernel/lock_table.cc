@@ -37,7 +37,7 @@ const char* LockAnswerName(LockAnswer answer) {
   return "?";
 }
 
-// --- What happens ---
+// --- Events ---
 
 LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transaction, const Age& age,
                               std::vector<Lock> wants, MonotonicTime now) {
@@ -57,13 +57,13 @@ LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transactio
   for (LockOwner* const victim : obstacles.victims) {
     Wound(victim, WhyWounded(*victim, owner, wants, now), &freed);
   }
-  // Only now: who was behind a victim is behind this one, too, if it is younger.
+  // Enter this request before granting the victims' locks, so younger waiters stay behind it.
   if (obstacles.must_wait) {
     Wait(request, &owner, std::move(wants), now);
   } else {
     ++counts_.granted;
     Hold(&owner, std::move(wants), now);
-    ForgetIfIdle(&owner);  // It asked for nothing.
+    ForgetIfIdle(&owner);  // The request may have been empty.
   }
   GrantOn(freed, now);
   return obstacles.must_wait ? LockAnswer::kWaits : LockAnswer::kGranted;
@@ -141,7 +141,7 @@ LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
     size_t visited = 0;
     segments_.ForEach(want.range, [&](const LockSegments::Segment& segment) {
       last_entries = segment.entries();
-      // The cut at the begin copies the first segment, the cut at the end the last one.
+      // Splitting at the range's start copies the first segment; at its end, the last one.
       if (visited++ == 0) obstacles.growth_max += last_entries;
       for (const LockSegments::Holder& holder : segment.holders) {
         if (holder.owner == &owner || !Conflicts(holder.mode, want.mode)) continue;
@@ -153,7 +153,7 @@ LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
       }
       obstacles.must_wait = obstacles.must_wait || OlderWaits(segment, owner, want.mode);
     });
-    // One entry in each segment, of which the cuts may add two.
+    // The lock adds one entry per segment, and splitting may add two segments.
     obstacles.growth_max += last_entries + visited + 2;
   }
   std::vector<LockOwner*>& victims = obstacles.victims;
@@ -250,8 +250,8 @@ void LockTable::Wound(LockOwner* victim, LockConflict why, std::vector<KeyRange>
 
 void LockTable::GrantOn(const std::vector<KeyRange>& freed, MonotonicTime now) {
   if (waiters_.empty()) return;
-  // Once is enough: a grant never lets another request go on, since who held it up as a waiter
-  // holds it up as a holder.
+  // One pass is enough. A grant never unblocks another request: a request that blocked it while
+  // waiting still blocks it as a holder.
   for (LockWaiter* const waiter : FirstInLine(freed)) {
     if (IsBlocked(*waiter->owner, waiter->wants)) continue;
     ++counts_.granted;
@@ -268,7 +268,7 @@ std::vector<LockWaiter*> LockTable::FirstInLine(const std::vector<KeyRange>& fre
   std::vector<LockWaiter*> first;
   for (const KeyRange& range : freed) {
     segments_.ForEach(range, [&](const LockSegments::Segment& segment) {
-      // Nobody goes past an exclusive lock that an older transaction waits for.
+      // No request overtakes an older transaction that waits for an exclusive lock.
       const LockOwner* barrier = nullptr;
       for (const LockSegments::Waiter& waiter : segment.waiters) {
         if (barrier != nullptr && waiter.waiter->owner != barrier) break;

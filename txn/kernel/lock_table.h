@@ -1,14 +1,14 @@
-// LockTable: who holds which locks of one group, who waits, and who has to give way (TX-LOCKS).
+// LockTable: the held and requested locks of one group, with wound-wait (TX-LOCKS).
 //
-// Place:       above storage's keys, below the participant, which alone calls it. It lives at the
-//              group's leader for as long as one ballot (TX-EPOCH): the next leader begins with an
-//              empty one and restores the write locks of prepared transactions from the log.
-// Rules:       Two-phase: locks are added until the transaction ends, and freed together. A request
-//              is granted whole or not at all: when no other transaction holds a lock in conflict
-//              with one of its locks, and none that is older waits for one.
-//              Wound-wait: a request wounds all younger holders in its way, unless they are
-//              prepared. A wounded transaction loses all of its locks here at once; what it asks
-//              afterwards is refused with the reason, until Release() forgets it.
+// Place:       used only by the participant at the group's leader. It lives for one ballot
+//              (TX-EPOCH). The next leader starts with an empty table and restores the write locks
+//              of prepared transactions from the log.
+// Two-phase:   a transaction adds locks until it ends, then releases them together. A request is
+//              granted as a whole, when no other transaction holds a conflicting lock and no older
+//              transaction waits for one.
+// Wound-wait:  a request wounds all younger, unprepared holders of conflicting locks. A wounded
+//              transaction loses all its locks in this table at once. Its later requests are
+//              refused with the reason, until Release().
 // States:
 //                  Acquire()             MarkPrepared()           Release()
 //      unknown --------------> active -----------------> prepared ----------> unknown
@@ -16,27 +16,23 @@
 //         |                      +-----------------------------------------------+
 //         | Restore()            | an older one                                  |
 //         +----> prepared        +----------------------> wounded ---------------+
-// Invariants:  (1) No two transactions hold locks in conflict. (2) No request waits that could be
-//              granted. (3) Who waits, waits for older transactions and prepared ones only. (4) A
-//              prepared transaction waits for nothing and is never wounded.
-// No deadlock: by (3) every wait leads to an older transaction or to a prepared one. Ages are a
-//              total order, the same at all groups, so a circle of waits would have to pass through
-//              a prepared transaction, which by (4) waits for nothing. Invariant (3) holds since a
-//              request wounds what is younger in its way as it arrives, and nothing younger comes
-//              into its way later: a request is not granted past an older one in conflict that
-//              waits. This is of one group; over several it needs the caller: no group prepares a
-//              transaction that still waits for a lock in another one.
-// No starving: the oldest unprepared transaction waits only for prepared ones, which end without
-//              needing a lock. A transaction tried again keeps its age while new ones are younger,
-//              so it is the oldest in the end, and wins.
-// Time:        only to tell how long somebody held or waited (TX-WHY). Requests have no time-out
-//              here; whoever has one calls CancelRequest().
-// Crash:       all is lost. Who held read locks finds out by the ballot (TX-EPOCH).
-// Concurrency: one loop. Every call ends with TakeEffects() before the next wait.
+// Invariants:  (1) No two transactions hold conflicting locks. (2) No waiting request could be
+//              granted. (3) A request waits only for older or prepared transactions. (4) A prepared
+//              transaction never waits and is never wounded.
+// Deadlock:    impossible. Ages are one total order for all groups, so by (3) a cycle of waits
+//              would have to include a prepared transaction, which contradicts (4). Invariant (3)
+//              holds because a request wounds its younger blockers on arrival, and no younger
+//              conflicting request overtakes it later. Across groups the caller must ensure (4): no
+//              group may prepare a transaction that still waits for a lock in another group.
+// Starvation:  impossible. The oldest unprepared transaction waits only for prepared ones, which
+//              need no more locks. A retry keeps its age, so it eventually becomes the oldest.
+// Time:        used only to report how long a lock was held or awaited (TX-WHY). The caller
+//              implements timeouts with CancelRequest().
+// Crash:       the table is lost. Holders of read locks detect this by the new ballot (TX-EPOCH).
+// Concurrency: one loop. After each change, call TakeEffects() before suspending.
 // Paper:       Rosenkrantz, Stearns, Lewis: System Level Concurrency Control for Distributed
 //              Database Systems (TODS 1978), wound-wait; Corbett et al. 2012, 4.2.1. Differences:
-//              update locks; locks are asked for in batches; write locks come before a prepare, not
-//              with it.
+//              update locks; batched requests; write locks are taken before the prepare.
 #ifndef TXN_KERNEL_LOCK_TABLE_H_
 #define TXN_KERNEL_LOCK_TABLE_H_
 
@@ -56,27 +52,27 @@
 namespace txn {
 
 enum class LockAnswer : uint8_t {
-  kGranted,     // All of it.
-  kWaits,       // None of it yet; an effect tells how it ends.
+  kGranted,     // All requested locks are held.
+  kWaits,       // The request is queued. LockEffects will report its result.
   kWounded,     // Refused: WoundOf() says why.
   kPrepared,    // Refused: a prepared transaction takes no more locks.
-  kOverloaded,  // Refused: the table is full. Nothing has changed; the same may be asked later.
+  kOverloaded,  // Refused: the table is full. Nothing changed, and the caller may retry.
 };
 const char* LockAnswerName(LockAnswer answer);
 
-// What the calls since the last TakeEffects() did to others, each list in the order in which it
-// happened.
+// The effects on other requests and transactions since the last TakeEffects(). Each list is in
+// chronological order.
 struct LockEffects {
   struct Ended {
     RequestId request;
     TransactionId transaction;
   };
-  std::vector<LockConflict> wounded;  // Each `loser`; what it held is free.
-  std::vector<Ended> ended;        // Requests that waited; their transaction is wounded or ended.
-  std::vector<RequestId> granted;  // Requests that waited.
+  std::vector<LockConflict> wounded;  // Each `loser` was wounded and lost its locks.
+  std::vector<Ended> ended;           // Waiting requests whose transaction was wounded or released.
+  std::vector<RequestId> granted;     // Waiting requests that are now granted.
 };
 
-// A lock that is held.
+// A held lock, as ListLocks() reports it.
 struct LockView {
   TransactionId transaction;
   Age age;
@@ -85,14 +81,14 @@ struct LockView {
   bool prepared = false;
 };
 
-// A request that waits.
+// A waiting request, as ListWaits() reports it.
 struct WaitView {
   RequestId request;
   TransactionId transaction;
   Age age;
   std::vector<Lock> wants;
   MonotonicTime since;
-  std::vector<TransactionId> waits_for;  // The oldest first.
+  std::vector<TransactionId> waits_for;  // The blockers, oldest first.
 };
 
 class LockTable {
@@ -101,85 +97,86 @@ class LockTable {
   LockTable(const LockTable&) = delete;
   LockTable& operator=(const LockTable&) = delete;
 
-  // --- What happens ---
+  // --- Events ---
 
-  // Asks for locks, all or none, for an attempt of a transaction with this age (that of its first
-  // call counts). What it holds already it may ask for again, or in a stronger mode. CHECKs that no
-  // request of this id waits.
+  // Requests locks, all or none. The age from the attempt's first call is kept. A held lock may be
+  // requested again, also in a stronger mode. CHECKs that no waiting request has this id.
   LockAnswer Acquire(RequestId request, const TransactionId& transaction, const Age& age,
                      std::vector<Lock> wants, MonotonicTime now);
-  // From now on it cannot be wounded. False: it was, or waits for a lock, or holds none here.
+  // Protects the transaction from wounds. Returns false if it is already wounded, waits for a lock,
+  // or holds no lock here.
   [[nodiscard]] bool MarkPrepared(const TransactionId& transaction);
-  // It has committed or aborted: its locks are free, its requests end, and it is forgotten.
+  // Frees a finished transaction's locks, ends its requests and forgets it.
   void Release(const TransactionId& transaction, MonotonicTime now);
-  // Gives up a request that waits, and says what it waited for. Nothing: it does not wait (any
-  // more), so it was granted, or has ended.
+  // Cancels a waiting request and returns the conflict that blocked it. Returns nullopt if the
+  // request was already granted or has ended.
   std::optional<LockConflict> CancelRequest(RequestId request, MonotonicTime now);
-  // What a request waits for; nothing if it does not wait.
+  // Returns the conflict that blocks a request, or nullopt if it is not waiting.
   std::optional<LockConflict> WhyWaits(RequestId request, MonotonicTime now) const;
-  // A transaction that the log says is prepared, with its exclusive locks. Before all else in a
-  // ballot. CHECKs that the transaction is new here, and that nobody else holds these locks.
+  // Restores a prepared transaction's exclusive locks from the log, before any request of the
+  // ballot. CHECKs that the transaction is new here and that the locks are free.
   void Restore(const TransactionId& transaction, const Age& age,
                const std::vector<KeyRange>& exclusive, MonotonicTime now);
 
   LockEffects TakeEffects();
 
-  // --- What is known ---
+  // --- Queries ---
 
-  // Whether the transaction holds `lock`, or a stronger one, still, on all keys of it. What a
-  // prepare, or a commit in one group, asks for each lock that it relies on.
+  // Whether the transaction holds `lock`, or a stronger mode, on the whole range. A prepare or a
+  // single-group commit checks this for each lock that it relies on.
   bool Holds(const TransactionId& transaction, const Lock& lock) const;
-  // What it holds, as it was asked for; empty if nothing. Valid until the next call.
+  // Returns the transaction's locks as requested, if any. Valid until the next call.
   const std::vector<HeldLock>& HeldBy(const TransactionId& transaction) const;
-  // Why it was wounded; null if it was not, or is forgotten. Valid until the next call.
+  // Returns why the transaction was wounded, or null if it is unwounded or unknown. Valid until the
+  // next call.
   const LockConflict* WoundOf(const TransactionId& transaction) const;
   bool prepared(const TransactionId& transaction) const;
   // Whether a prepared transaction holds an exclusive lock on some of these keys.
   bool IsBeingCommitted(const KeyRange& range) const;
 
-  // The first so many, by transaction, and by request.
+  // Lists up to `locks_max` held locks, ordered by transaction.
   std::vector<LockView> ListLocks(size_t locks_max) const;
-  // Of each, so many that it waits for.
+  // Lists up to `requests_max` waiting requests by id, each with up to `waits_for_max` blockers.
   std::vector<WaitView> ListWaits(size_t requests_max, size_t waits_for_max) const;
 
-  // Transactions that hold, wait, or were wounded.
+  // The number of transactions that hold locks, wait, or were wounded.
   size_t transactions() const { return owners_.size(); }
   size_t waiting() const { return waiters_.size(); }
-  // Locks that are held or waited for.
+  // The number of locks held or waited for.
   size_t locks() const { return locks_; }
   const LockSegments& segments() const { return segments_; }
   const LockCounts& counts() const { return counts_; }
 
  private:
-  // What stands in the way of a request.
+  // The conflicts that a new request meets.
   struct Obstacles {
-    bool must_wait = false;           // For older ones, and prepared ones.
+    bool must_wait = false;           // An older or prepared transaction blocks it.
     std::vector<LockOwner*> victims;  // Holders to be wounded, the oldest first.
-    size_t growth_max = 0;            // By how many entries the segments may grow with it.
+    size_t growth_max = 0;            // An upper bound on the segment entries it adds.
   };
   struct Blocker {
     const LockOwner* owner;
-    const LockWaiter* waiter;  // Null: it holds the lock.
+    const LockWaiter* waiter;  // Null if the blocker holds the lock.
   };
 
   Obstacles Survey(const LockOwner& owner, const std::vector<Lock>& wants) const;
-  // Whether anything is in the way of a request that waits.
+  // Whether a waiting request must keep waiting.
   bool IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants) const;
   bool MayWound(const LockOwner& requester, const LockOwner& holder) const;
   bool IsFull(size_t wants, size_t growth_max) const;
   void Hold(LockOwner* owner, std::vector<Lock> locks, MonotonicTime now);
   void Wait(RequestId request, LockOwner* owner, std::vector<Lock> wants, MonotonicTime now);
 
-  // Takes all locks and requests from `owner`, and adds the ranges on which others may go on.
+  // Removes all locks and requests of `owner`, and appends their ranges to `freed`.
   void Strip(LockOwner* owner, std::vector<KeyRange>* freed);
   void StopWaiting(LockWaiter* waiter, std::vector<KeyRange>* freed);
   void Wound(LockOwner* victim, LockConflict why, std::vector<KeyRange>* freed);
-  // Grants what can be on ranges on which somebody has let go.
+  // Grants the waiting requests on the freed ranges that are no longer blocked.
   void GrantOn(const std::vector<KeyRange>& freed, MonotonicTime now);
   std::vector<LockWaiter*> FirstInLine(const std::vector<KeyRange>& freed);
   void ForgetIfIdle(LockOwner* owner);
 
-  // Whom it waits for, the oldest first, each once. Looks for no more when so many were seen.
+  // Returns the distinct blockers, oldest first. Stops searching after seeing `seen_max`.
   std::vector<Blocker> BlockersOf(const LockWaiter& waiter, size_t seen_max) const;
   LockConflict WhyWounded(const LockOwner& victim, const LockOwner& winner,
                           const std::vector<Lock>& wants, MonotonicTime now) const;
@@ -188,11 +185,11 @@ class LockTable {
 
   const LockTableOptions options_;
   LockSegments segments_;
-  // The records' addresses stay, for the segments.
+  // The segments point to these records, so their addresses must be stable.
   std::map<TransactionId, LockOwner> owners_;
   std::map<RequestId, LockWaiter> waiters_;
-  size_t locks_ = 0;  // Invariant: those of owners_ and waiters_.
-  // Wounds of which the reason is known, by their numbers.
+  size_t locks_ = 0;  // Invariant: the number of locks in owners_ and waiters_.
+  // The wounded transactions whose full reason is still kept, by wound number.
   std::map<uint64_t, LockOwner*> wounds_;
   uint64_t last_wound_ = 0;
   LockEffects effects_;

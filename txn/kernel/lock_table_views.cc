@@ -1,4 +1,4 @@
-// What a lock table tells: who holds what, who waits for whom, and why somebody lost (TX-WHY).
+// The queries of LockTable: holders, waiters and explanations of conflicts (TX-WHY).
 #include <algorithm>
 #include <limits>
 
@@ -95,7 +95,7 @@ std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
     });
     if (enough) break;
   }
-  // The oldest first; of one owner, the lock that it holds before those that it waits for.
+  // Sort oldest first. Within one owner, a held lock precedes waiting requests.
   std::sort(blockers.begin(), blockers.end(), [](const Blocker& a, const Blocker& b) {
     if (a.owner != b.owner) return IsOlder(*a.owner, *b.owner);
     if (a.waiter == nullptr || b.waiter == nullptr)
@@ -125,7 +125,7 @@ LockConflict LockTable::WhyWounded(const LockOwner& victim, const LockOwner& win
 LockConflict LockTable::WhyWaited(const LockWaiter& waiter, MonotonicTime now) const {
   const std::vector<Blocker> blockers = BlockersOf(waiter, std::numeric_limits<size_t>::max());
   CHECK(!blockers.empty()) << "LockTable inv 2: request " << waiter.id << " waits for nobody";
-  // Who holds is the cause, rather than who waits for the same.
+  // Prefer to report a holder as the cause, rather than another waiter.
   const auto holder = std::find_if(blockers.begin(), blockers.end(), [](const Blocker& blocker) {
     return blocker.waiter == nullptr;
   });

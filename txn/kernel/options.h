@@ -1,4 +1,4 @@
-// The settings of the transaction kernels, and what they count.
+// The options and counters of the transaction kernels.
 #ifndef TXN_KERNEL_OPTIONS_H_
 #define TXN_KERNEL_OPTIONS_H_
 
@@ -7,28 +7,28 @@
 
 namespace txn {
 
-// Protocol rules that are switched off, to see what each is good for (simulation only).
+// Switches that disable protocol rules, to show why each is needed (simulation only).
 struct Without {
-  bool wound_wait = false;  // TX-LOCKS: the older waits for the younger, too.
+  bool wound_wait = false;  // TX-LOCKS: older transactions wait instead of wounding.
 };
 
 struct LockTableOptions {
-  // Locks that are held or waited for.
+  // Limit on the locks held or waited for.
   size_t locks_max = 1'000'000;
-  // Places in the table's segments: a lock has one in each segment that it covers, so locks on wide
-  // ranges over many others need more than one.
+  // Limit on segment entries. A lock has one entry in each segment that it covers, so a wide lock
+  // that overlaps many others needs many.
   size_t entries_max = 4'000'000;
-  // The reasons of wounds that are kept in full; after that, the oldest are.
+  // Limit on the wounds whose full reason is kept. Beyond it, the oldest reasons are dropped.
   size_t wounds_max = 10'000;
   Without without;
 };
 
 struct LockCounts {
-  uint64_t granted = 0;     // Requests, at once or later.
+  uint64_t granted = 0;     // Requests granted, at once or after a wait.
   uint64_t waited = 0;      // Requests that were not granted at once.
-  uint64_t wounded = 0;     // Transactions.
-  uint64_t cancelled = 0;   // Requests.
-  uint64_t overloaded = 0;  // Requests refused.
+  uint64_t wounded = 0;     // Transactions wounded.
+  uint64_t cancelled = 0;   // Requests cancelled while waiting.
+  uint64_t overloaded = 0;  // Requests refused because the table was full.
 };
 
 }  // namespace txn

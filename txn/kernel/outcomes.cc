@@ -46,7 +46,7 @@ void Outcomes::Add(const TransactionId& id, Outcome outcome, std::vector<GroupId
 
 void Outcomes::Forget(const TransactionId& id) {
   if (waiting_.erase(id) == 0) return;
-  // One that the store has not heard of yet, it never will.
+  // If the waiting record has not reached the store yet, drop its pending write.
   const auto [at, is_stored] = unwritten_waiting_.try_emplace(id, false);
   if (!is_stored) unwritten_waiting_.erase(at);
   if (TooOld(id)) Change(id, std::nullopt);
@@ -94,7 +94,7 @@ void Outcomes::Written() {
 }
 
 void Outcomes::ForgetLowest() {
-  // A quarter more than has to go, so that it is not done for each.
+  // Evict down to three quarters of the limit, to amortize the cost.
   const auto kept = recent_.end() - static_cast<ptrdiff_t>(recent_max_ - recent_max_ / 4);
   std::nth_element(recent_.begin(), kept - 1, recent_.end());
   complete_above_ = *(kept - 1);

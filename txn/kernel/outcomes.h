@@ -1,17 +1,13 @@
-// Outcomes: how transactions ended in a group, as far as it is kept in memory (TX-ONCE).
+// Outcomes: the in-memory part of a group's record of transaction outcomes (TX-ONCE).
 //
-// Place:       at every replica of a group, a part of its state (ShardState), which writes to the
-//              store what is added and removed here.
-// In memory:   the outcomes of the highest ids, and whom outcomes still have to reach. All others
-//              are in the store only: Find() says when to look there. What was changed since
-//              Written() is known here for certain, so an answer does not depend on when the store
-//              hears of it.
-// Forgetting:  an outcome is kept until nobody waits for it, and until `forgotten_before` has passed
-//              the moment at which its transaction began. What began before that mark and has no
-//              outcome gets none any more: so a transaction whose commit is forgotten cannot abort
-//              after all, nor commit again.
-//              `forgotten_before` moves at once; what is behind it is then removed bit by bit, up to
-//              `swept_before`.
+// Place:       part of ShardState at every replica. ShardState writes its changes to the store.
+// In memory:   the outcomes with the highest ids, and the groups that still need each outcome.
+//              Other outcomes are only in the store; Find() says when to look there. All changes
+//              since Written() stay in memory, so no answer depends on when the store is updated.
+// Forgetting:  an outcome is kept until no group needs it and `forgotten_before` has passed its
+//              transaction's start time. A transaction that began before that mark gets no new
+//              outcome, so a forgotten commit can neither abort nor commit again. The mark advances
+//              at once; a sweep then removes old outcomes in steps, up to `swept_before`.
 // Concurrency: one loop.
 #ifndef TXN_KERNEL_OUTCOMES_H_
 #define TXN_KERNEL_OUTCOMES_H_
@@ -33,8 +29,8 @@ namespace txn {
 using storage::GroupId;
 
 struct Outcome {
-  std::optional<Timestamp> committed;  // At which timestamp; none: it aborted.
-  std::string why = {};                // An abort's reason, for its user (TX-WHY).
+  std::optional<Timestamp> committed;  // The commit timestamp, or nullopt for an abort.
+  std::string why = {};                // The reason for an abort, shown to the user (TX-WHY).
 
   static Outcome Committed(Timestamp timestamp) { return {.committed = timestamp}; }
   static Outcome Aborted(std::string why) { return {.committed = {}, .why = std::move(why)}; }
@@ -43,7 +39,7 @@ struct Outcome {
   friend std::ostream& operator<<(std::ostream& out, const Outcome& outcome);
 };
 
-// What is kept in the store besides the outcomes themselves.
+// The watermarks that are stored along with the outcomes.
 struct OutcomeMarks {
   Timestamp forgotten_before = Timestamp::Min();
   TransactionId swept_before = {Timestamp::Min(), {}, 0};
@@ -57,41 +53,43 @@ class Outcomes {
   using Waiting = std::map<TransactionId, std::vector<GroupId>>;
 
   struct Found {
-    bool certain = true;               // False: look in the store.
-    const Outcome* outcome = nullptr;  // If certain: null if there is none. Until the next change.
+    bool certain = true;  // If false, the caller must look in the store.
+    // If `certain`, the outcome, or null if there is none. Valid until the next change.
+    const Outcome* outcome = nullptr;
   };
 
-  // Of so many transactions, outcomes are kept in memory.
+  // Keeps up to `recent_max` stored outcomes in memory.
   explicit Outcomes(size_t recent_max) : recent_max_(recent_max) {}
 
-  // Begins with what is in the store.
+  // Initializes the state from the store's records.
   void Restore(OutcomeMarks marks, Waiting waiting);
 
   Found Find(const TransactionId& id) const;
-  // Whether it began so long ago that it gets no outcome any more.
+  // Whether the transaction began too long ago to get an outcome.
   bool TooOld(const TransactionId& id) const { return id.begun < marks_.forgotten_before; }
 
-  // A transaction has ended, and the outcome has to reach these groups. CHECKs that it is not too
-  // old, unless there are any.
+  // Records an outcome that must still reach the groups in `waiting`. If there are none, CHECKs
+  // that the transaction is not too old.
   void Add(const TransactionId& id, Outcome outcome, std::vector<GroupId> waiting);
-  // All groups have it. An outcome that was kept for that only is gone.
+  // Records that all groups have the outcome. Removes it if it was kept only for them.
   void Forget(const TransactionId& id);
 
-  // Outcomes of what began earlier are to be forgotten. An earlier mark than before changes nothing.
+  // Advances `forgotten_before` to `begun`. The mark never moves back.
   void ForgetBefore(Timestamp begun);
-  // Goes on removing from `swept_before` on, given the ids that have an outcome in the *store* from
-  // there on in ascending order: more than `count_max` + unwritten().size() of them, unless there are
-  // no more before `forgotten_before`. Looks at `count_max` outcomes; the ids of those it removes.
+  // Continues the sweep: examines up to `count_max` outcomes and returns the ids removed. `stored`
+  // lists the ids in the *store* from `swept_before` on, ascending. It must have more than
+  // `count_max` + unwritten().size() ids, or else all ids before `forgotten_before`.
   std::vector<TransactionId> Sweep(const std::vector<TransactionId>& stored, size_t count_max);
   bool swept() const { return marks_.swept_before.begun >= marks_.forgotten_before; }
 
-  // --- What the store lacks ---
+  // --- Changes not yet in the store ---
 
-  // All that was changed is in the store.
+  // Records that all changes have reached the store.
   void Written();
-  // Whose outcomes were added or removed since: Find() is certain of them. Some may come twice.
+  // The ids whose outcomes were added or removed since Written(), possibly with duplicates. Find()
+  // is certain about them.
   const std::vector<TransactionId>& unwritten() const { return unwritten_; }
-  // Of which ids somebody waits now, or does not any more, and the store knows it otherwise.
+  // The ids that entered (true) or left (false) waiting() since Written().
   const std::map<TransactionId, bool>& unwritten_waiting() const { return unwritten_waiting_; }
 
   const Waiting& waiting() const { return waiting_; }
@@ -99,16 +97,17 @@ class Outcomes {
 
  private:
   void Change(const TransactionId& id, std::optional<Outcome> outcome);
-  // Leaves the lowest ids to the store.
+  // Evicts the outcomes with the lowest ids from memory.
   void ForgetLowest();
 
   const size_t recent_max_;
   OutcomeMarks marks_;
   Waiting waiting_;
-  // Invariant: all that are unwritten_, and all outcomes above complete_above_ that are in the store. None: it was removed.
+  // Invariant: contains all ids in unwritten_, and all stored outcomes above complete_above_. A
+  // nullopt marks a removed outcome.
   absl::flat_hash_map<TransactionId, std::optional<Outcome>> known_;
   std::vector<TransactionId>
-      recent_;  // Those that are in the store, and some that were removed since.
+      recent_;  // The cached ids that are in the store, and some removed since.
   std::vector<TransactionId> unwritten_;
   std::map<TransactionId, bool> unwritten_waiting_;
   TransactionId complete_above_;

@@ -1,9 +1,10 @@
-// RecentRows: the newest rows of keys that were written lately, so that who locks them next need not ask the store.
+// RecentRows: a cache of recently written rows, so that the next transaction that locks them need
+// not read the store.
 //
-// Place:       a part of ShardMachine, at the leader of a shard only. It begins empty with each lead, and whenever the
-//              shard comes to have other keys: what others wrote there it never heard of (SH-SPLIT, SH-MERGE).
-// Invariant:   what it has of a key is the newest row that can be read.
-// Size:        rows are in two halves. When the newer one is full it becomes the older one, whose rows go.
+// Place:       part of ShardMachine, used only at the leader. It is cleared when the leader or the
+//              range changes, since it has not seen other shards' writes (SH-SPLIT, SH-MERGE).
+// Invariant:   a cached row is the newest readable version of its key.
+// Size:        the cache has two halves. When the newer half is full, it replaces the older one.
 // Concurrency: one loop.
 #ifndef TXN_KERNEL_RECENT_ROWS_H_
 #define TXN_KERNEL_RECENT_ROWS_H_
@@ -20,10 +21,10 @@ namespace txn {
 
 class RecentRows {
  public:
-  // `bytes_max`: of both halves, roughly.
+  // `bytes_max` is the approximate limit for both halves together.
   explicit RecentRows(size_t bytes_max) : half_bytes_max_(bytes_max / 2) {}
 
-  // It was written, or deleted, at `timestamp`.
+  // Records a write or deletion committed at `timestamp`.
   void Add(const Write& write, runtime::Timestamp timestamp) {
     if (bytes_ > half_bytes_max_) {
       older_ = std::exchange(newer_, {});
@@ -35,7 +36,8 @@ class RecentRows {
     if (write.value) row = storage::Cell{timestamp, *write.value};
   }
 
-  // Null: only the store knows. Otherwise good until the next change; none: there is no row.
+  // Find() returns null on a cache miss, and an empty Row for a deleted key. The pointer is valid
+  // until the next change.
   using Row = std::optional<storage::Cell>;
   const Row* Find(const Key& key) const {
     for (const Rows* rows : {&newer_, &older_}) {
@@ -57,7 +59,7 @@ class RecentRows {
   const size_t half_bytes_max_;
   Rows newer_;
   Rows older_;
-  size_t bytes_ = 0;  // Of what was added to `newer_`.
+  size_t bytes_ = 0;  // The bytes added to `newer_`.
 };
 
 }  // namespace txn

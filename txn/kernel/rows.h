@@ -11,13 +11,13 @@
 
 namespace txn {
 
-// Of each key that was asked for, in their order; none: there is no such row.
+// One value per requested key, in request order. Nullopt means that the row does not exist.
 using Values = std::vector<std::optional<std::string>>;
 
 struct ScanQuery {
   KeyRange range;
   bool backward = false;
-  // It stops after so many rows, or once they have so many bytes (at least one row is given).
+  // The scan stops when it reaches either limit. One row is returned even if it is too large.
   size_t rows_max = 1000;
   size_t bytes_max = 1 << 20;
 };
@@ -31,7 +31,7 @@ struct ScannedRow {
 
 struct ScanPage {
   std::vector<ScannedRow> rows;
-  // What is left to scan; none when all of the range was.
+  // The range still to be scanned, or nullopt if the scan is complete.
   std::optional<KeyRange> rest;
 };
 

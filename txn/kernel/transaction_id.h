@@ -20,10 +20,10 @@ namespace txn {
 using runtime::NodeId;
 using runtime::Timestamp;
 
-// One attempt: a transaction that is tried again gets a new one. No other attempt in the cluster
-// has it, ever: a gateway never gives a sequence twice, also across its restarts.
+// Identifies one attempt; a retry gets a new id. Ids are unique in the cluster because a gateway
+// never reuses a sequence number, even after a restart.
 struct TransactionId {
-  Timestamp begun;  // By the gateway's clock. It only orders; nothing is proven by it.
+  Timestamp begun;  // The start time by the gateway's clock. Safety does not depend on it.
   NodeId gateway;
   uint64_t sequence = 0;
 
@@ -35,26 +35,26 @@ struct TransactionId {
   friend std::ostream& operator<<(std::ostream& out, const TransactionId& id);
 };
 
-// What people read and type: "1hp9zr4bn6t80-3-1a", the gateway in decimal between the two others in
-// base 32 (Crockford's digits: no i, l, o, u). It reads the same in either case.
+// Formats an id for users: "1hp9zr4bn6t80-3-1a". The gateway is in decimal; the start time and
+// sequence are in Crockford's base 32 (no i, l, o, u). The text is case-insensitive.
 std::string ToText(const TransactionId& id);
-// INVALID_ARGUMENT: no such text is made by ToText(), nor by a person who takes o for 0, or i or l
-// for 1.
+// Parses the output of ToText(), and accepts o for 0 and i or l for 1. Returns INVALID_ARGUMENT for
+// other text.
 absl::StatusOr<TransactionId> ParseTransactionId(absl::string_view text);
 
-// As bytes of a key: a fixed size, in the order of the ids.
+// The key encoding of an id has a fixed size and preserves order.
 inline constexpr size_t kTransactionIdBytes = 20;
 void AppendTransactionId(const TransactionId& id, std::string* out);
-// DATA_LOSS: not the right size.
+// Returns DATA_LOSS if the size is wrong.
 absl::StatusOr<TransactionId> DecodeTransactionId(absl::string_view bytes);
 
-// That of the first attempt, which all later ones keep (TX-LOCKS): so a transaction that is tried
-// again grows older until it is the oldest and wins. A smaller age is older.
+// A transaction's priority in wound-wait (TX-LOCKS); smaller is older. Retries keep the age of the
+// first attempt, so a transaction eventually becomes the oldest and wins.
 struct Age {
   Timestamp first_begun;
   TransactionId first;
 
-  // Of a transaction whose first attempt this is.
+  // Returns the age of the transaction whose first attempt is `first`.
   static constexpr Age Of(const TransactionId& first) { return {first.begun, first}; }
 
   friend constexpr auto operator<=>(const Age&, const Age&) = default;

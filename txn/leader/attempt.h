@@ -1,5 +1,5 @@
-// Attempt: an attempt of a transaction as a shard's leader is asked for it, and under which ballot it
-// got its locks there (TX-EPOCH). None: it has none yet.
+// Attempt: identifies a transaction's attempt in a request to a leader, with the ballot under which
+// it took its locks there (TX-EPOCH). The ballot is absent until it has locks.
 #ifndef TXN_LEADER_ATTEMPT_H_
 #define TXN_LEADER_ATTEMPT_H_
 
@@ -17,7 +17,7 @@ struct Attempt {
   std::optional<paxos::Ballot> ballot = {};
 };
 
-// That of a request of txn/service.proto.
+// Extracts the attempt from a request of txn/service.proto.
 template <typename Request>
 Attempt AttemptOf(const Request& request) {
   Attempt attempt{.id = wire::Decode(request.id()), .age = wire::Decode(request.age())};

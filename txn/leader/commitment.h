@@ -1,6 +1,6 @@
-// Commitment: a commit under way at its coordinator, and what the participants have said so far.
+// Commitment: the coordinator's state for one commit in progress, with the participants' reports.
 //
-// Place:       shared by the coordinator and its tasks; who asks for the same commit again waits for it, too.
+// Place:       shared by the coordinator, its tasks and any duplicate requests for the commit.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_COMMITMENT_H_
 #define TXN_LEADER_COMMITMENT_H_
@@ -25,7 +25,8 @@
 namespace txn {
 
 struct Commitment {
-  // A participant's prepare timestamp, or, of one that was only read, the last that it has assigned.
+  // A participant's yes vote. `timestamp` is its prepare timestamp or, for a read-only participant,
+  // the last timestamp that it assigned.
   struct Report {
     Timestamp timestamp;
     Timestamp guarded_until;
@@ -34,7 +35,8 @@ struct Commitment {
   bool HaveReported(const std::vector<GroupId>& groups) const {
     return std::ranges::all_of(groups, [this](GroupId group) { return reports.contains(group); });
   }
-  // What it comes to when `here` and all writers have reported: the same whoever asks them (TX-2PC).
+  // Computes the outcome once `here` and all writers have reported. Every leader that collects the
+  // same votes computes the same outcome (TX-2PC).
   Outcome Result(GroupId here) const;
   void Answer(absl::StatusOr<Timestamp> answer) {
     result = std::move(answer);
@@ -43,17 +45,17 @@ struct Commitment {
 
   Attempt attempt;
   paxos::Ballot ballot;
-  bool asked = false;  // By its gateway; else there are reports only.
+  bool asked = false;  // False while only reports have arrived, and no commit request.
   std::vector<Write> writes = {};
   std::vector<Lock> locks = {};
   runtime::Duration wait_max{};
-  std::vector<GroupId> writers = {};  // Other groups that prepare.
-  std::vector<GroupId> readers = {};  // Other groups that guard.
+  std::vector<GroupId> writers = {};  // The other written groups, which prepare.
+  std::vector<GroupId> readers = {};  // The read-only groups, which give read guards.
   Timestamp commit_by = Timestamp::Max();
 
   std::map<GroupId, Report> reports = {};
-  std::optional<std::string> refused = {};  // Why it cannot commit.
-  bool decided = false;  // Somebody may know of its commit: nothing stops it now.
+  std::optional<std::string> refused = {};  // Why the transaction cannot commit.
+  bool decided = false;  // The commit may already be visible, so it cannot be given up.
   paxos::Signal changed = {};
 
   bool timed = false;

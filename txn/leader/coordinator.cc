@@ -28,13 +28,13 @@ Coordinator::Coordinator(const ShardContext* context, GroupId group, Participant
       sender_(context, scope) {}
 Coordinator::~Coordinator() = default;
 
-// --- The lead ---
+// --- Leadership ---
 
 void Coordinator::Begin(ShardMachine* machine) {
   End();
   for (const auto& [id, participants] : machine->waiting()) {
     const absl::StatusOr<std::optional<Outcome>> outcome = machine->OutcomeOf(id);
-    // What cannot be read now is asked for by who is in doubt.
+    // An unreadable outcome is skipped: a participant in doubt will ask for it.
     if (outcome.ok() && *outcome) sender_.Add(id, **outcome, participants);
   }
 }
@@ -54,7 +54,7 @@ void Coordinator::HasEnded(const Ended& ended, const ShardMachine& machine) {
 
 void Coordinator::RunPeriodicWork(const GroupPtr& group) {
   if (!participant_.ballot()) return;
-  // Reports of commits that nobody will ask for.
+  // Drop reports for transactions that ended here without a commit request.
   std::erase_if(commits_, [this](const auto& one) {
     return !one.second->asked && !participant_.IsOpen(one.first);
   });
@@ -75,7 +75,7 @@ Task<void> Coordinator::ProposeForget(GroupPtr group, std::vector<TransactionId>
   std::sort(ids.begin(), ids.end());
   const absl::Status done =
       (co_await group->Propose(EncodeCommand(Forget{ids}), Timestamp::Min())).status();
-  // The next leader tells the participants again.
+  // Retry later if this replica still leads. Otherwise the next leader resends the outcomes.
   if (!done.ok() && participant_.ballot()) sender_.GiveBack(std::move(ids));
 }
 
@@ -110,14 +110,14 @@ Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group,
     absl::StatusOr<CommitmentPtr> begun = BeginCommit(group, std::move(request));
     const bool final = absl::IsAborted(begun.status()) || absl::IsResourceExhausted(begun.status());
     if (writers.ok() && !writers->empty() && final) {
-      // They may be prepared already, and keep others from their keys until they hear of it.
+      // The other writers may already be prepared, and hold their locks until notified.
       scope_.Spawn(TellOfAbort(group, id, std::string(begun.status().message()), *writers));
     }
     CO_RETURN_IF_ERROR(begun.status());
     commit = *std::move(begun);
   }
   if (const absl::Status waited = co_await commit->done.Wait(); !waited.ok()) {
-    // It goes on.
+    // Only this wait was cancelled. The commit continues.
     co_return Refuse(Refusal::Kind::kUnknown, waited.message());
   }
   CO_RETURN_IF_ERROR(commit->result.status());
@@ -140,7 +140,7 @@ Coordinator::CommitmentPtr Coordinator::UnderWay(const GroupPtr& group, const Tr
   commit->asked = true;
   commit->writers = left->second->participants;
   commit->reports[group_] = {left->second->timestamp, left->second->valid_through};
-  // Its client may have been told that it has committed.
+  // The previous leader may have acknowledged the commit to the client.
   commit->decided = true;
   commits_[id] = commit;
   scope_.Spawn(ResolveInherited(group, commit));
@@ -187,7 +187,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   begun->readers = *std::move(readers);
   if (request.commit_by() != 0) begun->commit_by = Timestamp(request.commit_by());
   begun->timed = request.timed();
-  // It goes on when the gateway has gone.
+  // A separate task runs the commit, so it continues if the gateway disconnects.
   scope_.Spawn(RunCommit(group, begun));
   return begun;
 }
@@ -201,14 +201,14 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
   proto::ReportReply reply;
   const bool open = participant_.ballot() && participant_.IsOpen(id);
   if (!outcome && request.in_doubt() && !open) {
-    // Nobody is committing it here, and nobody will (TX-2PC).
+    // The transaction is not open here and cannot start to commit, so force an outcome (TX-2PC).
     CO_ASSIGN_OR_RETURN(outcome, co_await OutcomeFor(group, id, "", {}));
   }
   if (outcome) {
     wire::Encode(*outcome, reply.mutable_outcome());
     co_return reply;
   }
-  // Who sent it here is to try again: the leader waits for it.
+  // A follower refuses the report, so that the sender retries at the leader, which needs it.
   if (!request.in_doubt()) CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
   if (request.in_doubt() || !open) co_return reply;
   CommitmentPtr& commit = commits_[id];
@@ -248,7 +248,7 @@ Task<absl::StatusOr<Outcome>> Coordinator::OutcomeFor(GroupPtr group, Transactio
     }
     CO_RETURN_IF_ERROR(co_await commit->done.Wait());
     if (commit->result.ok()) co_return Outcome::Committed(*commit->result);
-    // An abort may not be in the log; then it is now, so that it stays the answer.
+    // The abort may be unlogged. Log it now, so that later requests get the same answer.
     give_up = std::string(commit->result.status().message());
   }
   if (give_up.empty()) give_up = "the commit request did not reach the current leader";

@@ -1,24 +1,24 @@
-// Coordinator: what the leader of the group that decides does for a commit (TX-2PC, TX-COMMIT-TS).
+// Coordinator: runs commits at the leader of the group that records the outcome (TX-2PC,
+// TX-COMMIT-TS).
 //
 //   one group:       locks, if any are missing -> guards of the readers -> one entry in the log
 //   several groups:  guards of the readers -> a prepare in each log, all at once -> outcome
 //
-// Place:       a part of each replica's Shard, beside the participant, whose locks it uses; it works
-//              while the replica leads.
-// One group:   its entry's timestamp is above what readers have read, and within all guards
-//              (TX-READ-GUARD), or it aborts.
-// Several:     a transaction has committed when all its prepares are in their logs, this group's among them,
-//              at the latest of their timestamps. So it is acknowledged before the outcome is written down,
-//              and a leader that finds it prepared here asks the others, of whom nobody can say no any more.
-// Once:        a commit that is asked for again while it is under way is joined; afterwards its
-//              outcome stands in the log (TX-ONCE). An abort of which nothing is in the log is final
-//              too: the locks are gone.
-// Outcomes:    go to the participants when they can be read here; nobody waits for that (see
-//              outcome_sender.h).
-// Errors:      refusal.h.
+// Place:       part of each replica's Shard, active while the replica leads. It uses the locks of
+//              the shard's participant.
+// One group:   the entry's timestamp must be above all versions read and within all read guards
+//              (TX-READ-GUARD). Otherwise the transaction aborts.
+// Several:     a transaction is committed once all its prepares are logged, including this group's.
+//              It commits at the largest prepare timestamp, and is acknowledged before the outcome
+//              is logged. A new leader recomputes the outcome from the participants' votes; see the
+//              example at ResolveInherited() in coordinator_commit.cc.
+// Once:        a duplicate request joins the commit in progress, or gets the logged outcome
+//              (TX-ONCE). An unlogged abort is final too, because the locks are gone.
+// Outcomes:    are sent to the participants in the background once applied here (outcome_sender.h).
+// Errors:      see txn/shard/refusal.h.
 // Concurrency: one loop.
-// Paper:       Corbett et al. 2012, 4.2.1. Differences: readers report guards instead of logging a
-//              prepare; the coordinator prepares like the others, and beside them.
+// Paper:       Corbett et al. 2012, 4.2.1. Differences: read-only participants report guards
+//              instead of logging a prepare; the coordinator prepares in parallel with the others.
 #ifndef TXN_LEADER_COORDINATOR_H_
 #define TXN_LEADER_COORDINATOR_H_
 
@@ -43,20 +43,20 @@ struct Commitment;
 
 class Coordinator {
  public:
-  // All outlive it. Its tasks run in `scope`.
+  // The arguments must outlive the coordinator. Its tasks run in `scope`.
   Coordinator(const ShardContext* context, storage::GroupId group, Participant* participant,
               runtime::TaskScope* scope);
   ~Coordinator();
 
-  // --- The lead ---
+  // --- Leadership ---
 
   void Begin(ShardMachine* machine);
   void End();
   void HasEnded(const Ended& ended, const ShardMachine& machine);
-  // Forgets what all participants have, and what is old. To be called now and then.
+  // Resolves inherited commits, and discards delivered and expired outcomes.
   void RunPeriodicWork(const GroupPtr& group);
 
-  // --- Asked by gateways and participants ---
+  // --- Requests from gateways and participants ---
 
   runtime::Task<absl::StatusOr<isochron::txn::CommitReply>> Commit(
       GroupPtr group, isochron::txn::CommitRequest request);
@@ -65,18 +65,19 @@ class Coordinator {
   runtime::Task<absl::StatusOr<isochron::txn::ConcludeReply>> Conclude(
       GroupPtr group, isochron::txn::ConcludeRequest request);
 
-  // Commits under way.
+  // The number of commits in progress.
   size_t commits() const { return commits_.size(); }
 
  private:
   using CommitmentPtr = std::shared_ptr<Commitment>;
-  // Of a commit's timestamp.
+  // The bounds on a commit timestamp.
   struct Limits {
     runtime::Timestamp at_least;
     runtime::Timestamp valid_through;
   };
 
-  // The commit that is under way, or that an earlier leader has left prepared, which is then settled. Null: none.
+  // Returns the commit in progress, or null. If an earlier leader left the transaction prepared,
+  // starts resolving it and returns that commit.
   CommitmentPtr UnderWay(const GroupPtr& group, const TransactionId& id);
   absl::StatusOr<CommitmentPtr> BeginCommit(const GroupPtr& group,
                                             isochron::txn::CommitRequest request);
@@ -89,17 +90,17 @@ class Coordinator {
 
   // --- coordinator_commit.cc ---
 
-  // Ends with an answer for all who wait for it.
+  // Runs the commit and delivers the result to all waiting requests.
   runtime::Task<void> RunCommit(GroupPtr group, CommitmentPtr commit);
   void Remove(const Commitment& commit);
-  // Frees the locks of one that is certain not to commit.
+  // Releases the transaction's locks if `why` proves that it cannot commit.
   absl::Status GiveUp(const Commitment& commit, const absl::Status& why);
   absl::Status CheckLeads(const Commitment& commit) const;
-  // Until all are there, it is refused, or the time for them is over.
+  // Waits until all `groups` have reported, the commit is refused, or the timeout expires.
   runtime::Task<absl::Status> AwaitReports(CommitmentPtr commit,
                                            std::vector<storage::GroupId> groups);
   runtime::Task<absl::Status> AwaitGuards(CommitmentPtr commit);
-  // When its readers have reported.
+  // Computes the timestamp bounds. All read-only participants must have reported.
   absl::StatusOr<Limits> LimitsOf(const Commitment& commit) const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitHere(GroupPtr group,
                                                                CommitmentPtr commit);
@@ -108,24 +109,25 @@ class Coordinator {
                                                               txn::Commit command);
   runtime::Task<void> CommitOverGroups(GroupPtr group, CommitmentPtr commit);
   runtime::Task<absl::Status> PrepareHere(GroupPtr group, CommitmentPtr commit);
-  // Tells whoever waits, after commit wait.
+  // Performs commit wait, then answers the waiting requests.
   runtime::Task<void> Acknowledge(CommitmentPtr commit, runtime::Timestamp committed);
-  // Ends what is prepared here, in this ballot; what the log says of it then.
+  // Logs, under `ballot`, the outcome of a transaction prepared here. Returns the outcome in force.
   runtime::Task<absl::StatusOr<Outcome>> LogDecision(GroupPtr group, paxos::Ballot ballot,
                                                      txn::Decide decide);
   runtime::Task<void> ResolveInherited(GroupPtr group, CommitmentPtr commit);
-  // Those that have not reported. An error: somebody's vote is not known.
+  // Asks the writers that have not reported for their votes. Fails if a vote remains unknown.
   runtime::Task<absl::Status> AskForVotes(CommitmentPtr commit);
   runtime::Task<absl::Status> AskForVote(CommitmentPtr commit, storage::GroupId participant);
-  // Ends it in the log if it has no outcome there, and is not prepared; what the outcome is.
+  // Logs an abort, which has no effect on a prepared or decided transaction. Returns the outcome.
   runtime::Task<absl::StatusOr<Outcome>> LogAbort(GroupPtr group, TransactionId id, std::string why,
                                                   std::vector<storage::GroupId> participants);
-  // The same, so that the participants hear of it at once; by the next leader, if this replica leads no more.
+  // Logs an abort so that the participants are notified promptly. If this replica no longer leads,
+  // asks the next leader to do so.
   runtime::Task<void> TellOfAbort(GroupPtr group, TransactionId id, std::string why,
                                   std::vector<storage::GroupId> participants);
   runtime::Task<void> HaveConcluded(TransactionId id, std::string why,
                                     std::vector<storage::GroupId> participants);
-  // Where the time of one that has just committed went. `decided`: when nothing could stop it any more.
+  // Records the phase durations of a finished commit. `decided` is when it became irrevocable.
   void NoteTimes(runtime::Timestamp committed, runtime::MonotonicTime decided,
                  Commitment* commit) const;
 
@@ -133,7 +135,7 @@ class Coordinator {
   const storage::GroupId group_;
   Participant& participant_;
   runtime::TaskScope& scope_;
-  // TX-COMMIT-WAIT, off in experiments only.
+  // Enables TX-COMMIT-WAIT. False only in experiments.
   const bool commit_waits_;
   OutcomeSender sender_;
   std::map<TransactionId, CommitmentPtr> commits_;

@@ -1,4 +1,5 @@
-// How a commit is decided: by one entry if one group was written, otherwise by all prepares together (TX-2PC).
+// The coordinator's commit paths: one log entry if one group was written, otherwise two-phase
+// commit (TX-2PC).
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -82,7 +83,7 @@ Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
 }
 
 absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& commit) const {
-  // TX-COMMIT-TS: taken after the request came; above what was read.
+  // TX-COMMIT-TS: the timestamp is taken after the request arrived, and is above all versions read.
   ASSIGN_OR_RETURN(const Timestamp latest, participant_.NextWrite());
   Limits limits{.at_least = latest, .valid_through = commit.commit_by};
   for (const GroupId reader : commit.readers) {
@@ -90,7 +91,7 @@ absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& comm
     limits.at_least = std::max(limits.at_least, report.timestamp);
     limits.valid_through = std::min(limits.valid_through, report.guarded_until);
   }
-  // TX-READ-GUARD. The replicas check it again: the timestamp may come out later.
+  // TX-READ-GUARD. The replicas check again, because the entry may get a later timestamp.
   if (limits.at_least <= limits.valid_through) return limits;
   return Refuse(Refusal::Kind::kAborted,
                 limits.at_least > commit.commit_by
@@ -133,7 +134,7 @@ Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, Commitmen
   if (!proposed.ok()) {
     const Refusal refusal = Translate(proposed.status());
     if (refusal.kind != Refusal::Kind::kNotLeader) co_return ToStatus(refusal);
-    // Something else stands where it would have been: it never commits.
+    // Another entry took the proposal's slot, so the transaction can never commit.
     co_return Refuse(
         Refusal::Kind::kAborted,
         absl::StrCat("group ", group_.value(), " changed its leader during the commit"));
@@ -159,7 +160,7 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
   const TransactionId id = commit->attempt.id;
   const absl::Status prepared = co_await PrepareHere(group, commit);
   if (!prepared.ok()) {
-    // Those that are prepared hear of it soon, or ask.
+    // Notify prepared participants of a certain abort. Otherwise they will ask for the outcome.
     if (IsCertain(prepared)) {
       co_await TellOfAbort(group, id, Translate(prepared).why, commit->writers);
     }
@@ -170,15 +171,15 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
   const Outcome outcome =
       known.ok() ? commit->Result(group_) : Outcome::Aborted(std::string(known.message()));
   if (outcome.committed) {
-    // Whoever asks all participants finds that it has: nobody has to wait until it is written down.
+    // The logged prepares already determine the commit, so acknowledge before logging the outcome.
     commit->decided = true;
     scope_.Spawn(Acknowledge(commit, *outcome.committed));
-    // If that fails, the next leader finds the same.
+    // If this write fails, the next leader computes the same outcome.
     co_return (co_await participant_.outcomes().Write(group, commit->ballot, {id, outcome}))
         .IgnoreError();
   }
   const absl::StatusOr<Outcome> logged = co_await LogDecision(group, commit->ballot, {id, outcome});
-  // The next leader may find that all are prepared.
+  // The abort is certain only once logged: the next leader might find all groups prepared.
   commit->Answer(logged.ok() ? Refuse(Refusal::Kind::kAborted, logged->why)
                              : Refuse(Refusal::Kind::kUnknown, logged.status().message()));
 }
@@ -232,7 +233,28 @@ Task<absl::StatusOr<Outcome>> Coordinator::LogDecision(GroupPtr group, paxos::Ba
   co_return OutcomeOf(result);
 }
 
-// --- What an earlier leader has left prepared ---
+// --- Commits inherited from an earlier leader ---
+//
+// A new leader that finds its group's Prepare without an outcome cannot simply abort: the client
+// may already have been told that the transaction committed. It recomputes the outcome from the
+// participants' votes.
+//
+// Example: a transaction writes in groups 1 (the coordinator), 2 and 3.
+//
+//   group   prepare timestamp   valid_through
+//     1           100               1100
+//     2           107               no limit
+//     3           104               1050
+//
+// The old leader computed max(100, 107, 104) = 107, which is within min(1100, 1050) = 1050. It
+// acknowledged a commit at 107 and crashed before logging the Decide. The new leader reads 100 and
+// 1100 from its own Prepare and asks groups 2 and 3, which answer from their logged Prepares. The
+// numbers are the same, so it logs a commit at 107.
+//
+// - If group 3 has not prepared, it logs an Abort, which blocks a late Prepare, and votes no. The
+//   old leader cannot have had its report, so aborting is safe.
+// - If group 2 prepared at 1060 instead, both leaders find 1060 > 1050 and abort.
+// - If group 3 is unreachable, the transaction stays prepared and RunPeriodicWork() retries.
 
 Task<void> Coordinator::ResolveInherited(GroupPtr group, CommitmentPtr commit) {
   const absl::Status known = co_await AskForVotes(commit);
@@ -269,7 +291,8 @@ Task<absl::Status> Coordinator::AskForVote(CommitmentPtr commit, GroupId partici
       kVote, participant, std::move(request), Now() + 2 * context_.options.calls.attempt_max);
   const std::optional<Refusal> refusal = RefusalOf(vote.status());
   if (refusal && refusal->kind == Refusal::Kind::kTooOld) {
-    // Who is prepared stays so until this group has decided: so it is not, and never will be.
+    // A prepared participant never forgets an undecided transaction. This participant is therefore
+    // not prepared, and never will be.
     commit->refused = refusal->why;
     co_return absl::OkStatus();
   }
@@ -318,20 +341,20 @@ Task<void> Coordinator::HaveConcluded(TransactionId id, std::string why,
   wire::Encode(id, request.mutable_id());
   request.set_give_up(std::move(why));
   for (const GroupId participant : participants) request.add_participants(participant.value());
-  // If nobody hears it, the participants ask.
+  // If this call fails, the participants will ask for the outcome themselves.
   (co_await context_.caller.Call(kConclude, group_, std::move(request),
                                  Now() + 2 * context_.options.calls.attempt_max))
       .status()
       .IgnoreError();
 }
 
-// --- Where its time went ---
+// --- Timing ---
 
 void Coordinator::NoteTimes(Timestamp committed, MonotonicTime decided, Commitment* commit) const {
   const paxos::ProposalTimes& seen = commit->proposal;
   const MonotonicTime now = Now();
   if (!commit->timed || seen.chosen == MonotonicTime::Min()) return;
-  // What the clock says now tells when it was past the timestamp.
+  // Work back from the current clock reading to the moment when the commit timestamp passed.
   const MonotonicTime passed = now - (context_.truetime.Now().earliest - committed);
   const MonotonicTime shown = std::clamp(passed, decided, now);
   commit->times.set_replication((seen.chosen - seen.assigned).count());

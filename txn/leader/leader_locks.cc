@@ -103,7 +103,7 @@ Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId
     const absl::Status given_up = GiveUp(request);
     co_return absl::IsDeadlineExceeded(waited) ? given_up : waited;
   }
-  // Between the grant and this turn it may have been wounded, or have ended.
+  // The transaction may have been wounded or ended between the grant and this task's resumption.
   if (table().HeldBy(id).empty()) co_return Lost(id);
   co_return Now() - begin;
 }

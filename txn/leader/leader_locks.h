@@ -1,11 +1,11 @@
-// LeaderLocks: the lock table of a shard's leader, for those who wait for locks (TX-LOCKS, TX-EPOCH).
+// LeaderLocks: wraps a leader's LockTable so that coroutines can await locks (TX-LOCKS, TX-EPOCH).
 //
 //   CO_ASSIGN_OR_RETURN(Duration waited, co_await locks.Acquire(ballot, id, age, {lock}, 2s));
 //
-// Place:       one for each replica of a shard, used by its participant. Between Begin() and End(),
-//              while the replica leads under one ballot, it has a table; otherwise nothing is granted.
-// Waiting:     a request ends when it is granted, when the transaction is wounded or ends, when its
-//              time is up, when the ballot is over, or with its task.
+// Place:       one per replica, used by its participant. The table exists only between Begin() and
+//              End(), while the replica leads under one ballot.
+// Waiting:     a wait ends on a grant, a wound, a timeout, the end of the transaction or ballot, or
+//              the cancellation of its task.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_LEADER_LOCKS_H_
 #define TXN_LEADER_LEADER_LOCKS_H_
@@ -34,27 +34,30 @@ class LeaderLocks {
 
   // --- The ballot ---
 
-  // Begins with the locks of what is prepared (TX-EPOCH).
+  // Creates the table and restores the locks of prepared transactions (TX-EPOCH).
   void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared);
   void End();
-  // Under which there is a table.
+  // The ballot of the current table, or nullopt if this replica does not lead.
   const std::optional<paxos::Ballot>& ballot() const { return ballot_; }
 
-  // In this ballot only (TX-EPOCH): whoever asks may have come to it while the replica led under another one, or now
-  // leads no more. How long it waited; and for whom, into `waits_for` if it is there (it outlives the task). Refusals:
-  // kAborted with the reason, when it was wounded or has ended, or its time is up; kOverloaded; kNotLeader, when the
-  // ballot is over; kInvalid, of a prepared transaction.
+  // Acquires locks only if `ballot` is still current (TX-EPOCH), and returns the time waited.
+  // Describes the blocker in the optional `waits_for`, which must outlive the task. Refusals:
+  // - kAborted, with the reason: the transaction was wounded, ended or timed out.
+  // - kOverloaded: the table is full.
+  // - kNotLeader: the ballot has ended.
+  // - kInvalid: the transaction is prepared.
   runtime::Task<absl::StatusOr<runtime::Duration>> Acquire(paxos::Ballot ballot, TransactionId id,
                                                            Age age, std::vector<Lock> wants,
                                                            runtime::Duration wait_max,
                                                            std::string* waits_for = nullptr);
 
-  // --- While there is a table; CHECKs that ---
+  // --- These methods CHECK that the table exists ---
 
-  // From now on it cannot be wounded. Refused as kAborted if it was, and as kInvalid if it waits.
+  // Protects the transaction from wounds. Returns kAborted if it is already wounded, and kInvalid
+  // if it waits for a lock.
   absl::Status MarkPrepared(const TransactionId& id);
   void Release(const TransactionId& id);
-  // OK, or kAborted with the reason.
+  // Returns kAborted, with the reason, if the transaction was wounded.
   absl::Status CheckNotWounded(const TransactionId& id) const;
   bool Holds(const TransactionId& id, const Lock& lock) const { return table().Holds(id, lock); }
   const LockTable& table() const {
@@ -80,7 +83,7 @@ class LeaderLocks {
   const LockTableOptions options_;
   const KeyPrinter print_keys_;
   std::optional<paxos::Ballot> ballot_;
-  std::optional<LockTable> table_;  // Invariant: it is there with the ballot.
+  std::optional<LockTable> table_;  // Invariant: present exactly when ballot_ is.
   std::map<RequestId, Waiting*> waiting_;
   uint64_t last_request_ = 0;
 };

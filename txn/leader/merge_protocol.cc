@@ -1,12 +1,14 @@
-// What the leaders of two neighbours do so that they become one (SH-MERGE).
+// The protocol by which the leaders of two adjacent shards merge them (SH-MERGE).
 //
 //   left                                  right
-//   Offer ->                              locks all of its keys, logs the offer, waits until all its replicas have it
+//   Offer ->                              locks all its keys, logs the offer,
+//                                         waits until all its replicas have it
 //                             <- OfferReply
 //   logs the merge, or an abort
-//   Resolve ->                            has no keys any more, or has them back
+//   Resolve ->                            gives up its keys, or unlocks them
 //
-// Whoever fails on the way leaves nothing behind: the right shard is prepared like any participant, and asks the left one.
+// A failure needs no special cleanup: the right shard is an ordinary prepared participant, and asks
+// the left shard for the outcome.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -29,7 +31,7 @@ using runtime::Timestamp;
 
 namespace {
 
-// What is locked in the right shard is waited for so long, and then its slowest replica.
+// The right shard's timeouts: for locking its keys, then for its slowest replica.
 constexpr runtime::Duration kLocksMax = std::chrono::seconds(1);
 constexpr runtime::Duration kCopiesMax = std::chrono::milliseconds(500);
 constexpr runtime::Duration kCopiesLook = std::chrono::milliseconds(2);
@@ -57,7 +59,7 @@ bool AllHave(const paxos::Replica& leader, storage::Slot slot) {
 
 Task<absl::Status> Shard::Merge(GroupPtr group, MergeOrder order) {
   const auto state = std::make_shared<Order>();
-  // It goes on when whoever ordered it has gone: the neighbour's keys are locked until it is decided.
+  // The merge continues if the caller is cancelled: the neighbour stays locked until it is decided.
   scope_.Spawn(RunMerge(std::move(group), std::move(order), state));
   CO_RETURN_IF_ERROR(co_await state->done.Wait());
   co_return state->result;
@@ -85,7 +87,7 @@ Task<absl::Status> Shard::OfferAndMerge(GroupPtr group, MergeOrder order) {
   const absl::Status merged =
       offer.ok() ? co_await LogMerge(group, order, id, *offer) : offer.status();
   if (merged.ok()) co_return merged;
-  // The neighbour hears of it at once; without an entry it would ask in time.
+  // Logging the abort notifies the neighbour at once. Otherwise it would ask after a timeout.
   Abort abort{.id = id, .why = std::string(merged.message()), .participants = {order.right}};
   (co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()))
       .status()
@@ -95,7 +97,7 @@ Task<absl::Status> Shard::OfferAndMerge(GroupPtr group, MergeOrder order) {
 
 Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, TransactionId id,
                                    proto::OfferReply offer) {
-  // The rows are given from replica to replica, so each node has one of both.
+  // Rows change owner locally, so both shards must have their replicas on the same nodes.
   if (MemberNodes(group->replica().configuration()) !=
       std::vector<uint32_t>(offer.nodes().begin(), offer.nodes().end())) {
     co_return absl::UnavailableError(
@@ -108,7 +110,7 @@ Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, Transaction
                          .right_generation = order.right_generation,
                          .offered_at = Timestamp(offer.timestamp()),
                          .offered_in = storage::Slot(offer.slot())};
-  // What is written here next is above all that was read there.
+  // Later writes here must get timestamps above all reads that the right shard served.
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
                       co_await group->Propose(EncodeCommand(merge), merge.offered_at));
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
@@ -127,7 +129,8 @@ struct Shard::Offered {
 
 Task<absl::StatusOr<proto::OfferReply>> Shard::Offer(GroupPtr group, proto::OfferRequest request) {
   const auto state = std::make_shared<Offered>();
-  // It goes on when the other shard's leader has gone: until it is known what stands in the log, the locks stay.
+  // The offer continues if the caller is cancelled: the locks must stay until the proposal's result
+  // is known.
   scope_.Spawn(RunOffer(std::move(group), std::move(request), state));
   CO_RETURN_IF_ERROR(co_await state->done.Wait());
   co_return state->result;
@@ -154,7 +157,7 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
                                .generation = request.generation(),
                                .to = storage::GroupId(request.to())});
   if (!offered.ok()) {
-    // What may be in the log stays locked until that is known.
+    // If the offer may have been logged, keep the locks until its result is known.
     const bool certain = Translate(offered.status()).kind != Refusal::Kind::kUnknown;
     if (certain && participant_.ballot() == ballot) {
       participant_.GiveUp(attempt.id, "the keys were not offered");
@@ -177,7 +180,8 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
 
 Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxos::Ballot ballot,
                                                             txn::Offer offer) {
-  // Then nobody else has a lock here, and nothing is prepared. What was read has ended, or its guard has.
+  // An exclusive lock on the whole range ensures that no other transaction is prepared or holds a
+  // lock here. Every reader has finished, or its guard has expired.
   const ShardDescriptor shard = MachineOf(group).descriptor();
   const absl::Status fenced = CheckGeneration(group->id(), shard, offer.generation);
   if (!fenced.ok()) co_return Refuse(Refusal::Kind::kAborted, fenced.message());

@@ -15,9 +15,9 @@ namespace {
 
 using runtime::Now;
 
-// Who wanted keys that were being committed may want their outcomes for so long.
+// How long after Hurry() outcomes are logged without delay.
 constexpr runtime::Duration kHurry = std::chrono::milliseconds(10);
-// In one entry.
+// Limit on the outcomes in one entry.
 constexpr size_t kOutcomesMax = 256;
 
 }  // namespace
@@ -73,7 +73,7 @@ void OutcomeLog::Hurry() {
 Task<absl::Status> OutcomeLog::Propose(GroupPtr group, BatchPtr batch) {
   CO_ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
   std::string command = EncodeCommand(std::move(batch->outcomes));
-  // What is locked here next commits above it.
+  // The next transaction to lock these keys must commit above the batch's commit timestamps.
   const Timestamp at_least = std::max(latest, ShownAt(command, latest));
   co_return (
       co_await group->Propose(std::move(command), at_least, paxos::Until::kApplied, batch->ballot))

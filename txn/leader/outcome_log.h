@@ -1,11 +1,10 @@
-// OutcomeLog: writes outcomes that nobody waits for into a group's log, at its leader (TX-2PC).
+// OutcomeLog: batches transaction outcomes into a group's log at its leader (TX-2PC).
 //
-// Company:     an outcome costs as much to replicate as a commit, and mostly nobody needs it soon. So
-//              outcomes gather until the next entry is proposed, at most `outcome_delay_max`, or until
-//              somebody wants what they have locked. Then they go together, in one entry.
-// Ends:        when the entry is applied here; its rows can be read.
-// Place:       a part of Participant. It works in one lead at a time: an entry is bound to the ballot
-//              in which its first outcome came.
+// Batching:    an outcome costs as much to replicate as a commit, but is rarely urgent. Outcomes
+//              accumulate until another entry is proposed, `outcome_delay_max` passes, or a request
+//              needs their locked keys. They are then proposed as one entry.
+// Completion:  Write() returns when the entry is applied here and its rows are readable.
+// Place:       part of Participant. A batch is bound to the ballot of its first outcome.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_OUTCOME_LOG_H_
 #define TXN_LEADER_OUTCOME_LOG_H_
@@ -28,19 +27,19 @@ namespace txn {
 
 class OutcomeLog {
  public:
-  // Both outlive it. Its tasks run in `scope`.
+  // The arguments must outlive this object. Its tasks run in `scope`.
   OutcomeLog(const ShardContext* context, runtime::TaskScope* scope)
       : context_(*context), scope_(*scope) {}
 
-  // What this group coordinates, and has prepared.
+  // Logs the outcome of a prepared transaction that this group coordinates.
   runtime::Task<absl::Status> Write(GroupPtr group, paxos::Ballot ballot, Decide decide);
-  // What other groups have decided, without those that are known here.
+  // Logs outcomes from other coordinators. The caller omits those already known here.
   runtime::Task<absl::Status> Write(GroupPtr group, std::optional<paxos::Ballot> ballot,
                                     std::vector<Resolve> resolves);
 
-  // The next entry is about to be proposed.
+  // Flushes the batch because another entry is about to be proposed.
   void FlushWithNextEntry() { next_entry_.Raise(); }
-  // Somebody wants keys that are being committed.
+  // Flushes without delay because a request needs keys that are being committed.
   void Hurry();
 
  private:
@@ -52,7 +51,7 @@ class OutcomeLog {
   };
   using BatchPtr = std::shared_ptr<Batch>;
 
-  // The one that gathers now.
+  // Returns the open batch, and starts one if necessary.
   BatchPtr Join(const GroupPtr& group, std::optional<paxos::Ballot> ballot);
   runtime::Task<void> Run(GroupPtr group, BatchPtr batch);
   runtime::Task<absl::Status> WaitForNextEntry();

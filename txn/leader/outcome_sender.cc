@@ -15,7 +15,7 @@ using storage::GroupId;
 
 namespace {
 
-// A shard that is over has had all outcomes that it waited for.
+// kTooOld counts as delivered: a shard closes only after receiving all outcomes that it needs.
 bool HasArrived(const absl::Status& answer) {
   const std::optional<Refusal> refusal = RefusalOf(answer);
   return answer.ok() || (refusal && refusal->kind == Refusal::Kind::kTooOld);

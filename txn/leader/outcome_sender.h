@@ -1,12 +1,11 @@
-// OutcomeSender: brings outcomes to the participants, for the coordinator's group (TX-2PC).
+// OutcomeSender: delivers a coordinator's outcomes to the participants (TX-2PC).
 //
-// Place:       a part of each replica's Shard; it works while the replica leads. The group's log
-//              knows whom outcomes still have to reach: a new leader begins with all of those.
-// Batches:     a message takes all that has come for its participant. A few are under way at a time:
-//              what is locked there is free when its own message has been logged, and waits for no
-//              earlier one. When all are, outcomes gather.
-// Ends:        what all participants have is to be forgotten: TakeDelivered(), and then a Forget in
-//              the log.
+// Place:       part of each replica's Shard, active while the replica leads. The log records which
+//              outcomes are undelivered, and a new leader resends them all.
+// Batches:     a message carries the outcomes queued for its participant. Several messages may be
+//              in flight, so releasing locks does not wait for an earlier message. At the limit,
+//              outcomes queue up.
+// Cleanup:     the coordinator calls TakeDelivered() and logs a Forget for those transactions.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_OUTCOME_SENDER_H_
 #define TXN_LEADER_OUTCOME_SENDER_H_
@@ -30,30 +29,30 @@ namespace txn {
 
 class OutcomeSender {
  public:
-  // Both outlive it. Its tasks run in `scope`.
+  // The arguments must outlive this object. Its tasks run in `scope`.
   OutcomeSender(const ShardContext* context, runtime::TaskScope* scope)
       : context_(*context), scope_(*scope) {}
 
-  // A new lead: forgets everything.
+  // Clears all state when the replica becomes leader.
   void Begin() { End(); }
   void End();
-  // Once for each transaction in a lead.
+  // Queues an outcome. Call it once per transaction and ballot.
   void Add(const TransactionId& id, const Outcome& outcome,
            const std::vector<storage::GroupId>& participants);
-  // Those that all their participants have.
+  // Removes and returns the transactions whose outcome has reached all participants.
   std::vector<TransactionId> TakeDelivered() { return std::exchange(delivered_, {}); }
-  // They could not be forgotten now.
+  // Undoes TakeDelivered() after the Forget could not be logged.
   void GiveBack(std::vector<TransactionId> delivered);
 
-  // How many outcomes are on their way.
+  // The number of outcomes not yet fully delivered.
   size_t size() const { return missing_.size(); }
 
  private:
-  // Of one participant.
+  // The send queue for one participant.
   struct Queue {
-    std::deque<std::pair<TransactionId, Outcome>> outcomes;  // That no message has taken.
-    size_t messages = 0;                                     // Under way.
-    bool taking = false;                                     // One of them is about to take more.
+    std::deque<std::pair<TransactionId, Outcome>> outcomes;  // Outcomes not yet sent.
+    size_t messages = 0;                                     // Messages in flight.
+    bool taking = false;                                     // A sender is about to dequeue.
   };
 
   runtime::Task<void> Send(storage::GroupId participant, uint64_t lead);
@@ -62,7 +61,7 @@ class OutcomeSender {
 
   const ShardContext& context_;
   runtime::TaskScope& scope_;
-  uint64_t lead_ = 0;  // Counts them: what was sent in an earlier one is nobody's affair any more.
+  uint64_t lead_ = 0;  // Counts leadership changes, so that stale send tasks stop.
   std::map<storage::GroupId, Queue> queues_;
   std::map<TransactionId, std::set<storage::GroupId>> missing_;
   std::vector<TransactionId> delivered_;

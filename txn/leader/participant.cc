@@ -44,7 +44,7 @@ Participant::Participant(const ShardContext* context, GroupId group, runtime::Ta
       locks_(group, TableOptions(*context), context->options.participant.print_keys),
       outcomes_(context, scope) {}
 
-// --- The lead ---
+// --- Leadership ---
 
 void Participant::Begin(Ballot ballot,
                         const std::map<TransactionId, PreparedTable::Entry>& prepared) {
@@ -62,7 +62,7 @@ void Participant::End() {
   ended_order_.clear();
   doubts_.clear();
   closed_.reset();
-  // Who leads next assigns above it anyway.
+  // The next leader assigns timestamps above this bound anyway.
   read_through_ = Timestamp::Min();
 }
 
@@ -90,7 +90,7 @@ void Participant::Remember(const TransactionId& id, const std::string& why) {
   }
 }
 
-// --- Asked by gateways ---
+// --- Requests from gateways ---
 
 absl::Status Participant::NotLeading(const GroupPtr& group) const {
   std::optional<runtime::NodeId> leader = group->leader_node();
@@ -107,12 +107,12 @@ absl::Status Participant::CheckNotEnded(const TransactionId& id) const {
 
 absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
   if (!group->leading()) {
-    // A lease that is late may still be renewed.
+    // An expired lease may still be renewed under the same ballot.
     if (locks_.ballot()) return Refuse(Refusal::Kind::kNotNow, "the lease is being renewed");
     return NotLeading(group);
   }
   RETURN_IF_ERROR(CheckNotEnded(attempt.id));
-  // TX-EPOCH: locks live in one ballot.
+  // TX-EPOCH: locks are valid only within one ballot.
   if (checks_epoch_ && attempt.ballot && attempt.ballot != locks_.ballot()) {
     return Refuse(Refusal::Kind::kAborted,
                   absl::StrCat("group ", group_.value(), " changed its leader, and transaction ",
@@ -188,15 +188,15 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
                          request.timed() ? &waits_for : nullptr));
   reply.set_lock_wait(waited.count());
   reply.set_waited_for(std::move(waits_for));
-  // The lead may have ended since, be it that nobody waited.
+  // Leadership may have been lost by now, even if the locks were granted without a wait.
   if (locks_.ballot() != ballot) co_return NotLeading(group);
   if (!wanted.empty()) {
     CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, attempt.id, std::move(wanted)));
     wire::SetFound(std::move(found), &reply);
     reply.set_read_through(MachineOf(group).newest_commit().nanoseconds());
   }
-  // PX-STALL: after the last wait. Locks that went meanwhile are noticed at the latest when it
-  // commits.
+  // PX-STALL: check the lease after the last suspension. Locks lost in the meantime are detected at
+  // commit at the latest.
   CO_RETURN_IF_ERROR(group->CheckLease(ballot));
   if (const auto open = open_.find(attempt.id); open != open_.end()) open->second.heard_at = Now();
   co_return reply;
@@ -211,7 +211,7 @@ Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId 
     co_return Refuse(Refusal::Kind::kInvalid,
                      absl::StrCat(PrintKeys(range), " is to be read and is not locked"));
   }
-  // A store that was opened again, or made anew, gets back what was written before bit by bit.
+  // A reopened or rebuilt store lacks earlier writes until it has caught up.
   if (!group->current()) co_return NoState(group_);
   if (!wanted.scan) {
     auto recent = MachineOf(group).FindRecent(wanted.get);
@@ -226,7 +226,7 @@ absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id
   RETURN_IF_ERROR(CheckLeads(group));
   read_through_ = std::max(read_through_, committed);
   const auto found = open_.find(id);
-  // Its coordinator's outcome ends it; a reader has no other.
+  // A committing writer must wait for its outcome. A reader gets none, so it is released here.
   if (found != open_.end() && found->second.committing && !found->second.guarded_until) {
     return absl::OkStatus();
   }
@@ -238,13 +238,13 @@ absl::Status Participant::KeepAlive(const GroupPtr& group, const Attempt& attemp
                                     Timestamp commits_at) {
   RETURN_IF_ERROR(Enter(group, attempt));
   if (commits_at == Timestamp::Min()) return absl::OkStatus();
-  // TX-READ-GUARD: also if its gateway is never heard of again, or the next leader's clock is behind.
+  // TX-READ-GUARD: the guard holds even if the gateway dies or the next leader's clock is behind.
   RETURN_IF_ERROR(group->Guard(commits_at));
   read_through_ = std::max(read_through_, commits_at);
   return absl::OkStatus();
 }
 
-// --- Now and then ---
+// --- Periodic work ---
 
 void Participant::RunPeriodicWork(const GroupPtr& group) {
   if (!locks_.ballot()) return;
@@ -261,7 +261,7 @@ void Participant::RunPeriodicWork(const GroupPtr& group) {
   }
   for (const auto& [id, why] : over) GiveUp(id, why);
   for (const auto& [id, prepared] : MachineOf(group).prepared().entries()) {
-    if (prepared->coordinator == group_) continue;  // The coordinator settles it.
+    if (prepared->coordinator == group_) continue;  // This shard's Coordinator resolves it.
     Doubt& doubt =
         doubts_.try_emplace(id, Doubt{.ask_at = now + options.inquire_after}).first->second;
     if (doubt.asking || now < doubt.ask_at) continue;

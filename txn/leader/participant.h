@@ -1,22 +1,22 @@
-// Participant: what a shard's leader does for the transactions that lock here: locks and locked
-// reads, phase 1 of two-phase commit, and its end (TX-LOCKS, TX-EPOCH, TX-2PC, TX-READ-GUARD).
+// Participant: a shard leader's side of read-write transactions: locks, locked reads and both
+// phases of two-phase commit (TX-LOCKS, TX-EPOCH, TX-2PC, TX-READ-GUARD).
 //
-// Place:       a part of each replica's Shard; it works while the replica leads, from Begin() to
-//              End(), and remembers nothing beyond that: what matters is in the group's log.
-// States:      of a transaction here, in one ballot:
+// Place:       part of each replica's Shard, active while the replica leads. Its state lasts from
+//              Begin() to End(); all durable state is in the group's log.
+// States:      within one ballot, a transaction moves as follows:
 //
 //                  Enter()         Prepare(), or the coordinator's commit      outcome applied
 //      unknown ------------> open -------------------------------> committing ---------> ended
 //                             |     Release(), silence, a wound                            ^
 //                             +------------------------------------------------------------+
 //
-// Late:        those that ended lately are remembered with the reason, so that a message that comes
-//              late does not begin them anew.
-// Guards:      a committing reader's locks end with Release(), or when its guard has passed: what
-//              is written after that gets a later timestamp (TX-READ-GUARD).
-// In doubt:    who is prepared and hears nothing asks the coordinator's group, also after a restart
-//              (TX-2PC).
-// Errors:      refusal.h.
+// Late calls:  recently ended transactions are remembered with the reason, so that a late message
+//              does not reopen them.
+// Guards:      a read-only participant in a commit keeps the locks until Release(), or until its
+//              guard expires. Writes after that get a later timestamp (TX-READ-GUARD).
+// In doubt:    a prepared participant that receives no outcome asks the coordinator's group, also
+//              after a restart (TX-2PC).
+// Errors:      see txn/shard/refusal.h.
 // Concurrency: one loop.
 // Paper:       Corbett et al. 2012, 4.2.1.
 #ifndef TXN_LEADER_PARTICIPANT_H_
@@ -48,72 +48,74 @@ namespace txn {
 
 class Participant {
  public:
-  // Both outlive it. Its tasks run in `scope`.
+  // `context` and `scope` must outlive the participant. Its tasks run in `scope`.
   Participant(const ShardContext* context, storage::GroupId group, runtime::TaskScope* scope);
 
   storage::GroupId group() const { return group_; }
 
-  // --- The lead ---
+  // --- Leadership ---
 
   void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared);
   void End();
-  // The transaction has an outcome here.
+  // Called when a transaction's outcome is applied. Releases its locks.
   void HasEnded(const Ended& ended);
-  // Frees what is silent or past its guard, and asks for outcomes. To be called now and then.
+  // Ends silent transactions and those with expired guards, and asks for overdue outcomes.
   void RunPeriodicWork(const GroupPtr& group);
 
-  // --- While keys are given to another shard (SH-SPLIT); participant_keys.cc ---
+  // --- Splits (SH-SPLIT); participant_keys.cc ---
 
-  // From now on, until Reopen() or the end of the lead, nobody gets locks on these keys or reads under them, and
-  // who has some and does not commit yet has lost them. Otherwise what is read here could be written there.
-  // UNAVAILABLE: others are being given away.
+  // Refuses locks and locked reads in `range` until Reopen() or End(), and aborts lock holders
+  // there that are not yet committing. Otherwise the new shard could overwrite a row that is
+  // read-locked here. Returns UNAVAILABLE if another range is already closed.
   absl::Status Close(const GroupPtr& group, KeyRange range);
   void Reopen() { closed_.reset(); }
   const std::optional<KeyRange>& closed() const { return closed_; }
-  // What was promised to transactions that commit and have locks there: nobody else writes these keys at or below
-  // it (TX-READ-GUARD).
+  // Returns the latest read guard of the committing transactions with locks in `range`. No other
+  // transaction may write those keys at or below it (TX-READ-GUARD).
   runtime::Timestamp GuardedIn(const KeyRange& range) const;
   void RangeChanged(const ShardDescriptor& descriptor);
 
-  // --- Asked by gateways and coordinators ---
+  // --- Requests from gateways and coordinators ---
 
   runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
       GroupPtr group, isochron::txn::AccessRequest request);
   runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(
       GroupPtr group, isochron::txn::PrepareRequest request);
-  // Whether it is prepared here. If it is not, it never will be.
+  // Answers whether the transaction is prepared here. If not, logs an abort to make that final.
   runtime::Task<absl::StatusOr<isochron::txn::VoteReply>> Vote(GroupPtr group,
                                                                isochron::txn::VoteRequest request);
-  // It has ended, or was given up. Whoever is prepared stays so.
-  // `committed`: when it has; 0, if it has not.
+  // Releases a finished or abandoned transaction's locks, unless it is prepared. `committed` is its
+  // commit timestamp, or 0.
   absl::Status Release(const GroupPtr& group, const TransactionId& id,
                        runtime::Timestamp committed);
-  // `commits_at`: it has written nothing and commits then; Min(): it goes on.
+  // Marks the transaction as alive. Unless `commits_at` is Min(), the transaction has no writes and
+  // commits at that timestamp.
   absl::Status KeepAlive(const GroupPtr& group, const Attempt& attempt,
                          runtime::Timestamp commits_at);
-  // Applies the coordinator's outcome; ends when it stands in the log and its rows can be read.
+  // Logs the coordinator's outcome. Returns when it is applied and the rows are readable.
   static runtime::Task<absl::Status> Resolve(const ShardContext* context, GroupPtr group,
                                              TransactionId id, Outcome outcome);
 
-  // Of the whole shard.
+  // The shard's outcome log, which the coordinator shares.
   OutcomeLog& outcomes() { return outcomes_; }
 
   // --- For the coordinator of the same shard ---
 
-  // Begins or goes on with a transaction here, or says why it cannot (TX-EPOCH).
+  // Opens or continues a transaction here, or returns why it cannot go on (TX-EPOCH).
   absl::Status Enter(const GroupPtr& group, const Attempt& attempt);
-  // After Enter(), in the ballot that was then.
+  // Acquires locks and returns the time waited. `ballot` is the one in which Enter() succeeded.
   runtime::Task<absl::StatusOr<runtime::Duration>> TakeLocks(GroupPtr group, paxos::Ballot ballot,
                                                              Attempt attempt,
                                                              std::vector<Lock> locks,
                                                              runtime::Duration wait_max,
                                                              std::string* waits_for = nullptr);
-  // Checks that all that is written here is locked, and makes it safe from wounds.
+  // Checks that every written key is locked, and protects the transaction from wounds.
   absl::Status BeginCommit(const TransactionId& id, const std::vector<Write>& writes);
-  // The same for phase 1 of several groups; until when what it has only read here is guarded (TX-READ-GUARD).
+  // Like BeginCommit(), for a multi-group commit. Returns the read guard for the keys that the
+  // transaction only read here (TX-READ-GUARD).
   absl::StatusOr<runtime::Timestamp> BeginPrepare(const GroupPtr& group, const TransactionId& id,
                                                   const std::vector<Write>& writes);
-  // Logs it, in this ballot, at or above `at_least`; the prepare timestamp.
+  // Logs the prepare under `ballot`. Returns its timestamp, which is at least `at_least`.
   runtime::Task<absl::StatusOr<runtime::Timestamp>> LogPrepare(
       GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare, runtime::Timestamp at_least,
       paxos::ProposalTimes* times = nullptr);
@@ -121,32 +123,32 @@ class Participant {
   void GiveUp(const TransactionId& id, const std::string& why);
   bool IsOpen(const TransactionId& id) const { return open_.contains(id); }
   const std::optional<paxos::Ballot>& ballot() const { return locks_.ballot(); }
-  // What is written now gets a timestamp at or above it: now, by this node's clock, and above what transactions have read
-  // here that committed by another's (TX-READ-GUARD).
+  // Returns the lower bound for a new write's timestamp: Now().latest, and above the commits of
+  // earlier readers here, which other clocks timestamped (TX-READ-GUARD).
   absl::StatusOr<runtime::Timestamp> NextWrite() const;
-  // Refuses with kNotLeader, and who leads, if this replica does not. Its lease may be late.
+  // Returns kNotLeader, with a leader hint, unless this replica leads. Does not check the lease.
   absl::Status CheckLeads(const GroupPtr& group) const {
     return ballot() ? absl::OkStatus() : NotLeading(group);
   }
-  // The ballot to which a proposal is bound that rests on locks of `ballot`.
+  // Returns the ballot to bind a proposal to, if it relies on locks taken under `ballot`.
   std::optional<paxos::Ballot> Epoch(paxos::Ballot ballot) const {
     return checks_epoch_ ? std::optional(ballot) : std::nullopt;
   }
 
-  // For views. Null: this replica does not lead.
+  // Returns the table for system views, or null if this replica does not lead.
   const LockTable* lock_table() const { return locks_.ballot() ? &locks_.table() : nullptr; }
 
  private:
   absl::Status NotLeading(const GroupPtr& group) const;
-  // ABORTED, with the reason, if it has ended here lately.
+  // Returns ABORTED, with the reason, if the transaction ended here recently.
   absl::Status CheckNotEnded(const TransactionId& id) const;
 
   struct Open {
     MonotonicTime heard_at;
     bool committing = false;
-    // Of a reader that commits: see Guards.
+    // When the locks expire. Set only for a committing transaction with no writes here.
     std::optional<runtime::Timestamp> guarded_until = {};
-    // Of any that has read here and commits.
+    // The read guard of a committing transaction, whether or not it also writes here.
     runtime::Timestamp guard = runtime::Timestamp::Min();
   };
   // Phase 1 of a transaction whose gateway waits for the report.
@@ -161,24 +163,24 @@ class Participant {
   };
 
   absl::Status CheckInShard(const GroupPtr& group, const std::vector<Lock>& locks) const;
-  // Ends those that have locks on some of these keys and do not commit yet.
+  // Aborts the transactions that hold locks in `range` and are not yet committing.
   void EndThoseIn(const KeyRange& range, const std::string& why);
   void Remember(const TransactionId& id, const std::string& why);
-  // The rows that it has locked, the newest there are.
+  // Reads the newest versions of rows that the transaction has locked.
   runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id,
                                                 RowsWanted wanted);
-  // Logs the writes, if there are any, and reports.
+  // Logs the writes, if any, and reports to the coordinator.
   runtime::Task<void> RunPrepare(GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare,
                                  runtime::NodeId coordinator_node,
                                  isochron::txn::ReportRequest report,
                                  std::shared_ptr<Awaited> awaited);
-  // Tells the coordinator once more, if it is prepared.
+  // Resends the report to the coordinator if phase 1 has finished.
   void ReportAgain(const GroupPtr& group, const isochron::txn::PrepareRequest& request);
-  // Whether it has locked more than it writes.
+  // Whether the transaction holds locks on keys that it does not write.
   bool HoldsBesides(const TransactionId& id, const std::vector<Write>& writes) const;
-  // Promises that nothing that conflicts with its read locks is written at or below the result.
+  // Returns a read guard: no write that conflicts with the read locks commits at or below it.
   absl::StatusOr<runtime::Timestamp> Guard(const GroupPtr& group) const;
-  // `prepared`: there is something in the log that an outcome is to end.
+  // Sends the report. `prepared` says that a Prepare is logged here and needs an outcome.
   runtime::Task<void> Report(GroupPtr group, runtime::NodeId coordinator_node,
                              isochron::txn::ReportRequest report, bool prepared);
   runtime::Task<void> Inquire(GroupPtr group, TransactionId id, storage::GroupId coordinator);
@@ -186,20 +188,21 @@ class Participant {
   const ShardContext& context_;
   const storage::GroupId group_;
   runtime::TaskScope& scope_;
-  // TX-EPOCH, off in experiments only.
+  // Enables the ballot checks of TX-EPOCH. False only in experiments.
   const bool checks_epoch_;
-  // SH-SPLIT, off in experiments only.
+  // Enables closing the moved keys during a split (SH-SPLIT). False only in experiments.
   const bool closes_keys_;
   LeaderLocks locks_;
   std::map<TransactionId, Open> open_;
-  absl::flat_hash_map<TransactionId, std::string> ended_;  // With the reasons.
+  absl::flat_hash_map<TransactionId, std::string> ended_;  // Why each recent transaction ended.
   std::deque<TransactionId> ended_order_;
   std::map<TransactionId, Doubt> doubts_;
-  // The latest commit of those that have only read here.
+  // The highest commit timestamp of the transactions that only read here.
   runtime::Timestamp read_through_ = runtime::Timestamp::Min();
   OutcomeLog outcomes_;
   std::optional<KeyRange> closed_;
-  uint64_t key_changes_ = 0;  // Locks that were granted after one are not what was asked for.
+  // Counts changes to the lockable keys, to detect one that happens during a lock wait.
+  uint64_t key_changes_ = 0;
 };
 
 }  // namespace txn

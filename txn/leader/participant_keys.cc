@@ -1,4 +1,4 @@
-// Which keys are locked here while the shard gives some of them to another one (SH-SPLIT).
+// The participant's handling of locks while a split moves keys to a new shard (SH-SPLIT).
 #include <algorithm>
 #include <utility>
 #include <vector>

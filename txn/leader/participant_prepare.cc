@@ -1,4 +1,4 @@
-// Phase 1 at a participant, and how it hears of the outcome (TX-2PC).
+// Two-phase commit at a participant: preparing, voting and learning the outcome (TX-2PC).
 #include <algorithm>
 #include <utility>
 
@@ -25,10 +25,10 @@ namespace {
 
 using runtime::Now;
 
-// Between two attempts to reach the coordinator.
+// The pause between attempts to reach the coordinator.
 constexpr runtime::Duration kReportPause = std::chrono::milliseconds(100);
 
-// Of phase 1; its timestamp is still to come.
+// Builds a phase 1 report. The caller sets its timestamp.
 proto::ReportRequest NewReport(const proto::PrepareRequest& request, GroupId participant,
                                Timestamp guarded_until) {
   proto::ReportRequest report;
@@ -44,7 +44,7 @@ proto::ReportRequest NewReport(const proto::PrepareRequest& request, GroupId par
 // --- Before a commit ---
 
 absl::Status Participant::BeginCommit(const TransactionId& id, const std::vector<Write>& writes) {
-  // Its locks may have been taken away since they were granted: the keys went to another shard (SH-SPLIT).
+  // A split may have revoked the locks since they were granted (SH-SPLIT).
   RETURN_IF_ERROR(CheckNotEnded(id));
   if (!open_.contains(id)) {
     return Refuse(Refusal::Kind::kAborted,
@@ -57,7 +57,7 @@ absl::Status Participant::BeginCommit(const TransactionId& id, const std::vector
     return Refuse(Refusal::Kind::kInvalid, absl::StrCat(PrintKeys(PointRange(write.key)),
                                                         " is to be written and is not locked"));
   }
-  // It waits for no lock: nobody who does may be prepared.
+  // This fails if the transaction still waits for a lock, because preparing it could deadlock.
   const absl::Status marked = locks_.MarkPrepared(id);
   if (checks_epoch_) RETURN_IF_ERROR(marked);
   open_.at(id).committing = true;
@@ -89,7 +89,7 @@ bool Participant::HoldsBesides(const TransactionId& id, const std::vector<Write>
 }
 
 absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group) const {
-  // In this ballot the locks stay until it has passed; other leaders assign above it.
+  // This leader keeps the locks until the guard expires. Later leaders assign timestamps above it.
   ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
   const Timestamp until = std::min(latest + context_.options.participant.guard_length,
                                    group->lease_end() - runtime::Duration(1));
@@ -116,7 +116,7 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
   }
   prepare.writes = *std::move(writes);
   CO_RETURN_IF_ERROR(Enter(group, attempt));
-  if (open_.at(attempt.id).committing) {  // It was sent twice.
+  if (open_.at(attempt.id).committing) {  // A duplicate request.
     ReportAgain(group, request);
     co_return proto::PrepareReply();
   }
@@ -130,7 +130,7 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
 
   proto::ReportRequest report = NewReport(request, group_, prepare.valid_through);
   const auto awaited = request.report_here() ? std::make_shared<Awaited>() : nullptr;
-  // It goes on when the gateway has gone: what may be in the log is not to be forgotten here.
+  // The prepare continues if the gateway disconnects, because it may already be in the log.
   scope_.Spawn(RunPrepare(std::move(group), *attempt.ballot, std::move(prepare),
                           NodeId(request.coordinator_node()), std::move(report), awaited));
   proto::PrepareReply reply;
@@ -146,14 +146,14 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
   const TransactionId id = wire::Decode(request.id());
   const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
   Open& open = open_.at(id);
-  if (prepared == nullptr && !open.guarded_until) return;  // It will report.
+  if (prepared == nullptr && !open.guarded_until) return;  // The running prepare will report.
   proto::ReportRequest report;
   if (prepared != nullptr) {
-    // What stands in the log, since that is what others may ask for.
+    // Report the logged values, because a later Vote must return the same ones.
     report = NewReport(request, group_, prepared->valid_through);
     report.set_timestamp(prepared->timestamp.nanoseconds());
   } else {
-    // What it has read is still locked, so it can be guarded anew.
+    // The read locks are still held, so the guard can be renewed.
     const absl::StatusOr<Timestamp> guarded_until = Guard(group);
     if (!guarded_until.ok()) return;
     open.guard = std::max(open.guard, *guarded_until);
@@ -179,7 +179,7 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
   } else {
     const Refusal refusal = Translate(timestamp.status());
     report.set_refused(refusal.why);
-    // What may be in the log stays locked until that is known.
+    // If the prepare may have been logged, keep the locks until its result is known.
     if (locks_.ballot() == ballot && refusal.kind != Refusal::Kind::kUnknown) {
       GiveUp(id, refusal.why);
     }
@@ -223,11 +223,11 @@ Task<void> Participant::Report(GroupPtr group, NodeId coordinator_node, proto::R
     const absl::StatusOr<proto::ReportReply> reply =
         co_await CallNode(&context_.world.network(), kReport, coordinator_node, report,
                           context_.options.calls.attempt_max);
-    // Of who only read nothing is in the log, and nothing is to be.
+    // A read-only participant logs neither a prepare nor an outcome.
     if (reply.ok() && reply->has_outcome() && prepared) {
       (co_await Resolve(&context_, group, id, wire::Decode(reply->outcome()))).IgnoreError();
     }
-    // Another leader knows nothing of this commit, and is asked in time.
+    // Do not retry a refusal. A new leader does not expect this report; Inquire() asks it later.
     if (reply.ok() || RefusalOf(reply.status())) co_return;
     if (!(co_await runtime::SleepFor(kReportPause)).ok()) co_return;
   }
@@ -238,7 +238,7 @@ Task<absl::StatusOr<proto::VoteReply>> Participant::Vote(GroupPtr group,
   const TransactionId id = wire::Decode(request.id());
   proto::VoteReply reply;
   if (MachineOf(group).prepared().Find(id) == nullptr) {
-    // The log says which comes first, this or a prepare that is still on its way.
+    // The log order decides the race between this abort and a prepare still in flight.
     Abort abort{.id = id, .why = "a participant had not prepared it when it was asked"};
     CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
                         co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()));
@@ -252,7 +252,7 @@ Task<absl::StatusOr<proto::VoteReply>> Participant::Vote(GroupPtr group,
     }
   }
   const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
-  // Then whoever asks does not lead any more.
+  // The transaction is already resolved, so the request comes from a deposed leader.
   if (prepared == nullptr) co_return Refuse(Refusal::Kind::kNotNow, "it has ended here");
   reply.set_timestamp(prepared->timestamp.nanoseconds());
   reply.set_valid_through(prepared->valid_through.nanoseconds());
@@ -272,7 +272,7 @@ Task<void> Participant::Inquire(GroupPtr group, TransactionId id, GroupId coordi
   std::optional<Outcome> outcome;
   if (reply.ok() && reply->has_outcome()) outcome = wire::Decode(reply->outcome());
   const std::optional<Refusal> refusal = RefusalOf(reply.status());
-  // Commits are kept until all participants have them: so this is none.
+  // A commit is kept until all participants have it, so a forgotten transaction has aborted.
   if (refusal && refusal->kind == Refusal::Kind::kTooOld) outcome = Outcome::Aborted(refusal->why);
   if (outcome) {
     (co_await Resolve(&context_, group, id, *std::move(outcome))).IgnoreError();
@@ -285,7 +285,7 @@ Task<absl::Status> Participant::Resolve(const ShardContext* context, GroupPtr gr
                                         TransactionId id, Outcome outcome) {
   CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
   if (known) co_return absl::OkStatus();
-  // What is locked here next commits above it.
+  // The next transaction to lock these keys must commit above this one.
   CO_ASSIGN_OR_RETURN(Timestamp at_least, context->NowLatest());
   if (outcome.committed) at_least = std::max(at_least, *outcome.committed);
   txn::Resolve resolve{.id = id, .outcome = std::move(outcome)};

@@ -1,11 +1,11 @@
 // ReplicaReads: reads without locks at one replica of a shard (TX-READ-ONLY, TX-STALE).
 //
-// Place:       one per node, for all shards here; asked by the gateway of the same node directly, and
-//              by others through ShardServer.
-// Waiting:     a read at a timestamp that is not safe here yet waits for it, up to its `wait_max`
-//              (TX-SAFE-TIME). The leader makes its own timestamp safe by a promise; a follower waits
-//              for the leader's next one.
-// Errors:      refusal.h.
+// Place:       one per node, for all its shards. The local gateway calls it directly; remote
+//              gateways go through ShardServer.
+// Waiting:     a read waits up to `wait_max` for its timestamp to become safe (TX-SAFE-TIME). The
+//              leader makes it safe by promising to assign only later timestamps. A follower waits
+//              for the leader's next such promise.
+// Errors:      see txn/shard/refusal.h.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_REPLICA_READS_H_
 #define TXN_LEADER_REPLICA_READS_H_
@@ -39,9 +39,9 @@ namespace txn {
 
 struct ReplicaRead {
   enum class At : uint8_t {
-    kTimestamp,  // `timestamp` exactly.
-    kAtLeast,    // The newest that is safe here, not before `timestamp`.
-    kNewest,     // At the leader: a timestamp that sees all that was committed before.
+    kTimestamp,  // Read at exactly `timestamp`.
+    kAtLeast,    // Read at the safe time, but no earlier than `timestamp`.
+    kNewest,     // Leader only: read at a timestamp that sees all earlier commits.
   };
   storage::GroupId group;
   At at = At::kTimestamp;
@@ -51,25 +51,26 @@ struct ReplicaRead {
 };
 
 struct ReplicaRows {
-  runtime::Timestamp timestamp;  // At which it was read.
+  runtime::Timestamp timestamp;  // The read timestamp.
   RowsFound found = {};
-  runtime::Timestamp safe_time = runtime::Timestamp::Min();  // Of what was read, at this replica.
-  runtime::NodeId leader = {};  // As far as the replica knows; a refusal says it, too.
+  // This replica's safe time for the keys read.
+  runtime::Timestamp safe_time = runtime::Timestamp::Min();
+  runtime::NodeId leader = {};  // The leader known to the replica. Refusals carry it too.
 };
 
 class ReplicaReads {
  public:
-  // All outlive it.
+  // The arguments must outlive this object.
   ReplicaReads(runtime::World* world, truetime::TrueTime* truetime)
       : world_(*world), truetime_(*truetime) {}
 
-  // Null while none is open.
+  // Pass null while no host is open.
   void SetHost(paxos::Host* host) { host_ = host; }
-  // How it is known, at the leader, whether a commit under way writes in a range of the group's keys.
+  // A callback that tells the leader whether a commit in progress writes in a range.
   using CommitsUnderWay = std::function<bool(storage::GroupId, const KeyRange&)>;
   void SetCommitsUnderWay(CommitsUnderWay commits) { commits_under_way_ = std::move(commits); }
 
-  // Whether a replica is here, and leads.
+  // Whether this node has a replica of the group, and whether that replica leads.
   bool Has(storage::GroupId group) const;
   bool Leads(storage::GroupId group) const;
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read);
@@ -78,7 +79,7 @@ class ReplicaReads {
   using GroupPtr = std::shared_ptr<paxos::Group>;
 
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadIn(GroupPtr group, ReplicaRead read);
-  // A timestamp that sees all that was committed before, at the leader.
+  // Chooses, at the leader, a read timestamp that sees all earlier commits.
   absl::StatusOr<runtime::Timestamp> ChooseNewest(const GroupPtr& group,
                                                   const std::vector<KeyRange>& ranges);
 

@@ -1,9 +1,9 @@
-// Orders that change which keys a shard has (SH-SPLIT, SH-MERGE), and which of them cannot be carried out.
+// Split and merge orders, and their validation (SH-SPLIT, SH-MERGE).
 //
-// Fenced:      an order names the generation of the shard that it was made for, and is refused when that has
-//              passed (SH-FENCE). So one that comes late, or twice, does nothing.
-// Errors:      one sentence that says what is so instead. FAILED_PRECONDITION: the shards are not, or not any
-//              more, what the order takes them for; INVALID_ARGUMENT: it makes no sense for any.
+// Fencing:     an order names a shard generation and is refused once that has passed (SH-FENCE). A
+//              late or duplicate order therefore has no effect.
+// Errors:      FAILED_PRECONDITION if the shards' state does not match the order; INVALID_ARGUMENT
+//              if the order could never be valid. The message describes the actual state.
 #ifndef TXN_LEADER_RESHAPING_H_
 #define TXN_LEADER_RESHAPING_H_
 
@@ -15,8 +15,8 @@
 
 namespace txn {
 
-// The shard keeps the keys below `at`; the others go to `child`, which begins with the same members.
-// Nobody has ever used the number of `child`.
+// The shard keeps the keys below `at`. The rest go to the new group `child`, which starts with the
+// same members. The id `child` must never have been used.
 struct SplitOrder {
   uint64_t generation = 0;
   Key at;
@@ -25,7 +25,7 @@ struct SplitOrder {
   friend bool operator==(const SplitOrder&, const SplitOrder&) = default;
 };
 
-// The shard gets the keys of its right neighbour, which ends.
+// The shard takes over the keys of its right neighbour, which then closes.
 struct MergeOrder {
   uint64_t generation = 0;
   GroupId right;
@@ -34,12 +34,12 @@ struct MergeOrder {
   friend bool operator==(const MergeOrder&, const MergeOrder&) = default;
 };
 
-// SH-FENCE: an order is for one generation.
+// Fails unless the shard has the generation that the order names (SH-FENCE).
 absl::Status CheckGeneration(GroupId group, const ShardDescriptor& shard, uint64_t generation);
 
 absl::Status CheckSplit(GroupId group, const ShardDescriptor& shard, const SplitOrder& order);
 
-// What is known of a neighbour.
+// The state of one of the two shards in a merge.
 struct MergePartner {
   GroupId group;
   const ShardDescriptor& shard;

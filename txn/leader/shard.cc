@@ -33,12 +33,13 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
                                                    std::move(resolves));
 }
 
-// --- Its keys ---
+// --- Splits ---
 
 runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), MachineOf(group).descriptor(), order));
   const auto state = std::make_shared<Order>();
-  // It goes on when whoever ordered it has gone: until it is known what stands in the log, the keys stay closed.
+  // The split continues if the caller is cancelled: the keys must stay closed until the proposal's
+  // result is known.
   scope_.Spawn(RunSplit(std::move(group), std::move(order), state));
   CO_RETURN_IF_ERROR(co_await state->done.Wait());
   co_return state->result;
@@ -78,7 +79,7 @@ void Shard::RangeChanged(const ShardDescriptor& descriptor) {
   if (context_.options.range_changed) context_.options.range_changed(participant_.group());
 }
 
-// --- What happens to the group ---
+// --- Events from the state machine ---
 
 void Shard::HasEnded(const Ended& ended) {
   participant_.HasEnded(ended);

@@ -1,9 +1,9 @@
-// Shard: what one replica of a shard's group does for transactions, beside its state machine: the
-// participant and the coordinator, and what they hear of the group.
+// Shard: holds one replica's participant and coordinator, and forwards the state machine's events
+// to them.
 //
-// Place:       made with the group's ShardMachine, which tells it what happens; owned by the
-//              ShardServer, which hands it what is asked for.
-// Ends:        Stop() ends its work; idle() says when nothing is left of it.
+// Place:       created with the group's ShardMachine, as its listener. The ShardServer owns it and
+//              routes requests to it.
+// Shutdown:    Stop() cancels its tasks, and idle() is true once they have finished.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_SHARD_H_
 #define TXN_LEADER_SHARD_H_
@@ -24,10 +24,10 @@ namespace txn {
 
 class Shard final : public ShardListener {
  public:
-  // `context` outlives it.
+  // `context` must outlive the shard.
   Shard(const ShardContext* context, storage::GroupId group);
 
-  // Whose listener it is; before anything happens to it.
+  // Sets the machine that this shard listens to. Call it before the first event.
   void SetMachine(ShardMachine* machine) { machine_ = machine; }
   void Stop() { scope_.Cancel(); }
   runtime::Task<void> Join() { co_await scope_.Close(); }
@@ -35,14 +35,14 @@ class Shard final : public ShardListener {
 
   Participant& participant() { return participant_; }
   Coordinator& coordinator() { return coordinator_; }
-  // What is to be done now and then.
   void RunPeriodicWork(const GroupPtr& group);
-  // Applies outcomes of other coordinators; ends when all can be read.
+  // Logs outcomes from other coordinators. Returns when all are applied.
   runtime::Task<absl::Status> Resolve(GroupPtr group, isochron::txn::ResolveRequest request);
 
-  // At the leader: gives a part of the keys to a new shard, and ends when that begins.
+  // Leader only: moves part of the keys to a new shard. Returns when the split is applied.
   runtime::Task<absl::Status> Split(GroupPtr group, SplitOrder order);
-  // At the leader: takes all keys of the right neighbour (SH-MERGE); and the other side of that. shard_merging.cc
+  // Leader only: Merge() takes over the right neighbour's keys, and Offer() is the neighbour's side
+  // of the protocol (SH-MERGE). See merge_protocol.cc.
   runtime::Task<absl::Status> Merge(GroupPtr group, MergeOrder order);
   runtime::Task<absl::StatusOr<isochron::txn::OfferReply>> Offer(
       GroupPtr group, isochron::txn::OfferRequest request);
@@ -55,7 +55,7 @@ class Shard final : public ShardListener {
   void RangeChanged(const ShardDescriptor& descriptor) override;
 
  private:
-  // One that is being carried out.
+  // A split or merge in progress.
   struct Order {
     absl::Status result;
     runtime::Event done;
@@ -79,7 +79,7 @@ class Shard final : public ShardListener {
   runtime::TaskScope scope_;
   Participant participant_;
   Coordinator coordinator_;
-  ShardMachine* machine_ = nullptr;  // Good within its calls.
+  ShardMachine* machine_ = nullptr;  // Valid only during the machine's callbacks.
 };
 
 }  // namespace txn

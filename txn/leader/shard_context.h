@@ -1,5 +1,5 @@
-// ShardContext: what the parts of a node's shards share. Owned by the ShardServer, which outlives
-// them.
+// ShardContext: the dependencies that a node's shards share. The ShardServer owns it and outlives
+// the shards.
 #ifndef TXN_LEADER_SHARD_CONTEXT_H_
 #define TXN_LEADER_SHARD_CONTEXT_H_
 
@@ -17,7 +17,7 @@
 
 namespace txn {
 
-// Whoever waits holds its group by this.
+// Keeps a group alive while a coroutine is suspended.
 using GroupPtr = std::shared_ptr<paxos::Group>;
 
 struct ShardContext {
@@ -26,8 +26,8 @@ struct ShardContext {
   GroupCaller& caller;
   const ShardServerOptions& options;
 
-  // TX-COMMIT-TS: at or above it is above all that has been acknowledged. Refused as kNotNow while
-  // the clock cannot be trusted.
+  // Returns Now().latest, which is above every acknowledged commit (TX-COMMIT-TS). Refuses with
+  // kNotNow while the node is not time-safe.
   absl::StatusOr<runtime::Timestamp> NowLatest() const {
     const runtime::Timestamp latest = truetime.Now().latest;
     if (const absl::Status safe = truetime.CheckSafe(); !safe.ok()) {
@@ -41,8 +41,8 @@ inline ShardMachine& MachineOf(const GroupPtr& group) {
   return static_cast<ShardMachine&>(group->state_machine());
 }
 
-// How a transaction has ended, as far as this replica knows. One that cannot say, perhaps for as long as a snapshot takes,
-// sends whoever asks to the leader.
+// Returns the transaction's outcome, if this replica knows one. A follower that cannot read its
+// state, as while it installs a snapshot, redirects the caller to the leader.
 inline absl::StatusOr<std::optional<Outcome>> OutcomeAt(const GroupPtr& group,
                                                         const TransactionId& id) {
   absl::StatusOr<std::optional<Outcome>> known = MachineOf(group).OutcomeOf(id);
@@ -50,7 +50,7 @@ inline absl::StatusOr<std::optional<Outcome>> OutcomeAt(const GroupPtr& group,
   return paxos::NotLeader(group->id(), group->leader_node());
 }
 
-// What became of a proposal whose wait ended well.
+// Returns the result of the command that a successful proposal put in `slot`.
 inline absl::StatusOr<CommandResult> ResultOf(const GroupPtr& group, storage::Slot slot) {
   std::optional<CommandResult> result = MachineOf(group).ResultOf(slot);
   if (result) return *std::move(result);

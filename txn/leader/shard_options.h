@@ -1,4 +1,4 @@
-// The settings of what a shard's leader does for transactions.
+// The options of the participant, the coordinator and the shard server.
 #ifndef TXN_LEADER_SHARD_OPTIONS_H_
 #define TXN_LEADER_SHARD_OPTIONS_H_
 
@@ -16,44 +16,45 @@ namespace txn {
 
 struct ParticipantOptions {
   LockTableOptions locks;
-  // For reasons (TX-WHY).
+  // Formats keys in conflict messages (TX-WHY).
   KeyPrinter print_keys = PrintKeys;
-  // Transactions that have locks here, and those that were ended lately and are remembered, so that
-  // what comes late does not begin them anew.
+  // Limits on the open transactions, and on the ended ones that are remembered so that late
+  // requests do not reopen them.
   size_t transactions_max = 20'000;
   size_t ended_max = 20'000;
-  // TX-ALIVE: of one that is silent for so long the locks are freed.
+  // How long a transaction may send nothing before it loses its locks (TX-ALIVE).
   runtime::Duration silence_max = std::chrono::seconds(10);
-  // TX-READ-GUARD: how far ahead of now a guard reaches. A commit that takes longer aborts; read
-  // locks whose transaction is heard of no more are kept as long.
+  // How far into the future a read guard extends (TX-READ-GUARD). A slower commit aborts, and the
+  // read locks of an abandoned commit are held for this time.
   runtime::Duration guard_length = std::chrono::seconds(1);
-  // Who is prepared and has heard nothing asks the coordinator's group after so long, and again.
+  // How long a prepared participant waits for the outcome before it asks the coordinator's group,
+  // and between repeats.
   runtime::Duration inquire_after = std::chrono::seconds(1);
-  // How long an outcome that nobody waits for waits for the next entry of the log.
+  // How long a non-urgent outcome may wait to be replicated along with another entry.
   runtime::Duration outcome_delay_max = std::chrono::milliseconds(5);
 };
 
 struct CoordinatorOptions {
-  // For the reports of all participants; then those that were written are asked.
+  // How long to wait for the participants' reports before asking the writers for their votes.
   runtime::Duration reports_max = std::chrono::seconds(1);
   size_t commits_max = 10'000;
-  // Outcomes that go to one participant in one message, and such messages at a time.
+  // Limits per participant: outcomes in one message, and messages in flight.
   size_t outcomes_per_message = 256;
   size_t outcome_messages_max = 8;
-  // Between two attempts to reach a participant.
+  // The pause between attempts to reach a participant.
   runtime::Duration resolve_pause = std::chrono::milliseconds(200);
-  // What all participants have is forgotten so long after, together with what comes until then.
+  // Has no effect: the coordinator logs one Forget in each round of its periodic work.
   runtime::Duration forget_every = std::chrono::milliseconds(200);
 };
 
 struct ShardServerOptions {
-  // Called on the shards' loop when a shard has come to have other keys here: its map may want to know.
+  // Called on the shards' loop when a local shard's range changes, so the map can be updated.
   std::function<void(storage::GroupId)> range_changed = {};
   ShardOptions machine;
   ParticipantOptions participant;
   CoordinatorOptions coordinator;
   GroupCallerOptions calls;
-  // For reads of other nodes; null: they are refused.
+  // Parses the row programs of remote reads. If null, reads with a program are refused.
   RowProgramReader programs = {};
 };
 

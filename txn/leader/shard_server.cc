@@ -26,7 +26,7 @@ using storage::GroupId;
 
 namespace {
 
-// Between two looks at what does not announce itself.
+// The interval of the shards' periodic work.
 constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(100);
 constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
 
@@ -76,7 +76,7 @@ class ShardServer::Core {
     ShardPtr shard;
   };
 
-  // A shard that is here, or where else it may be.
+  // Returns the local replica of a shard, or an error if this node has none.
   absl::StatusOr<Here> Find(uint64_t group) const;
   // Serves a method with `answer(shard, group, request)`.
   template <typename Request, typename Reply, typename Answer>
@@ -94,7 +94,7 @@ class ShardServer::Core {
   ReplicaReads reads_;
   paxos::Host* host_ = nullptr;
   std::map<GroupId, ShardPtr> shards_;
-  std::vector<ShardPtr> retired_;  // Of groups that have ended here, until their work has.
+  std::vector<ShardPtr> retired_;  // Shards of removed replicas, kept until their tasks finish.
   runtime::TaskScope scope_;
   std::vector<runtime::Network::Registration> served_;
 };
@@ -132,7 +132,7 @@ Task<void> ShardServer::Core::Close() {
 
 absl::StatusOr<ShardServer::Core::Here> ShardServer::Core::Find(uint64_t id) const {
   const GroupId group(id);
-  // What is forgotten of it was no commit that anybody still waits for.
+  // A shard closes only when no participant needs its outcomes, so kTooOld is a safe answer.
   if (host_ != nullptr && host_->IsOver(group)) {
     return Refuse(Refusal::Kind::kTooOld,
                   absl::StrCat("shard ", id, " was merged with its neighbour so long ago that ",
@@ -297,7 +297,7 @@ Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
   co_return reply;
 }
 
-// Keeps the compiler from seeing a capturing coroutine.
+// A function object, used instead of a capturing lambda that could be taken for a coroutine.
 struct ReadAnswerer {
   ReplicaReads* reads;
   const RowProgramReader* programs;

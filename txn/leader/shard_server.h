@@ -1,5 +1,5 @@
-// ShardServer: the shards of a node. It makes their state machines, and answers what gateways and
-// other shards ask of them.
+// ShardServer: owns a node's shards, creates their state machines, and serves requests from
+// gateways and other shards.
 //
 //   ShardServer shards(&world, &truetime, &map, {});
 //   CO_ASSIGN_OR_RETURN(auto host, co_await paxos::Host::Open(..., shards.Factory(Founding), {}));
@@ -9,7 +9,8 @@
 //   co_await host->Close();
 //   co_await shards.Close();
 //
-// Place:       one per node, on the loop of its host, which ends first. World, clock and map outlive it.
+// Place:       one per node, on the loop of its Paxos host. The host closes first. The world, the
+//              clock and the map must outlive the server.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_SHARD_SERVER_H_
 #define TXN_LEADER_SHARD_SERVER_H_
@@ -45,29 +46,29 @@ class ShardServer {
  public:
   ShardServer(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
               ShardServerOptions options);
-  // Close() has ended, or the node has crashed.
+  // Requires that Close() has finished, or that the node has crashed.
   ~ShardServer();
   ShardServer(const ShardServer&) = delete;
   ShardServer& operator=(const ShardServer&) = delete;
 
-  // For the host. `founding`: what a group is created with, the same at all founding members; {}
-  // where that is not known.
+  // Returns the host's state machine factory. `founding` gives a group's initial descriptor, which
+  // must be the same at all founding members, or {} if it is unknown.
   paxos::StateMachineFactory Factory(std::function<ShardDescriptor(storage::GroupId)> founding);
-  // Null while none is open: before it is closed as well.
+  // Sets the open host. Pass null before closing the host.
   void SetHost(paxos::Host* host);
-  // Ends when no shard here does anything: where the leads were handed over, when those whose commits that has cut
-  // off have been told.
+  // Waits until no shard has a running task. After a hand-over, this means that the commits that it
+  // interrupted have been answered.
   runtime::Task<void> AwaitIdle();
-  // Ends all work. The host is closed.
+  // Stops all tasks. The host must already be closed.
   runtime::Task<void> Close();
 
-  // Carry out an order at the leader of `group`; they end when it is done. Errors: see reshaping.h, and those
-  // of paxos/errors.h.
+  // Execute an order at the leader of `group`, and return when it is done. For errors, see
+  // reshaping.h and paxos/errors.h.
   runtime::Task<absl::Status> Split(storage::GroupId group, SplitOrder order);
   runtime::Task<absl::Status> Merge(storage::GroupId group, MergeOrder order);
 
   ReplicaReads& reads();
-  // Null if there is none here. For views; good until the next wait.
+  // Returns the local shard for system views, or null. Valid until the caller suspends.
   Shard* FindShard(storage::GroupId group);
 
  private:

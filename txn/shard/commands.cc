@@ -15,8 +15,8 @@ namespace {
 using wire::Bad;
 namespace proto = wire::proto;
 
-// The two bytes before a command's message. A number is never used for something else. Where another group has said when
-// it commits, that follows: so whoever waits for it need not read the message.
+// A command starts with a version byte and a tag byte. Tags are never reused. Commands that carry
+// outcomes have the commit timestamp next, so commit wait need not parse the message.
 constexpr char kVersion = 1;
 enum class Tag : char {
   kCommit = 1,
@@ -42,7 +42,7 @@ std::string Finish(Tag tag, const Proto& message) {
   return bytes;
 }
 
-// `committed`: the last timestamp at which it commits something; Min(): it does not.
+// `committed` is the highest commit timestamp in the command, or Min() if there is none.
 template <typename Proto>
 std::string Finish(Tag tag, Timestamp committed, const Proto& message) {
   std::string bytes{kVersion, static_cast<char>(tag)};
@@ -57,7 +57,7 @@ Timestamp TakeTime(absl::string_view* message) {
   return Timestamp(static_cast<int64_t>(time));
 }
 
-// --- One of these for each kind of command ---
+// --- Encode() and Decode() for each command ---
 
 std::string Encode(const Commit& commit) {
   CHECK(wire::InOrder(commit.writes));
@@ -88,7 +88,7 @@ std::string Encode(const Prepare& prepare) {
 
 absl::StatusOr<ShardCommand> Decode(proto::Prepare* in) { return wire::Decode(in); }
 
-// A Decide or a Resolve.
+// Encodes a Decide or a Resolve.
 template <typename Command, typename Proto>
 void EncodeOutcome(const Command& command, Proto* out) {
   wire::Encode(command.id, out->mutable_id());

@@ -1,15 +1,15 @@
-// The commands in the log of a shard's group, and what each of them comes to.
+// The commands in a shard's log, and their results.
 //
-// What counts is the timestamp `t` of a command's log entry, which the group's leader assigned
-// (TX-COMMIT-TS), and what the group knows of the transaction when the command's turn comes. Each
-// can be proposed again, at any time and in any order: of one transaction the first outcome stands,
-// and whoever comes later is told (TX-ONCE).
+// A command's effect depends on `t`, the timestamp that the leader gave its log entry
+// (TX-COMMIT-TS), and on the transaction's state when it is applied. Commands may be proposed again
+// at any time and in any order. A transaction's first outcome is final, and later commands return
+// it (TX-ONCE).
 //
-// A transaction that wrote in one group needs a Commit. One that wrote in several has a Prepare in
-// each, and with the last of them it has committed. Its coordinator's group says so with a Decide, the
-// others with a Resolve, and at last there is a Forget where the Decide was (TX-2PC).
+// A transaction that wrote in one group logs a Commit. One that wrote in several logs a Prepare in
+// each, and is committed once all are chosen. The coordinator's group then logs a Decide, the
+// others log a Resolve, and finally the coordinator's group logs a Forget (TX-2PC).
 //
-// What a Commit rests on was locked in one generation of the shard. 0 stands for any.
+// A Commit names the shard generation in which it took its locks. 0 matches any generation.
 #ifndef TXN_SHARD_COMMANDS_H_
 #define TXN_SHARD_COMMANDS_H_
 
@@ -41,23 +41,23 @@ struct Commit {
   friend bool operator==(const Commit&, const Commit&) = default;
 };
 
-// Phase 1: t is the group's prepare timestamp. From now on only the coordinator's group ends it. If t
-// is above `valid_through` it aborts: what it has read in this group may not be guarded any more, nor, at
-// the coordinator, what it relies on elsewhere (TX-READ-GUARD).
+// Phase 1, with t as the prepare timestamp. From now on only the coordinator's outcome ends the
+// transaction. It aborts instead if t is above `valid_through`, which is this group's read guard
+// and, at the coordinator, includes the limits from elsewhere (TX-READ-GUARD).
 struct Prepare {
   TransactionId id;
   Age age;
   GroupId coordinator;
   std::vector<Write> writes = {};
-  std::vector<KeyRange> locks = {};  // See PreparedTransaction.
+  std::vector<KeyRange> locks = {};  // Exclusive locks other than those on the written keys.
   Timestamp valid_through = Timestamp::Max();
-  std::vector<GroupId> participants = {};  // All others; known to the coordinator's group only.
+  std::vector<GroupId> participants = {};  // The other written groups; set only at the coordinator.
 
   friend bool operator==(const Prepare&, const Prepare&) = default;
 };
 
-// The coordinator's group ends what it has prepared. Of several the first one stands. A commit's
-// timestamp is not above t (the proposer asks for that).
+// Records a prepared transaction's outcome in the coordinator's group. The first Decide wins. The
+// proposer ensures that t is at least the commit timestamp.
 struct Decide {
   TransactionId id;
   Outcome outcome;
@@ -65,19 +65,19 @@ struct Decide {
   friend bool operator==(const Decide&, const Decide&) = default;
 };
 
-// Ends a transaction that is not prepared here: it was given up, or somebody asks the coordinator's
-// group for an outcome, and there is none (TX-2PC). Who is prepared stays so.
+// Aborts a transaction that was abandoned, or whose outcome was requested before it had one
+// (TX-2PC). Has no effect on a transaction that is prepared here.
 struct Abort {
   TransactionId id;
-  std::string why;  // A sentence for its user (TX-WHY).
+  std::string why;  // The reason, as a sentence for the user (TX-WHY).
   std::vector<GroupId> participants = {};
 
   friend bool operator==(const Abort&, const Abort&) = default;
 };
 
-// The coordinator's outcome reaches a participant. A commit, whose timestamp is not above t, was
-// prepared here. (The proposer asks for a t of at least that timestamp, so that what is locked next
-// commits above it.)
+// Applies the coordinator's outcome at a participant. A commit must have been prepared here. The
+// proposer ensures that t is at least the commit timestamp, so that the next transaction to lock
+// these keys commits above it.
 struct Resolve {
   TransactionId id;
   Outcome outcome;
@@ -85,7 +85,7 @@ struct Resolve {
   friend bool operator==(const Resolve&, const Resolve&) = default;
 };
 
-// Outcomes that nobody waits for, in one entry: the same as one command after the other, all at its timestamp.
+// Several outcomes in one entry, applied in order, all with the entry's timestamp.
 struct OutcomeBatch {
   std::vector<Decide> decides;
   std::vector<Resolve> resolves;
@@ -93,36 +93,36 @@ struct OutcomeBatch {
   friend bool operator==(const OutcomeBatch&, const OutcomeBatch&) = default;
 };
 
-// All participants have the outcomes of these: nobody waits for them any more.
+// Records that these transactions' outcomes have reached all their participants.
 struct Forget {
   std::vector<TransactionId> ids;
 
   friend bool operator==(const Forget&, const Forget&) = default;
 };
 
-// Outcomes of what began earlier are not kept any longer than somebody waits for them.
+// Discards the outcomes of transactions that began before the mark, once they are delivered.
 struct Trim {
   Timestamp forget_begun_before;
 
   friend bool operator==(const Trim&, const Trim&) = default;
 };
 
-// SH-SPLIT: the keys from `at` on are the shard `child` from now on, which begins with the generation that this one
-// has then. Transactions that are prepared there are prepared in both, and `child` hears from this shard how they
-// end. Nothing happens if the shard is of another generation (SH-FENCE).
+// SH-SPLIT: moves the keys from `at` on to the new shard `child`. Both shards get the next
+// generation. A transaction prepared on moved keys becomes prepared in both, and this shard
+// forwards its outcome to `child`. Has no effect if the generation differs (SH-FENCE).
 struct Split {
   uint64_t generation = 0;
   Key at;
   GroupId child;
-  // `child` writes nothing at or below it: the shard's leader has promised that for these keys.
+  // `child` writes only above this timestamp, to honour the leader's promises for these keys.
   Timestamp floor = Timestamp::Min();
 
   friend bool operator==(const Split&, const Split&) = default;
 };
 
-// SH-MERGE, phase 1: the shard offers all its keys to `to`, its left neighbour, which decides. Until the Resolve nothing
-// is written here; with a commit this shard has no keys any more. Nothing happens if the shard is of another
-// generation (SH-FENCE), or gives or takes keys already.
+// SH-MERGE, phase 1: the shard offers all its keys to its left neighbour `to`, which decides. No
+// writes are accepted until the Resolve, and a commit leaves this shard without keys. Has no effect
+// if the generation differs (SH-FENCE) or keys are already being transferred.
 struct Offer {
   TransactionId id;
   Age age;
@@ -132,8 +132,9 @@ struct Offer {
   friend bool operator==(const Offer&, const Offer&) = default;
 };
 
-// SH-MERGE, the decision: the shard takes the keys that its right neighbour has offered. It commits, and the neighbour
-// hears of it like any participant; nothing happens if either shard is not what it was taken for (SH-FENCE).
+// SH-MERGE, the decision: the shard takes the keys that its right neighbour offered. The neighbour
+// receives the commit like any participant. Has no effect if either shard differs from the
+// command's description (SH-FENCE).
 struct Merge {
   TransactionId id;
   uint64_t generation = 0;
@@ -141,14 +142,13 @@ struct Merge {
   KeyRange right_range;
   uint64_t right_generation = 0;
   Timestamp offered_at = Timestamp::Min();
-  // From this slot of the neighbour's log on its rows are as they are taken.
+  // The slot of the Offer in the neighbour's log. Its rows do not change after that slot.
   storage::Slot offered_in = {};
 
   friend bool operator==(const Merge&, const Merge&) = default;
 };
 
-// The shard has given its keys away, and nobody can ask for an outcome any more: its replicas end. Nothing happens if that
-// is not so.
+// Ends the replicas of a merged shard. Has no effect while the shard still has keys or outcomes.
 struct Close {
   friend bool operator==(const Close&, const Close&) = default;
 };
@@ -156,7 +156,7 @@ struct Close {
 using ShardCommand = std::variant<Commit, Prepare, Decide, Abort, Resolve, OutcomeBatch, Forget,
                                   Trim, Split, Offer, Merge, Close>;
 
-// Which keys a group writes. Every change makes the generation grow; 0 is none that ever was.
+// A shard's key range. Every change increases the generation; 0 is not a valid generation.
 struct ShardDescriptor {
   KeyRange range;
   uint64_t generation = 0;
@@ -164,22 +164,22 @@ struct ShardDescriptor {
   friend bool operator==(const ShardDescriptor&, const ShardDescriptor&) = default;
 };
 
-// What a command came to.
+// The result of applying a command.
 struct CommandResult {
   enum class Kind : uint8_t {
-    kCommitted,   // The transaction has committed at `timestamp`.
-    kAborted,     // It has aborted: `why`.
-    kPrepared,    // It is prepared at `timestamp`.
-    kTooOld,      // It began before what is forgotten, and nothing is known of it. It has not
-                  // committed through this command and never will. To a participant that is still
-                  // prepared it means aborted, since commits are kept until all participants have
-                  // them; to a client, that the outcome cannot be known any more.
-    kWrongRange,  // It writes outside of `descriptor`, or rests on an earlier one. Nothing was done.
-    kDone,        // Of commands that end no transaction.
+    kCommitted,  // The transaction has committed at `timestamp`.
+    kAborted,    // The transaction has aborted, for the reason in `why`.
+    kPrepared,   // The transaction is prepared at `timestamp`.
+    // The transaction began before the Trim mark and has no record, so this command cannot commit
+    // it. For a prepared participant this means an abort, because commits are kept until all
+    // participants have them. For a client, the outcome can no longer be known.
+    kTooOld,
+    kWrongRange,  // No effect: the command's keys or generation do not match `descriptor`.
+    kDone,        // A command that ends no transaction has succeeded.
   };
 
   Kind kind = Kind::kDone;
-  bool already = false;  // It was so before this command.
+  bool already = false;  // The transaction was in this state before the command.
   Timestamp timestamp = Timestamp::Min();
   std::string why = {};
   ShardDescriptor descriptor = {};
@@ -189,18 +189,19 @@ struct CommandResult {
 const char* KindName(CommandResult::Kind kind);
 std::ostream& operator<<(std::ostream& out, const CommandResult& result);
 
-// A reason is cut to so many bytes.
+// Abort reasons are truncated to this length.
 inline constexpr size_t kWhyBytesMax = 1024;
 
-// CHECKs that the command is as it must be: see above about lists.
+// Serializes a command. CHECKs that its lists are sorted and have no duplicates or overlaps.
 std::string EncodeCommand(const ShardCommand& command);
-// DATA_LOSS: nothing that EncodeCommand() gives, or something that only a newer version knows.
+// Returns DATA_LOSS if the bytes are malformed or need a newer version.
 absl::StatusOr<ShardCommand> DecodeCommand(absl::string_view bytes);
 
-// Until when whoever applies the command waits (TX-COMMIT-WAIT): the timestamp of what it commits.
-// Min(): it commits nothing. Looks at the first bytes only.
+// Returns the commit timestamp that must pass before the command is applied (TX-COMMIT-WAIT), or
+// Min() if it commits nothing. Reads only the command's header.
 Timestamp ShownAt(absl::string_view bytes, Timestamp t);
-// Whether it is a Merge, which begins a batch: what it takes may only just have been split off.
+// Whether the command is a Merge. A Merge must start a new batch, because its neighbour may have
+// been split off just before.
 bool IsMerge(absl::string_view bytes);
 
 }  // namespace txn

@@ -1,5 +1,4 @@
-// The errors of reads in a shard: one function each, which says who may try what again. They are
-// refusals (refusal.h).
+// The errors of reads in a shard. Each is a refusal (refusal.h) that says where and when to retry.
 #ifndef TXN_SHARD_ERRORS_H_
 #define TXN_SHARD_ERRORS_H_
 
@@ -8,11 +7,11 @@
 
 namespace txn {
 
-// UNAVAILABLE: here, later. The replica has not restored its state yet.
+// UNAVAILABLE: the replica has not restored its state yet. Retry here later.
 absl::Status NoState(storage::GroupId group);
-// UNAVAILABLE: here, once the safe time has reached `at`. Says how far it is behind.
+// UNAVAILABLE: retry here once the safe time has reached `at`. The message gives the lag.
 absl::Status NotSafeYet(storage::GroupId group, Timestamp at, Timestamp safe);
-// FAILED_PRECONDITION: at the group that has these keys now.
+// FAILED_PRECONDITION: retry at the group that now has these keys.
 absl::Status NotInShard(storage::GroupId group, const KeyRange& range,
                         const ShardDescriptor& descriptor);
 

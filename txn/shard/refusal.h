@@ -1,7 +1,8 @@
-// Refusal: why a shard did not do what it was asked, for whoever asks again elsewhere or gives up.
+// Refusal: a shard's typed error, which tells the caller whether and where to retry.
 // Inside a node it travels in an absl::Status, between nodes in a reply (txn/service.proto).
 //
-//   if (const auto refusal = RefusalOf(status); refusal && refusal->kind == Refusal::Kind::kNotLeader) ...
+//   const std: optional<Refusal> refusal = RefusalOf(status);
+//   if (refusal && refusal->kind == Refusal::Kind::kNotLeader) ...
 #ifndef TXN_SHARD_REFUSAL_H_
 #define TXN_SHARD_REFUSAL_H_
 
@@ -22,17 +23,17 @@ class Refusal;
 namespace txn {
 
 struct Refusal {
-  // All but kUnknown mean that it was certainly not done.
+  // Every kind except kUnknown guarantees that the request had no effect.
   enum class Kind : uint8_t {
     kNotLeader,   // Ask `leader`, or any other member if it is 0.
-    kNotNow,      // Ask the same again, soon.
-    kOverloaded,  // Come back later, if at all.
-    kWrongRange,  // The shard is `shard` now.
-    kAborted,     // The transaction has lost its locks here, or never commits (TX-WHY).
+    kNotNow,      // Retry at the same node soon.
+    kOverloaded,  // A limit was reached. Back off before any retry.
+    kWrongRange,  // The caller's map is stale. `shard` has the current range.
+    kAborted,     // The transaction lost its locks here, or can never commit (TX-WHY).
     kNotSafeYet,  // This replica cannot answer yet: it is safe up to `safe_time`.
-    kTooOld,      // Of a read: below what is kept. Of an outcome: it is not known any more.
-    kInvalid,     // No gateway that keeps the rules asks this.
-    kUnknown,     // It may have been done, or may still be.
+    kTooOld,      // The requested versions or outcome are no longer kept.
+    kInvalid,     // The request violates the protocol.
+    kUnknown,     // The request may have taken effect, or may still do so.
   };
   Kind kind = Kind::kNotNow;
   std::string why = {};  // A sentence for the user.
@@ -41,21 +42,22 @@ struct Refusal {
   runtime::Timestamp safe_time = runtime::Timestamp::Min();
 };
 
-// By kind, in order: FAILED_PRECONDITION, UNAVAILABLE, RESOURCE_EXHAUSTED, FAILED_PRECONDITION,
-// ABORTED, UNAVAILABLE, OUT_OF_RANGE, INVALID_ARGUMENT, UNKNOWN.
+// Wraps a refusal in a status. The codes, in the order of Kind, are FAILED_PRECONDITION,
+// UNAVAILABLE, RESOURCE_EXHAUSTED, FAILED_PRECONDITION, ABORTED, UNAVAILABLE, OUT_OF_RANGE,
+// INVALID_ARGUMENT and UNKNOWN.
 absl::Status ToStatus(const Refusal& refusal);
 inline absl::Status Refuse(Refusal::Kind kind, absl::string_view why) {
   return ToStatus({.kind = kind, .why = std::string(why)});
 }
-// None for a status that was not made by ToStatus().
+// Extracts the refusal, or returns nullopt if the status did not come from ToStatus().
 std::optional<Refusal> RefusalOf(const absl::Status& status);
 
-// What any error that a shard's work ends with means to its asker: those of paxos/errors.h and
-// txn/shard/errors.h, a refusal as it is, INVALID_ARGUMENT as kInvalid, a cancellation or anything else as
-// kNotNow.
+// Converts any error to a refusal. Refusals are unchanged, and the errors of paxos/errors.h keep
+// their meaning. OUT_OF_RANGE becomes kTooOld and INVALID_ARGUMENT becomes kInvalid. All others,
+// including cancellation, become kNotNow.
 Refusal Translate(const absl::Status& error);
 
-// A reply that carries a refusal, and the other way.
+// Convert a refusal to and from its wire form.
 void Encode(const Refusal& refusal, isochron::txn::Refusal* out);
 Refusal Decode(const isochron::txn::Refusal& in);
 

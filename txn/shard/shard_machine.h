@@ -1,16 +1,16 @@
-// ShardMachine: a shard as the state machine of its group. It applies what was chosen when its time
-// has come, and tells what may be read.
+// ShardMachine: the Paxos state machine of a shard. It applies chosen commands after commit wait,
+// and determines which reads are safe.
 //
-// Place:       made for a Group by the host's factory; above it the participant, who proposes
-//              commands and reads, and listens.
-// Two steps:   a command is decided in Apply(), by ShardState, and shown from Applied() on, when
-//              what it wrote can be read: only then the prepared table, the last commits and the
-//              results change, and the listener hears of it. So no safe time runs ahead of the rows.
-// Commit wait: TX-COMMIT-WAIT: what commits at s is not given to the store before TT.After(s) by this
-//              replica's own clock. It waits alone: a batch ends before the first command that is
-//              not due, so nothing waits for a later timestamp than its own.
-// After a restart, or when the store was opened again: Restored() has read everything, and the log
-//              is applied anew from there. The listener hears again what it may have heard before.
+// Place:       the host's factory creates one per Group. The participant above it proposes
+//              commands, reads from it and listens to its events.
+// Two steps:   Apply() has ShardState compute a command's effects. Applied() publishes ("shows")
+//              them once the rows are readable: it updates the prepared table, the last commit and
+//              the results, and calls the listener. So safe time never runs ahead of the rows.
+// Commit wait: a commit at s reaches the store only when TT.After(s) holds on this replica
+//              (TX-COMMIT-WAIT). A batch ends before the first command that is not due, so no
+//              commit waits for a later one's timestamp.
+// Recovery:    after a restart or a reopening of the store, Restored() loads the state and the log
+//              is replayed from there. The listener may see events twice.
 // Concurrency: one loop.
 #ifndef TXN_SHARD_SHARD_MACHINE_H_
 #define TXN_SHARD_SHARD_MACHINE_H_
@@ -51,24 +51,24 @@ struct ShardOptions {
   // How long the outcome of a transaction is kept, counted from when it began. A transaction that
   // takes longer cannot commit.
   Duration outcome_retention = std::chrono::hours(1);
-  // Outcomes that are found without asking the store.
+  // Limit on the outcomes cached in memory.
   size_t recent_outcomes_max = 1000;
-  // Results that are kept for those who proposed the commands. Those of the last batch always are.
+  // Limit on the command results kept for proposers. The last batch's results are always kept.
   size_t results_max = 1000;
-  // Rows that were written lately, which a leader finds without asking the store.
+  // The size of the leader's cache of recently written rows.
   size_t recent_rows_bytes_max = 2 << 20;
 };
 
-// Hears what happened to a shard, on its loop, when it can be read. It may ask the machine, and must
-// not end its group.
+// Receives a shard's events on its loop, once their effects are readable. A callback may query the
+// machine, but must not end its group.
 class ShardListener {
  public:
   virtual ~ShardListener() = default;
 
   virtual void Prepared(const PreparedTransaction& prepared) = 0;
-  // A transaction has ended here: its locks, if it has any, are free.
+  // A transaction's outcome was applied, so its locks can be released.
   virtual void HasEnded(const Ended& ended) = 0;
-  // The lock table begins with what prepared() lists. All that was chosen before is shown.
+  // Called after all earlier entries are applied. The lock table is rebuilt from prepared().
   virtual void LeadershipGained(paxos::Ballot ballot) = 0;
   virtual void LeadershipLost(paxos::Ballot ballot) = 0;
   virtual void RangeChanged(const ShardDescriptor& descriptor) = 0;
@@ -76,57 +76,58 @@ class ShardListener {
 
 class ShardMachine final : public paxos::StateMachine {
  public:
-  // `world` and `truetime` outlive it. `founding`: what the group is created with, the same at all
-  // founding members. A replica that joins later may not know it: {} then.
+  // `world` and `truetime` must outlive the machine. `founding` is the group's initial descriptor,
+  // the same at all founding members. A replica that joins later may pass {}.
   ShardMachine(runtime::World* world, truetime::TrueTime* truetime, storage::GroupId group,
                ShardDescriptor founding, ShardOptions options);
 
-  // Null: nobody listens.
+  // Null removes the listener.
   void SetListener(std::shared_ptr<ShardListener> listener) { listener_ = std::move(listener); }
 
-  // --- What came of commands ---
+  // --- Command results and outcomes ---
 
-  // None if this replica did not apply it itself, or long ago.
+  // Returns nullopt if this replica did not apply the slot itself, or has discarded the result.
   std::optional<CommandResult> ResultOf(storage::Slot slot) const;
-  // How a transaction ended here (TX-ONCE). None: it has not, or that is forgotten. May read the
-  // disk. UNAVAILABLE: there is no state now.
+  // Returns the transaction's outcome (TX-ONCE), or nullopt if it is undecided or forgotten. May
+  // read the disk. Returns UNAVAILABLE while the state is not loaded.
   absl::StatusOr<std::optional<Outcome>> OutcomeOf(const TransactionId& id);
-  // Whether it began so long ago that only an outcome that is there can be known.
+  // Whether the transaction began before the Trim mark, so that its outcome may be forgotten.
   bool TooOld(const TransactionId& id) const { return state_.outcomes().TooOld(id); }
-  // Whom outcomes still have to reach: for a leader's Resolve and Forget.
+  // The groups that each outcome must still reach. The leader sends them Resolve requests.
   const Outcomes::Waiting& waiting() const { return state_.outcomes().waiting(); }
-  // What is to be proposed now to forget old outcomes; none while there is nothing to do.
+  // Returns the Trim to propose now to discard old outcomes, if one is due.
   std::optional<Trim> TrimDue() const;
-  // Whether the shard is to end.
+  // Whether the leader should propose a Close for this merged shard.
   bool CloseDue() const {
     return store_ != nullptr && !closed_ && descriptor_.range.empty() && state_.MayClose();
   }
 
-  // --- What may be read ---
+  // --- Reads ---
 
   const ShardDescriptor& descriptor() const { return descriptor_; }
   const PreparedTable& prepared() const { return prepared_; }
-  // Nothing will be written to the range at or below it any more (TX-SAFE-TIME). `paxos_safe` is
-  // Group::PaxosSafeTime(), asked in the same turn.
+  // Returns the timestamp up to which the range can no longer change (TX-SAFE-TIME). `paxos_safe`
+  // is Group::PaxosSafeTime(), obtained with no suspension since.
   Timestamp SafeTime(const KeyRange& range, Timestamp paxos_safe) const;
-  // At the leader, when its ReadBarrier() has passed: a timestamp in the past at which a read sees
-  // all that was committed in the range (LastTS of TX-READ-ONLY). None while something is prepared
-  // there: then it takes Now().latest.
+  // Returns a past timestamp that sees all commits in the range (LastTS of TX-READ-ONLY). Call it
+  // at the leader, after ReadBarrier(). Returns nullopt while a prepared transaction writes in the
+  // range; the caller then uses Now().latest.
   std::optional<Timestamp> LastCommit(const KeyRange& range) const;
-  // No row that it has is of a later time.
+  // An upper bound on the timestamps of this replica's rows.
   Timestamp newest_commit() const { return last_commit_; }
-  // NotSafeYet(), NotInShard(), NoState(), or OUT_OF_RANGE below what is kept.
+  // Opens a snapshot read at `at`. Fails with NotSafeYet(), NotInShard(), NoState(), or
+  // OUT_OF_RANGE if the versions are no longer kept.
   absl::StatusOr<ShardRead> NewRead(std::vector<KeyRange> ranges, Timestamp at,
                                     Timestamp paxos_safe) const;
-  // At the leader, for a transaction that holds locks on the ranges, which it asked for in this
-  // ballot: their newest rows. Nobody else writes there, and what was written there before has been
-  // shown, if the group is current(). NotInShard() or NoState().
+  // Opens a read of the newest rows at the leader. The caller must have locked the ranges in this
+  // ballot, which excludes other writers. The group must be current(), so that earlier writes are
+  // visible. Fails with NotInShard() or NoState().
   absl::StatusOr<ShardRead> NewLockedRead(std::vector<KeyRange> ranges) const;
-  // The same for single keys, if all were written so lately that the store need not be asked. None: it has to be.
+  // Serves a locked read from the cache of recent writes. Returns nullopt if any key is missing.
   std::optional<std::vector<std::optional<storage::Cell>>> FindRecent(
       const std::vector<Key>& keys) const;
 
-  // What is asked of this replica.
+  // The request statistics of this replica.
   LoadMeter& load() { return load_; }
 
   // --- paxos::StateMachine ---
@@ -163,30 +164,30 @@ class ShardMachine final : public paxos::StateMachine {
   truetime::TrueTime& truetime_;
   const storage::GroupId group_;
   const ShardOptions options_;
-  // TX-COMMIT-WAIT and TX-SAFE-TIME, off in experiments only.
+  // These enable TX-COMMIT-WAIT and TX-SAFE-TIME. False only in experiments.
   const bool commit_waits_;
   const bool prepared_hold_back_;
-  // Without TX-EPOCH there are commits that nobody has locked for: that is left to who watches.
+  // False in experiments without TX-EPOCH, which leave commits without locks for a checker to find.
   const bool stops_on_damage_;
   std::shared_ptr<ShardListener> listener_;
 
   ShardState state_;
-  storage::Store* store_ = nullptr;  // Null: nothing may be read.
+  storage::Store* store_ = nullptr;  // Null while the state is not loaded and reads are refused.
 
-  // As of the last Applied() or Restored().
+  // The published state, as of the last Applied() or Restored().
   ShardDescriptor descriptor_;
   bool closed_ = false;
-  // Not if another shard has taken them, and this one is about to hear of it.
+  // False if a merge has taken the rows, even before this shard applies the outcome.
   bool has_rows_ = true;
   PreparedTable prepared_;
   Timestamp applied_ = Timestamp::Min();
-  Timestamp last_commit_ = Timestamp::Min();                     // No commit is above it.
-  std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Ascending.
+  Timestamp last_commit_ = Timestamp::Min();                     // An upper bound on all commits.
+  std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Sorted by slot.
   RecentRows recent_rows_;
   bool leading_ = false;
   LoadMeter load_;
-  absl::Status trouble_;  // The last command that could not be read.
-  // Of the batch under way.
+  absl::Status trouble_;  // The last decoding error, kept so that it is logged only once.
+  // The results of the batch in progress.
   std::vector<std::pair<storage::Slot, CommandResult>> decided_;
   std::vector<paxos::Birth> births_;
   std::vector<paxos::Takeover> takeovers_;

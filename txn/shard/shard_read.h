@@ -3,13 +3,12 @@
 //   ASSIGN_OR_RETURN(ShardRead read, machine->NewRead({range}, at, group->PaxosSafeTime()));
 //   auto cells = co_await RunBlocking(&world.blocking(), [&read] { return read.Get(keys); });
 //
-// Guarantee:   it was checked that nothing can be written to these ranges at or below the timestamp
-//              any more (TX-SAFE-TIME), and that its versions are still there: so every read of one
-//              ShardRead, and of any other one at the same timestamp, on any replica, sees the same.
-//              The leader's reads of the newest state rest on its lease besides, which whoever
-//              answers checks last (Group::CheckLease()).
-// Concurrency: as storage::View: synchronous, may wait for the disk, one thread at a time; not kept
-//              for long.
+// Guarantee:   the timestamp is safe for these ranges (TX-SAFE-TIME) and its versions are still
+//              kept. All reads at that timestamp therefore agree, on any replica. A read of the
+//              newest state also needs the leader's lease, which the caller checks just before it
+//              replies (Group::CheckLease()).
+// Concurrency: like storage::View: synchronous, may block on the disk, one thread at a time. Keep
+//              it only briefly.
 #ifndef TXN_SHARD_SHARD_READ_H_
 #define TXN_SHARD_SHARD_READ_H_
 
@@ -30,20 +29,20 @@ class ShardRead {
  public:
   struct ScanOptions {
     storage::ScanOrder order = storage::ScanOrder::kForward;
-    // See storage::ScanRequest.
+    // Limits on the result, as in storage::ScanRequest.
     size_t rows_max = 1000;
     size_t bytes_max = 1 << 20;
   };
 
-  // For ShardMachine::NewRead(), which checks first.
+  // Called by ShardMachine, which first checks that the read is safe.
   ShardRead(storage::View view, std::vector<KeyRange> ranges, Timestamp at)
       : view_(std::move(view)), ranges_(std::move(ranges)), at_(at) {}
 
   Timestamp at() const { return at_; }
 
-  // The rows of keys; none for each that was not there. CHECKs that all are in the ranges.
+  // Returns each key's row, or nullopt if absent. CHECKs that all keys are in the read's ranges.
   absl::StatusOr<std::vector<std::optional<storage::Cell>>> Get(const std::vector<Key>& keys);
-  // The rows of a range, as far as the limits reach. CHECKs that it is in one of the ranges.
+  // Returns the rows of `range`, up to the limits. CHECKs that one of the read's ranges covers it.
   absl::StatusOr<storage::ScanResult> Scan(const KeyRange& range, const ScanOptions& options);
 
  private:

@@ -1,12 +1,12 @@
-// What a shard's group keeps in its own state (ApplyBatch::PutState), which travels with its
-// snapshots: records, and the keys under which they stand.
+// The records in a shard's group state (ApplyBatch::PutState), and their keys. Range snapshots
+// include them.
 //
 //   m            ShardMeta, once
 //   o | id       the outcome of a transaction
 //   p | id       a prepared transaction
 //   w | id       the groups that an outcome still has to reach
 //
-// Decoding is for bytes from a disk or another node: whatever is wrong with them is DATA_LOSS.
+// The decoders validate bytes from a disk or another node, and return DATA_LOSS if malformed.
 // Format: docs/formats.md, "A shard".
 #ifndef TXN_SHARD_SHARD_RECORDS_H_
 #define TXN_SHARD_SHARD_RECORDS_H_
@@ -24,11 +24,11 @@ inline constexpr absl::string_view kShardMetaKey = "m";
 std::string OutcomeKey(const TransactionId& id);
 std::string PreparedKey(const TransactionId& id);
 std::string WaitingKey(const TransactionId& id);
-// All keys of a kind, and those of outcomes from one id to before another.
+// The key ranges of each kind of record. OutcomeKeys() covers the ids in [from, before).
 KeyRange PreparedKeys();
 KeyRange WaitingKeys();
 KeyRange OutcomeKeys(const TransactionId& from, const TransactionId& before);
-// That of any of these keys but the first.
+// Extracts the transaction id from an outcome, prepared or waiting key.
 absl::StatusOr<TransactionId> IdOfKey(absl::string_view key);
 
 struct ShardMeta {

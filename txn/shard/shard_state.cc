@@ -14,11 +14,11 @@
 namespace txn {
 namespace {
 
-// So many outcomes one Trim looks at. All replicas must do the same, whatever version they run: so
-// another number needs another kind of command.
+// The number of outcomes that one Trim examines. Replicas of all versions must agree on it, so
+// changing it requires a new kind of command.
 constexpr size_t kSweptAtOnce = 1000;
 constexpr size_t kReadAtOnce = 1000;
-// That of what a group was created with.
+// The generation of a newly founded shard.
 constexpr uint64_t kFoundingGeneration = 1;
 
 CommandResult ResultOf(const Outcome& outcome) {
@@ -33,7 +33,7 @@ CommandResult Already(CommandResult result) {
   return result;
 }
 
-// The reasons that are made here are part of the state: all versions make the same.
+// This text becomes replicated state, so all versions must produce it identically.
 
 std::string GuardHasPassed(const TransactionId& id, Timestamp t, Timestamp valid_through) {
   return absl::StrCat("transaction ", ToText(id), " was aborted: its commit came ",
@@ -289,7 +289,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Trim* trim, Timestamp) {
   return CommandResult{};
 }
 
-// --- What they are made of ---
+// --- Helpers for the commands ---
 
 absl::StatusOr<std::optional<CommandResult>> ShardState::Known(const TransactionId& id) {
   if (const auto at = prepared_.find(id); at != prepared_.end()) {
@@ -303,7 +303,7 @@ absl::StatusOr<std::optional<CommandResult>> ShardState::Known(const Transaction
 
 absl::StatusOr<std::optional<Outcome>> ShardState::OutcomeOf(const TransactionId& id) {
   absl::StatusOr<std::optional<Outcome>> outcome = Find(id);
-  // A view pins what it sees, and the next batch needs a newer one.
+  // Drop the view: it pins old data, and the next batch needs a newer one.
   if (batch_ == nullptr) view_.reset();
   return outcome;
 }
@@ -367,7 +367,7 @@ CommandResult ShardState::EndPrepared(const PreparedTable::Entry& prepared, Outc
   const TransactionId id = prepared->id;
   if (prepared->offers_keys) offers_keys_ = false;
   prepared_.erase(id);
-  // What comes again for it is refused: by this outcome, or as too old.
+  // A repeated command will find this outcome, or be refused as too old.
   const std::vector<GroupId>& waiting = prepared->participants;
   if (!outcomes_.TooOld(id) || !waiting.empty()) {
     outcomes_.Add(id, std::move(outcome), waiting);
@@ -378,7 +378,7 @@ CommandResult ShardState::EndPrepared(const PreparedTable::Entry& prepared, Outc
 
 absl::StatusOr<storage::View*> ShardState::view() {
   if (!view_) {
-    // An earlier state would not fit to what is in memory.
+    // A reopened store may be older than the state in memory.
     if (store_ == nullptr || store_->epoch() != epoch_) {
       return absl::UnavailableError("the store was opened again");
     }

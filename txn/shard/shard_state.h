@@ -1,13 +1,13 @@
-// ShardState: what a shard's group replicates besides its rows, and what each command does to both:
-// the same on every replica, whatever batches the commands come in.
+// ShardState: a shard's replicated transaction state, and the effect of each command on that state
+// and on the rows. Every replica gets the same result, however the commands are batched.
 //
-// Place:       a part of ShardMachine, which gives it commands in the order of the log. It reads old
-//              outcomes from the store, and says in a batch what is to be written: rows at once, all
-//              else with the next checkpoint. Most transactions are prepared, end, and have reached
-//              all others between two of those: then only their outcomes are written.
-// States:      of one transaction in one group, with the commands that lead there:
+// Place:       part of ShardMachine, which passes it commands in log order. It reads old outcomes
+//              from the store and adds its writes to a batch: rows at once, all else at the next
+//              checkpoint. Most transactions prepare, end and are delivered between two
+//              checkpoints, so only their outcome records are written.
+// States:      the commands move a transaction through these states in one group:
 //
-//                      Prepare          Resolve, Decide       Trim, and nobody waits
+//                      Prepare          Resolve, Decide       Trim, once delivered
 //      nothing known ------------> prepared ---------> ended -----------------------> too old
 //         |     |                                        ^                               ^
 //         |     +----------------------------------------+                               |
@@ -15,19 +15,16 @@
 //         +------------------------------------------------------------------------------+
 //                                          Trim
 //
-// Invariants:  (1) A transaction that has ended stays so, with the same outcome (TX-ONCE); one that
-//              is forgotten gets no outcome any more. (2) Who is prepared is ended by the
-//              coordinator's Decide or Resolve and by nothing else (TX-2PC). (3) Rows are written at
-//              the commit timestamp, once. (4) No commit is above `valid_through` (TX-READ-GUARD),
-//              or outside of the shard's range. (5) The state after a slot is a function of the
-//              commands up to it: what was read from the store is corrected by what has changed since
-//              its checkpoint.
-// Broken:      a commit that reaches a group which did not prepare it, has aborted it, or knows
-//              another timestamp, means that data is lost already. Then the process stops.
-// Crash:       everything stands in the group's own state (shard_records.h) and is read by Restore(), as of
-//              the last checkpoint. Commands after it come again, and write the same rows again.
-// Concurrency: one loop. It does not wait, but may read the disk: for outcomes of transactions that
-//              began long ago, and for Trim.
+// Invariants:  (1) An outcome never changes (TX-ONCE), and a forgotten transaction gets no new one.
+//              (2) Only a Decide or Resolve ends a prepared transaction (TX-2PC). (3) Rows are
+//              written once, at the commit timestamp. (4) No commit is above `valid_through`
+//              (TX-READ-GUARD) or outside the shard's range. (5) The state after a slot depends
+//              only on the commands up to it: changes since the checkpoint override the store.
+// Fatal:       the process stops if a commit arrives for a transaction that this group never
+//              prepared, has aborted, or committed at another timestamp. Data is already lost then.
+// Crash:       Restore() loads the last checkpoint (shard_records.h). Later commands are replayed
+//              and write the same rows again.
+// Concurrency: one loop. No method suspends, but Trim and lookups of old outcomes read the disk.
 // Paper:       Corbett et al. 2012, 4.2.1. Differences: outcomes are kept by transaction id, for
 //              repeated requests, and forgotten by the age of the id.
 #ifndef TXN_SHARD_SHARD_STATE_H_
@@ -60,12 +57,12 @@ struct BecamePrepared {
   PreparedTable::Entry transaction;
 };
 
-// SH-SPLIT: a prepared transaction has given a part of itself to another shard; this is the rest.
+// A split moved part of a prepared transaction to the new shard. `rest` stays here (SH-SPLIT).
 struct Parted {
   PreparedTable::Entry rest;
 };
 
-// The rows that a commit has written; null: none.
+// The rows that a commit wrote, or null if there are none.
 using WrittenRows = std::shared_ptr<const std::vector<Write>>;
 
 // A transaction has ended.
@@ -80,47 +77,46 @@ using ShardChange = std::variant<BecamePrepared, Parted, Ended>;
 
 class ShardState {
  public:
-  // `founding`: what the group was created with, if this replica is of those. Counts while the store
-  // has nothing of it; without a generation the store's applied state has to say it.
+  // `founding` is the group's initial descriptor, used until the store has one. A replica that
+  // joins later passes generation 0, and takes the range from the store's applied state.
   ShardState(storage::GroupId group, ShardDescriptor founding, size_t recent_outcomes_max);
   ShardState(const ShardState&) = delete;
   ShardState& operator=(const ShardState&) = delete;
 
-  // Reads all of it from `store`, which is good until the next Restore() or the last call.
+  // Loads the state. `store` must stay valid for all calls until the next Restore().
   absl::Status Restore(storage::Store* store);
 
   // --- A batch ---
 
-  // Adds to `batch` what the command of this timestamp changes. An error is the store's trouble:
-  // Restore() follows.
+  // Applies a command with entry timestamp `t`, and adds its writes to `batch`. An error comes from
+  // the store, and must be followed by Restore().
   absl::StatusOr<CommandResult> Apply(ShardCommand command, Timestamp t,
                                       storage::ApplyBatch* batch);
-  // It was the last command of the batch.
+  // Call after the batch's last command.
   void EndBatch();
-  // The shard that the last command has split off; its slot is not known here.
+  // Returns the shard that the last command split off, if any. The caller fills in its slot.
   std::optional<paxos::Birth> TakeBirth() { return std::exchange(birth_, std::nullopt); }
-  // The shard whose keys the last command has taken.
+  // Returns the shard that the last command merged into this one, if any.
   std::optional<paxos::Takeover> TakeTakeover() { return std::exchange(takeover_, std::nullopt); }
-  // Whether the next batch has to have a checkpoint: more has changed than transactions.
+  // Whether the next batch needs a checkpoint because the descriptor or the closed flag changed.
   bool NeedsCheckpoint() const;
-  // Adds to `batch`, after its last command, all that has changed since the last checkpoint, but rows.
+  // Adds all changes since the last checkpoint, except rows, after the batch's last command.
   void Checkpoint(storage::ApplyBatch* batch);
-  // The batch is in the store. What it changed, in the order of the commands.
+  // Call when the batch is in the store. Returns its changes in command order.
   std::vector<ShardChange> Written();
 
-  // --- What is known, with the batch under way ---
+  // --- Queries, which include the batch in progress ---
 
   const ShardDescriptor& descriptor() const { return descriptor_; }
-  // The keys whose rows are this shard's here. Of one that has given its keys away they are that until the
-  // other one's replica here has taken them (SH-MERGE).
+  // The range of rows that this replica stores. A merged shard keeps its rows until the neighbour's
+  // replica on this node takes them (SH-MERGE).
   const KeyRange& rows() const { return rows_; }
-  // Whether it has no keys, and all outcomes are forgotten; and whether it has ended for that (SH-MERGE).
+  // A merged shard may close once it has no keys and all its outcomes are forgotten (SH-MERGE).
   bool MayClose() const;
   bool closed() const { return closed_; }
-  // Ascending by id.
   const std::map<TransactionId, PreparedTable::Entry>& prepared() const { return prepared_; }
   const Outcomes& outcomes() const { return outcomes_; }
-  // None: there is none, or it is forgotten.
+  // Returns nullopt if the transaction is undecided or forgotten.
   absl::StatusOr<std::optional<Outcome>> OutcomeOf(const TransactionId& id);
 
  private:
@@ -137,11 +133,11 @@ class ShardState {
   absl::StatusOr<CommandResult> Apply(Merge* merge, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Close* close, Timestamp t);
 
-  // What stands in the way of a command that would prepare or end the transaction: it is prepared,
-  // has ended, or began too long ago.
+  // Returns the result for a transaction that is already prepared, ended or too old. Returns
+  // nullopt for a new transaction.
   absl::StatusOr<std::optional<CommandResult>> Known(const TransactionId& id);
   bool InRange(const std::vector<Write>& writes) const;
-  // They are the other shard's.
+  // Empties the shard's range when its merge offer commits.
   void GiveKeysAway();
   // Whether locks that were granted in that generation still hold.
   bool IsOf(uint64_t generation) const {
@@ -149,7 +145,7 @@ class ShardState {
   }
   CommandResult WrongRange() const;
   void WriteRows(const std::vector<Write>& writes, Timestamp s);
-  // The transaction has ended. `waiting`: the groups that its outcome has to reach.
+  // Records an outcome that must still reach the groups in `waiting`.
   CommandResult End(const TransactionId& id, Outcome outcome, std::vector<GroupId> waiting,
                     WrittenRows written = nullptr);
   CommandResult EndPrepared(const PreparedTable::Entry& prepared, Outcome outcome, Timestamp t);
@@ -160,23 +156,23 @@ class ShardState {
   const storage::GroupId group_;
   const ShardDescriptor founding_;
   storage::Store* store_ = nullptr;
-  storage::StoreEpoch epoch_;  // Of the store when it was read.
+  storage::StoreEpoch epoch_;  // The store's epoch at the last Restore().
 
   ShardDescriptor descriptor_;
   KeyRange rows_;
   bool closed_ = false;
   std::map<TransactionId, PreparedTable::Entry> prepared_;
-  // One of them offers the keys to another shard: nothing is written meanwhile (SH-MERGE).
+  // Whether a merge offer is prepared, which blocks all writes (SH-MERGE).
   bool offers_keys_ = false;
   Outcomes outcomes_;
 
-  // As they stand in the store; no meta if it has none.
+  // The records as of the last checkpoint. The meta is absent until it is first stored.
   std::optional<ShardMeta> stored_meta_;
   std::map<TransactionId, PreparedTable::Entry> stored_prepared_;
 
-  // Of the batch under way.
+  // The state of the batch in progress.
   storage::ApplyBatch* batch_ = nullptr;
-  std::optional<storage::View> view_;  // Made when it is first needed.
+  std::optional<storage::View> view_;  // Created on first use.
   std::vector<ShardChange> changes_;
   std::optional<paxos::Birth> birth_;
   std::optional<paxos::Takeover> takeover_;

@@ -1,5 +1,5 @@
-// How a shard takes the keys of its right neighbour (SH-MERGE): a transaction over the two, in which the right one is a
-// participant that has locked all that it has, and the left one decides.
+// The commands that merge two shards (SH-MERGE). A merge is a transaction: the right shard is a
+// participant that locks all its keys, and the left shard is the coordinator.
 #include <algorithm>
 #include <utility>
 
@@ -15,7 +15,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Offer* offer, Timestamp t) {
   const auto has_keys = [](const auto& one) {
     return !one.second->writes.empty() || !one.second->locks.empty();
   };
-  // SH-FENCE. What is prepared here is decided first: the offer has locked all keys, so there is nothing.
+  // SH-FENCE. No prepared transaction should hold keys here, because the offer has locked them all.
   if (offer->generation != descriptor_.generation || descriptor_.range.empty() ||
       std::ranges::any_of(prepared_, has_keys)) {
     return WrongRange();
@@ -34,14 +34,14 @@ absl::StatusOr<CommandResult> ShardState::Apply(Offer* offer, Timestamp t) {
 }
 
 void ShardState::GiveKeysAway() {
-  // The rows stay until the other shard's replica here takes them.
+  // The rows stay until the neighbour's replica on this node takes them.
   descriptor_ = {{descriptor_.range.start, descriptor_.range.start}, descriptor_.generation + 1};
 }
 
 absl::StatusOr<CommandResult> ShardState::Apply(Merge* merge, Timestamp t) {
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(merge->id));
   if (known) return *known;
-  // SH-FENCE. One that has given its keys away gets none any more.
+  // SH-FENCE. A shard that has given its keys away cannot take new ones.
   if (merge->generation != descriptor_.generation || descriptor_.range.empty() || offers_keys_ ||
       descriptor_.range.end.empty() || descriptor_.range.end != merge->right_range.start ||
       t < merge->offered_at) {

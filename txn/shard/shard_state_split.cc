@@ -1,4 +1,4 @@
-// How a shard gives a part of its keys to a new one (SH-SPLIT).
+// The Split command, which moves part of a shard's keys to a new shard (SH-SPLIT).
 #include <algorithm>
 #include <utility>
 
@@ -8,7 +8,7 @@
 namespace txn {
 namespace {
 
-// What of `prepared` concerns the keys of `range`. `id`, times and coordinator are as they were.
+// Returns a copy of `prepared` with its writes and locks restricted to `range`.
 PreparedTransaction PartIn(const PreparedTransaction& prepared, const KeyRange& range) {
   PreparedTransaction part = prepared;
   std::erase_if(part.writes, [&range](const Write& write) { return !range.Contains(write.key); });
@@ -23,7 +23,7 @@ PreparedTransaction PartIn(const PreparedTransaction& prepared, const KeyRange& 
 }  // namespace
 
 absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
-  // SH-FENCE.
+  // SH-FENCE: a stale or invalid split has no effect.
   const KeyRange before = descriptor_.range;
   if (split->generation != descriptor_.generation || split->at == before.start ||
       !before.Contains(split->at) || offers_keys_) {
@@ -33,12 +33,13 @@ absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
   rows_ = descriptor_.range;
   const ShardDescriptor given{{split->at, before.end}, descriptor_.generation};
   storage::ApplyBatch state(batch_->epoch());
-  // It knows no outcomes: requests name their group, so what is repeated comes here as before (TX-ONCE).
+  // The child inherits no outcomes: a repeated request names its group, so it still comes to this
+  // shard (TX-ONCE).
   state.PutState(split->child, kShardMetaKey, EncodeShardMeta({.descriptor = given, .marks = {}}));
   for (auto& [id, prepared] : prepared_) {
     PreparedTransaction theirs = PartIn(*prepared, given.range);
     if (theirs.writes.empty() && theirs.locks.empty()) continue;
-    // TX-2PC: this shard is in the coordinator's list, so the outcome comes here; from here it goes on.
+    // TX-2PC: the coordinator knows only this shard, which forwards the outcome to the child.
     theirs.coordinator = group_;
     theirs.participants.clear();
     state.PutState(split->child, PreparedKey(id), EncodePrepared(theirs));

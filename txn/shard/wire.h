@@ -1,6 +1,6 @@
-// The parts that commands and records share, to and from their wire forms. For what is inside txn/.
+// Wire encoding of the fields that commands and records share. Internal to txn/.
 //
-// Decoding validates everything; what is wrong is DATA_LOSS.
+// The decoders validate their input and return DATA_LOSS if it is malformed.
 #ifndef TXN_SHARD_WIRE_H_
 #define TXN_SHARD_WIRE_H_
 
@@ -35,7 +35,7 @@ absl::StatusOr<Proto> Parse(absl::string_view bytes) {
   return in;
 }
 
-// Whether lists are as txn/shard/commands.h says.
+// Whether a list is sorted, without duplicates or overlaps, as txn/shard/commands.h requires.
 bool InOrder(const std::vector<Write>& writes);
 bool InOrder(const std::vector<KeyRange>& locks);
 bool InOrder(const std::vector<GroupId>& groups);
@@ -51,7 +51,7 @@ Outcome Decode(const proto::Outcome& in);
 void Encode(const std::vector<GroupId>& groups, Groups* out);
 absl::StatusOr<std::vector<GroupId>> Decode(const Groups& in);
 void Encode(const std::vector<Write>& writes, Writes* out);
-// Takes the bytes out of `in`.
+// Moves the keys and values out of `in`.
 absl::StatusOr<std::vector<Write>> Decode(Writes* in);
 void Encode(const Prepare& prepare, proto::Prepare* out);
 absl::StatusOr<Prepare> Decode(proto::Prepare* in);

@@ -111,7 +111,7 @@ void LockModel::EndRequestsOf(const TransactionId& transaction) {
 }
 
 void LockModel::GrantAll() {
-  // Again and again, until nothing can be granted any more.
+  // Repeat until no more requests can be granted.
   for (bool again = true; again;) {
     again = false;
     std::vector<Request> in_line = requests_;

@@ -1,5 +1,4 @@
-// LockModel: what a lock table should do, written in the plainest way: lists of locks and requests,
-// each compared with each other.
+// LockModel: a naive reference model of LockTable, which compares all locks and requests pairwise.
 #ifndef TESTS_TXN_KERNEL_LOCK_MODEL_H_
 #define TESTS_TXN_KERNEL_LOCK_MODEL_H_
 
@@ -33,15 +32,15 @@ class LockModel {
   void Restore(const TransactionId& transaction, const Age& age,
                const std::vector<KeyRange>& exclusive);
 
-  // By the representatives of all keys: the places where locks may begin.
+  // Checks only the keys in `places`. Locks begin nowhere else, so these represent all keys.
   bool Holds(const TransactionId& transaction, const Lock& lock,
              const std::vector<Key>& places) const;
   bool Older(const TransactionId& a, const TransactionId& b) const;
 
   const std::map<TransactionId, Attempt>& attempts() const { return attempts_; }
   const std::vector<Request>& requests() const { return requests_; }
-  // What the calls since the last one did to others, in these words and this order: "wounded
-  // 1hp-1-2 for 1hp-1-1", "ended 3", "granted 4".
+  // Returns the effects since the last call, in this format and order: "wounded 1hp-1-2 for
+  // 1hp-1-1", "ended 3", "granted 4".
   std::vector<std::string> TakeEffects();
 
  private:
@@ -52,7 +51,7 @@ class LockModel {
   void ForgetIdle();
 
   std::map<TransactionId, Attempt> attempts_;
-  std::vector<Request> requests_;  // In the order in which they came.
+  std::vector<Request> requests_;  // In arrival order.
   std::vector<std::string> wounded_;
   std::vector<std::string> ended_;
   std::vector<std::string> granted_;

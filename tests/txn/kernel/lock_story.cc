@@ -22,7 +22,7 @@ int64_t Number(const std::string& word) {
   return number;
 }
 
-// "a" is a key, "a..c" are those from a to before c; either end may be left out.
+// Parses "a" as one key and "a..c" as the range [a, c). Either bound may be omitted.
 KeyRange ParseRange(const std::string& word) {
   const size_t dots = word.find("..");
   if (dots == std::string::npos) return PointRange(word);
@@ -33,7 +33,7 @@ std::string RangeText(const KeyRange& range) {
   return IsPoint(range) ? range.start : absl::StrCat(range.start, "..", range.end);
 }
 
-// "shared a update b".
+// Parses a list of locks such as "shared a update b".
 std::vector<Lock> ParseLocks(const std::vector<std::string>& words, size_t from) {
   std::vector<Lock> locks;
   for (size_t i = from; i + 1 < words.size(); i += 2) {
@@ -111,7 +111,7 @@ void LockStory::Table(const Words& words) {
 }
 
 void LockStory::Begin(const Words& words) {
-  // "begin A B" or "retry A as A2": each a millisecond after the one before.
+  // Handles "begin A B" and "retry A as A2". Attempts start one millisecond apart.
   const bool retry = words.at(0) == "retry";
   for (size_t i = retry ? 3 : 1; i < words.size(); ++i) {
     Attempt attempt;
@@ -216,7 +216,7 @@ std::string LockStory::NameOf(const TransactionId& id) const {
 
 std::string LockStory::WithNames(std::string sentence) const {
   for (const auto& [name, attempt] : attempts_) {
-    // What follows an id is never a part of one; of two, none begins another's text otherwise.
+    // Match the delimiter too, because one id can be a prefix of another.
     absl::StrReplaceAll({{absl::StrCat(ToText(attempt.id), " "), absl::StrCat(name, " ")},
                          {absl::StrCat(ToText(attempt.id), ","), absl::StrCat(name, ",")},
                          {absl::StrCat(ToText(attempt.id), ":"), absl::StrCat(name, ":")}},

@@ -1,5 +1,5 @@
-// LockStory: a lock table as a scenario file drives it, command by command; what happens comes back
-// as text (tests/txn/scenarios/README.md has the commands).
+// LockStory: runs a scenario's commands against a lock table and returns the results as text.
+// tests/txn/scenarios/README.md lists the commands.
 #ifndef TESTS_TXN_KERNEL_LOCK_STORY_H_
 #define TESTS_TXN_KERNEL_LOCK_STORY_H_
 
@@ -17,9 +17,9 @@ class LockStory {
  public:
   LockStory();
 
-  // Carries out one line; what happened, in whole lines.
+  // Runs one command and returns its output lines.
   std::string Do(const std::string& line);
-  // A rule was broken, in a story that did not switch one off.
+  // Whether an invariant failed in a scenario that disables no rule.
   bool failed() const { return failed_; }
 
  private:
@@ -43,7 +43,7 @@ class LockStory {
   void Look();
 
   std::string NameOf(const TransactionId& id) const;
-  // A sentence with the names of this story for its ids.
+  // Replaces the transaction ids in `sentence` with their names in the scenario.
   std::string WithNames(std::string sentence) const;
   template <typename... Parts>
   void Say(const Parts&... parts);

@@ -10,7 +10,7 @@
 namespace txn {
 namespace {
 
-// The model's words for the table's effects.
+// Formats the table's effects as the model does.
 std::vector<std::string> InWords(const LockEffects& effects) {
   std::vector<std::string> words;
   words.reserve(effects.wounded.size() + effects.ended.size() + effects.granted.size());
@@ -55,7 +55,7 @@ std::string LockWalk::Run(int steps) {
 }
 
 void LockWalk::RestoreSome() {
-  // Prepared transactions of the log, which cannot be in conflict.
+  // Restore prepared transactions on disjoint ranges, as a new leader would.
   for (size_t i = 1; i + 1 < places_.size(); i += 2) {
     if (!random_.Chance(0.2)) continue;
     const Attempt attempt = Begin();
@@ -87,7 +87,7 @@ std::string LockWalk::Acquire(const Attempt& attempt) {
   const LockAnswer answer = table_.Acquire(request, attempt.id, attempt.age, wants, now_);
   const LockAnswer expected = model_.Acquire(request, attempt.id, attempt.age, wants);
   if (answer == expected) return "";
-  // Say what is wrong with the table as such, if that can be seen.
+  // Prefer to report a broken invariant, rather than the mismatch with the model.
   if (std::string wrong = CheckLockTable(table_); !wrong.empty()) return wrong;
   return absl::StrCat("TX-LOCKS: Acquire() answered ", LockAnswerName(answer), ", not ",
                       LockAnswerName(expected));
@@ -101,7 +101,7 @@ std::string LockWalk::Prepare(const Attempt& attempt) {
 std::string LockWalk::Release(size_t place) {
   const Attempt attempt = attempts_[place];
   attempts_.erase(attempts_.begin() + static_cast<ptrdiff_t>(place));
-  // Sometimes the next attempt meets what is left of this one.
+  // Sometimes start the next attempt before this one is released.
   ended_.push_back(attempt.age);
   if (random_.Chance(0.1)) attempts_.push_back(Begin());
   table_.Release(attempt.id, now_);
@@ -133,7 +133,7 @@ std::string LockWalk::Ask(const Attempt& attempt) {
 
 std::string LockWalk::EndAll() {
   while (!model_.attempts().empty()) {
-    // Prepared ones end first: they need nothing. Then the oldest has all that it wants.
+    // End prepared transactions first, since they never wait. The oldest then has all its locks.
     auto next = model_.attempts().begin();
     for (auto at = next; at != model_.attempts().end(); ++at) {
       const bool sooner = at->second.prepared == next->second.prepared

@@ -1,6 +1,6 @@
-// LockWalk: a lock table driven at random beside the plain model of it. One seed, one walk. After
-// every step the answers and effects of both are compared and the watchers look; in the end all
-// transactions end, oldest first, and nothing may be left.
+// LockWalk: a seeded random test of LockTable against LockModel. After each step it compares their
+// answers and effects, and checks the invariants. Finally it ends all transactions, oldest first,
+// and checks that the table is empty.
 #ifndef TESTS_TXN_KERNEL_LOCK_WALK_H_
 #define TESTS_TXN_KERNEL_LOCK_WALK_H_
 
@@ -18,7 +18,7 @@ class LockWalk {
  public:
   explicit LockWalk(uint64_t seed);
 
-  // What went wrong, and in which step; empty if nothing did.
+  // Returns the first failure and its step, or "" on success.
   std::string Run(int steps);
   const LockCounts& counts() const { return table_.counts(); }
 
@@ -36,10 +36,10 @@ class LockWalk {
   std::string Cancel();
   std::string Ask(const Attempt& attempt);
   std::string EndAll();
-  // Compares the effects, and looks.
+  // Compares the table's effects with the model's, and checks the invariants.
   std::string Compare();
 
-  // Of a new transaction, or of one that was tried before.
+  // Starts a new transaction or retries an ended one.
   Attempt Begin();
   std::vector<Lock> SomeLocks();
   KeyRange SomeRange();
@@ -48,14 +48,14 @@ class LockWalk {
   runtime::Random random_;
   LockTable table_{LockTableOptions()};
   LockModel model_;
-  // Drawn from the seed: how crowded it is, and what is asked for.
+  // Workload parameters drawn from the seed: the contention and the mix of locks.
   int64_t keys_;
   size_t attempts_max_;
   double ranges_;
   double exclusive_;
   std::vector<Key> places_;
   std::vector<Attempt> attempts_;
-  std::vector<Age> ended_;  // May be tried again.
+  std::vector<Age> ended_;  // Ended transactions that may be retried.
   uint64_t sequence_ = 0;
   uint64_t requests_ = 0;
   MonotonicTime now_;

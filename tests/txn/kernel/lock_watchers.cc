@@ -30,8 +30,8 @@ std::string CheckHolders(const std::vector<LockView>& locks) {
   return "";
 }
 
-// It waits for everybody who holds a lock in its way, none of them younger and unprepared, and for
-// one at least.
+// Checks that a waiting request has a blocker, that it waits for every conflicting holder, and that
+// each such holder is older or prepared.
 std::string CheckWaiter(const WaitView& wait, const std::vector<LockView>& locks) {
   if (wait.waits_for.empty()) {
     return absl::StrCat("TX-LOCKS: request ", wait.request.value(), " could be granted");

@@ -1,4 +1,4 @@
-// What must never be seen in a lock table, whatever it was asked. Each gives what is wrong, or "".
+// Invariant checks for a lock table.
 #ifndef TESTS_TXN_KERNEL_LOCK_WATCHERS_H_
 #define TESTS_TXN_KERNEL_LOCK_WATCHERS_H_
 
@@ -9,11 +9,10 @@
 
 namespace txn {
 
-// All of the header's invariants that can be seen from outside.
+// Checks the observable invariants of lock_table.h. Returns the violation, or "".
 std::string CheckLockTable(const LockTable& table);
 
-// Transactions that wait for each other in a circle, the first one again at the end; empty if there
-// is none.
+// Returns a cycle of waiting transactions, with the first repeated at the end, or an empty list.
 std::vector<TransactionId> FindCircle(const LockTable& table);
 
 }  // namespace txn

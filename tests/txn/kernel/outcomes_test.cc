@@ -1,4 +1,4 @@
-// What is remembered of outcomes, what is looked for in the store, and when they are forgotten.
+// Tests which outcomes are cached, which need a store lookup, and when they are forgotten.
 #include "txn/kernel/outcomes.h"
 
 #include <gmock/gmock.h>
@@ -17,13 +17,13 @@ Outcome CommittedAt(int64_t timestamp) { return Outcome::Committed(Timestamp(tim
 TEST(Outcomes, TheNewestAreKnownWithoutTheStore) {
   Outcomes outcomes(2);
   for (const int64_t begun : {10, 20, 30}) outcomes.Add(Begun(begun), CommittedAt(begun + 1), {});
-  // Not written yet: the store would not know them.
+  // Unwritten outcomes stay in memory, even beyond the limit.
   ASSERT_NE(outcomes.Find(Begun(10)).outcome, nullptr);
   outcomes.Written();
   EXPECT_FALSE(outcomes.Find(Begun(10)).certain);
   EXPECT_EQ(*outcomes.Find(Begun(20)).outcome, CommittedAt(21));
   EXPECT_EQ(*outcomes.Find(Begun(30)).outcome, CommittedAt(31));
-  // In between, and above: nothing has ended there.
+  // Ids between and above the cached ones are known to have no outcome.
   for (const int64_t begun : {25, 99}) {
     EXPECT_TRUE(outcomes.Find(Begun(begun)).certain);
     EXPECT_EQ(outcomes.Find(Begun(begun)).outcome, nullptr);
@@ -52,7 +52,7 @@ TEST(Outcomes, WhatSomebodyWaitsForIsNotSwept) {
   EXPECT_TRUE(outcomes.swept());
   EXPECT_NE(outcomes.Find(Begun(10)).outcome, nullptr);
   EXPECT_EQ(outcomes.Find(Begun(20)).outcome, nullptr);
-  // It goes when nobody waits any more.
+  // The outcome is removed once all participants have it.
   outcomes.Forget(Begun(10));
   EXPECT_THAT(outcomes.waiting(), IsEmpty());
   EXPECT_EQ(outcomes.Find(Begun(10)).outcome, nullptr);
@@ -77,7 +77,7 @@ TEST(Outcomes, TheMarkDoesNotGoBack) {
   EXPECT_TRUE(outcomes.TooOld(Begun(29)));
 }
 
-// The same three outcomes, written by this batch or by an earlier one.
+// Sweeps three outcomes, of which zero to three have already reached the store.
 TEST(Outcomes, SweepsTheSameWhereverTheBatchBegan) {
   for (int written = 0; written <= 3; ++written) {
     Outcomes outcomes(0);

@@ -1,4 +1,4 @@
-// The prepared table and what it says of safe times, by example.
+// Example-based tests of PreparedTable and its safe times.
 #include "txn/kernel/prepared_table.h"
 
 #include <gmock/gmock.h>
@@ -30,8 +30,8 @@ TEST(PreparedTable, HoldsBackOnlyTheKeysThatItWrites) {
     Timestamp safe;
   } cases[] = {
       {PointRange("b"), Timestamp(99)},    {PointRange("d"), Timestamp(49)},
-      {PointRange("a"), Timestamp::Max()}, {{"b", "d"}, Timestamp(99)},  // The end is not in it.
-      {{"b", "e"}, Timestamp(49)},         {{"e", ""}, Timestamp(99)},   // Without an end.
+      {PointRange("a"), Timestamp::Max()}, {{"b", "d"}, Timestamp(99)},  // The end is exclusive.
+      {{"b", "e"}, Timestamp(49)},         {{"e", ""}, Timestamp(99)},   // No upper bound.
       {{"g", ""}, Timestamp::Max()},       {{}, Timestamp(49)},
   };
   for (const auto& one : cases) {
@@ -47,11 +47,11 @@ TEST(PreparedTable, OneThatWritesNothingHoldsBackNoRead) {
   PreparedTable table;
   table.Add(Prepared(1, 100, {}));
   EXPECT_EQ(table.SafeTime({}), Timestamp::Max());
-  // But the horizon stays below it.
+  // The group-wide safe time, which limits garbage collection, still stays below the prepare.
   EXPECT_EQ(table.SafeTime(), Timestamp(99));
 }
 
-// SH-MERGE: whoever takes the keys writes there above that.
+// SH-MERGE: the shard that takes the keys may write them at any timestamp above the offer.
 TEST(PreparedTable, KeysThatAreOfferedAreReadBelowTheOfferOnly) {
   PreparedTable table;
   PreparedTransaction offer = *Prepared(1, 100, {});

@@ -1,5 +1,5 @@
-// Random walks of the prepared table, and of the last commits, beside lists that are searched from
-// end to end. ISOCHRON_WALK_SEEDS=FROM-TO walks more of them.
+// Random walks that compare PreparedTable with a linear search. Set ISOCHRON_WALK_SEEDS=FROM-TO to
+// run more seeds.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What is remembered of rows that were written lately.
+// Tests the cache of recently written rows.
 #include "txn/kernel/recent_rows.h"
 
 #include <gtest/gtest.h>
@@ -34,7 +34,7 @@ TEST(RecentRows, WhatWasWrittenLongAgoMakesRoom) {
     EXPECT_EQ(Find(rows, "b"), absl::StrCat(i, " at ", i));
   }
   EXPECT_EQ(Find(rows, "a"), "unknown");
-  // One that is larger than all room is known until the next one comes.
+  // Even a row larger than the whole cache can be found right after it is added.
   rows.Add({"c", std::string(5000, 'c')}, Timestamp(100));
   EXPECT_EQ(Find(rows, "c"), std::string(5000, 'c') + " at 100");
 }

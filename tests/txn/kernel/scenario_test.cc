@@ -1,5 +1,5 @@
-// The scenario files of tests/txn/scenarios, a test each. With ISOCHRON_REWRITE set they are
-// written anew with what happened; the difference is for people to judge.
+// Runs each file in tests/txn/scenarios as a test. With ISOCHRON_REWRITE set, rewrites the files
+// with the actual output, so that the diff can be reviewed.
 #include "tests/scenario.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
-// Sentences of the Spanner paper (Corbett et al., OSDI 2012) about locks, and of the paper that
-// wound-wait is from, each with a test that the kernel keeps it.
+// Tests the kernel against statements about locks in the Spanner paper (Corbett et al., OSDI 2012)
+// and in the wound-wait paper.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -17,8 +17,8 @@ std::string Play(LockStory* story, const std::vector<std::string>& commands) {
   return last;
 }
 
-// 4.2.1: reads within read-write transactions use "wound-wait to avoid deadlocks". What a client
-// reads is locked shared at the leader.
+// 4.2.1: reads within read-write transactions use "wound-wait to avoid deadlocks". Reads take
+// shared locks at the leader.
 TEST(SpannerPaper, ReadsTakeSharedLocksByWoundWait) {
   LockStory story;
   EXPECT_EQ(Play(&story, {"begin Old Young", "Old wants 1 shared k", "Young wants 2 shared k"}),
@@ -28,8 +28,8 @@ TEST(SpannerPaper, ReadsTakeSharedLocksByWoundWait) {
             "refused: wounded\n");
 }
 
-// 4.2.1: a participant "first acquires write locks. It then chooses a prepare timestamp". Ours is
-// prepared only when it waits for none.
+// 4.2.1: a participant "first acquires write locks. It then chooses a prepare timestamp". The table
+// refuses to prepare a transaction that waits for a lock.
 TEST(SpannerPaper, AParticipantAcquiresItsWriteLocksBeforeItIsPrepared) {
   LockStory story;
   Play(&story, {"begin A B", "A wants 1 exclusive k", "B wants 2 exclusive x"});
@@ -39,8 +39,8 @@ TEST(SpannerPaper, AParticipantAcquiresItsWriteLocksBeforeItIsPrepared) {
   EXPECT_EQ(Play(&story, {"B prepares"}), "prepared\n");
 }
 
-// Rosenkrantz, Stearns, Lewis 1978: of two in conflict, an older requester wounds the younger, and
-// a younger requester waits.
+// Rosenkrantz, Stearns, Lewis 1978: an older requester wounds a younger holder, and a younger
+// requester waits.
 TEST(WoundWait, SettlesBothOrdersOfTheSameConflictByAge) {
   for (const bool older_first : {true, false}) {
     LockStory story;

@@ -1,5 +1,4 @@
-// The small values of the transaction kernels: ids, ages, modes, ranges, and the sentences made of
-// them.
+// Tests the kernels' value types: ids, ages, lock modes, ranges and conflict messages.
 #include <gtest/gtest.h>
 
 #include <limits>
@@ -26,7 +25,7 @@ std::string Encode(const TransactionId& id) {
   return bytes;
 }
 
-// The ends of all its ranges, and some between.
+// Returns ids with extreme and ordinary values in each field.
 std::vector<TransactionId> SomeIds() {
   std::vector<TransactionId> ids;
   runtime::Random random(1);
@@ -86,7 +85,7 @@ TEST(Age, IsThatOfTheFirstAttempt) {
   const TransactionId first = Of(100, 1, 1);
   const TransactionId later = Of(200, 1, 2);
   EXPECT_LT(Age::Of(first), Age::Of(later));
-  // Two that began at the same moment have an order all the same.
+  // Transactions that began at the same time are still ordered.
   EXPECT_LT(Age::Of(Of(100, 1, 1)), Age::Of(Of(100, 2, 1)));
 }
 
@@ -94,7 +93,7 @@ TEST(LockMode, BearsWhatTheTableSays) {
   using enum LockMode;
   struct Row {
     LockMode wanted;
-    bool conflicts[3];  // With shared, update, exclusive.
+    bool conflicts[3];  // Indexed by the held mode: shared, update, exclusive.
   };
   for (const Row& row : {Row{kShared, {false, false, true}}, Row{kUpdate, {false, true, true}},
                          Row{kExclusive, {true, true, true}}}) {

@@ -1,5 +1,5 @@
-// Random walks of a lock table beside its model (lock_walk.h). ISOCHRON_WALK_SEEDS=FROM-TO walks
-// more of them.
+// Random walks that compare a lock table with its model (lock_walk.h). Set
+// ISOCHRON_WALK_SEEDS=FROM-TO to run more seeds.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -17,7 +17,7 @@ constexpr int kSteps = 1000;
 
 uint64_t current_seed = 0;
 
-// A CHECK of the kernel ends the process: say in which walk.
+// Prints the current seed when a failed CHECK aborts the process.
 void SayTheSeed(int) { std::fprintf(stderr, "in the walk of seed %lu\n", current_seed); }
 
 TEST(LockWalk, DoesWhatTheModelDoes) {
