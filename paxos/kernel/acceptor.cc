@@ -17,13 +17,13 @@ Acceptor::Acceptor(const ReplicaOptions* options, HardState state, LogWindow* wi
 
 bool Acceptor::FreeFor(ReplicaId candidate, const Moment& moment) const {
   if (state_.vote.holder == ReplicaId() || state_.vote.holder == candidate) return true;
-  // A clock in doubt cannot tell that a vote has run out.
+  // A clock that is not time-safe cannot prove that a vote has expired.
   return moment.time_safe && moment.now.earliest > state_.vote.held_until;
 }
 
 Duration Acceptor::HeldFor(const Moment& moment) const {
   if (state_.vote.holder == ReplicaId() || moment.now.earliest > state_.vote.held_until) return {};
-  // Saturates: a clock that has no reading yet says that true time may be anything.
+  // The subtraction saturates: before its first reading, a clock's interval is unbounded.
   return (state_.vote.held_until + Duration(1)) - moment.now.earliest;
 }
 
@@ -58,12 +58,12 @@ void Acceptor::Handle(ReplicaId from, const Prepare& prepare, const Moment& mome
     return RefuseTo(from, prepare.ballot, RefuseReason::kBallot, moment);
   }
   if (prepare.released) GiveBack(*prepare.released);
-  // PX-LEASE: a promise would take the lead from whoever holds the vote, so it is refused as well.
+  // PX-LEASE: a promise would depose the vote's holder, so it is refused like the vote.
   if (!FreeFor(from, moment)) {
     return RefuseTo(from, prepare.ballot, WhyNotFree(moment), moment);
   }
-  // The values of those slots are chosen and perhaps not kept any more: the candidate learns them
-  // first.
+  // The candidate must first learn the chosen slots that it lacks: their values may have left the
+  // window.
   if (window_.chosen_through() > prepare.chosen_through) {
     return RefuseTo(from, prepare.ballot, RefuseReason::kBehind, moment);
   }
@@ -137,7 +137,7 @@ void Acceptor::AdoptConfiguration(const Configuration& configuration, Slot slot)
 void Acceptor::GiveBack(const Released& released) {
   Vote& vote = state_.vote;
   if (vote.holder != released.ballot.replica || vote.ballot > released.ballot) return;
-  // An earlier ballot of the same replica is over too, but what it assigned is not in `released`.
+  // This also ends any earlier ballot of that replica, whose timestamps `released` does not cover.
   state_.ceiling = std::max(CeilingFor(released.ballot), released.ceiling);
   vote = {};
   outbox_.SaveHardState();
@@ -152,7 +152,7 @@ std::optional<Timestamp> Acceptor::GiveVote(ReplicaId to, Ballot ballot, const V
   if (vote.ballot != ballot) vote.expiry = Timestamp::Min();
   vote.holder = to;
   vote.ballot = ballot;
-  // PX-LEASE: TT_at_granting.latest + L, on this clock; the candidate counts from when it asked.
+  // PX-LEASE: hold the vote until TT.Now().latest + L. The candidate counts L from its request.
   vote.held_until = std::max(vote.held_until, moment.now.latest + request.length);
   vote.expiry = std::max(vote.expiry, request.expiry);
   outbox_.SaveHardState();
@@ -163,7 +163,7 @@ bool Acceptor::Extend(const Renewal& renewal, const JointRequest& request, const
   Vote& vote = state_.vote;
   const bool same = vote.holder == renewal.ballot.replica && vote.ballot == renewal.ballot;
   if (!moment.time_safe || !same || state_.promised != renewal.ballot) return false;
-  // As in GiveVote().
+  // PX-LEASE: the same bounds as in GiveVote().
   vote.held_until = std::max(vote.held_until, moment.now.latest + request.vote.length);
   vote.expiry = std::max(vote.expiry, request.vote.expiry);
   if (request.promise > safe_time_.timestamp) {
@@ -173,7 +173,7 @@ bool Acceptor::Extend(const Renewal& renewal, const JointRequest& request, const
 }
 
 Timestamp Acceptor::CeilingFor(Ballot ballot) const {
-  // PX-CEILING: what was assigned under an earlier vote lies below where it ended.
+  // PX-CEILING: all timestamps assigned under an earlier vote are below that vote's expiry.
   if (state_.vote.ballot == ballot) return state_.ceiling;
   return std::max(state_.ceiling, state_.vote.expiry);
 }
@@ -189,7 +189,7 @@ bool Acceptor::InOrder(const Accept& accept) const {
     slot = Next(slot);
   }
   if (accept.entries.empty()) return true;
-  // Between the ends the message is in order by itself.
+  // The entries are ordered among themselves, so only the first and last need checking.
   const Slot last = Previous(slot);
   const bool low = window_.IsChosen(accept.first) ||
                    window_.InOrder(accept.first, accept.ballot, accept.entries.front().timestamp);
@@ -217,7 +217,7 @@ void Acceptor::MarkChosen(const Accept& accept) {
   const Slot end = std::min(accept.chosen_through, window_.last());
   for (Slot slot = Next(window_.chosen_through()); slot <= end; slot = Next(slot)) {
     const AcceptedEntry* const accepted = window_.Find(slot);
-    // A leader proposes one value in a slot: if this is of its ballot, it is the chosen one.
+    // A leader proposes one value per slot, so an entry of its ballot is the chosen value.
     if (accepted != nullptr && accepted->ballot == accept.ballot) window_.MarkChosen(slot);
   }
 }

@@ -1,11 +1,12 @@
-// Acceptor: what a replica promises, accepts and votes for. The half of it that must not forget.
+// Acceptor: the durable half of a replica. It makes promises, accepts entries and grants leases.
 //
 // Place:       a part of Replica, which routes messages to it and owns the window and the outbox.
-// Guarantees:  it never accepts below what it promised (Paxos Made Simple, 2.2, P1a); its lease
-//              vote belongs to one candidate at a time, and until it has certainly run out nobody
-//              else gets a vote or a promise (PX-LEASE, appendix A of the Spanner paper), also
-//              across a restart; entries out of the order of timestamps are refused (PX-CEILING).
-//              It does not ask who is a member: candidates count only those who are.
+// Guarantees:  it accepts nothing below the promised ballot (Paxos Made Simple, 2.2, P1a). Its
+//              lease vote belongs to one candidate at a time. Until that vote has certainly
+//              expired, no other candidate gets a vote or a promise, even after a restart
+//              (PX-LEASE, appendix A of the Spanner paper). It refuses entries whose timestamps are
+//              out of order (PX-CEILING). It does not check membership, because candidates count
+//              only the replies of members.
 #ifndef PAXOS_KERNEL_ACCEPTOR_H_
 #define PAXOS_KERNEL_ACCEPTOR_H_
 
@@ -22,50 +23,51 @@ namespace paxos {
 
 class Acceptor {
  public:
-  // The options, the window, the outbox and the counts outlive it.
+  // `options`, `window`, `outbox` and `counts` must outlive the acceptor.
   Acceptor(const ReplicaOptions* options, HardState state, LogWindow* window, Outbox* outbox,
            ReplicaCounts* counts);
 
   const HardState& hard_state() const { return state_; }
-  // The newest promise of a leader.
+  // The newest safe-time promise received from a leader.
   const SafeTimePromise& safe_time() const { return safe_time_; }
 
-  // Whether `candidate` could have the vote now.
+  // Whether the lease vote could be granted to `candidate` now.
   bool FreeFor(ReplicaId candidate, const Moment& moment) const;
-  // How much longer others are refused, by this clock; 0 if they are not.
+  // The remaining time of the granted vote, by the local clock; 0 if the vote is free.
   Duration HeldFor(const Moment& moment) const;
 
-  // Each answers through the outbox.
+  // These handlers send their replies through the outbox.
   void Handle(ReplicaId from, const Canvass& canvass, const Moment& moment);
   void Handle(ReplicaId from, const Prepare& prepare, const Moment& moment);
-  // Whether its entries can be kept until they are applied.
+  // Whether the log window has room for the entries of `accept`.
   bool HasRoomFor(const Accept& accept) const;
-  // In two steps, so that what became chosen by it is taken note of before the answer says so. False
-  // if the message was refused; no second step, then.
+  // An Accept is handled by Take() and then Answer(), so that the caller can process newly chosen
+  // slots before the reply reports them. Returns false if it refused; skip Answer() in that case.
   bool Take(ReplicaId from, const Accept& accept, const Moment& moment);
-  // `installed`: whether this replica has the state of what is below its window.
+  // `installed` says whether the state machine holds the state of all slots below the window.
   void Answer(ReplicaId from, const Accept& accept, bool installed, const Moment& moment);
   void Handle(const Release& release) { GiveBack(release.released); }
-  // Renews the vote of who has it, if it still asks under the same ballot. The caller makes that durable.
+  // Renews the holder's vote if the ballot is unchanged. The caller makes the renewal durable.
   bool Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment);
 
-  // Accepts nothing below `ballot` any more: something was chosen in it, or after it.
+  // Raises the promised ballot to `ballot`, because an entry was chosen in it or a later ballot.
   void Follow(Ballot ballot);
   void AdoptConfiguration(const Configuration& configuration, Slot slot);
 
  private:
-  // Of a vote that is not free.
+  // The reason to give a candidate when the vote is not free.
   RefuseReason WhyNotFree(const Moment& moment) const;
   void RefuseTo(ReplicaId from, Ballot ballot, RefuseReason reason, const Moment& moment);
   void GiveBack(const Released& released);
-  // Gives or renews the vote if it may; until when the holder will count it, then.
+  // Grants or renews the vote if allowed, and returns the expiry that the holder may rely on.
   std::optional<Timestamp> GiveVote(ReplicaId to, Ballot ballot, const VoteRequest& vote,
                                     const Moment& moment);
-  // The ceiling for whoever leads under `ballot`.
+  // The timestamp ceiling to report to the leader of `ballot`.
   Timestamp CeilingFor(Ballot ballot) const;
-  // Whether all its slots have something of an earlier leader, or are applied: no more is kept with it.
+  // Whether each slot of `accept` is already applied or holds an earlier leader's entry, so that
+  // accepting it adds no entry to the window.
   bool OnlyReplaces(const Accept& accept) const;
-  // Whether all entries could stand where they are to stand.
+  // Whether the entries of `accept` keep the log's timestamps in order.
   bool InOrder(const Accept& accept) const;
   void TakeEntries(const Accept& accept);
   void MarkChosen(const Accept& accept);

@@ -1,4 +1,4 @@
-// Ballot: a round of voting and who asked for it; ordered, and never used by two replicas.
+// Ballot: a round number and the replica that started it. Ballots are ordered and unique.
 #ifndef PAXOS_KERNEL_BALLOT_H_
 #define PAXOS_KERNEL_BALLOT_H_
 
@@ -10,12 +10,12 @@
 
 namespace paxos {
 
-// A member of a group, for as long as it is one. A node that lost its disk comes back under a new
-// one (PX-DURABLE), so this and not the node's id stands in ballots and votes. 0 is nobody.
+// Identifies a member of a group; 0 means none. Ballots and votes use it instead of the node id,
+// because a node that lost its disk must rejoin as a new member (PX-DURABLE).
 using ReplicaId = runtime::StrongId<struct ReplicaIdTag, uint32_t>;
 
 struct Ballot {
-  uint64_t round = 0;  // 0: before all ballots.
+  uint64_t round = 0;  // Round 0 sorts before all real ballots.
   ReplicaId replica;
 
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;

@@ -5,8 +5,8 @@
 namespace paxos {
 namespace {
 
-// Whether `entry` can stand in `slot` between those of `kept`: every slot between two has a
-// timestamp of its own.
+// Whether `timestamp` in `slot` is in order with its neighbours in `kept`, and leaves a distinct
+// timestamp for every slot in between.
 bool Fits(const std::map<Slot, const AcceptedEntry*>& kept, Slot slot, Timestamp timestamp,
           Slot base, Timestamp base_timestamp) {
   const auto room = [](Slot low, Timestamp low_at, Slot high, Timestamp high_at) {
@@ -35,7 +35,7 @@ void Candidacy::Take(ReplicaId from, const Promise& promise) {
 
 std::vector<Entry> Reproposals(const std::map<Slot, AcceptedEntry>& reported, Slot base,
                                Timestamp base_timestamp) {
-  // Values of the highest ballots first; see the header for why what does not fit was not chosen.
+  // Keep the highest ballots first. The header explains why a conflicting value was not chosen.
   std::vector<const AcceptedEntry*> by_ballot;
   for (const auto& [slot, accepted] : reported) {
     if (slot > base) by_ballot.push_back(&accepted);
@@ -53,8 +53,8 @@ std::vector<Entry> Reproposals(const std::map<Slot, AcceptedEntry>& reported, Sl
   std::vector<Entry> entries;
   Slot next = Next(base);
   for (const auto& [slot, accepted] : kept) {
-    // A gap is filled from above: what once stood there was above all that was promised before it,
-    // and these timestamps are not below those.
+    // Fill a gap with the highest possible timestamps. They are at least those of the lost entries,
+    // and so respect every safe-time promise made before those entries.
     for (; next < slot; next = Next(next)) {
       const Duration below(static_cast<int64_t>(slot.value() - next.value()));
       entries.push_back({.kind = EntryKind::kNoOp,

@@ -1,5 +1,5 @@
-// Configuration: who the members of a group are (PX-RECONFIG). It is chosen in the group's own log;
-// the one chosen in slot c is in force from slot c + 1 on.
+// Configuration: the membership of a group (PX-RECONFIG). It is chosen in the group's own log. A
+// configuration chosen in slot c takes effect at slot c + 1.
 #ifndef PAXOS_KERNEL_CONFIGURATION_H_
 #define PAXOS_KERNEL_CONFIGURATION_H_
 
@@ -17,7 +17,7 @@ namespace paxos {
 struct Member {
   ReplicaId replica;
   runtime::NodeId node;
-  bool voter = true;  // Otherwise a learner: it follows the log and counts for nothing.
+  bool voter = true;  // False for a learner, which receives the log but does not vote.
 
   friend bool operator==(const Member&, const Member&) = default;
 };
@@ -27,31 +27,32 @@ class Configuration {
   static constexpr size_t kMembersMax = 15;
 
   Configuration() = default;
-  // `members` in any order. `next_replica` is above every id that was ever given.
+  // `members` may be in any order. `next_replica` must exceed every id ever assigned.
   Configuration(std::vector<Member> members, ReplicaId next_replica);
-  // A new group's: voters with the ids 1, 2, ... on `nodes`.
+  // Returns a new group's configuration: voters with the ids 1, 2, ... on `nodes`.
   static Configuration Initial(const std::vector<runtime::NodeId>& nodes);
 
-  // Ascending by replica.
+  // The members, sorted by replica id.
   const std::vector<Member>& members() const { return members_; }
   ReplicaId next_replica() const { return next_replica_; }
-  const Member* Find(ReplicaId replica) const;  // Null if it is no member.
+  const Member* Find(ReplicaId replica) const;  // Returns null for a non-member.
   const Member* FindNode(runtime::NodeId node) const;
   bool IsVoter(ReplicaId replica) const;
-  // The same without learners.
+  // Returns a copy without the learners.
   Configuration OnlyVoters() const;
   size_t voters() const { return voters_; }
   size_t majority() const { return voters_ / 2 + 1; }
-  // Whether those of `replicas` who are voters are a majority.
+  // Whether `replicas` includes a majority of the voters.
   bool HasMajority(const std::set<ReplicaId>& replicas) const;
 
-  // The steps there are, each of one member, so that the majorities before and after meet.
-  // INVALID_ARGUMENT with a sentence if it is none.
+  // Each change affects one member, so that old and new majorities intersect. An invalid change
+  // returns INVALID_ARGUMENT with the reason.
   absl::Status AddLearner(runtime::NodeId node);
   absl::Status Promote(ReplicaId learner);
   absl::Status Remove(ReplicaId replica);
 
-  // OK if `next` is at most one such step away. What is read from disk and network is asked too.
+  // Returns OK if `next` differs by at most one of the changes above. Configurations from the disk
+  // and the network are checked too.
   absl::Status CheckStepTo(const Configuration& next) const;
   absl::Status Validate() const;
 

@@ -1,4 +1,4 @@
-// Entry: what is chosen in one slot of a group's log.
+// Entry: the value in one slot of a group's log.
 #ifndef PAXOS_KERNEL_ENTRY_H_
 #define PAXOS_KERNEL_ENTRY_H_
 
@@ -19,27 +19,27 @@ using storage::Slot;
 
 enum class EntryKind : uint8_t {
   kNoOp,           // Fills a gap that a dead leader left.
-  kCommand,        // For the state machine.
-  kConfiguration,  // In force from the next slot on.
+  kCommand,        // A command for the state machine.
+  kConfiguration,  // A new membership, effective from the next slot.
 };
 
 struct Entry {
   EntryKind kind = EntryKind::kNoOp;
-  // Grows strictly along the log (PX-MONOTONE).
+  // Timestamps increase strictly along the log (PX-MONOTONE).
   Timestamp timestamp;
-  // Of a command: shared by all messages that carry it. Null otherwise.
+  // Set only for kCommand. All messages that carry the entry share the string.
   std::shared_ptr<const std::string> command;
-  // Of a configuration. Null otherwise.
+  // Set only for kConfiguration.
   std::shared_ptr<const Configuration> configuration;
 
   size_t bytes() const { return sizeof(Entry) + (command == nullptr ? 0 : command->size()); }
 };
 
-// Whether both are the same value (contents, not pointers).
+// Compares contents, not pointers.
 bool operator==(const Entry& a, const Entry& b);
 std::ostream& operator<<(std::ostream& out, const Entry& entry);
 
-// What an acceptor has accepted: a value, and the highest ballot in which it did.
+// An accepted value, with the highest ballot in which the acceptor accepted it.
 struct AcceptedEntry {
   Slot slot;
   Ballot ballot;
@@ -48,7 +48,7 @@ struct AcceptedEntry {
   friend bool operator==(const AcceptedEntry&, const AcceptedEntry&) = default;
 };
 
-// A value that is chosen, for certain and for ever.
+// An entry known to be chosen. It never changes.
 struct Chosen {
   Slot slot;
   Entry entry;

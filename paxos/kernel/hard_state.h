@@ -1,5 +1,5 @@
-// HardState: what an acceptor must not forget (PX-DURABLE). Beside the entries of its log, which
-// are saved one by one.
+// HardState: an acceptor's durable state (PX-DURABLE), except for its log entries, which are saved
+// individually.
 #ifndef PAXOS_KERNEL_HARD_STATE_H_
 #define PAXOS_KERNEL_HARD_STATE_H_
 
@@ -9,13 +9,13 @@
 
 namespace paxos {
 
-// A lease vote given, and kept across a restart (PX-LEASE).
+// A granted lease vote. It survives restarts (PX-LEASE).
 struct Vote {
-  ReplicaId holder;  // 0: free.
-  Ballot ballot;     // The holder's, when it last asked.
-  // Everybody else is refused until TT.Now().earliest is past this.
+  ReplicaId holder;  // 0 if the vote is free.
+  Ballot ballot;     // The ballot of the holder's latest request.
+  // Other candidates are refused until TT.Now().earliest passes this time.
   Timestamp held_until = Timestamp::Min();
-  // The holder counts it until its TT.Now().latest reaches this.
+  // The holder relies on the vote until its own TT.Now().latest reaches this time.
   Timestamp expiry = Timestamp::Min();
 
   friend bool operator==(const Vote&, const Vote&) = default;
@@ -25,9 +25,9 @@ struct HardState {
   ReplicaId self;
   Ballot promised;
   Vote vote;
-  // No leader before the present holder of the vote assigned or promised above this (PX-CEILING).
+  // Bounds all timestamps assigned or promised by leaders before the vote's holder (PX-CEILING).
   Timestamp ceiling = Timestamp::Min();
-  // The latest configuration known to be chosen, and where.
+  // The latest configuration known to be chosen, and its slot.
   Configuration configuration;
   Slot configuration_slot;
 

@@ -1,5 +1,5 @@
-// Leadership: what a leader knows beyond the log: its votes, what it has assigned and promised, who
-// has accepted what, and how the others keep up.
+// Leadership: a leader's volatile state: its lease votes, its timestamp bounds, the
+// acknowledgements of open slots, and the progress of the other members.
 #ifndef PAXOS_KERNEL_LEADERSHIP_H_
 #define PAXOS_KERNEL_LEADERSHIP_H_
 
@@ -17,10 +17,10 @@
 
 namespace paxos {
 
-// Proposals that the first wave has got, and the others are to get (docs/paxos.md, "Two waves").
+// Proposals sent to the fastest members, but not yet to the rest (docs/paxos.md, "Two waves").
 struct SecondWave {
   Slot first;
-  std::vector<Entry> entries;  // Their slots follow each other.
+  std::vector<Entry> entries;  // In consecutive slots from `first`.
   size_t bytes = 0;
 };
 
@@ -28,14 +28,14 @@ class Leadership {
  public:
   Leadership(Ballot ballot, LeaseCount votes, Slot chosen_through, Timestamp last_timestamp);
 
-  // `member`, the so-many-th of the configuration, accepted `slot`.
+  // Records that the member at index `member` of the configuration accepted `slot`.
   void Count(size_t member, Slot slot);
   // Whether a majority has accepted `slot` (PX-ONE-VALUE: then it is chosen).
   bool HasMajority(const Configuration& configuration, Slot slot) const;
   void ForgetThrough(Slot chosen_through);
-  // All are told now what is chosen.
+  // Records that `chosen_through` has been announced to all members.
   void MarkAnnounced(Slot chosen_through);
-  // No other leadership assigns anything at or below it.
+  // No other leader will assign a timestamp at or below this bound.
   Timestamp s_max() const { return std::max(last_timestamp, guarded); }
   // The slot of the next proposal.
   Slot next() const { return Slot(unsent_from.value() + unsent.size()); }
@@ -44,42 +44,42 @@ class Leadership {
   LeaseCount votes;
   // The highest timestamp assigned or promised, by this leader or any before it.
   Timestamp last_timestamp;
-  // It promised that no other leadership assigns anything at or below.
+  // The highest timestamp passed to Replica::Guard(). Later leaders assign above it.
   Timestamp guarded = Timestamp::Min();
-  // Recovering until all slots up to here are chosen.
+  // Recovery ends when all slots through this one are chosen.
   Slot recover_through;
-  // It has proposed a first entry of its own; or the recovered ones end with a configuration, and
-  // phase 1 begins anew when that is chosen.
+  // True once the leader has proposed its opening no-op. Also true if the recovered entries end
+  // with a configuration, since phase 1 restarts when that is chosen.
   bool opened = false;
-  // Proposed and not sent yet, from slot unsent_from on.
+  // Proposals not yet sent, starting at slot `unsent_from`.
   std::vector<Entry> unsent;
   Slot unsent_from;
   size_t unsent_bytes = 0;
   SecondWave second_wave;
-  // A configuration was proposed and is not chosen yet: nothing comes after it (alpha = 1).
+  // A proposed configuration. No proposal may follow it until it is chosen (alpha = 1).
   struct Reconfiguring {
     Slot slot;
     std::shared_ptr<const Configuration> next;
   };
   std::optional<Reconfiguring> reconfiguring;
-  // Removed by it, and not told yet.
+  // Members that this leader has removed but not yet notified.
   std::vector<ReplicaId> leaving;
-  // Abdicating: to whom, and until when it is tried.
+  // During a hand-over: the successor, and the deadline for it to catch up.
   std::optional<ReplicaId> successor;
   MonotonicTime abdicate_by;
 
   Peers peers;
   MonotonicTime renew_at = MonotonicTime::Min();
-  // When something was chosen, or sent, or sent again.
+  // When an entry was last chosen, sent or retransmitted.
   MonotonicTime progress_at = MonotonicTime::Min();
-  // The chosen_through that all were told last, and when they are to be told the present one, and to get the second
-  // wave, at the latest.
+  // The chosen_through last announced to all members, and the deadline for announcing the current
+  // value and sending the second wave.
   Slot told_chosen;
   std::optional<MonotonicTime> tell_by;
 
  private:
-  // Who has accepted the slots from first_open_ on: a bit for each member of the configuration,
-  // which does not change while slots are open.
+  // For each slot from first_open_, a bit mask of the members that accepted it. Bits index the
+  // configuration, which does not change while slots are open.
   Slot first_open_;
   std::deque<uint32_t> accepted_by_;
 };

@@ -1,5 +1,5 @@
-// LeaseCount: the votes of a candidate or leader, and until when they last (PX-LEASE). The granter's
-// side is Acceptor.
+// LeaseCount: the lease votes that a candidate or leader holds, with their expiries (PX-LEASE).
+// Acceptor implements the granting side.
 #ifndef PAXOS_KERNEL_LEASE_COUNT_H_
 #define PAXOS_KERNEL_LEASE_COUNT_H_
 
@@ -12,13 +12,13 @@ namespace paxos {
 
 class LeaseCount {
  public:
-  // `voter` gave or renewed its vote until `expiry`.
+  // Records that `voter` granted or renewed its vote until `expiry`.
   void Count(ReplicaId voter, runtime::Timestamp expiry);
 
-  // When the votes of a majority of `configuration` no longer last; Min() if there never was one.
+  // Returns when the votes stop forming a majority of `configuration`; Min() if they never did.
   runtime::Timestamp End(const Configuration& configuration) const;
 
-  // Whether a majority of votes is valid by the candidate's own count.
+  // Whether a majority of the votes is certainly unexpired, by the holder's clock.
   bool Valid(const Configuration& configuration, const Moment& moment) const {
     return moment.now.latest < End(configuration);
   }

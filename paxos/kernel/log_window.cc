@@ -84,7 +84,7 @@ void LogWindow::Reset(Slot base, Timestamp timestamp) {
 
 bool LogWindow::InOrder(Slot slot, Ballot ballot, Timestamp timestamp) const {
   if (timestamp <= base_timestamp_) return false;
-  // Nearest neighbours that are bound to stay: chosen, or of the same leader.
+  // Compare with the nearest entries that this leader cannot replace: chosen ones, or its own.
   for (Slot before = Previous(slot); before > base_; before = Previous(before)) {
     const Place* const place = At(before);
     if (place == nullptr || !place->accepted) continue;

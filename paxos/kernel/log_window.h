@@ -1,7 +1,7 @@
-// LogWindow: the part of a group's log that a replica still works on: from the first slot that is
-// not applied to the last one that anything was accepted in.
+// LogWindow: the in-memory part of a group's log, from the first unapplied slot to the last slot
+// with an accepted entry.
 //
-// What is below its base was applied, and left. Owned by a Replica; a kernel, one loop.
+// Slots through base() are applied and have been dropped. A Replica owns the window, on one loop.
 // Invariant: base <= chosen_through <= last; a chosen slot never changes its value (PX-ONE-VALUE).
 #ifndef PAXOS_KERNEL_LOG_WINDOW_H_
 #define PAXOS_KERNEL_LOG_WINDOW_H_
@@ -24,13 +24,13 @@ class LogWindow {
 
   Slot base() const { return base_; }
   Timestamp base_timestamp() const { return base_timestamp_; }
-  // Every slot up to here is chosen.
+  // The end of the log's chosen prefix.
   Slot chosen_through() const { return chosen_through_; }
   // The last slot with an entry; base() if there is none.
   Slot last() const { return Slot(base_.value() + slots_.size()); }
   size_t open_slots() const { return slots_.size(); }
   size_t open_bytes() const { return bytes_; }
-  // Whether so much is open, and some of it goes away by itself: it is chosen, and only to be applied.
+  // Whether the window holds at least `bytes_max` bytes, and applying chosen slots will free some.
   bool IsFull(size_t bytes_max) const { return bytes_ >= bytes_max && chosen_through_ > base_; }
 
   // Null if `slot` is outside the window or nothing was accepted in it.
@@ -39,17 +39,17 @@ class LogWindow {
   // All accepted entries in slots after `after`, ascending.
   std::vector<AcceptedEntry> AcceptedAfter(Slot after) const;
 
-  // `slot` is after base(). CHECKs that a chosen slot keeps its value.
+  // `accepted.slot` must be after base(). CHECKs that a chosen slot keeps its value.
   void Accept(AcceptedEntry accepted);
   // CHECKs that something was accepted in `slot`.
   void MarkChosen(Slot slot);
-  // All up to `slot`, which are chosen, were applied.
+  // Drops all slots through `slot`, which must be chosen and applied.
   void Pop(Slot slot);
-  // The state machine is at `slot` now, wherever it was.
+  // Moves the base to `base` after the state machine has installed a snapshot.
   void Reset(Slot base, Timestamp timestamp);
 
-  // Whether `timestamp` could stand in `slot` of ballot `ballot`: above all chosen before it, below
-  // all chosen after it, and in order with what was accepted in the same ballot (PX-MONOTONE).
+  // Whether `timestamp` in `slot` would be in order with the chosen entries and with the entries
+  // accepted in `ballot` (PX-MONOTONE).
   bool InOrder(Slot slot, Ballot ballot, Timestamp timestamp) const;
 
  private:

@@ -1,16 +1,16 @@
-// What the replicas of a group say to each other. Phase 1 and 2 are Lamport's (Paxos Made Simple,
-// section 2.2); lease votes ride on them (PX-LEASE).
+// The messages between a group's replicas. Phases 1 and 2 are Lamport's (Paxos Made Simple, section
+// 2.2). Lease votes are piggybacked on them (PX-LEASE).
 //
 //   candidate                       acceptor
-//     Canvass   ------------------>            would you? (changes nothing, so that who was away
-//               <------------------ Canvassed  disturbs nobody)
+//     Canvass   ------------------>            a pre-vote: it changes no state, so a returning
+//               <------------------ Canvassed  replica cannot disturb the leader
 //     Prepare   ------------------>            phase 1, for all slots from the first unchosen one,
 //               <------------------ Promise    and a lease vote
 //     Accept    ------------------>            phase 2, many slots; without entries a heartbeat
 //               <------------------ Accepted
 //     Release   ------------------>            the votes are free again
 //
-// Refuse answers the first three; Removed tells a replica that it is no member.
+// Refuse rejects a Canvass, Prepare or Accept. Removed notifies a former member of its removal.
 #ifndef PAXOS_KERNEL_MESSAGE_H_
 #define PAXOS_KERNEL_MESSAGE_H_
 
@@ -27,17 +27,17 @@ namespace paxos {
 
 // Asks for a lease vote, or its renewal.
 struct VoteRequest {
-  // The candidate counts the vote until its own TT.Now().latest reaches this: the earliest moment
-  // at which it may have asked, plus `length`. As it assigns and promises nothing at or above the
-  // end of its lease, this is the ceiling too (PX-CEILING).
+  // The candidate's TT.Now().earliest at the request, plus `length`. The candidate relies on the
+  // vote until its TT.Now().latest reaches this time. It assigns and promises timestamps only
+  // within its lease, so the expiry is also the ceiling (PX-CEILING).
   Timestamp expiry;
   Duration length{};
 
   friend bool operator==(const VoteRequest&, const VoteRequest&) = default;
 };
 
-// The votes that went to `ballot` are free, and no timestamp above `ceiling` was assigned or
-// promised under it; Min() if none was.
+// Frees the votes granted to `ballot`. `ceiling` bounds the timestamps assigned or promised under
+// that ballot; it is Min() if there were none.
 struct Released {
   Ballot ballot;
   Timestamp ceiling = Timestamp::Min();
@@ -46,7 +46,7 @@ struct Released {
 };
 
 struct Canvass {
-  Ballot ballot;  // The one that Prepare would have.
+  Ballot ballot;  // The ballot that the candidate would use in Prepare.
   Slot chosen_through;
 };
 
@@ -56,21 +56,21 @@ struct Canvassed {
 
 struct Prepare {
   Ballot ballot;
-  Slot chosen_through;  // All slots after this one are meant.
+  Slot chosen_through;  // The request covers all later slots.
   VoteRequest vote;
-  // What the candidate's own last ballot, or the leader that named it its successor, gave back.
+  // Votes released by the candidate's previous ballot, or by the leader that handed over to it.
   std::optional<Released> released;
 };
 
 struct Promise {
   Ballot ballot;
   std::vector<AcceptedEntry> accepted;   // Ascending; slots after Prepare's chosen_through.
-  Timestamp ceiling = Timestamp::Min();  // Of all votes ever given, but for the released ones.
-  std::optional<Timestamp> vote_expiry;  // The vote was given.
+  Timestamp ceiling = Timestamp::Min();  // Bounds the timestamps of earlier leaders (PX-CEILING).
+  std::optional<Timestamp> vote_expiry;  // Set if the lease vote was granted.
 };
 
-// "Nothing at or below `timestamp` will stand in a slot after `slot`" (MinNextTS, Corbett et al.
-// 2012, section 4.2.4).
+// A leader's promise that all entries after `slot` will have timestamps above `timestamp`
+// (MinNextTS, Corbett et al. 2012, section 4.2.4).
 struct SafeTimePromise {
   Slot slot;
   Timestamp timestamp = Timestamp::Min();
@@ -80,7 +80,7 @@ struct SafeTimePromise {
 
 struct Accept {
   Ballot ballot;
-  Slot first;  // Of the entries, whose slots follow each other.
+  Slot first;  // The entries occupy consecutive slots, starting here.
   std::vector<Entry> entries;
   Slot chosen_through;
   std::optional<VoteRequest> vote;
@@ -98,26 +98,26 @@ struct Accepted {
 
 enum class RefuseReason : uint8_t {
   kBallot,  // A higher ballot was promised.
-  kHeld,    // The lease vote is another's.
+  kHeld,    // Another replica holds the lease vote.
   kBehind,  // The candidate lacks slots that are chosen.
   kClock,   // The acceptor's clock is not time-safe, and a vote was asked for.
 };
 
 struct Refuse {
-  Ballot ballot;  // The one that asked.
+  Ballot ballot;  // The ballot of the refused request.
   RefuseReason reason = RefuseReason::kBallot;
   Ballot promised;
   Slot chosen_through;
-  Duration held_for{};  // kHeld: how much longer, by the acceptor's clock.
+  Duration held_for{};  // For kHeld: the vote's remaining time, by the acceptor's clock.
 };
 
 struct Release {
   Released released;
-  ReplicaId successor;  // It may stand at once. 0: nobody is named.
+  ReplicaId successor;  // The replica that may start an election at once; 0 if none.
 };
 
 struct Removed {
-  Slot configuration_slot;  // Of the configuration that the receiver is not in.
+  Slot configuration_slot;  // The slot of a configuration that excludes the receiver.
 };
 
 using Body =

@@ -1,4 +1,4 @@
-// Moment: what time it is, as an event reaches a kernel.
+// Moment: the clock readings passed to the kernel with each event.
 #ifndef PAXOS_KERNEL_MOMENT_H_
 #define PAXOS_KERNEL_MOMENT_H_
 
@@ -12,9 +12,9 @@ using runtime::MonotonicTime;
 
 struct Moment {
   truetime::Interval now;
-  // Whether leases and timestamps may be given by this clock (TT-STATES).
+  // Whether the clock is trusted to grant leases and assign timestamps (TT-STATES).
   bool time_safe = true;
-  // For time-outs, which no rule depends on.
+  // Used only for timeouts, on which no safety rule depends.
   MonotonicTime monotonic;
 };
 

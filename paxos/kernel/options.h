@@ -1,4 +1,4 @@
-// The settings of a replica, and what it counts.
+// A replica's settings and counters.
 #ifndef PAXOS_KERNEL_OPTIONS_H_
 #define PAXOS_KERNEL_OPTIONS_H_
 
@@ -10,7 +10,7 @@
 
 namespace paxos {
 
-// Protocol rules that are switched off, to see what each is good for (simulation only).
+// Switches that disable protocol rules, to show why each is needed (simulation only).
 struct Without {
   bool lease = false;         // PX-LEASE: votes are counted from when they arrive.
   bool within_lease = false;  // PX-WITHIN-LEASE: timestamps may lie past the lease.
@@ -22,28 +22,29 @@ struct Without {
 
 struct ReplicaOptions {
   ReplicaId self;
-  // L of PX-LEASE. Fail-over waits for it; 10 s in the paper.
+  // The lease length, L in PX-LEASE (10 s in the paper). Failover waits for the lease to expire.
   Duration lease = std::chrono::seconds(3);
-  // How often votes are renewed; well below the lease, so that a lost message costs nothing.
+  // The interval between lease renewals. It is well below the lease, so that one lost message is
+  // harmless. A shorter interval costs processor time on idle nodes.
   Duration renew_every = std::chrono::milliseconds(1000);
-  // A message without an answer is sent again after so long.
+  // How long to wait for a reply before resending a message.
   Duration retransmit_after = std::chrono::milliseconds(100);
-  // What is chosen is told with the next proposal, or by itself if none comes for so long.
+  // How long news of chosen slots waits to piggyback on a proposal before it is sent alone.
   Duration tell_after = std::chrono::milliseconds(2);
-  // A candidacy that has not won by then is given up.
+  // How long a candidate tries to win before it gives up.
   Duration candidacy_max = std::chrono::milliseconds(500);
-  // Candidates wait a random part of this, so that one is usually first.
+  // The maximum random delay before an election, so that candidates rarely collide.
   Duration election_jitter = std::chrono::milliseconds(100);
-  // It asks before it stands (Replica::wants_to_stand), and does not before Stand() is called.
+  // If true, a due election only sets Replica::wants_to_stand(), and waits for Replica::Stand().
   bool asks_to_stand = false;
-  // Chosen slots that do not arrive by themselves within this are fetched.
+  // How long a replica waits for missing chosen entries before it fetches them.
   Duration fetch_after = std::chrono::milliseconds(60);
-  // A disk that takes longer makes a leader stop renewing (PX-STALL).
+  // A leader stops renewing its lease while a disk write takes longer than this (PX-STALL).
   Duration stall_max = std::chrono::milliseconds(750);
-  // Slots, and their bytes, from the first unapplied to the last proposed.
+  // Limits on the number and size of entries that are proposed but not yet applied.
   size_t open_slots_max = 4096;
   size_t open_bytes_max = 8 << 20;
-  // How much of that goes into one message.
+  // The limit on the bytes of entries in one message.
   size_t message_bytes_max = 512 << 10;
   Without without;
 };
@@ -52,12 +53,12 @@ struct ReplicaCounts {
   uint64_t elections_won = 0;
   uint64_t elections_lost = 0;
   uint64_t leads_lost = 0;
-  uint64_t no_ops = 0;            // Gaps filled.
-  uint64_t reproposed = 0;        // Values of earlier ballots.
+  uint64_t no_ops = 0;            // Log gaps filled during recovery.
+  uint64_t reproposed = 0;        // Values of earlier ballots proposed again.
   uint64_t retransmitted = 0;     // Entries sent again.
-  uint64_t messages_dropped = 0;  // Not for this replica, or without sense.
+  uint64_t messages_dropped = 0;  // Misaddressed or invalid, or without room in the window.
   uint64_t order_refused = 0;     // Entries whose timestamp is too low (PX-CEILING).
-  uint64_t overloaded = 0;        // Proposals refused.
+  uint64_t overloaded = 0;        // Proposals refused because the window was full.
 };
 
 }  // namespace paxos

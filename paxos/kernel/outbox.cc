@@ -32,7 +32,7 @@ void Outbox::SendWhenSaved(ReplicaId to, Body body) {
 void Outbox::Saved(SaveId id, MonotonicTime now) {
   CHECK(id.value() <= last_taken_) << "save " << id << " was never taken";
   while (!saving_.empty() && saving_.front().id <= id) saving_.pop_front();
-  // What was taken behind a slow save has had the disk only from now on.
+  // Time spent queued behind a slow save does not count against the next save.
   if (!saving_.empty()) saving_.front().at = std::max(saving_.front().at, now);
   while (!waiting_.empty() && waiting_.front().after <= id) {
     Let(std::move(waiting_.front().message));

@@ -1,5 +1,5 @@
-// Outbox: what a replica wants sent and saved, in the order that PX-DURABLE asks for: a message
-// that says what this replica has on its disk leaves when it is there.
+// Outbox: a replica's pending messages and disk writes. It holds back a message that reports saved
+// state until that state is durable (PX-DURABLE).
 #ifndef PAXOS_KERNEL_OUTBOX_H_
 #define PAXOS_KERNEL_OUTBOX_H_
 
@@ -17,7 +17,7 @@ namespace paxos {
 // Saves are numbered from 1.
 using SaveId = runtime::StrongId<struct SaveIdTag, uint64_t>;
 
-// What is to be on the disk, all of it or nothing.
+// State that must be written to disk atomically.
 struct Save {
   SaveId id;
   std::optional<HardState> hard_state;
@@ -28,28 +28,28 @@ class Outbox {
  public:
   explicit Outbox(ReplicaId self) : self_(self) {}
 
-  // Leaves at once. Messages to this replica itself are kept for TakeOwn().
+  // Queues a message for immediate sending. Messages to this replica go to TakeOwn().
   void Send(ReplicaId to, Body body);
-  // Leaves once all that was handed to Save...() so far is durable.
+  // Holds the message until all earlier SaveHardState() and SaveEntry() calls are durable.
   void SendWhenSaved(ReplicaId to, Body body);
 
   void SaveHardState() { hard_state_changed_ = true; }
   void SaveEntry(AcceptedEntry entry) { entries_.push_back(std::move(entry)); }
 
-  // Save `id` and all before are durable: lets go what waited for them.
+  // Records that all saves through `id` are durable, and releases the messages waiting for them.
   void Saved(SaveId id, MonotonicTime now);
 
   std::vector<Message> TakeMessages() { return std::exchange(messages_, {}); }
-  // Those to this replica itself which may be delivered.
+  // Returns the deliverable messages that this replica sent to itself.
   std::vector<Message> TakeOwn() { return std::exchange(own_, {}); }
-  // What gathered since the last time; nothing if there is nothing.
+  // Returns the changes since the last call, or nullopt if there are none.
   std::optional<Save> TakeSave(const HardState& hard_state, MonotonicTime now);
 
-  // Whether all that was ever handed to it is durable and gone.
+  // Whether all changes are durable and no message is waiting for the disk.
   bool idle() const {
     return !hard_state_changed_ && entries_.empty() && saving_.empty() && waiting_.empty();
   }
-  // When the oldest save was taken that is not durable yet.
+  // The start time of the oldest unfinished save.
   std::optional<MonotonicTime> saving_since() const;
 
  private:
@@ -71,7 +71,7 @@ class Outbox {
   bool hard_state_changed_ = false;
   std::vector<AcceptedEntry> entries_;
   uint64_t last_taken_ = 0;
-  std::deque<Taken> saving_;  // Taken and not durable yet.
+  std::deque<Taken> saving_;  // Saves returned by TakeSave() that are not durable yet.
 };
 
 }  // namespace paxos

@@ -6,7 +6,7 @@
 namespace paxos {
 namespace {
 
-// Who takes at most so much longer is about as fast.
+// Reply times that differ by at most this much count as a tie.
 constexpr Duration kAboutAsFast = std::chrono::microseconds(500);
 
 }  // namespace
@@ -15,7 +15,7 @@ void AnswerTime::Answered(Slot last, MonotonicTime now) {
   if (!open_ || last < open_->last) return;
   const Duration taken = now - open_->at;
   open_.reset();
-  // In small steps, so that a single slow answer changes little.
+  // Move the estimate in small steps, so that one slow reply changes it little.
   if (!usual_) usual_ = taken;
   const Duration step = *usual_ / 16 + Duration(1);
   *usual_ = taken < *usual_ ? *usual_ - step : *usual_ + step;

@@ -1,4 +1,4 @@
-// Peer: another member as its leader sees it, and which of them get proposals first.
+// Peer: a leader's record of another member, and the choice of members that get proposals first.
 #ifndef PAXOS_KERNEL_PEER_H_
 #define PAXOS_KERNEL_PEER_H_
 
@@ -12,14 +12,15 @@
 
 namespace paxos {
 
-// How long a member usually takes to have proposals on its disk and to say so.
+// Estimates how long a member takes to save and acknowledge proposals.
 class AnswerTime {
  public:
   void Asked(Slot last, MonotonicTime now) {
     if (!open_) open_ = {last, now};
   }
   void Answered(Slot last, MonotonicTime now);
-  // Who owes an answer for longer than usual is that slow. Nothing before the first answer.
+  // Returns the usual reply time, or the age of the unanswered request if that is greater. Returns
+  // nullopt before the first reply.
   std::optional<Duration> Expect(MonotonicTime now) const {
     if (!usual_ || !open_) return usual_;
     return std::max(*usual_, now - open_->at);
@@ -31,22 +32,23 @@ class AnswerTime {
     MonotonicTime at;
   };
   std::optional<Question> open_;
-  std::optional<Duration> usual_;  // Near the median.
+  std::optional<Duration> usual_;  // An approximate median of the reply times.
 };
 
 struct Peer {
   MonotonicTime heard_at = MonotonicTime::Min();
-  // It has every slot up to here, chosen and on its disk.
+  // All slots through this one are chosen and on the peer's disk.
   Slot durable_through = {};
-  // Proposals go to it at once, and to the others a moment later (docs/paxos.md, "Two waves").
+  // Whether the peer gets proposals at once, or slightly later (docs/paxos.md, "Two waves").
   bool first_wave = true;
   AnswerTime answers = {};
 };
 
 using Peers = std::map<ReplicaId, Peer>;
 
-// The first wave is who is needed for a majority beside the leader `self`: those who answer fast, and of those who
-// are about as fast the same ones for all groups, whose saves then share a sync. All, before each has answered once.
+// Marks as first wave the fastest voters that form a majority with the leader `self`. Near ties are
+// broken the same way in all groups, so that their saves share a sync. Until every voter has
+// replied once, all are in the first wave.
 void ChooseFirstWave(const Configuration& configuration, ReplicaId self, MonotonicTime now,
                      Peers* peers);
 

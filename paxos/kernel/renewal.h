@@ -1,6 +1,5 @@
-// What a leader says that has nothing to say but that it goes on. All such leaders of a node say it
-// together, and the vote requests of all are one: see host_renewals.cc. An Accept without entries
-// that asks for a vote means the same.
+// Joint lease renewal. All idle leaders of a node renew their leases with one shared vote request
+// (see host_renewals.cc). For each group, it is equivalent to an empty Accept that asks for a vote.
 #ifndef PAXOS_KERNEL_RENEWAL_H_
 #define PAXOS_KERNEL_RENEWAL_H_
 
@@ -10,17 +9,17 @@
 
 namespace paxos {
 
-// For all of them.
+// The part of a joint renewal that all groups share.
 struct JointRequest {
   VoteRequest vote;
-  // MinNextTS: none of these leaders will assign anything at or below it.
+  // MinNextTS: all of these leaders will assign only timestamps above this one.
   Timestamp promise;
 };
 
-// For one.
+// One group's part of a joint renewal.
 struct Renewal {
   Ballot ballot;
-  // Every member has it on its disk; there is nothing after it.
+  // The last slot of the log. Every member has it on disk.
   Slot chosen_through;
 };
 

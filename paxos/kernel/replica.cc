@@ -102,10 +102,10 @@ void Replica::DeliverOwn(const Moment& moment) {
 
 bool Replica::KnowsSender(const Message& message) {
   if (configuration().Find(message.from) != nullptr) return true;
-  // A member of a configuration that is not known here yet.
+  // The sender joined in a configuration that this replica has not seen yet.
   if (message.from >= configuration().next_replica()) return true;
-  // PX-RECONFIG: ids are never given twice, so whoever is no member and has an old id was removed.
-  // If it asks, it is told, by a leader that may tell it; or that it is behind, by the others.
+  // PX-RECONFIG: ids are never reused, so a non-member with an old id was removed. Its Canvass gets
+  // Removed from a leader that may dismiss it, and an ordinary refusal from other replicas.
   if (!std::holds_alternative<Canvass>(message.body)) return false;
   if (!MayDismiss()) return true;
   outbox_.Send(message.from, Removed{hard_state().configuration_slot});
@@ -139,8 +139,8 @@ void Replica::On(ReplicaId from, const Prepare& prepare, const Moment& moment) {
 void Replica::On(ReplicaId from, const Accept& accept, const Moment& moment) {
   round_high_ = std::max(round_high_, accept.ballot.round);
   if (!acceptor_.HasRoomFor(accept)) {
-    // Too far behind to keep these entries; they come again, or as what is chosen. There is room when what it says
-    // is chosen has been applied.
+    // The window is full: drop the entries, which are resent or fetched later. Still process
+    // chosen_through, because applying those slots frees room.
     ++counts_.messages_dropped;
     Accept rest = accept;
     rest.entries.clear();
@@ -148,7 +148,7 @@ void Replica::On(ReplicaId from, const Accept& accept, const Moment& moment) {
   }
   if (!acceptor_.Take(from, accept, moment)) return;
   YieldToHigherBallot();
-  // Another one leads: an own attempt is over.
+  // Another replica leads, so this one gives up its candidacy.
   if (candidacy_ && (candidacy_->canvassing || accept.ballot > candidacy_->ballot)) {
     GiveUp(options_.candidacy_max, moment);
   }
@@ -173,7 +173,7 @@ void Replica::On(ReplicaId, const Release& release, const Moment& moment) {
 }
 
 void Replica::On(ReplicaId, const Removed& removed, const Moment&) {
-  // A leader knows a configuration that this replica is not in.
+  // Ignore the notice if this replica knows a newer configuration, or is a member of that one.
   const Slot known = hard_state().configuration_slot;
   const bool member = configuration().Find(self()) != nullptr;
   if (removed.configuration_slot < known || (removed.configuration_slot == known && member)) return;
@@ -181,7 +181,7 @@ void Replica::On(ReplicaId, const Removed& removed, const Moment&) {
   role_ = Role::kRemoved;
 }
 
-// --- What is chosen ---
+// --- Chosen entries ---
 
 Timestamp Replica::ChosenTimestamp() const {
   const AcceptedEntry* const last = window_.Find(chosen_through());
@@ -210,7 +210,7 @@ void Replica::ChosenAdvanced(const Moment& moment) {
   const bool recovered = leadership_->opened && chosen_through() >= leadership_->recover_through;
   if (role_ != Role::kRecovering || !recovered) return;
   if (reconfigured) {
-    // PX-RECONFIG: what follows was proposed under the new configuration; its members are asked.
+    // PX-RECONFIG: later slots belong to the new configuration, so repeat phase 1 with it.
     StartPrepare(Released{leadership_->ballot, leadership_->s_max()}, moment);
   } else {
     BeginToLead(moment);
@@ -228,7 +228,8 @@ void Replica::AdoptConfiguration(const Configuration& next, Slot slot, const Mom
     if (member.replica != self()) leadership_->leaving.push_back(member.replica);
   }
   if (next.IsVoter(self())) return;
-  // It carried out what an earlier leader began. It goes on as an acceptor until it is told.
+  // This leader completed its own removal, which an earlier leader proposed. It remains an acceptor
+  // until it receives Removed.
   TellChosen(moment);
   LoseLead();
 }
@@ -262,10 +263,11 @@ void Replica::TickFetch(const Moment& moment) {
 void Replica::Learn(std::vector<AcceptedEntry> chosen, const Moment& moment) {
   for (AcceptedEntry& entry : chosen) {
     if (entry.slot <= chosen_through()) continue;
-    // How far it is from what is applied counts: slots between may have been accepted long ago.
+    // Limit the distance from the last applied slot: the slots between may have been accepted long
+    // ago.
     const bool room = entry.slot.value() <= window_.base().value() + 2 * options_.open_slots_max;
     if (entry.slot != Next(chosen_through()) || !room) break;
-    // What this acceptor accepted in a higher ballot stays so, or phase 1 might prefer another's.
+    // Never lower a slot's accepted ballot, or a later phase 1 might prefer another value.
     const AcceptedEntry* const old = window_.Find(entry.slot);
     if (old != nullptr) entry.ballot = std::max(entry.ballot, old->ballot);
     acceptor_.Follow(entry.ballot);
@@ -282,7 +284,7 @@ void Replica::Installed(Slot slot, Timestamp timestamp, const Configuration& con
                         Slot configuration_slot, const Moment& moment) {
   CHECK(slot >= window_.base()) << "a snapshot of slot " << slot << " at " << window_.base();
   if (slot > chosen_through()) {
-    // Whoever leads, or asks, does not know what it jumps over.
+    // A candidate or leader has not seen the entries that the snapshot skips, so it steps down.
     if (candidacy_) GiveUp(Jitter(), moment);
     if (leadership_) LoseLead();
   }
@@ -303,7 +305,7 @@ void Replica::Uninstalled(const Moment& moment) {
   wake_ = MonotonicTime::Min();
 }
 
-// --- What is known ---
+// --- Accessors ---
 
 std::optional<Ballot> Replica::leading_ballot() const {
   if (role_ != Role::kLeading && role_ != Role::kAbdicating) return std::nullopt;
@@ -314,7 +316,7 @@ Timestamp Replica::lease_end() const {
   if (!leadership_) return Timestamp::Min();
   const LeaseCount& votes = leadership_->votes;
   const Timestamp end = votes.End(configuration());
-  // PX-CEILING: what is promised meanwhile holds under the next members, too.
+  // PX-CEILING: promises made during a membership change must also hold under the new members.
   return leadership_->reconfiguring ? std::min(end, votes.End(*leadership_->reconfiguring->next))
                                     : end;
 }

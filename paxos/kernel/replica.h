@@ -15,22 +15,22 @@
 //                    |  votes released    +------------+      | Abdicate()
 //                    +--------------------| abdicating | <----+
 //                                         +------------+
-//   A leader's message that it is no member any more ends it: `removed`.
-// Invariants:  (1) A promise, an accept and a lease vote leave only after they were saved
+//   A leader's Removed message puts the replica in the final role, `removed`.
+// Invariants:  (1) Promises, acknowledgements and lease votes are sent only after they are saved
 //              (PX-DURABLE). (2) A slot known to be chosen never changes its value (PX-ONE-VALUE).
-//              (3) Entries come out in the order of their slots, each once (PX-PIPELINE), with
-//              growing timestamps (PX-MONOTONE). (4) It leads only while a majority of votes is
-//              valid by its own count (PX-LEASE), and assigns only below the end of that lease
-//              (PX-WITHIN-LEASE). (5) It assigns and promises in one order: every timestamp is
-//              above all those before.
-// Time:        every call brings a Moment. Rules read the interval; the monotonic clock is only for
-//              time-outs. Whoever relies on leads() after a wait asks again (PX-STALL).
-// Crash:       all but HardState and the accepted entries is lost, and rebuilt by Recovered.
-// Concurrency: one loop; the driver waits for nothing between a call and TakeReady().
+//              (3) Entries are delivered once each, in slot order (PX-PIPELINE), with increasing
+//              timestamps (PX-MONOTONE). (4) The replica leads only while it holds a majority of
+//              unexpired votes (PX-LEASE), and assigns timestamps only within that lease
+//              (PX-WITHIN-LEASE). (5) Each timestamp is above all that were assigned or promised
+//              earlier.
+// Time:        calls take a Moment. Rules use its interval; the monotonic clock is only for
+//              timeouts. Callers must check leads() again after any wait (PX-STALL).
+// Crash:       only HardState and the accepted entries survive. Restart uses Recovered.
+// Concurrency: one loop; the driver must not suspend between a call and TakeReady().
 // Paper:       Lamport, Paxos Made Simple, 2.2 to 3; Corbett et al. 2012, 4.1.1, 4.1.2, and its
 //              appendix A on leases; Lamport et al., Reconfiguring a State Machine (alpha = 1).
-//              Differences: a lease vote and a promise are given together; the ceiling of
-//              timestamps rides on the vote; a candidate canvasses first (docs/paxos.md).
+//              Differences: a lease vote and a promise are given together; the vote carries the
+//              timestamp ceiling; a candidate first runs a pre-vote, the canvass (docs/paxos.md).
 #ifndef PAXOS_KERNEL_REPLICA_H_
 #define PAXOS_KERNEL_REPLICA_H_
 
@@ -67,20 +67,21 @@ enum class Role : uint8_t {
 
 const char* RoleName(Role role);
 
-// What a replica begins with.
+// A replica's initial state, as read from disk.
 struct Recovered {
   HardState hard_state;
-  // The state machine's: the last slot applied and its timestamp, and the configuration then. Not
-  // installed: the state is gone, or half a snapshot; it votes and accepts, and waits for one.
+  // The state machine's position. `installed` is false if its state is lost or a snapshot is
+  // incomplete. The replica then still votes and accepts, while it waits for a snapshot.
   bool installed = true;
   Slot applied;
   Timestamp applied_timestamp = Timestamp::Min();
-  // It may be newer than the hard state's: what is applied can be durable before that is.
+  // The configuration as of `applied`. It may be newer than the hard state's, because applied state
+  // can reach the disk first.
   Configuration configuration;
   Slot configuration_slot;
-  // The log was cut here: nothing below is kept.
+  // The first slot that the log still keeps.
   Slot truncated_before = Slot(1);
-  // From the log, ascending, those after `applied` (or from truncated_before on).
+  // The log's entries after `applied` (or from `truncated_before`), in slot order.
   std::vector<AcceptedEntry> accepted;
 };
 
@@ -90,17 +91,17 @@ struct Proposed {
   Timestamp timestamp;
 };
 
-// What is missing here is to be asked of `source`.
+// Asks the driver to fetch chosen entries from `source`, starting at slot `from`.
 struct Fetch {
   Slot from;
   ReplicaId source;
 };
 
-// All effects of the calls since the last one.
+// The effects accumulated since the last TakeReady().
 struct Ready {
-  std::vector<Message> messages;  // May leave now.
+  std::vector<Message> messages;  // Ready to send now.
   std::optional<Save> save;       // Call Saved(save->id) once it is durable; ids ascend.
-  std::vector<Chosen> apply;      // Slots that follow each other and what came out before.
+  std::vector<Chosen> apply;      // The next chosen entries, without gaps.
   std::optional<Fetch> fetch;     // At most one at a time, until FetchEnded().
 };
 
@@ -109,46 +110,49 @@ class Replica {
   // `seed` is for the jitter of elections.
   Replica(ReplicaOptions options, Recovered recovered, uint64_t seed);
 
-  // --- What happens ---
+  // --- Events ---
 
-  // A message arrived. What is not for this replica, or makes no sense, is dropped and counted.
-  // One from a former member is answered with Removed.
+  // Handles a message. Misaddressed and invalid messages are dropped and counted. A former member's
+  // Canvass may be answered with Removed.
   void Step(const Message& message, const Moment& moment);
-  // Time has passed. Due at wake() at the latest, harmless before.
+  // Runs the timers. Must be called by wake(); an earlier call is harmless.
   void Tick(const Moment& moment);
   MonotonicTime wake() const { return wake_; }
-  // The disk has it, and all saves before.
+  // Reports that all saves through `id` are durable.
   void Saved(SaveId id, const Moment& moment);
-  // The state machine has applied all that came out up to `slot`.
+  // Reports that the state machine has applied all entries through `slot`.
   void Applied(Slot slot);
-  // With options.asks_to_stand: it is time to stand for election, if there is room for one more on this node.
+  // With options.asks_to_stand: whether an election is due. The driver calls Stand() when the node
+  // has capacity for another election.
   bool wants_to_stand() const { return wants_to_stand_; }
   void Stand(const Moment& moment);
-  // Whether it is about to become leader.
+  // Whether this replica is a candidate, or a new leader that is still recovering.
   bool standing() const { return candidacy_.has_value() || role_ == Role::kRecovering; }
-  // Entries that a member said are chosen; of those, what follows the chosen ones here is taken.
+  // Takes chosen entries fetched from a member, as far as they extend the local chosen prefix.
   void Learn(std::vector<AcceptedEntry> chosen, const Moment& moment);
   void FetchEnded() { fetching_ = false; }
   // The state machine now holds a snapshot taken at `slot`, which is not before applied().
   void Installed(Slot slot, Timestamp timestamp, const Configuration& configuration,
                  Slot configuration_slot, const Moment& moment);
-  // The state machine lost its state: votes go on, nothing else, until Installed().
+  // Reports that the state machine lost its state. The replica is only an acceptor until
+  // Installed().
   void Uninstalled(const Moment& moment);
 
   // --- Leases that are renewed for many groups at once (replica_quiet.cc) ---
 
-  // A leader that has nothing else to say asks for its votes again, and promises what `request` does.
-  // Nothing: it renews its lease by itself, when that is due.
+  // Adds an idle leader to a joint renewal, and makes the safe-time promise of `request`. Returns
+  // nullopt if the replica cannot take part; a leader then renews on its own when due.
   std::optional<Renewal> RenewTogether(const JointRequest& request, const Moment& moment);
-  // What each member makes of it. True: the vote lasts longer, and may be counted once it is durable, for all
-  // groups of the node, that votes were given until then. False: the leader has to ask by itself.
+  // Handles a joint renewal at a member. Returns true if the vote was extended; it counts once the
+  // node has saved the expiry shared by all its groups. Returns false if the leader must send an
+  // ordinary renewal.
   bool Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment);
-  // The vote of `voter` was renewed until `expiry`, durably.
+  // Reports that `voter` has durably renewed its vote until `expiry`.
   void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const Moment& moment);
 
-  // --- What is asked of a leader ---
+  // --- Requests to a leader ---
 
-  // Whether it leads, now, by its own count.
+  // Whether this replica is the leader and its lease is valid at `moment`.
   bool leads(const Moment& moment) const;
   // Proposes a command. Its timestamp is at least `at_least` and above all that were assigned or
   // promised. FAILED_PRECONDITION: not the leader. RESOURCE_EXHAUSTED: too many slots are open.
@@ -156,50 +160,50 @@ class Replica {
   absl::StatusOr<Proposed> Propose(std::string command, Timestamp at_least, const Moment& moment);
   // Promises that nothing at or below `timestamp` will be assigned any more (s_max).
   absl::Status Pin(Timestamp timestamp, const Moment& moment);
-  // Promises that no other ballot assigns anything at or below `timestamp`. UNAVAILABLE: that is not
-  // inside the lease.
+  // Promises that no other ballot will assign a timestamp at or below `timestamp`. Returns
+  // UNAVAILABLE if `timestamp` is outside the lease.
   absl::Status Guard(Timestamp timestamp, const Moment& moment);
-  // Proposes the next configuration, a step away from the present one, when the pipeline is
-  // drained. ABORTED: try again soon, since slots are open, or its majority does not have the log
-  // yet.
+  // Proposes a configuration that differs by one member. Returns ABORTED if slots are still open or
+  // the new majority lacks the log; the caller should retry soon.
   absl::StatusOr<Proposed> Reconfigure(Configuration next, const Moment& moment);
   // Hands the lead to `successor`, a voter; see PX-ABDICATE.
   absl::Status Abdicate(ReplicaId successor, const Moment& moment);
-  // A leader tells the others at once what is chosen, and not with the next entry; they answer what they have.
+  // Makes a leader announce its chosen slots now, instead of with the next proposal. The members
+  // reply with their progress.
   void AnnounceChosen();
-  // The lead is given to this member whenever it is healthy. 0: anyone.
+  // The leader hands over to `replica` whenever that is healthy. 0 means no preference.
   void SetPreferredLeader(ReplicaId replica) { preferred_ = replica; }
-  // Nobody has led the group yet: `first` stands at once, and the others give it time.
+  // For a new group: `first` starts an election at once, and the other members delay theirs.
   void SetFirstCandidate(ReplicaId first, const Moment& moment);
-  // Somebody says that these are the members by now, and this replica is none of them. It asks them whether it was removed:
-  // those that it knows may have left, too.
+  // Handles a reported membership that excludes this replica, by asking those members whether it
+  // was removed. The members that it knows itself may all have left.
   void OnReportedMembers(const Configuration& said);
 
   Ready TakeReady(const Moment& moment);
 
-  // --- What is known ---
+  // --- Accessors ---
 
   ReplicaId self() const { return options_.self; }
   Role role() const { return role_; }
   const HardState& hard_state() const { return acceptor_.hard_state(); }
   const Configuration& configuration() const { return hard_state().configuration; }
-  // Under which ballot it leads; nothing if it does not.
+  // The leader's ballot, or nullopt if this replica does not lead.
   std::optional<Ballot> leading_ballot() const;
   // The end of the lease by the leader's own count; Min() if it does not lead.
   Timestamp lease_end() const;
   // The highest timestamp assigned or promised by this leader.
   Timestamp last_timestamp() const;
-  // While it leads: nothing but what is applied, through `applied`, has a timestamp at or below it,
-  // and nothing will (PX-CEILING, PX-DISJOINT). Min() if it does not lead.
+  // Returns a timestamp below that of every present or future entry after slot `applied`
+  // (PX-CEILING, PX-DISJOINT). Returns Min() if this replica does not lead.
   Timestamp LeaderSafeTime(Slot applied) const;
-  // Who leads as far as this replica knows; 0 if nobody.
+  // The last known leader; 0 if there is none.
   ReplicaId leader_hint() const { return acceptor_.hard_state().vote.holder; }
   bool installed() const { return installed_; }
   Slot applied() const { return window_.base(); }
   Slot chosen_through() const { return window_.chosen_through(); }
-  // The newest such promise of a leader.
+  // The newest safe-time promise received from a leader.
   const SafeTimePromise& safe_time() const { return acceptor_.safe_time(); }
-  // What a leader knows of the others; null if it does not lead, or of who is no member.
+  // Returns the leader's record of `replica`; null on a non-leader or for a non-member.
   const Peer* FindPeer(ReplicaId replica) const;
   const LogWindow& window() const { return window_; }
   const ReplicaCounts& counts() const { return counts_; }
@@ -211,9 +215,9 @@ class Replica {
   void AskWhetherMember(const Configuration& members);
   void StartCanvass(const Moment& moment);
   void StartPrepare(std::optional<Released> released, const Moment& moment);
-  // Asks those who did not agree yet.
+  // Sends Canvass or Prepare to the voters that have not agreed yet.
   void Ask(const Moment& moment);
-  // Whether those who did not refuse are a majority.
+  // Whether the voters that have not refused still form a majority.
   bool CanWin() const;
   void WonPromises(const Moment& moment);
   void BeginToLead(const Moment& moment);
@@ -225,13 +229,13 @@ class Replica {
   void Deliver(const Message& message, const Moment& moment);
   void DeliverOwn(const Moment& moment);
   bool KnowsSender(const Message& message);
-  // Whether this leader may tell former members that they were removed, which ends them. Not before
-  // a majority of the new members has it on disk: as long as one of them might have to ask the
-  // majority of the old ones what was chosen, those have to answer.
+  // Whether this leader may send Removed, which shuts a former member down. A majority of the new
+  // members must first have the configuration on disk. Until then, a candidate may still need a
+  // majority of the old members to learn which entries were chosen.
   bool MayDismiss() const;
   void Dismiss();
-  // A leader whose own acceptor follows a higher ballot is none: what it hears from there to be
-  // chosen, it must not tell under its own. (Only clocks that lie let it come so far.)
+  // Steps down if the local acceptor has promised a higher ballot: a leader must not announce that
+  // ballot's chosen slots under its own. Only faulty clocks can cause this.
   void YieldToHigherBallot();
   void On(ReplicaId from, const Canvass& canvass, const Moment& moment);
   void On(ReplicaId from, const Canvassed& canvassed, const Moment& moment);
@@ -243,7 +247,7 @@ class Replica {
   void On(ReplicaId from, const Release& release, const Moment& moment);
   void On(ReplicaId from, const Removed& removed, const Moment& moment);
 
-  // Whether it leads, and all members know all that it could tell them.
+  // Whether this replica is an idle leader whose members are all up to date.
   bool IsQuiet(const Moment& moment) const;
 
   // --- The leader's part (replica_leader.cc) ---
@@ -251,40 +255,40 @@ class Replica {
   void PreferOther(const Moment& moment);
   void FinishAbdication(const Moment& moment);
   void SendUnsent(const Moment& moment);
-  // Proposals of so many bytes, to the first wave now.
+  // Sends `accept`, of size `bytes`, to the first wave, and queues it for the second.
   void SendInWaves(const Accept& accept, size_t bytes, const Moment& moment);
   void SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment);
   void Retransmit(const Moment& moment);
   void Renew(const Moment& moment);
   void TellChosenInTime(const Moment& moment);
-  // And sends the second wave.
+  // Announces the chosen slots to all members, and sends the second wave.
   void TellChosen(const Moment& moment);
-  // A new leader's first proposal of its own, when its lease reaches past the floor.
+  // Proposes a new leader's opening no-op, once its lease extends past all earlier timestamps.
   void Open();
   void LoseLead();
-  // False if its own acceptor refused.
+  // Passes `accept` to the local acceptor. Returns false if that refuses.
   bool AcceptOwn(const Accept& accept, const Moment& moment);
   Accept NewAccept() const;
   void SendToOthers(const Accept& accept);
   absl::Status CheckMayAssign(Timestamp timestamp, const Moment& moment) const;
   absl::StatusOr<Proposed> Append(Entry entry, Timestamp at_least, const Moment& moment);
-  // Whether all that this leader proposed is chosen. (What an earlier one left in later slots, and
-  // was not taken up, does not count.)
+  // Whether all of this leader's proposals are chosen. Ignores entries that earlier leaders left in
+  // later slots and that were not reproposed.
   bool Drained() const { return leadership_->next() == Next(chosen_through()); }
   bool HasLogDurably(const Configuration& configuration, const Moment& moment) const;
 
-  // --- What is chosen ---
-  // Takes note of what has become chosen: configurations, the end of a recovery.
+  // --- Chosen entries ---
+  // Processes newly chosen slots: adopts configurations and detects the end of recovery.
   void ChosenAdvanced(const Moment& moment);
   void AdoptConfiguration(const Configuration& configuration, Slot slot, const Moment& moment);
   void HeardOfChosen(Slot through, ReplicaId source, const Moment& moment);
   void TickFetch(const Moment& moment);
   Timestamp ChosenTimestamp() const;
-  // PX-CEILING: nothing is applied whose timestamp is not above those before.
+  // PX-CEILING: checks that an entry's timestamp exceeds the previous one before it is applied.
   void CheckOrder(const AcceptedEntry& accepted) const;
 
   void WakeBy(MonotonicTime when) { wake_ = std::min(wake_, when); }
-  // PX-STALL: the disk has had a save for too long.
+  // PX-STALL: whether a save has been pending for longer than options.stall_max.
   bool Stalled(const Moment& moment) const;
   Duration Jitter();
 
@@ -299,17 +303,17 @@ class Replica {
   ReplicaId preferred_;
   MonotonicTime wake_ = MonotonicTime::Min();
 
-  uint64_t round_high_ = 0;  // The highest heard of.
-  // When to stand next; nothing while there is no reason to.
+  uint64_t round_high_ = 0;  // The highest round seen.
+  // When to start the next election; nullopt if none is planned.
   std::optional<MonotonicTime> stand_at_;
   bool wants_to_stand_ = false;
   MonotonicTime ask_member_at_ = MonotonicTime::Min();
-  std::optional<Candidacy> candidacy_;    // Canvassing, preparing.
-  std::optional<Leadership> leadership_;  // Recovering, leading, abdicating.
+  std::optional<Candidacy> candidacy_;    // Set while canvassing or preparing.
+  std::optional<Leadership> leadership_;  // Set while recovering, leading or abdicating.
 
   Slot handed_out_;    // The last slot that went to the state machine.
-  Slot noted_chosen_;  // The last one that ChosenAdvanced() has seen.
-  // What others know to be chosen, and who said so last; since when it is missing here.
+  Slot noted_chosen_;  // The last slot that ChosenAdvanced() has processed.
+  // The highest chosen slot reported by a member, that member, and since when this replica lags.
   Slot chosen_elsewhere_;
   ReplicaId chosen_source_;
   std::optional<MonotonicTime> behind_since_;

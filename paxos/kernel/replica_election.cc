@@ -1,5 +1,5 @@
-// How a replica comes to lead: canvass, phase 1 with lease votes, and what was left open by those
-// before it.
+// Elections: the canvass, phase 1 with lease votes, and the recovery of earlier leaders' open
+// slots. candidacy.h has a worked example.
 #include <algorithm>
 #include <utility>
 
@@ -33,13 +33,13 @@ void Replica::TickElection(const Moment& moment) {
   }
   if (!acceptor_.FreeFor(self(), moment)) {
     stand_at_.reset();
-    // Its time is over when it is held no more, but a clock in doubt cannot tell when that will be.
+    // Wake when the vote expires. A clock that is not time-safe cannot predict that, so poll.
     return WakeBy(moment.monotonic +
                   (moment.time_safe ? acceptor_.HeldFor(moment) : options_.retransmit_after));
   }
   if (!MayStand(moment)) {
     stand_at_.reset();
-    // Nobody leads it, as far as it knows, and it is not for it to stand: perhaps it was removed.
+    // A non-voter without a leader may have been removed, so it asks the members.
     if (!configuration().IsVoter(self()) && moment.monotonic >= ask_member_at_) {
       ask_member_at_ = moment.monotonic + options_.renew_every;
       AskWhetherMember(configuration());
@@ -47,7 +47,7 @@ void Replica::TickElection(const Moment& moment) {
     return WakeBy(moment.monotonic + options_.retransmit_after);
   }
   if (!stand_at_) {
-    // Who is preferred stands before the others.
+    // Give the preferred leader a head start.
     const bool yields = preferred_ != ReplicaId() && preferred_ != self();
     return StandIn(Jitter() + (yields ? options_.election_jitter : Duration{}), moment);
   }
@@ -67,7 +67,7 @@ void Replica::Stand(const Moment& moment) {
   }
 }
 
-// PX-RECONFIG: whoever leads answers a former member with Removed.
+// PX-RECONFIG: the leader answers a former member's Canvass with Removed.
 void Replica::AskWhetherMember(const Configuration& members) {
   for (const Member& member : members.members()) {
     if (member.replica == self()) continue;
@@ -113,7 +113,8 @@ void Replica::StartPrepare(std::optional<Released> released, const Moment& momen
 
 void Replica::Ask(const Moment& moment) {
   Candidacy& candidacy = *candidacy_;
-  // The others of a new group may begin some milliseconds later, and its keys wait for a leader.
+  // Retry faster in a new group: its members may start milliseconds apart, and its keys are
+  // unavailable until it has a leader.
   const bool is_new = candidacy.canvassing && hard_state().promised == Ballot();
   candidacy.ask_again_at = moment.monotonic + options_.retransmit_after / (is_new ? 10 : 1);
   WakeBy(candidacy.ask_again_at);
@@ -129,14 +130,14 @@ void Replica::Ask(const Moment& moment) {
                         .vote = {moment.now.earliest + options_.lease, options_.lease},
                         .released = candidacy.released};
   if (!candidacy.promised.contains(self())) acceptor_.Handle(self(), prepare, moment);
-  // Its own acceptor may have refused: the vote went to somebody else.
+  // The local acceptor may have refused, because another candidate has its vote.
   if (hard_state().promised != candidacy.ballot) return GiveUp(Jitter(), moment);
   for (const Member& member : configuration().members()) {
     if (!member.voter || member.replica == self() || candidacy.promised.contains(member.replica)) {
       continue;
     }
-    // A ballot is used once, also across a restart: so it is remembered before it is used (Paxos
-    // Made Simple, 2.5).
+    // Save the ballot before sending it, so that a restart cannot reuse it (Paxos Made Simple,
+    // 2.5).
     outbox_.SendWhenSaved(member.replica, prepare);
   }
 }
@@ -145,7 +146,7 @@ void Replica::On(ReplicaId from, const Promise& promise, const Moment& moment) {
   if (role_ != Role::kPreparing || promise.ballot != candidacy_->ballot) return;
   candidacy_->Take(from, promise);
   if (promise.vote_expiry) {
-    // PX-LEASE: the vote is good from when it was asked for, not from when it came.
+    // PX-LEASE: the vote's duration counts from the request, not from the reply.
     candidacy_->votes.Count(
         from, options_.without.lease ? moment.now.latest + options_.lease : *promise.vote_expiry);
   }
@@ -157,8 +158,8 @@ void Replica::On(ReplicaId from, const Promise& promise, const Moment& moment) {
 
 void Replica::WonPromises(const Moment& moment) {
   const Candidacy won = std::move(*std::exchange(candidacy_, std::nullopt));
-  // PX-MONOTONE: above the start of the lease, all that was recovered, and (PX-CEILING) all that
-  // an earlier leader may have assigned or promised.
+  // PX-MONOTONE: new timestamps must exceed the start of the lease, all recovered entries, and
+  // (PX-CEILING) any timestamp that an earlier leader may have assigned or promised.
   Timestamp floor = moment.now.latest;
   if (!options_.without.monotone) {
     floor = std::max(floor, ChosenTimestamp());
@@ -171,7 +172,7 @@ void Replica::WonPromises(const Moment& moment) {
   leadership_.emplace(won.ballot, won.votes, chosen_through(), floor);
   leadership_->progress_at = moment.monotonic;
   role_ = Role::kRecovering;
-  // PX-ONE-VALUE: what may be chosen already is proposed again, and gaps are filled.
+  // PX-ONE-VALUE: repropose every value that may already be chosen, and fill the gaps.
   leadership_->unsent = Reproposals(won.reported, chosen_through(), ChosenTimestamp());
   for (const Entry& entry : leadership_->unsent) {
     ++(entry.kind == EntryKind::kNoOp ? counts_.no_ops : counts_.reproposed);
@@ -194,8 +195,8 @@ void Replica::On(ReplicaId from, const Refuse& refuse, const Moment& moment) {
   round_high_ = std::max(round_high_, refuse.promised.round);
   if (leadership_ && refuse.ballot == leadership_->ballot &&
       refuse.reason == RefuseReason::kBallot && refuse.promised > leadership_->ballot) {
-    // Somebody promised a ballot that came to nothing. As long as the votes are here, a higher one
-    // brings that acceptor back.
+    // The acceptor promised a higher ballot to a failed candidate. This leader still holds the
+    // lease votes, so it wins the acceptor back with an even higher ballot.
     return StartPrepare(Released{leadership_->ballot, leadership_->s_max()}, moment);
   }
   HeardOfChosen(refuse.chosen_through, from, moment);
@@ -204,13 +205,13 @@ void Replica::On(ReplicaId from, const Refuse& refuse, const Moment& moment) {
     case RefuseReason::kBallot:
       return GiveUp(Jitter(), moment);
     case RefuseReason::kBehind:
-      // What it lacks is fetched meanwhile. But the others may be a majority, and whoever refused
-      // may have lost its state and be no teacher.
+      // The missing entries are being fetched. Continue if the other voters can form a majority:
+      // the refusing replica may have lost its state, and then cannot supply the entries.
       candidacy_->behind.insert(from);
       if (CanWin()) return;
       return GiveUp(options_.fetch_after + Jitter(), moment);
     case RefuseReason::kHeld:
-      // Perhaps the others are enough. If not, it is asked again when its vote is free.
+      // The other voters may suffice. If not, ask this voter again when its vote expires.
       candidacy_->ask_again_at =
           std::min(candidacy_->ask_again_at, moment.monotonic + refuse.held_for);
       return WakeBy(candidacy_->ask_again_at);
@@ -231,13 +232,13 @@ void Replica::GiveUp(Duration backoff, const Moment& moment) {
   CHECK(candidacy_.has_value());
   ++counts_.elections_lost;
   if (!candidacy_->canvassing) {
-    // The votes that it got are of no use: who else stands may have them. Nothing was assigned
-    // under this ballot, but perhaps under the one that it was to replace.
+    // Release the collected votes for other candidates. This ballot assigned no timestamps, but the
+    // ballot that it was to replace may have, so pass that ceiling on.
     Release release{.released = {candidacy_->ballot, Timestamp::Min()}, .successor = ReplicaId()};
     if (candidacy_->released) release.released.ceiling = candidacy_->released->ceiling;
     acceptor_.Handle(release);
     for (const Member& member : configuration().members()) {
-      // Behind the Prepares, which may still wait for the disk.
+      // The Release must follow the Prepares, which may still be waiting for the disk.
       if (member.voter && member.replica != self()) outbox_.SendWhenSaved(member.replica, release);
     }
   }

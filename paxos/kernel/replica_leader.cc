@@ -1,5 +1,5 @@
-// What a leader does: it assigns timestamps and proposes, renews its lease, keeps the others going,
-// changes the membership, and hands over.
+// The leader's part of Replica: timestamps, proposals, lease renewal, retransmission, membership
+// changes and hand-over.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -26,7 +26,7 @@ void Replica::TickLeader(const Moment& moment) {
              !leadership_->second_wave.entries.empty()) {
     TellChosenInTime(moment);
   }
-  // Its own acceptor may have refused: then it leads no longer.
+  // Each step may end the leadership, if the local acceptor refuses.
   if (leadership_ && role_ == Role::kRecovering) Open();
   if (leadership_) Retransmit(moment);
   if (leadership_ && role_ == Role::kLeading) PreferOther(moment);
@@ -36,12 +36,12 @@ void Replica::TickLeader(const Moment& moment) {
 
 void Replica::Renew(const Moment& moment) {
   Leadership& leader = *leadership_;
-  // At multiples of the period, so that those of all groups of a node go in one batch.
+  // Renew at multiples of the period, so that all groups of a node share one batch.
   const int64_t period = options_.renew_every.count();
   const int64_t now = moment.monotonic.nanoseconds();
   leader.renew_at = MonotonicTime(now - now % period + period);
   if (role_ == Role::kLeading) {
-    // MinNextTS: commits take their timestamp from a later TT.Now().latest anyway.
+    // Advance MinNextTS to now. This delays no commit, since commits use a later TT.Now().latest.
     const Timestamp limit = std::min(moment.now.latest, lease_end()) - Duration(1);
     leader.last_timestamp = std::max(leader.last_timestamp, limit);
   }
@@ -57,7 +57,7 @@ void Replica::TellChosenInTime(const Moment& moment) {
   std::optional<MonotonicTime>& tell_by = leadership_->tell_by;
   if (!tell_by) {
     tell_by = moment.monotonic + options_.tell_after;
-    // At a multiple of that time, so that all groups of a node do it together.
+    // Round up to a multiple of the period, so that all groups of a node announce together.
     const int64_t period = options_.tell_after.count();
     if (period > 0) *tell_by = *tell_by + Duration(period - tell_by->nanoseconds() % period);
   }
@@ -128,8 +128,8 @@ void Replica::Retransmit(const Moment& moment) {
 void Replica::Open() {
   Leadership& leader = *leadership_;
   if (leader.opened) return;
-  // The first of its own: once it is chosen, nothing that an earlier leader left at a minority can
-  // be taken up again by a later one, below what this one has promised (docs/paxos.md, Recovery).
+  // Once this no-op is chosen, no later leader can revive an older minority entry whose timestamp
+  // is below this leader's promises (docs/paxos.md, Recovery).
   const Timestamp timestamp = leader.last_timestamp + Duration(1);
   if (timestamp >= lease_end() && !options_.without.within_lease) return;  // PX-WITHIN-LEASE.
   leader.opened = true;
@@ -148,12 +148,13 @@ void Replica::PreferOther(const Moment& moment) {
   }
   const Peer* const peer = FindPeer(preferred_);
   if (peer == nullptr || moment.monotonic - peer->heard_at > options_.renew_every * 2) return;
-  // Healthy: it has answered, and has all that was chosen then, or nearly.
+  // The preferred member is healthy if it replied recently and has nearly all chosen entries.
   if (peer->durable_through == Slot()) return;
   if (peer->durable_through.value() + options_.open_slots_max / 4 < chosen_through().value()) {
     return;
   }
-  (void)Abdicate(preferred_, moment);  // Refused if a configuration is under way: later, then.
+  // This fails during a membership change; a later tick retries.
+  (void)Abdicate(preferred_, moment);
 }
 
 // --- Messages ---
@@ -165,7 +166,7 @@ Accept Replica::NewAccept() const {
                 .chosen_through = chosen_through(),
                 .vote = std::nullopt,
                 .safe_time = std::nullopt};
-  // Who is still recovering has no right to promise anything yet.
+  // A recovering leader may not promise a safe time yet.
   if (role_ != Role::kRecovering) {
     accept.safe_time = SafeTimePromise{Previous(accept.first), leadership_->last_timestamp};
   }
@@ -180,8 +181,8 @@ void Replica::SendToOthers(const Accept& accept) {
 
 void Replica::SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment) {
   peer->answers.Asked(Slot(accept.first.value() + accept.entries.size() - 1), moment.monotonic);
-  // Who has been silent gets heartbeats only: what it misses it fetches when it is back, and
-  // nothing is kept for it here.
+  // A silent peer gets only heartbeats, and nothing is queued for it. It fetches the missed entries
+  // when it returns.
   if (moment.monotonic - peer->heard_at <= options_.renew_every * 2) outbox_.Send(to, accept);
 }
 
@@ -206,7 +207,7 @@ void Replica::SendInWaves(const Accept& accept, size_t bytes, const Moment& mome
 void Replica::SendUnsent(const Moment& moment) {
   while (leadership_ && !leadership_->unsent.empty()) {
     Leadership& leader = *leadership_;
-    // What was recovered may be more than the acceptors take at once: the rest when this is applied.
+    // Recovered entries may exceed the acceptors' window. Send the rest once some are applied.
     const uint64_t room = window_.base().value() + options_.open_slots_max;
     if (leader.unsent_from.value() > room || window_.IsFull(2 * options_.open_bytes_max)) return;
     if (leader.unsent_from == Next(chosen_through())) leader.progress_at = moment.monotonic;
@@ -378,14 +379,15 @@ absl::StatusOr<Proposed> Replica::Reconfigure(Configuration next, const Moment& 
   if (!next.IsVoter(self())) {
     return absl::InvalidArgumentError("a leader does not remove itself: hand over first");
   }
-  // PX-RECONFIG, alpha = 1: everything before is chosen under the old configuration, everything
-  // after under the new one, whose majority must have all of it on disk: the old one may forget.
-  // PX-CEILING: of its votes a majority ends above all that was promised, so that whoever leads next hears
-  // of that also when the old members have gone.
+  // PX-RECONFIG, alpha = 1: earlier slots are chosen by the old members, later slots by the new. A
+  // new majority must have the whole log on disk, because old members may delete theirs.
+  // PX-CEILING: the votes of a new majority must expire above every promised timestamp, so that the
+  // next leader learns the ceiling even without the old members.
   const bool ready = !leadership_->reconfiguring && Drained() && HasLogDurably(next, moment) &&
                      leadership_->votes.End(next) > leadership_->s_max();
   if (!ready) {
-    leadership_->renew_at = MonotonicTime::Min();  // Brings news of who has what, and votes.
+    // Renew now: the replies bring the members' progress and fresh votes.
+    leadership_->renew_at = MonotonicTime::Min();
     wake_ = MonotonicTime::Min();
     return absl::AbortedError("slots are open, or the new members do not have the log yet");
   }
@@ -413,7 +415,8 @@ absl::Status Replica::Abdicate(ReplicaId successor, const Moment& moment) {
   role_ = Role::kAbdicating;
   leadership_->successor = successor;
   leadership_->abdicate_by = moment.monotonic + options_.candidacy_max;
-  leadership_->renew_at = MonotonicTime::Min();  // The successor learns what is chosen.
+  // Renew now, to announce the chosen slots to the successor.
+  leadership_->renew_at = MonotonicTime::Min();
   wake_ = MonotonicTime::Min();
   return absl::OkStatus();
 }
@@ -423,15 +426,15 @@ void Replica::FinishAbdication(const Moment& moment) {
   WakeBy(leader.abdicate_by);
   const Peer* const peer = FindPeer(*leader.successor);
   if (!Drained() || peer == nullptr || peer->durable_through < chosen_through()) {
-    // It hears what is chosen, and says when it has it.
+    // A renewal announces the chosen slots, and the successor's reply reports its progress.
     if (leader.told_chosen < chosen_through() && !Stalled(moment)) Renew(moment);
     if (!leadership_ || moment.monotonic < leader.abdicate_by) return;
-    // The successor does not keep up: nobody is served while it is waited for.
+    // The successor is too slow. Cancel the hand-over, since it blocks requests.
     role_ = Role::kLeading;
     leader.successor.reset();
     return;
   }
-  // PX-ABDICATE: s_max has passed everywhere before anybody else may assign.
+  // PX-ABDICATE: s_max must have certainly passed before another leader assigns timestamps.
   const Timestamp s_max = leader.s_max();
   if (moment.now.earliest <= s_max && !options_.without.abdicate) {
     return WakeBy(moment.monotonic + (s_max - moment.now.earliest) + Duration(1));

@@ -1,5 +1,5 @@
-// Leaders with nothing to say, whose leases are renewed for all groups of a node at once: each asks
-// and gives here what Renew() and its answers would, but saves nothing by itself.
+// Joint lease renewal for the idle (quiet) leaders of a node. It has the effect of Renew() and its
+// replies, but needs no disk write per group.
 #include <algorithm>
 
 #include "paxos/kernel/replica.h"
@@ -12,10 +12,10 @@ bool Replica::IsQuiet(const Moment& moment) const {
   if (leader.told_chosen < chosen_through() || leader.reconfiguring || !leader.leaving.empty()) {
     return false;
   }
-  // Its lease is over, or the last renewal brought no votes: then it asks by itself.
+  // If the lease has expired or the last renewal brought no votes, the leader renews on its own.
   const Duration usual = options_.lease - 2 * options_.renew_every;
   if (lease_end() - moment.now.latest <= std::max(usual, Duration(0))) return false;
-  // A healthy one that is preferred is looked for at each tick.
+  // Keep ticking while another member is preferred, to hand over as soon as it is healthy.
   if (preferred_ != ReplicaId() && preferred_ != self()) return false;
   return std::ranges::all_of(configuration().members(), [&](const Member& member) {
     if (member.replica == self()) return true;
@@ -25,12 +25,12 @@ bool Replica::IsQuiet(const Moment& moment) const {
 }
 
 std::optional<Renewal> Replica::RenewTogether(const JointRequest& request, const Moment& moment) {
-  // PX-WITHIN-LEASE: a quiet one's lease lasts for longer than what all promise.
+  // PX-WITHIN-LEASE: IsQuiet() ensures that the lease extends past the joint promise.
   if (!IsQuiet(moment)) return std::nullopt;
   const Renewal renewal{leadership_->ballot, chosen_through()};
   if (!Extend(renewal, request, moment)) return std::nullopt;
   leadership_->last_timestamp = std::max(leadership_->last_timestamp, request.promise);
-  // Unless it is done again before.
+  // Fall back to an ordinary renewal if no joint renewal happens before then.
   leadership_->renew_at = moment.monotonic + 2 * options_.renew_every;
   wake_ = leadership_->renew_at;
   return renewal;
@@ -38,7 +38,8 @@ std::optional<Renewal> Replica::RenewTogether(const JointRequest& request, const
 
 bool Replica::Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment) {
   const bool leads_itself = leadership_ && leadership_->ballot == renewal.ballot;
-  // PX-DURABLE: what is made durable for all groups together says only until when, not to whom.
+  // PX-DURABLE: the joint record saves only the expiry, so the vote's holder must be on disk
+  // already.
   if (!outbox_.idle() || !installed_ || behind_since_ || candidacy_ ||
       chosen_through() != renewal.chosen_through || leads_itself != leadership_.has_value() ||
       !acceptor_.Extend(renewal, request, moment)) {
