@@ -9,16 +9,16 @@
 namespace sql {
 namespace {
 
-// More than this many parts of an index are not worth their evaluation: the rest becomes a filter.
+// Conditions that would produce more spans than this become a filter instead.
 constexpr size_t kSpansMax = 10'000;
 
-// Which part of an index conditions choose.
+// The part of an index that the conditions select.
 struct Match {
   std::vector<KeySpan> spans = {};
-  std::vector<size_t> implied = {};  // Conditions that need no filter any more. Sorted.
-  size_t prefix = 0;                 // Columns that are equal to something.
-  size_t single = 0;                 // Of which the first so many have one value.
-  double points = 1;                 // How many spans, with those of arrays.
+  std::vector<size_t> implied = {};  // Sorted positions of the conditions that the spans imply.
+  size_t prefix = 0;                 // The number of leading columns fixed by equality.
+  size_t single = 0;                 // The number of leading columns fixed to a single value.
+  double points = 1;                 // The estimated number of spans after expanding arrays.
   bool range = false;
   double selectivity = 1;
 
@@ -37,7 +37,7 @@ const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column,
                         bool (*fits)(Comparison)) {
   const KeyTest* found = nullptr;
   for (const KeyTest& test : tests) {
-    // One value before many.
+    // Prefer the test with the fewest values.
     if (test.column == column && fits(test.comparison) &&
         (found == nullptr || LengthOf(test) < LengthOf(*found)))
       found = &test;
@@ -49,7 +49,7 @@ void Imply(Match* match, const KeyTest& test) {
   if (test.exact) match->implied.push_back(test.condition);
 }
 
-// Each span once for each value.
+// Extends each span's prefix by one column, copying the span for each value of the test.
 void ExtendSpans(std::vector<KeySpan>* spans, const KeyTest& test) {
   const std::vector<ExpressionPtr>& values = test.values;
   if (values.size() == 1) {
@@ -147,13 +147,13 @@ class PathChooser {
     return MakePath(index, std::move(match));
   }
 
-  // A condition (a = 1 AND b = 2) OR (a = 3 AND b = 4): the spans of all its branches, if they are points of
-  // the same columns and so cannot overlap.
+  // For a condition such as (a = 1 AND b = 2) OR (a = 3 AND b = 4), returns the spans of all
+  // branches. They must be points on the same columns, so that they cannot overlap.
   std::optional<Match> MatchBranches(const Index& index, size_t condition) {
     std::optional<Match> all;
     bool exact = true;
     for (const ExpressionPtr& branch : As<OrExpression>(request_.conditions[condition])->terms) {
-      // The branch's own conditions have numbers behind all others.
+      // The branch's terms are numbered after the request's conditions.
       std::vector<KeyTest> tests = tests_;
       const auto* const terms = As<AndExpression>(branch);
       const size_t count = terms != nullptr ? terms->terms.size() : 1;
@@ -209,7 +209,7 @@ class PathChooser {
     if (!sorted) {
       path.cost += kKeepCost * path.rows;
     } else if (request_.rows_wanted < path.rows) {
-      // It stops early.
+      // The scan stops once it has enough rows.
       path.cost *= request_.rows_wanted / path.rows;
     }
 

@@ -1,8 +1,8 @@
-// AccessPath: by which index a table is read, and which part of it.
+// AccessPath: the index through which a table is read, and the spans to read in it.
 //
-// The rules are simple. Of each index that may be read, conditions of the form column = value take its first
-// columns, one after the other; conditions < and > take the next one. What is left is a filter. The cheapest
-// path wins; of equal ones the first index, so the primary key before all others. estimates.h has the numbers.
+// For each readable index, conditions of the form column = value fix a prefix of its columns, and <
+// and > bound the next column. The remaining conditions become a filter. The cheapest path wins.
+// Ties go to the earlier index, so the primary key is preferred. The costs are in estimates.h.
 #ifndef SQL_PLAN_ACCESS_PATH_H_
 #define SQL_PLAN_ACCESS_PATH_H_
 
@@ -20,24 +20,24 @@ namespace sql {
 
 struct AccessRequest {
   TableColumns table;
-  // Each is about the table; what else it refers to is known before the table is read.
+  // Conditions on the table. Any other values that they use are known before the scan.
   std::vector<ExpressionPtr> conditions = {};
-  AttributeSet wanted = {};  // Columns that are read, besides those of conditions.
-  // Sorted so, and not all of them: what would be welcome.
+  AttributeSet wanted = {};  // The columns needed besides those in the conditions.
+  // The preferred order, and how many of the first rows the caller needs.
   std::vector<OrderColumn> order = {};
   double rows_wanted = std::numeric_limits<double>::infinity();
 };
 
 struct AccessPath {
   const Index* index = nullptr;
-  std::vector<KeySpan> spans = {};         // None: the whole index.
+  std::vector<KeySpan> spans = {};         // If empty, the whole index is read.
   std::vector<ExpressionPtr> filter = {};  // The conditions that the spans do not imply.
   bool backward = false;
   bool covering = true;  // The index has all columns that are read.
   bool unique = false;   // Each span has one row at most.
   Ordering ordering = {};
-  double entries = 0;  // That are read.
-  double rows = 0;     // That pass the filter.
+  double entries = 0;  // The estimated number of index entries read.
+  double rows = 0;     // The estimated number of rows that pass the filter.
   double cost = 0;
 };
 

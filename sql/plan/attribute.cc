@@ -7,7 +7,7 @@
 namespace sql {
 namespace {
 
-// Whether the nodes themselves are alike; their parts are compared by Alike().
+// Compares two nodes without their children, which Alike() compares.
 struct SameNode {
   const Expression& a;
   const Expression& b;

@@ -1,9 +1,9 @@
 // Attributes: the columns of a statement while it is planned.
 //
-// Each column that a table, function or expression of a statement gives has one number, its attribute, from
-// where it is made up to the top. So a step can move without renaming anything, and what a subquery takes
-// from the rows around it is what nothing inside of it gives. ColumnRef::slot is an attribute until the
-// steps are made (physical_planner.h), which turns it into a position in a row.
+// Each column that a table, function or expression produces gets a number, its attribute, which is
+// unique in the statement. Steps can therefore move without renumbering, and a subquery's outer
+// references are the attributes that it uses but does not produce. ColumnRef::slot holds an
+// attribute until the physical planner (physical_planner.h) replaces it with a position in a row.
 #ifndef SQL_PLAN_ATTRIBUTE_H_
 #define SQL_PLAN_ATTRIBUTE_H_
 
@@ -34,7 +34,7 @@ class AttributeSet {
   bool HasAll(const AttributeSet& other) const;
   bool HasAnyOf(const AttributeSet& other) const;
 
-  // In ascending order.
+  // Visits the attributes in ascending order.
   template <typename Visit>
   void ForEach(const Visit& visit) const {
     for (size_t word = 0; word < words_.size(); ++word) {
@@ -53,23 +53,25 @@ class AttributeSet {
   absl::InlinedVector<uint64_t, 2> words_;
 };
 
-// What `expression` refers to.
+// These collect the attributes that expressions refer to.
 void AddAttributes(const Expression& expression, AttributeSet* attributes);
 AttributeSet AttributesOf(const Expression& expression);
 AttributeSet AttributesOf(const std::vector<ExpressionPtr>& expressions);
 
-// Whether both are written alike, so that they give the same value on the same row, unless volatile.
+// Whether the expressions are structurally equal. Unless volatile, they then have the same value on
+// the same row.
 bool Alike(const Expression& a, const Expression& b);
 
-// The same, except that one may be the other Relabelled().
+// Like Alike(), but ignores a change of type by Relabelled().
 bool AlikeButForType(const Expression& a, const Expression& b);
 
-// The most volatile of its calls.
+// Returns the highest volatility among the expression's function calls.
 Volatility VolatilityOf(const Expression& expression);
-// No row, parameter or function decides it that can change between two runs.
+// Whether the expression is a Constant node.
 bool IsConstant(const ExpressionPtr& expression);
 
-// `expression` where `replace` gives another expression for some of its parts, or null for those that stay.
+// Returns `expression` with subexpressions replaced, from the top down. `replace` returns the
+// replacement for a node, or null to keep the node and visit its children.
 template <typename Replace>
 ExpressionPtr Rewrite(const ExpressionPtr& expression, const Replace& replace) {
   if (ExpressionPtr other = replace(expression); other != nullptr) return other;

@@ -1,4 +1,4 @@
-// Binding: what all parts of the binder share while they work on one statement.
+// Binding: the state that all parts of the binder share for one statement.
 #ifndef SQL_PLAN_BINDING_H_
 #define SQL_PLAN_BINDING_H_
 
@@ -23,18 +23,18 @@ namespace sql {
 
 class ExpressionBinder;
 
-// Names are in the syntax tree or in the catalog, which outlive the binding.
+// Names point into the syntax tree or the catalog, which outlive the binding.
 struct AttributeInfo {
   std::string_view name;
   Type type;
-  // Where it comes from, if it is a column of a table as it is.
+  // The source table, if the attribute is a plain table column.
   const Table* table = nullptr;
-  size_t column = 0;  // Its position in the table.
+  size_t column = 0;  // The column's position in that table.
 };
 
 class Binding {
  public:
-  // `sizes`: of the tables; null: nobody counts them.
+  // `sizes` supplies row counts and may be null.
   Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr)
       : catalog_(catalog),
         sizes_(sizes),
@@ -51,15 +51,15 @@ class Binding {
     attributes_.push_back({.name = name, .type = type});
     return attributes_.size() - 1;
   }
-  // One for each of its columns, in their order. The first.
+  // Adds consecutive attributes for the table's columns and returns the first.
   Attribute AddTable(const Table& table);
-  // Of a table that was added: `first` is what AddTable() gave.
+  // Describes a table that was added. `first` is the result of AddTable().
   TableColumns ColumnsOf(const Table& table, Attribute first) const;
 
-  // `row` stands for a row of these columns: (row).name is one of them.
+  // The named fields of a composite attribute, used to resolve (row).name.
   using Fields = std::vector<std::pair<std::string_view, Attribute>>;
   void SetFields(Attribute row, Fields fields) { rows_.emplace(row, std::move(fields)); }
-  // Null: it is no row.
+  // Returns null if the attribute is not composite.
   const Fields* FieldsOf(Attribute row) const {
     const auto found = rows_.find(row);
     return found == rows_.end() ? nullptr : &found->second;
@@ -69,27 +69,27 @@ class Binding {
   size_t attributes() const { return attributes_.size(); }
   ExpressionPtr Ref(Attribute attribute) const;
 
-  // A name that is in neither the syntax tree nor the catalog.
+  // Stores a generated name for the lifetime of the binding.
   std::string_view Keep(std::string name) { return names_.emplace_back(std::move(name)); }
 
-  // Each query that is bound. A name of WITH stands for its query wherever it is used, so few words can be
-  // very many queries. 54001
+  // Counts one bound query and fails with 54001 if there are too many. WITH queries are inlined at
+  // each use, so a short statement can expand enormously.
   absl::Status CountQuery();
 
-  // Calls that may give another value each time.
+  // Counts the calls of volatile functions bound so far.
   void CountVolatileCall() { ++volatile_calls_; }
   size_t volatile_calls() const { return volatile_calls_; }
-  // Whether a query of WITH is used for the first time.
+  // Records a use of a WITH query and returns whether it is the first.
   bool UseFirst(const syntax::CommonTable* table);
 
-  // A number for the rows that a recursion works on.
+  // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
   size_t working_tables() const { return working_tables_; }
 
   // The binders of the clauses around the subquery that is being bound, outermost first.
   std::vector<ExpressionBinder*>& enclosing() { return enclosing_; }
 
-  // FOR UPDATE and FOR SHARE.
+  // Records that the statement has FOR UPDATE or FOR SHARE.
   void LocksRows() { locks_rows_ = true; }
   bool locks_rows() const { return locks_rows_; }
 

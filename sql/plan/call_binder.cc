@@ -1,4 +1,4 @@
-// Calls of functions, aggregates and functions over windows.
+// Binds calls of functions, aggregates and window functions.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -17,7 +17,7 @@ constexpr Type kDateType{TypeId::kDate};
 constexpr Type kTimeType{TypeId::kTime};
 constexpr Type kTimestampType{TypeId::kTimestamp};
 
-// Functions that exist over windows only. `type` kUnknown: that of the first argument.
+// A function that requires OVER. If `type` is kUnknown, it returns the first argument's type.
 struct WindowFunction {
   std::string_view name;
   size_t arguments_min;
@@ -70,7 +70,8 @@ absl::Status NestedAggregate(int position) {
   return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
 }
 
-// `written`: the arguments before they were cast to what the aggregate takes.
+// Checks that a DISTINCT aggregate sorts only by its arguments. `written` holds the arguments
+// before implicit casts.
 absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const AggregateCallPlan& plan,
                                 const std::vector<ExpressionPtr>& written) {
   for (size_t i = 0; i < plan.order.size(); ++i) {
@@ -131,7 +132,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentVa
   if (name == "current_catalog") return resolver.MakeCall("current_database", {}, position);
   if (name == "current_schema") return resolver.MakeCall("current_schema", {}, position);
   if (name == "session_user") return resolver.MakeCall("session_user", {}, position);
-  return resolver.MakeCall("current_user", {}, position);  // user, current_role
+  return resolver.MakeCall("current_user", {}, position);  // Also for USER and CURRENT_ROLE.
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::FunctionCall& node,
@@ -299,7 +300,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::Fu
                              .arguments = std::move(function.arguments),
                              .with_ordinality = function.with_ordinality,
                              .columns = {}};
-  // Functions advance together, so equal calls can share their columns.
+  // Set-returning functions advance in lockstep, so equal calls can share their columns.
   const auto same = [&](const logical::FunctionScan& other) {
     return other.function == scan.function && other.with_ordinality == scan.with_ordinality &&
            std::equal(other.arguments.begin(), other.arguments.end(), scan.arguments.begin(),
@@ -340,7 +341,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound condit
   return conditional;
 }
 
-// One column is its value. Several are a row, which is a text if anybody looks at it as a whole.
+// Returns a function's result as one value. Several columns form a composite, which is represented
+// as text when used as a whole.
 absl::StatusOr<ExpressionPtr> ExpressionBinder::RowValue(const std::vector<Attribute>& columns,
                                                          std::string_view name) {
   if (columns.size() == 1) return binding_.Ref(columns[0]);

@@ -23,7 +23,7 @@ Layout LayoutOf(const Table& table, Attribute first) {
   return layout;
 }
 
-// The places of a value in `layout`, as it is.
+// Returns a plain column reference for each attribute in `layout`.
 std::vector<Query::Column> ColumnsOf(const Binding& binding, const Layout& layout) {
   std::vector<Query::Column> columns;
   for (const Attribute attribute : layout)
@@ -67,7 +67,7 @@ absl::Status CheckUpdatable(const Column& column, const syntax::Expression& valu
 
 }  // namespace
 
-// --- What all have in common ---
+// --- Shared by all statements ---
 
 absl::StatusOr<const Table*> ChangePlanner::FindTarget(const syntax::TableName& name,
                                                        int position) const {
@@ -100,7 +100,7 @@ Step ChangePlanner::Finish(Change change, double rows, const Layout& layout, Ret
     AddWanted(returning, &wanted);
     std::copy_if(layout.begin(), layout.end(), std::back_inserter(given),
                  [&](Attribute attribute) { return wanted.Has(attribute); });
-    // A change without columns to return gives no rows.
+    // Keep at least one column, because a write step without output columns returns no rows.
     if (given.empty()) given.push_back(layout.front());
   }
   const std::vector<Query::Column> columns =
@@ -366,7 +366,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   Scope proposed;
   const syntax::TableName excluded_name{.name = {"excluded"}, .alias = "excluded"};
   RETURN_IF_ERROR(AddTableTo(&proposed, excluded_name, table, excluded, insert.position));
-  // Names alone mean the row that is there.
+  // Unqualified names refer to the existing row.
   scope.AppendQualified(proposed);
   Layout layout = LayoutOf(table, existing);
   const Layout behind = LayoutOf(table, excluded);
@@ -412,7 +412,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
   ASSIGN_OR_RETURN(const Table* const table, FindTarget(copy.table, copy.position));
   ASSIGN_OR_RETURN(const std::vector<size_t> targets,
                    TargetColumns(*table, copy.columns, copy.position));
-  // One row, whose values the caller's take the places of.
+  // A placeholder row, which the executor replaces with the client's rows.
   const Attribute source = binding_.AddTable(*table);
   ValuesPlan outside{.rows = {{}}};
   Layout given;

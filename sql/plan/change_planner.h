@@ -1,4 +1,4 @@
-// INSERT, UPDATE and DELETE: a query that gives the rows, and what is done with them.
+// ChangePlanner: plans INSERT, UPDATE, DELETE and COPY FROM as a write step above a query.
 #ifndef SQL_PLAN_CHANGE_PLANNER_H_
 #define SQL_PLAN_CHANGE_PLANNER_H_
 
@@ -22,13 +22,13 @@ class ChangePlanner {
   absl::StatusOr<Step> Plan(const syntax::Insert& insert);
   absl::StatusOr<Step> Plan(const syntax::Update& update);
   absl::StatusOr<Step> Plan(const syntax::Delete& deletion);
-  // The rows of its input are placeholders: one parameter for each column that comes from outside.
+  // The plan's source is a placeholder row with one value for each column that the client sends.
   absl::StatusOr<Step> Plan(const syntax::Copy& copy);
 
   const PhysicalPlanner& planner() const { return planner_; }
 
  private:
-  // What UPDATE and DELETE read.
+  // The target table of UPDATE or DELETE, and the query that finds its rows.
   struct Target {
     const Table* table = nullptr;
     Attribute first = 0;
@@ -42,11 +42,11 @@ class ChangePlanner {
 
   absl::StatusOr<const Table*> FindTarget(const syntax::TableName& name, int position) const;
 
-  // insert
+  // --- INSERT ---
   absl::StatusOr<std::vector<size_t>> TargetColumns(const Table& table,
                                                     const std::vector<std::string>& names,
                                                     int position) const;
-  // The rows to insert: a value for each column of the table, which are `row` and what follows it.
+  // Plans the rows to insert. They have all table columns, as attributes starting at `row`.
   absl::StatusOr<Step> PlanSource(const syntax::Insert& insert, const Table& table, Attribute row,
                                   const CommonTables* with);
   absl::StatusOr<Step> PlanRows(const std::vector<syntax::Expressions>& rows, const Table& table,
@@ -59,7 +59,7 @@ class ChangePlanner {
   absl::StatusOr<const Index*> FindArbiter(const syntax::OnConflict& conflict,
                                            const Table& table) const;
 
-  // update, delete
+  // --- UPDATE and DELETE ---
   absl::StatusOr<Target> BindTarget(const syntax::TableName& name,
                                     const std::vector<syntax::FromItemPtr>& others,
                                     const syntax::ExpressionPtr& where, const CommonTables* with,
@@ -69,7 +69,7 @@ class ChangePlanner {
   absl::StatusOr<Returning> BindReturning(const std::vector<syntax::SelectItem>& items,
                                           const Scope& scope);
   static void AddWanted(const Returning& returning, AttributeSet* wanted);
-  // The step of a change, whose plan is made with what it returns; above it, subqueries of RETURNING.
+  // Builds the write step with its RETURNING list, and puts that list's subqueries above it.
   template <typename Change>
   Step Finish(Change change, double rows, const Layout& layout, Returning returning);
 

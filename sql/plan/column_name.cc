@@ -5,7 +5,8 @@
 namespace sql {
 namespace {
 
-// A name may come from inside, where it is weak: a cast goes before a literal, but not before a column.
+// A candidate name. An enclosing cast overrides a weak name, such as a literal's, but not the name
+// of a column.
 struct Naming {
   std::string_view name = {};
   bool weak = false;

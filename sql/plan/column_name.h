@@ -1,4 +1,4 @@
-// What a column of a result is called if nobody says it.
+// The default name of a result column that has no alias.
 #ifndef SQL_PLAN_COLUMN_NAME_H_
 #define SQL_PLAN_COLUMN_NAME_H_
 
@@ -8,7 +8,7 @@
 
 namespace sql {
 
-// As PostgreSQL does: the column's, the function's, the type's of a cast; "?column?" where nothing fits.
+// As in PostgreSQL, returns the name of the column, function or cast type, or else "?column?".
 std::string_view ColumnNameOf(const syntax::Expression& expression);
 
 }  // namespace sql

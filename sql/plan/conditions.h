@@ -1,4 +1,4 @@
-// Conditions that all have to hold, and how they are shared out among the parts of a query.
+// Lists of conjuncts, and functions that distribute them among the parts of a query.
 #ifndef SQL_PLAN_CONDITIONS_H_
 #define SQL_PLAN_CONDITIONS_H_
 
@@ -12,7 +12,7 @@ namespace sql {
 
 using Conditions = std::vector<ExpressionPtr>;
 
-// Takes out those for which `fits` says so; all keep their order.
+// Removes and returns the items that satisfy `fits`. Both lists keep their order.
 template <typename Item, typename Fits>
 std::vector<Item> TakeIf(std::vector<Item>* items, const Fits& fits) {
   std::vector<Item> taken;
@@ -25,7 +25,7 @@ std::vector<Item> TakeIf(std::vector<Item>* items, const Fits& fits) {
   return taken;
 }
 
-// Takes out those that refer to `own` and to none of `others`. Volatile ones stay where they were written.
+// Removes and returns the non-volatile conditions that refer to `own` and to none of `others`.
 inline Conditions TakeWithin(Conditions* conditions, const AttributeSet& own,
                              const AttributeSet& others) {
   return TakeIf(conditions, [&](const ExpressionPtr& condition) {

@@ -8,7 +8,7 @@ namespace sql {
 namespace {
 
 constexpr double kFewRows = 100;
-constexpr double kRounds = 10;  // Of a recursion.
+constexpr double kRounds = 10;  // The assumed number of iterations of a recursive query.
 
 struct RowEstimate {
   double operator()(const logical::Values& node) const {

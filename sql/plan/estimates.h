@@ -1,4 +1,4 @@
-// How many rows the planner expects. All its guesses are here, so that they can be explained and replaced.
+// The planner's row estimates and cost constants, in one place so that they are easy to replace.
 #ifndef SQL_PLAN_ESTIMATES_H_
 #define SQL_PLAN_ESTIMATES_H_
 
@@ -9,31 +9,32 @@
 
 namespace sql {
 
-// Of a table that nobody has counted (`sizes` may be null) we take it that it is large. And none is taken for tiny:
-// it may grow, and whoever reads all of it in a transaction has locked all of it.
+// Estimates a table's rows; `sizes` may be null. An uncounted table is assumed to be large. No
+// table is assumed to be tiny, because it may grow and a full scan in a transaction locks all of
+// it.
 double EstimateRows(const Table& table, TableSizes* sizes);
-// Of anything, roughly: what matters is whether it is one row, a few, or many.
+// Estimates a relation's rows, well enough to distinguish one row, a few and many.
 double RowsOf(const logical::Relation& relation);
 
-// From so many on it pays to have entries looked at where they are.
+// The number of index entries from which pushing work down to the shards pays off.
 inline constexpr double kManyEntries = 1000;
 
-// The part of all rows for which a condition holds.
+// Estimates the fraction of rows that satisfy the condition.
 double SelectivityOf(const ExpressionPtr& condition);
 inline constexpr double kEqualSelectivity = 0.01;
 inline constexpr double kRangeSelectivity = 0.3;
 inline constexpr double kOtherSelectivity = 0.3;
 
-// What it costs, where reading the next row of a range is 1: reading a row at another place, as each entry
-// of an index that does not hold all columns demands, and each row that is looked up for a join...
+// The cost of a random read, where reading the next row of a range costs 1. It applies to each
+// entry of a non-covering index and to each lookup of a join.
 inline constexpr double kLookupCost = 8;
-// ...and sorting a row or putting it into a hash table.
+// The cost of sorting a row or adding it to a hash table.
 inline constexpr double kKeepCost = 2;
 
-// How many elements an array is expected to have that only the parameters say.
+// The assumed length of an array that is unknown at planning time.
 inline constexpr double kArrayLength = 10;
 
-// Of rows whose number only the statement's parameters say (LIMIT $1).
+// The assumed value of a limit that is unknown at planning time (LIMIT $1).
 inline constexpr double kUnknownLimit = 100;
 
 }  // namespace sql

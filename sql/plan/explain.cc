@@ -1,4 +1,4 @@
-// EXPLAIN: a plan as PostgreSQL shows one, each step with what it does below it.
+// EXPLAIN: formats a plan in PostgreSQL's style, with each step's details below its title.
 #include <algorithm>
 #include <string>
 #include <string_view>
@@ -30,7 +30,7 @@ std::string NameOf(const Table& table) {
   return table.schema == "public" ? table.name : absl::StrCat(table.schema, ".", table.name);
 }
 
-// "a = 1 and b >= 2 and b < 5"
+// Formats a span, for example "a = 1 and b >= 2 and b < 5".
 std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
   std::vector<std::string> terms;
   const auto name = [&](size_t place) -> const std::string& {
@@ -185,7 +185,7 @@ class Explainer {
     Title(absl::StrCat("Lookup", NameOf(plan.kind), " Join"));
     AddCondition(plan.condition);
     Add(plan.left);
-    // The look-ups have no step of their own.
+    // The lookups have no plan node, but are shown as a child scan.
     lines_.push_back(absl::StrCat(std::string(indent_, ' '), "->  "));
     title_ = lines_.size() - 1;
     indent_ += 6;

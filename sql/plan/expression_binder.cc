@@ -26,7 +26,7 @@ bool IsRow(const syntax::Expression& expression) {
 }
 ExpressionPtr Boolean(bool value) { return MakeConstant(kBooleanType, Datum(value)); }
 
-// `operand` in a form that an expression may repeat.
+// Returns `operand` in a form that is safe to repeat: a volatile operand is evaluated once.
 ExpressionPtr Repeatable(const ExpressionPtr& operand, SharedOperands* shared) {
   return VolatilityOf(*operand) == Volatility::kVolatile ? shared->Share(operand) : operand;
 }
@@ -161,7 +161,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Cast& nod
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& node,
                                                          int position) {
-  // All texts compare by bytes, so these are what every text has.
+  // Text always compares bytewise, so only collations with that order are accepted.
   const std::string& name = node.collation.back();
   if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic") {
     return SqlError(sqlstate::kUndefinedObject,
@@ -192,7 +192,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subscript
   ASSIGN_OR_RETURN(ExpressionPtr array, Bind(*node.array));
   ASSIGN_OR_RETURN(ExpressionPtr index, Bind(*node.index));
   if (IsVector(array->type)) {
-    // They begin at 0.
+    // Subscripts of int2vector and oidvector start at 0.
     ASSIGN_OR_RETURN(
         index,
         binding_.resolver().MakeOperator(
@@ -243,7 +243,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::IsTest& n
   if (node.kind == syntax::IsTest::Kind::kNull) {
     ASSIGN_OR_RETURN(std::vector<ExpressionPtr> columns, BindRow(*node.operand));
     std::vector<ExpressionPtr> terms;
-    // Of a row: IS NULL is that all are, IS NOT NULL that none is.
+    // A row IS NULL if all its fields are null, and IS NOT NULL if none is.
     for (ExpressionPtr& column : columns) {
       ExpressionPtr term = IsNull(std::move(column));
       terms.push_back(node.negated ? Not(std::move(term)) : std::move(term));
@@ -337,8 +337,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
   SharedOperands shared;
   arguments[0] = Repeatable(arguments[0], &shared);
   ASSIGN_OR_RETURN(ExpressionPtr equal, binding_.resolver().MakeOperator("=", arguments, position));
-  // What comes out is the value that was compared: nullif(1, 2.5) is a numeric.
-  // PostgreSQL compares these types with their wider kin directly, so they stay as they are.
+  // The result has the type used for the comparison: nullif(1, 2.5) is a numeric. The types below
+  // are exceptions, because PostgreSQL compares them with wider types without a cast.
   const TypeId id = arguments[0]->type.id;
   const bool stays =
       id == TypeId::kDate || id == TypeId::kTimestamp || id == TypeId::kReal || id == TypeId::kName;
@@ -382,7 +382,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
   }
   if (name != "<" && name != "<=" && name != ">" && name != ">=")
     return NotSupported(absl::StrCat("operator ", name, " between rows"), position);
-  // The first columns that differ decide.
+  // Rows compare lexicographically: the first unequal pair of columns decides.
   const std::string strict = name.substr(0, 1);
   ASSIGN_OR_RETURN(ExpressionPtr decided,
                    resolver.MakeOperator(name, {left.back(), right.back()}, position));
@@ -395,7 +395,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
         kBooleanType,
         OrExpression{{std::move(here), MakeAnd({std::move(equal), std::move(decided)})}});
   }
-  // Says nothing new, but is a range of an index.
+  // This redundant bound on the first column lets the planner use an index range.
   ASSIGN_OR_RETURN(ExpressionPtr range,
                    resolver.MakeOperator(strict + "=", {left[0], right[0]}, position));
   return MakeAnd({std::move(range), std::move(decided)});

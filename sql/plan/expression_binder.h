@@ -1,8 +1,8 @@
-// ExpressionBinder: from an expression as it is written to one whose names, types and functions are known.
+// ExpressionBinder: resolves the names, types and functions of a parsed expression.
 //
-// What an expression holds that is not computed on one row alone (subqueries, aggregates, windows, functions
-// that give rows) is collected beside it and stands in it as an attribute; who binds the clause puts it where
-// it belongs.
+// Subqueries, aggregates, window calls and set-returning functions cannot be evaluated on a single
+// row. The binder collects them in a Found and replaces each with an attribute. The caller then
+// places them in the logical tree.
 #ifndef SQL_PLAN_EXPRESSION_BINDER_H_
 #define SQL_PLAN_EXPRESSION_BINDER_H_
 
@@ -22,26 +22,26 @@ namespace sql {
 
 struct Query;  // query_binder.h
 
-// Where an expression stands.
+// The clause that contains an expression, and the constructs that it allows.
 struct Clause {
-  const char* name;  // As errors say it: "aggregate functions are not allowed in WHERE".
-  // "argument of WHERE must be type boolean"; null: the same.
+  const char* name;  // For errors such as "aggregate functions are not allowed in WHERE".
+  // For errors such as "argument of WHERE must be type boolean". If null, `name` is used.
   const char* condition_name = nullptr;
   bool aggregates = false;
   bool windows = false;
-  bool row_functions = false;  // That give rows: generate_series().
+  bool row_functions = false;  // Set-returning functions, such as generate_series().
   bool subqueries = true;
 };
 
-// What was found in expressions.
+// The constructs extracted from expressions, which need their own steps in the logical tree.
 struct Found {
   std::vector<logical::Subquery> subqueries = {};
   std::vector<logical::Aggregation::Call> aggregates = {};
-  // In the arguments of aggregates: they belong below the grouping.
+  // Subqueries in the arguments of aggregates. They must run before the grouping.
   std::vector<logical::Subquery> below_aggregates = {};
   std::vector<logical::Window::Call> windows = {};
   std::vector<logical::FunctionScan> row_functions = {};
-  // Rows of several columns as one value, made of what these give.
+  // Composite values built from the columns of `row_functions`.
   std::vector<logical::Computed> rows = {};
   // Expressions will be compared with each other, so a subquery that is written twice gets one
   // attribute.
@@ -50,25 +50,25 @@ struct Found {
 
 class ExpressionBinder {
  public:
-  // All outlive it.
+  // The pointer arguments must outlive this object.
   ExpressionBinder(Binding* binding, const Scope* scope, Clause clause, Found* found)
       : binding_(*binding), scope_(*scope), clause_(clause), found_(*found) {}
 
   absl::StatusOr<ExpressionPtr> Bind(const syntax::Expression& expression);
-  // One that has to be true or false. 42804
+  // Binds an expression that must be boolean. Fails with 42804 otherwise.
   absl::StatusOr<ExpressionPtr> BindCondition(const syntax::Expression& expression);
   absl::StatusOr<std::vector<SortKey>> BindOrder(const std::vector<syntax::OrderBy>& order);
 
-  // left operator right, column by column where both are rows.
+  // Builds a comparison with the operator `name`, column by column if both sides are rows.
   absl::StatusOr<ExpressionPtr> Compare(const std::string& name,
                                         const std::vector<ExpressionPtr>& left,
                                         const std::vector<ExpressionPtr>& right, int position);
-  // The query of a subquery that stands in this clause.
+  // Binds the SELECT of a subquery in this clause.
   absl::StatusOr<Query> BindInnerQuery(const syntax::Select& select);
-  // A subquery whose query is bound already.
+  // Binds a subquery expression whose SELECT is already bound.
   absl::StatusOr<ExpressionPtr> BindSubquery(const syntax::Subquery& node, Query query,
                                              int position);
-  // The columns of a ROW(...), or the expression alone.
+  // Binds the elements of a ROW(...). Any other expression yields a list of one.
   absl::StatusOr<std::vector<ExpressionPtr>> BindRow(const syntax::Expression& expression);
 
  private:
@@ -108,12 +108,14 @@ class ExpressionBinder {
                                                             const char* of_what);
 
   Bound BindAggregate(const syntax::FunctionCall& node, int position);
-  // The binder of the query level that an aggregate over `used` belongs to. 42803
+  // Returns the binder of the query level that owns an aggregate over `used`. Fails with 42803 if
+  // the aggregate is misplaced.
   absl::StatusOr<ExpressionBinder*> OwnerOfAggregate(const AttributeSet& used, int position);
   bool HasAggregateAmong(const AttributeSet& attributes) const;
   Bound AddAggregate(AggregateCallPlan plan, std::vector<logical::Subquery> subqueries,
                      int position);
-  // CASE and COALESCE cannot skip a set-returning function. 0A000
+  // Fails with 0A000 if CASE or COALESCE contains a set-returning function, which it could not
+  // skip.
   Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
   Bound BindWindow(const syntax::FunctionCall& node, int position);
   absl::Status BindWindowFunction(const syntax::FunctionCall& node, int position,
@@ -132,7 +134,7 @@ class ExpressionBinder {
   Found& found_;
 };
 
-// The boolean `expression`, as a value that is true or false: null becomes false.
+// Returns COALESCE(expression, false).
 ExpressionPtr OrFalse(ExpressionPtr expression);
 
 }  // namespace sql

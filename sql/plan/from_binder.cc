@@ -1,4 +1,4 @@
-// FROM: tables, queries, functions and how they are joined.
+// Binds the FROM clause: tables, subqueries, functions and joins.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -51,7 +51,7 @@ class FromBinder {
  public:
   FromBinder(Binding* binding, const CommonTables* with) : binding_(*binding), with_(with) {}
 
-  // `outer`: of the query around; `beside`: with what stands to the left, for LATERAL.
+  // `outer` is the enclosing query's scope. `beside` adds the preceding FROM items, for LATERAL.
   absl::StatusOr<From> Bind(const syntax::FromItem& item, const Scope* outer, const Scope* beside) {
     return std::visit(
         [&](const auto& node) { return BindNode(node, item.position, outer, beside); }, item.node);
@@ -138,7 +138,7 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
 
 absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_t index,
                                                  const syntax::TableName& node, int position) {
-  // Bound anew for each use, so that each is planned for what is done with it.
+  // A WITH query is bound again at each use, so each use gets its own best plan.
   const syntax::CommonTable& table = (*with.tables)[index];
   const CommonTables before{.tables = with.tables,
                             .visible = index,
@@ -154,7 +154,7 @@ absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_
   } else {
     ASSIGN_OR_RETURN(query, BindQuery(&binding_, *table.select, with.scope, &before));
   }
-  // Each use would see other values.
+  // Inlining a volatile query twice would give each use different values.
   if (!binding_.UseFirst(&table) && binding_.volatile_calls() != volatile_calls)
     return NotSupported("using a WITH query twice that calls volatile functions", position);
   return NameQuery(std::move(query), node.alias.empty() ? table.name : node.alias,
@@ -187,7 +187,8 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, std::string_view name,
                                              ? std::string_view(more_aliases[i])
                                              : column.name;
     const ColumnRef* const ref = As<ColumnRef>(column.value);
-    // A column that the query passes on stays what it is; but not one of a row around it.
+    // A column that the subquery passes through keeps its attribute, unless it is an outer
+    // reference.
     if (ref != nullptr && query.relation->attributes.Has(ref->slot) &&
         binding_.Info(ref->slot).type == column.value->type) {
       from.scope.AddColumn(column_name, ref->slot);
@@ -226,7 +227,7 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::FunctionTable& node, int
     ASSIGN_OR_RETURN(function, ResolveRowFunction(&binding_, call->name, std::move(arguments),
                                                   node.call->position));
   } else {
-    // Any other function gives one row.
+    // A scalar function yields one row.
     ASSIGN_OR_RETURN(ExpressionPtr value, binder.Bind(*node.call));
     function.columns.push_back(
         {.name = call != nullptr ? std::string_view(call->name.back()) : std::string_view(),
@@ -246,7 +247,7 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::FunctionTable& node, int
     return TooManyAliases(name, function.columns.size(), node.column_aliases.size(), position);
   std::vector<Attribute> columns;
   for (size_t i = 0; i < function.columns.size(); ++i) {
-    // The only column of a function has the alias of the table.
+    // If a function returns a single column, the table alias also names that column.
     const bool alone = function.columns.size() - (function.with_ordinality ? 1 : 0) == 1;
     const std::string_view column =
         i < node.column_aliases.size()           ? std::string_view(node.column_aliases[i])
@@ -354,8 +355,8 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   return from;
 }
 
-// Subqueries of ON are there before the join, on the side that they refer to. If that is both, the side that
-// may have no match is run for each row of the other one.
+// Attaches each subquery of ON to the join input that it refers to. If it refers to both, it goes
+// to the nullable side, which then runs once per row of the other side.
 absl::Status FromBinder::AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
                                        int position, RelationPtr* left, RelationPtr* right) {
   for (logical::Subquery& subquery : subqueries) {

@@ -11,7 +11,7 @@
 namespace sql {
 namespace {
 
-// Where `attribute` is written; -1: nowhere.
+// Returns the position of a reference to `attribute` in the statement text, or -1.
 int PositionOf(const ExpressionPtr& expression, Attribute attribute) {
   if (const auto* column = As<ColumnRef>(expression))
     return column->slot == attribute ? expression->position : -1;
@@ -35,7 +35,7 @@ void Grouping::AddGroup(const ExpressionPtr& expression) {
   });
   if (known) return;
   const ColumnRef* const column = As<ColumnRef>(expression);
-  // A column of an outer query is a value like any other here.
+  // A column of an outer query is treated as a computed key.
   const bool own = column != nullptr && input_.attributes.Has(column->slot);
   if (own) columns_.Add(column->slot);
   groups_.push_back({.attribute = own ? column->slot : binding_.Add("group", expression->type),
@@ -59,7 +59,7 @@ bool Grouping::IsGrouped(Attribute attribute) {
   const bool depends = std::all_of(key.begin(), key.end(), [&](const IndexColumn& column) {
     return columns_.Has(first + column.column);
   });
-  // One more group changes nothing then.
+  // The column depends on the grouped primary key, so adding it leaves the groups unchanged.
   if (depends) AddGroup(binding_.Ref(attribute));
   return depends;
 }

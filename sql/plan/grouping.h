@@ -1,4 +1,4 @@
-// Grouping: GROUP BY and aggregates, and what may be said above them.
+// Grouping: collects the GROUP BY keys, and checks and rewrites the expressions that use groups.
 #ifndef SQL_PLAN_GROUPING_H_
 #define SQL_PLAN_GROUPING_H_
 
@@ -17,31 +17,32 @@ class Grouping {
   // For the result of each subquery that runs below the grouping, the attributes that it refers to.
   using Derived = std::map<Attribute, AttributeSet>;
 
-  // `input`: the rows that are grouped. It and `binding` outlive the grouping.
+  // `input` supplies the rows to group. Both it and `binding` must outlive this object.
   Grouping(Binding* binding, const logical::Relation* input, Derived derived)
       : binding_(*binding), input_(*input), derived_(std::move(derived)) {}
 
   void AddGroup(const ExpressionPtr& expression);
 
-  // Turns an expression on the rows into one on the groups. 42803: it asks for what a group has many of.
+  // Rewrites an expression on input rows as one on groups. Fails with 42803 on an ungrouped column.
   absl::Status Regroup(ExpressionPtr* expression);
   absl::Status Regroup(std::vector<ExpressionPtr>* expressions);
   absl::Status Regroup(std::vector<SortKey>* keys);
-  // A subquery may refer to groups that are columns.
+  // Checks that a subquery refers only to grouped columns of the input.
   absl::Status Check(const logical::Subquery& subquery);
 
-  // When all above it has been regrouped.
+  // Call after the last Regroup() and Check(), which may add keys.
   std::vector<logical::Computed> TakeGroups() { return std::move(groups_); }
 
  private:
-  // Whether a group has only one value of this column: it is grouped by, or its table's primary key is.
+  // Whether the column is constant within a group, because it or its table's primary key is
+  // grouped.
   bool IsGrouped(Attribute attribute);
 
   Binding& binding_;
   const logical::Relation& input_;
   const Derived derived_;
   std::vector<logical::Computed> groups_;
-  AttributeSet columns_;  // Groups that are columns.
+  AttributeSet columns_;  // The grouping keys that are plain columns.
 };
 
 }  // namespace sql

@@ -31,7 +31,7 @@ Ordering OrderingAfter(JoinKind kind, Ordering ordering) {
   return ordering;
 }
 
-// Whether a path depends on rows of other tables, and so has to be taken anew for each of them.
+// Whether a path's spans depend on other tables, and so must be evaluated for each of their rows.
 bool RefersTo(const AccessPath& path, const AttributeSet& others) {
   const auto refers = [&](const ExpressionPtr& value) {
     return AttributesOf(*value).HasAnyOf(others);
@@ -43,7 +43,7 @@ bool RefersTo(const AccessPath& path, const AttributeSet& others) {
   });
 }
 
-// With a LIMIT beyond this, reading in the right order does not pay.
+// Above this LIMIT, choosing the first table for its sort order does not pay off.
 constexpr double kTooManyRows = 10'000;
 
 const logical::Scan* AsStoredTable(const logical::Relation& relation) {
@@ -65,7 +65,7 @@ bool IsEquality(const ExpressionPtr& condition) {
   return call != nullptr && call->function->comparison == Comparison::kEqual;
 }
 
-// In a condition column = other, where `other` is a column of `relation`: that one. Null: it is none such.
+// If the condition equates `column` with a column of `relation`, returns the latter, or else null.
 const ExpressionPtr* OtherColumn(const ExpressionPtr& condition, Attribute column,
                                  const logical::Relation& relation) {
   if (!IsEquality(condition)) return nullptr;
@@ -147,8 +147,8 @@ bool JoinPlanner::GivesOrder(const Input& input, const Wanted& wanted) {
 
 size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
   size_t first = inputs_.size();
-  // With LIMIT, a table that comes in the right order is read only as far as needed; but if conditions on
-  // others drop many of its rows, that may be far.
+  // With LIMIT, a table that is read in the wanted order can stop early. That gain is lost if
+  // conditions on other tables reject many of its rows.
   const auto others_drop = [&](const Input& input) {
     return std::any_of(inputs_.begin(), inputs_.end(), [&](const Input& other) {
       return &other != &input && !other.right.conditions.empty();
@@ -244,11 +244,11 @@ Step JoinPlanner::Add(Step left, Input* input, const AttributeSet& wanted) {
   return planner_.LateralJoin(JoinKind::kInner, std::move(left), relation, conditions, above);
 }
 
-// --- Joins of two ---
+// --- Joins of two inputs ---
 
 Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
   order_ = wanted.order;
-  // RIGHT is LEFT from the other side.
+  // A RIGHT join is a LEFT join with its sides swapped.
   const bool turned = join.kind == JoinKind::kRight;
   const JoinKind kind = turned ? JoinKind::kLeft : join.kind;
   const logical::Relation& outer = turned ? *join.right : *join.left;
@@ -277,7 +277,7 @@ Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
   if (kind != JoinKind::kFull && of_left) {
     below.order = wanted.order;
     below.rows = wanted.rows;
-    // Each left row gives one at least.
+    // Each left row yields at least one row, so the limit also applies to the left input.
     if (kind == JoinKind::kLeft) below.first = wanted.first;
   }
   Step left = planner_.Build(outer, below);
@@ -355,7 +355,7 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
 Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
                          const AttributeSet& wanted) {
   AccessPath path = *way.lookup;
-  // What the index does not decide is tested on the row alone, or on both.
+  // Conditions that the spans do not imply filter either the right row or the joined row.
   const AttributeSet& own = right.relation->attributes;
   Conditions both = std::move(path.filter);
   path.filter = TakeWithin(&both, own, SetOf(left.layout));
@@ -378,7 +378,7 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
                                        const Conditions& conditions, const Wanted& wanted) {
   if (right.scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft))
     return std::nullopt;
-  // The first columns of the left rows' order that are equal to columns of the table.
+  // The merge keys are the leading left sort columns that are equated with right columns.
   MergeJoinPlan merge;
   merge.kind = kind;
   Wanted sorted = wanted;
@@ -418,7 +418,7 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
 
 Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, const Conditions& conditions,
                              double rows) {
-  // The smaller side is kept in memory, but not if the order of the left one spares a sort.
+  // Keep the smaller side in memory, unless the left side's order avoids a sort.
   const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
   if (kind == JoinKind::kInner && !ordered && left.plan->rows < right.plan->rows)
     std::swap(left, right);
@@ -449,7 +449,7 @@ Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, const Conditi
     }
     if (!is_key) others.push_back(condition);
   }
-  // NOT IN asks whether the whole condition is null; only keys can tell.
+  // NOT IN must detect a null condition, which a hash join can do only for its keys.
   if (hash.left_keys.empty() || (kind == JoinKind::kNullAnti && !others.empty())) {
     NestedLoopPlan loop{.kind = kind, .left = std::move(left.plan), .right = std::move(right.plan)};
     if (!conditions.empty()) loop.condition = MakeAnd(planner_.Lower(conditions, both));
@@ -461,7 +461,7 @@ Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, const Conditi
   return planner_.MakeStep(std::move(hash), std::move(layout), rows, std::move(ordering));
 }
 
-// --- The planner's side ---
+// --- Entry points from PhysicalPlanner ---
 
 Step PhysicalPlanner::BuildNode(const logical::Join& node, const Wanted& wanted) {
   return JoinPlanner(this).Build(node, wanted);

@@ -1,9 +1,9 @@
-// JoinPlanner: in which order tables are joined, and how each is.
+// JoinPlanner: chooses the join order and the algorithm for each join.
 //
-// Greedy: it begins with the input that has the fewest rows, then adds the one that is cheapest to add to what
-// is there. That may be by looking rows up in an index, for each row that is there; side by side, if both come
-// in the order of their keys; by a hash table, which is kept in memory; or, where nothing is equal, by
-// comparing all with all.
+// The search is greedy. It starts with the input that has the fewest rows and repeatedly adds the
+// input that is cheapest to join. The algorithms are lookup join through an index, merge join if
+// both sides are sorted by their keys, in-memory hash join, and nested loop if there is no equality
+// condition.
 #ifndef SQL_PLAN_JOIN_PLANNER_H_
 #define SQL_PLAN_JOIN_PLANNER_H_
 
@@ -25,24 +25,24 @@ class JoinPlanner {
   Step Build(const logical::PairJoin& join, const Wanted& wanted);
 
  private:
-  // What is joined to the rows that are there: a table, or anything else.
+  // The right side of a join: a table or any other relation.
   struct Right {
     const logical::Relation* relation = nullptr;
-    const logical::Scan* scan = nullptr;  // Null: it is no stored table.
-    Conditions conditions = {};           // On it alone.
+    const logical::Scan* scan = nullptr;  // Null unless the relation is a stored table.
+    Conditions conditions = {};           // The conditions that refer only to this side.
   };
   struct Input {
     Right right;
-    AttributeSet outer = {};  // Of the others, which have to be there before.
+    AttributeSet outer = {};  // Lateral references to inputs that must be joined first.
     double rows = 0;
     bool joined = false;
   };
   struct Condition {
     ExpressionPtr expression;
-    AttributeSet attributes;  // Of the inputs.
+    AttributeSet attributes;  // The input attributes that the condition uses.
     bool used = false;
   };
-  // How `right` could be joined.
+  // A candidate join method with its estimates.
   struct Way {
     std::optional<AccessPath> lookup = {};
     double rows = 0;
@@ -50,14 +50,14 @@ class JoinPlanner {
   };
 
   void Collect(const logical::Join& join);
-  // Whether all that rows are to be sorted by is in this table.
+  // Whether all columns of the wanted order belong to this input's table.
   static bool GivesOrder(const Input& input, const Wanted& wanted);
   size_t ChooseFirst(const Wanted& wanted) const;
   size_t ChooseNext(double rows) const;
   Step Begin(Input* input, const Wanted& wanted);
   Step Add(Step left, Input* input, const AttributeSet& wanted);
   Conditions TakeConditions(const AttributeSet& there);
-  // Those that can be tested once `input` is there, too.
+  // Returns the conditions that become testable once `input` is joined.
   Conditions ConditionsWith(const Input& input) const;
   AttributeSet StillWanted(const AttributeSet& wanted) const;
 
@@ -67,7 +67,8 @@ class JoinPlanner {
             const AttributeSet& wanted);
   Step Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
               const AttributeSet& wanted);
-  // Where both come in the order of what has to be equal. None: they do not, and `left` is as it was.
+  // Plans a merge join if both sides are sorted by the join keys. Otherwise returns nullopt and
+  // leaves `left` unchanged.
   std::optional<Step> Merge(JoinKind kind, Step* left, const Right& right,
                             const Conditions& conditions, const Wanted& wanted);
   Step HashOrLoop(JoinKind kind, Step left, Step right, const Conditions& conditions, double rows);
@@ -76,7 +77,7 @@ class JoinPlanner {
   std::vector<Input> inputs_;
   std::vector<Condition> conditions_;
   AttributeSet joined_;
-  std::vector<OrderColumn> order_;  // That is wanted of the result.
+  std::vector<OrderColumn> order_;  // The preferred order of the result.
 };
 
 }  // namespace sql

@@ -36,7 +36,7 @@ Comparison Mirrored(Comparison comparison) {
   }
 }
 
-// What all texts that match a pattern of LIKE begin with.
+// Returns the literal prefix of a LIKE pattern.
 std::string PrefixOf(const std::string& pattern) {
   std::string prefix;
   for (size_t i = 0; i < pattern.size() && pattern[i] != '%' && pattern[i] != '_'; ++i) {
@@ -46,7 +46,7 @@ std::string PrefixOf(const std::string& pattern) {
   return prefix;
 }
 
-// column LIKE 'abc%' is from 'abc' on, up to 'abd'.
+// Derives the range ['abc', 'abd') from column LIKE 'abc%'.
 void AddPrefixTests(const KeyTest& test, const ExpressionPtr& pattern,
                     std::vector<KeyTest>* tests) {
   const Constant* const constant = As<Constant>(pattern);
@@ -133,7 +133,7 @@ void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size
       if (tests->size() > before) tests->back().array = true;
     }
   } else {
-    // A boolean column is a condition itself.
+    // A bare boolean column tests column = true, and its negation column = false.
     const auto* const negation = As<NotExpression>(condition);
     const std::optional<size_t> column =
         ColumnOf(table, negation != nullptr ? negation->term : condition);

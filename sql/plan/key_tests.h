@@ -1,4 +1,4 @@
-// Key tests: what conditions say of single columns of a table, in the form that an index can answer.
+// Key tests: the predicates on single columns that an index can answer.
 #ifndef SQL_PLAN_KEY_TESTS_H_
 #define SQL_PLAN_KEY_TESTS_H_
 
@@ -12,13 +12,14 @@
 
 namespace sql {
 
-// column = one of `values`, or column < value and its kin. The values are known before the table is read.
+// Tests that a column equals one of `values`, or compares it with a bound. The values are known
+// before the table is read.
 struct KeyTest {
-  size_t column = 0;  // Of the table.
+  size_t column = 0;  // The column's position in the table.
   Comparison comparison = Comparison::kEqual;
   std::vector<ExpressionPtr> values = {};
   bool array = false;  // The only value is an array: column = ANY (array).
-  // The condition that it comes from, which says no more than its tests if they are `exact`.
+  // The number of the source condition. If its tests are `exact`, they can replace it.
   size_t condition = 0;
   bool exact = true;
 };
@@ -27,14 +28,14 @@ struct KeyTest {
 struct TableColumns {
   const Table* table = nullptr;
   Attribute first = 0;
-  double rows = 0;  // That the table has, roughly.
+  double rows = 0;  // The table's estimated row count.
 
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();
   }
 };
 
-// The tests in `condition`, which get `number` as theirs.
+// Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests);
 

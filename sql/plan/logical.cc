@@ -11,7 +11,7 @@ void AddTo(AttributeSet* attributes, const std::vector<Attribute>& columns) {
   for (const Attribute column : columns) attributes->Add(column);
 }
 
-// The attributes of the rows that a step gives.
+// Computes the output attributes of a step.
 struct Given {
   AttributeSet operator()(const Values& node) const { return Of(node.columns); }
   AttributeSet operator()(const Scan& node) const {
@@ -69,7 +69,7 @@ struct Given {
   }
 };
 
-// What a step refers to, and all that is below it.
+// Collects the attributes that a step and its inputs refer to.
 struct References {
   AttributeSet* found;
 
@@ -172,7 +172,7 @@ struct NeverNull {
     return relation->attributes.Has(attribute) && std::visit(*this, relation->node);
   }
 
-  // Whether it says: column IS NOT NULL.
+  // Whether the condition is `attribute IS NOT NULL`.
   bool IsNotNull(const ExpressionPtr& condition) const {
     const auto* const negation = sql::As<NotExpression>(condition);
     const auto* const is_null =
@@ -207,7 +207,8 @@ struct NeverNull {
   }
 };
 
-// Such a join cannot become part of a larger one, where the condition would run for other rows.
+// A join with a volatile condition cannot be flattened into a larger join, where the condition
+// would run for different rows.
 bool HasVolatileCondition(const Join& join) {
   return std::any_of(join.conditions.begin(), join.conditions.end(), [](const auto& condition) {
     return VolatilityOf(*condition) == Volatility::kVolatile;

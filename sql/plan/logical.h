@@ -1,8 +1,9 @@
-// The logical tree: what a query means, before it is decided how it is run.
+// The logical tree: a query in relational algebra, before indexes and algorithms are chosen.
 //
-// Made by the binder (query_binder.h), rearranged by rewrite.h, read by the physical planner. Each step
-// passes on all attributes of its inputs (attribute.h), so there are no projections; those that do not say
-// so. What a step refers to that nothing below it gives belongs to the rows around it: it is correlated.
+// The binder (query_binder.h) builds it, rewrite.h simplifies it, and the physical planner reads
+// it. There are no projections: a step passes on all attributes of its inputs (attribute.h) unless
+// its comment says otherwise. An attribute that no input produces is a correlated reference to an
+// outer row.
 #ifndef SQL_PLAN_LOGICAL_H_
 #define SQL_PLAN_LOGICAL_H_
 
@@ -28,7 +29,7 @@ struct Computed {
   ExpressionPtr value;
 };
 
-// --- Where rows come from ---
+// --- Row sources ---
 
 struct Values {
   std::vector<std::vector<ExpressionPtr>> rows;
@@ -44,18 +45,18 @@ struct FunctionScan {
   bool with_ordinality = false;
   std::vector<Attribute> columns;
 };
-// Exactly one row with one value, which a query gives. Its attributes end here.
+// A subquery's result as one row with one value. The query's own attributes are not passed on.
 struct Subquery {
   SubqueryPlan::Kind kind = SubqueryPlan::Kind::kScalar;
   RelationPtr query;
-  ExpressionPtr value;  // On the query's rows; null for kExists.
+  ExpressionPtr value;  // Evaluated on the query's rows. Null for kExists.
   Attribute result = 0;
 };
 
-// --- What is done to them ---
+// --- Operators ---
 
-// All combinations of the inputs' rows for which all conditions hold; of one input, a filter. An input may
-// refer to others: it is then run for each of their rows (LATERAL).
+// An inner join of any number of inputs; with one input, a filter. An input that refers to other
+// inputs runs once for each of their rows (LATERAL).
 struct Join {
   std::vector<RelationPtr> inputs;
   std::vector<ExpressionPtr> conditions;
@@ -73,12 +74,12 @@ struct Extend {
   RelationPtr input;
   std::vector<Computed> columns;
 };
-// The subquery's result beside each row, in the order of the input.
+// Adds the subquery's result to each input row and preserves the order.
 struct Apply {
   RelationPtr input;
   Subquery subquery;
 };
-// Gives the groups and the results of the calls only. A group that is a column keeps its attribute.
+// Outputs only the grouping keys and aggregate results. A plain column key keeps its attribute.
 struct Aggregation {
   struct Call {
     Attribute result = 0;
@@ -96,7 +97,7 @@ struct Window {
   RelationPtr input;
   std::vector<Call> calls;
 };
-// The first of the rows that are alike in `keys`.
+// Keeps the first row for each value of `keys`.
 struct Distinct {
   RelationPtr input;
   std::vector<ExpressionPtr> keys;
@@ -107,28 +108,28 @@ struct Sort {
 };
 struct Limit {
   RelationPtr input;
-  ExpressionPtr count;   // Null: all.
-  ExpressionPtr offset;  // Null: none.
+  ExpressionPtr count;   // Null without LIMIT.
+  ExpressionPtr offset;  // Null without OFFSET.
 };
 // UNION ALL of any number of inputs, INTERSECT and EXCEPT of two. Gives `columns` only.
 struct SetOperation {
   enum class Kind : uint8_t { kUnionAll, kIntersect, kExcept };
   struct Input {
     RelationPtr relation;
-    std::vector<ExpressionPtr> values;  // For each column.
+    std::vector<ExpressionPtr> values;  // One expression per output column.
   };
   Kind kind = Kind::kUnionAll;
-  bool all = false;  // Of kIntersect and kExcept.
+  bool all = false;  // INTERSECT ALL or EXCEPT ALL.
   std::vector<Input> inputs;
   std::vector<Attribute> columns;
 };
 
-// WITH RECURSIVE: what `first` gives; then, as long as there is any, what `next` makes of the rows that were found
-// last, which it reads as a WorkingTable.
+// WITH RECURSIVE: outputs the rows of `first`, then repeats `next` until it finds no rows. `next`
+// reads the previous iteration's rows as a WorkingTable.
 struct Recursion {
   SetOperation::Input first = {};
   SetOperation::Input next = {};
-  bool distinct = false;  // No row comes twice.
+  bool distinct = false;  // Removes duplicates (UNION without ALL).
   size_t table = 0;
   std::vector<Attribute> columns;
 };
@@ -142,7 +143,7 @@ struct Relation {
       std::variant<Values, Scan, FunctionScan, Subquery, Join, PairJoin, Extend, Apply, Aggregation,
                    Window, Distinct, Sort, Limit, SetOperation, Recursion, WorkingTable>;
   Node node;
-  AttributeSet attributes;  // That its rows have.
+  AttributeSet attributes;  // The output attributes.
 };
 
 RelationPtr Make(Relation::Node node);
@@ -154,12 +155,12 @@ T* As(const RelationPtr& relation) {
 
 // One row without columns: SELECT without FROM.
 RelationPtr OneRow();
-// `relation` with rows left out. Becomes part of the join that `relation` may be.
+// Filters `relation`. If it is a Join, the conditions are added to that node.
 RelationPtr Filter(RelationPtr relation, std::vector<ExpressionPtr> conditions);
-// Both joined, as one Join with all their inputs.
+// Returns the cross join of both relations, flattened into one Join where possible.
 RelationPtr Combine(RelationPtr left, RelationPtr right);
 
-// What it refers to that it does not give itself: attributes of rows around it.
+// These return the outer references: attributes that are used but not produced inside.
 AttributeSet OuterAttributesOf(const Relation& relation);
 AttributeSet OuterAttributesOf(const Subquery& subquery);
 // Whether a value on the rows of `relation` is known to be never null.

@@ -1,4 +1,4 @@
-// Ordering: in which order rows come, as far as the planner can tell.
+// Ordering: the sort order that a step's rows are known to have.
 #ifndef SQL_PLAN_ORDERING_H_
 #define SQL_PLAN_ORDERING_H_
 
@@ -13,23 +13,23 @@ namespace sql {
 struct OrderColumn {
   Attribute attribute = 0;
   SortOrder order = {};
-  bool not_null = false;  // Then it does not matter where nulls would be.
+  bool not_null = false;  // If set, NULLS FIRST and NULLS LAST are equivalent.
 };
 
 struct Ordering {
   std::vector<OrderColumn> columns = {};
-  // No two rows are alike in all `columns`, so whatever else is asked for holds, too.
+  // The rows are unique in `columns`, so any further sort keys are satisfied too.
   bool total = false;
-  // The same in all rows.
+  // The attributes that have the same value in all rows.
   AttributeSet constants = {};
 
-  // Whether rows that come so are sorted by `wanted`.
+  // Whether this ordering implies the order `wanted`.
   bool Satisfies(const std::vector<OrderColumn>& wanted) const;
-  // Whether rows that are alike in all of `columns` come one after the other.
+  // Whether rows with equal values of `columns` are adjacent.
   bool Groups(const AttributeSet& columns) const;
 };
 
-// The columns by which `keys` sort; none if one of them is not a column.
+// Returns the columns of `keys`, or an empty list if any key is not a plain column.
 std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys);
 
 }  // namespace sql

@@ -12,7 +12,7 @@
 namespace sql {
 namespace {
 
-// For a step that passes on the rows of its input one by one, in their order.
+// Returns the input requirements of a step that preserves the number and order of rows.
 Wanted Below(const Wanted& wanted, const AttributeSet& given) {
   Wanted below = wanted;
   const bool possible =
@@ -22,7 +22,7 @@ Wanted Below(const Wanted& wanted, const AttributeSet& given) {
   return below;
 }
 
-// For a step that needs all rows of its input.
+// Returns the input requirements of a step that consumes all rows.
 Wanted AllRows(const AttributeSet& attributes) { return {.attributes = attributes}; }
 
 // min(x) and max(x) need the first row only, if rows come in the order of x.
@@ -33,13 +33,13 @@ std::optional<OrderColumn> ExtremeOf(const logical::Aggregation& node) {
   if ((!greatest && call.aggregate->name != "min") || call.filter != nullptr) return std::nullopt;
   const ColumnRef* const column = As<ColumnRef>(call.arguments[0]);
   if (column == nullptr) return std::nullopt;
-  // Nulls are greater than all values, and no aggregate looks at them.
+  // Nulls sort above all values but max() ignores them, so the column must have no nulls.
   if (greatest && !IsNeverNull(*node.input, *call.arguments[0])) return std::nullopt;
   return OrderColumn{.attribute = column->slot,
                      .order = {.descending = greatest, .nulls_first = greatest}};
 }
 
-// Whether it comes to the same on every node, once all that does not depend on the row is known.
+// Whether any node can evaluate the expression once its row-independent parts are constants.
 bool RunsAnywhere(const ExpressionPtr& expression) {
   if (expression == nullptr) return true;
   if (AttributesOf(*expression).empty()) return VolatilityOf(*expression) != Volatility::kVolatile;
@@ -49,7 +49,7 @@ bool RunsAnywhere(const ExpressionPtr& expression) {
   return std::all_of(parts.begin(), parts.end(), RunsAnywhere);
 }
 
-// Whether shards can sum up the rows of a scan, so that only sums travel.
+// Whether the shards can compute partial aggregates over the scan.
 bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
   const auto can_be_saved = [](const AggregateCallPlan& call) {
     return !call.distinct && call.order.empty() && RunsAnywhere(call.filter) &&
@@ -61,7 +61,7 @@ bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
          std::all_of(plan.aggregates.begin(), plan.aggregates.end(), can_be_saved);
 }
 
-// NULL, perhaps within casts.
+// Whether the expression is the literal NULL, possibly inside casts.
 bool IsWrittenNull(const ExpressionPtr& expression) {
   if (const auto* constant = As<Constant>(expression)) return constant->value.is_null();
   const Call* const call = As<Call>(expression);
@@ -225,7 +225,7 @@ Step PhysicalPlanner::Filter(Step input, const std::vector<ExpressionPtr>& condi
                   std::move(input.ordering));
 }
 
-// --- Single steps: where rows come from ---
+// --- Row sources ---
 
 Step PhysicalPlanner::BuildNode(const logical::Values& node, const Wanted&) {
   ValuesPlan values;
@@ -251,7 +251,7 @@ Step PhysicalPlanner::BuildNode(const logical::Subquery& node, const Wanted&) {
   return Apply(MakeStep(ValuesPlan{.rows = {{}}}, {}, 1), node);
 }
 
-// --- What is done to them ---
+// --- Operators ---
 
 Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wanted) {
   Wanted below = Below(wanted, node.input->attributes);
@@ -370,7 +370,7 @@ Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted)
   Wanted below = AllRows(wanted.attributes);
   AddKeys(node.keys, &below.attributes);
   below.order = order;
-  // Whoever wants the first rows may mean another order than this one.
+  // The parent's row limit applies here only if this sort satisfies the parent's order.
   const bool same = wanted.order.empty() || Ordering{.columns = order}.Satisfies(wanted.order);
   const ExpressionPtr first = same ? wanted.first : nullptr;
   if (!order.empty() && same) {
@@ -386,7 +386,7 @@ Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted)
   return MakeStep(std::move(sort), std::move(input.layout), rows, {.columns = order});
 }
 
-// How many rows LIMIT and OFFSET look at; null where it is only known when they run.
+// Returns LIMIT plus OFFSET, or null if the sum cannot be expressed at planning time.
 ExpressionPtr PhysicalPlanner::FirstRows(const logical::Limit& limit) {
   if (limit.count == nullptr || limit.offset == nullptr) return limit.count;
   const Constant* const count = As<Constant>(limit.count);

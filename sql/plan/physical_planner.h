@@ -1,8 +1,8 @@
-// PhysicalPlanner: from what a query means to how it is run.
+// PhysicalPlanner: turns a logical tree into an executable Plan.
 //
-// Each logical step becomes one of Plan's, from the bottom up, with what is wanted of it from above: columns,
-// an order, only the first rows. Attributes become places in rows here. Those of rows around a subquery
-// become variables, which the executor sets for each of these rows.
+// Plan nodes are built bottom-up. Each parent passes its requirements down: columns, a preferred
+// order and a row limit. Attributes become positions in rows. A subquery's outer references become
+// variables, which the executor sets for each outer row.
 #ifndef SQL_PLAN_PHYSICAL_PLANNER_H_
 #define SQL_PLAN_PHYSICAL_PLANNER_H_
 
@@ -22,22 +22,24 @@
 
 namespace sql {
 
-// Which attribute each column of a row is.
+// The attribute at each position of a row.
 using Layout = std::vector<Attribute>;
 
 struct Step {
   std::shared_ptr<Plan> plan;
   Layout layout;
   Ordering ordering = {};
-  // It is a scan of many entries that have all of its columns: what is done to its rows can be done at the shards.
+  // The step is a large scan of a covering index, so work on its rows can be pushed down to the
+  // shards.
   bool long_scan = false;
 };
 
 struct Wanted {
   AttributeSet attributes;
-  // What would be welcome, since it spares a sort.
+  // The preferred order, which would avoid a sort.
   std::vector<OrderColumn> order = {};
-  // Only the first rows in that order are used: about how many, and exactly (null: not known before).
+  // How many leading rows in that order are needed. `rows` is an estimate; `first` is the exact
+  // count, or null if that is unknown.
   double rows = std::numeric_limits<double>::infinity();
   ExpressionPtr first = {};
 };
@@ -49,20 +51,20 @@ class PhysicalPlanner {
   PhysicalPlanner& operator=(const PhysicalPlanner&) = delete;
 
   Step Build(const logical::Relation& relation, const Wanted& wanted);
-  // Its columns are those of the query.
+  // Builds a step that outputs exactly the query's columns.
   Step Build(const Query& query);
-  // With these columns in front: what a change reads.
+  // Builds a step whose rows start with `first_columns`, as UPDATE and DELETE require.
   Step BuildWith(const logical::Relation& relation, const Layout& first_columns,
                  const AttributeSet& wanted);
 
-  // Whether the plan may be run: a mistake of the planner's own is found here, not by who runs it.
+  // Returns any internal error found during planning. The plan may run only if this is OK.
   const absl::Status& status() const { return mistake_; }
   size_t steps() const { return steps_; }
   size_t variables() const { return variables_; }
 
-  // --- For the planners of single steps ---
+  // --- Building blocks for JoinPlanner and ChangePlanner ---
 
-  // On rows of this layout.
+  // These replace attributes with positions in `layout`, and outer references with variables.
   ExpressionPtr Lower(const ExpressionPtr& expression, const Layout& layout);
   std::vector<ExpressionPtr> Lower(const std::vector<ExpressionPtr>& expressions,
                                    const Layout& layout);
@@ -72,12 +74,12 @@ class PhysicalPlanner {
   Step Filter(Step input, const std::vector<ExpressionPtr>& conditions);
   Step Project(Step input, const std::vector<Query::Column>& columns);
   std::vector<OutputColumn> OutputOf(const std::vector<Query::Column>& columns) const;
-  // Reads a table: those rows for which all conditions hold.
+  // Plans a scan for the rows that satisfy all conditions.
   Step Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions, const Wanted& wanted);
-  // The scan of a path that was chosen for these columns; its spans refer to rows of `outer`.
+  // Builds the scan for `path`, with the output `layout`. Its spans refer to rows of `outer`.
   ScanPlan MakeScan(const logical::Scan& scan, const AccessPath& path, const Layout& layout,
                     const Layout& outer);
-  // What is read of a table: what is wanted, and what its filter needs.
+  // Returns the columns that a scan must read: those in `wanted` and those that the filter uses.
   static Layout LayoutOf(const TableColumns& table, const AttributeSet& wanted,
                          const std::vector<ExpressionPtr>& filter);
 
@@ -90,7 +92,7 @@ class PhysicalPlanner {
 
  private:
   using Arguments = std::vector<SubqueryPlan::Argument>;
-  // The rows around a subquery, as it sees them: one variable for each attribute that it refers to.
+  // Maps each outer reference of a subquery to a variable.
   struct Frame {
     Frame* around = nullptr;
     std::vector<std::pair<Attribute, size_t>> variables = {};
@@ -112,17 +114,17 @@ class PhysicalPlanner {
   Step BuildNode(const logical::SetOperation& node, const Wanted& wanted);
   Step BuildNode(const logical::Recursion& node, const Wanted& wanted);
   Step BuildNode(const logical::WorkingTable& node, const Wanted& wanted);
-  // Rows of the values of `input`; of `wanted` the attributes are its own.
+  // Plans one input of a set operation. The attributes in `wanted` are derived from `input.values`.
   PlanPtr BuildInput(const logical::SetOperation::Input& input, Wanted wanted);
 
   OutputColumn OutputOf(Attribute attribute) const;
   ExpressionPtr VariableFor(Attribute attribute, const Type& type);
-  // What a subquery takes from rows of `layout`.
+  // Returns the assignments that set a subquery's variables from an outer row of `layout`.
   Arguments ArgumentsOf(const Frame& frame, const Layout& layout);
   ExpressionPtr FirstRows(const logical::Limit& limit);
 
   Binding& binding_;
-  Frame* frame_ = nullptr;  // Null: no query is around this one.
+  Frame* frame_ = nullptr;  // Null in the outermost query.
   absl::Status mistake_;
   size_t steps_ = 0;
   size_t variables_ = 0;

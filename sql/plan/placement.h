@@ -10,16 +10,17 @@
 
 namespace sql {
 
-// `wanted`, and everything that the subqueries and functions which give it refer to.
+// Returns `wanted` plus the attributes used by the subqueries and functions that produce it.
 AttributeSet DependenciesOf(const Found& found, AttributeSet wanted);
 // The columns of the set-returning functions that are not placed yet.
 AttributeSet RowFunctionColumns(const Found& found);
 
-// `relation` with the subqueries that `wanted` depends on.
+// Adds to `relation` the subqueries that `wanted` depends on.
 logical::RelationPtr PlaceSubqueries(logical::RelationPtr relation, const AttributeSet& wanted,
                                      Found* found);
-// `relation` with the set-returning functions that `wanted` depends on. Rows keep their order.
-// Functions at the same depth of nesting advance together, and the shorter ones end in nulls.
+// Adds to `relation` the set-returning functions that `wanted` depends on. Rows keep their order.
+// Functions at the same nesting depth advance in lockstep, and shorter results are padded with
+// nulls.
 absl::StatusOr<logical::RelationPtr> PlaceRowFunctions(Binding* binding,
                                                        logical::RelationPtr relation,
                                                        const AttributeSet& wanted, Found* found);

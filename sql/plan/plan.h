@@ -1,10 +1,10 @@
-// Plan: how a statement is run, as a tree of steps that give rows to the one above them.
+// Plan: an executable statement, as a tree of steps that each pass rows to their parent.
 //
-// Made by PlanStatement() (planner.h), run by sql/exec. Immutable and shared: a prepared statement's plan
-// is run many times. It holds the catalog that it points into.
+// PlanStatement() (planner.h) builds a plan and sql/exec runs it. Plans are immutable and shared
+// between runs. PlannedStatement keeps alive the catalog that a plan points into.
 //
-// The rows of a step have `output.size()` columns. Expressions of a step refer by ColumnRef to the rows
-// of its input (of a join: the left row, then the right one; of a scan: the scanned columns).
+// A step's rows have `output.size()` columns. A ColumnRef in a step refers to its input row. In a
+// join that is the left row followed by the right row, and in a scan the scanned columns.
 #ifndef SQL_PLAN_PLAN_H_
 #define SQL_PLAN_PLAN_H_
 
@@ -30,9 +30,9 @@ using PlanPtr = std::shared_ptr<const Plan>;
 struct OutputColumn {
   std::string name;
   Type type;
-  // Where it comes from, if it is a column of a table as it is; clients are told.
+  // The source of a plain table column, which is reported to clients.
   TableId table = {};
-  uint32_t column_number = 0;  // From 1; 0: no column.
+  uint32_t column_number = 0;  // Starts at 1; 0 for a computed column.
 };
 
 struct SortKey {
@@ -40,44 +40,45 @@ struct SortKey {
   SortOrder order;
 };
 
-// --- Where rows come from ---
+// --- Row sources ---
 
 // VALUES; one row without columns is SELECT without FROM.
 struct ValuesPlan {
   std::vector<std::vector<ExpressionPtr>> rows;
 };
 
-// A part of an index: entries whose first columns equal `prefix`, and whose next one is between the
-// bounds, as values compare (so the other way round where the column descends). The expressions refer to
-// no row (in a LookupJoin: to the left one); where one is null, there is no entry.
+// The index entries whose first columns equal `prefix` and whose next column is between the bounds.
+// Bounds are in value order, even for a descending column. The expressions refer to no row, except
+// to the left row in a lookup join. If any evaluates to null, the span is empty.
 struct KeySpan {
   struct Bound {
     ExpressionPtr value;
     bool inclusive = true;
   };
   std::vector<ExpressionPtr> prefix = {};
-  // Places in `prefix` where there is an array: this stands for a span with each of its elements.
+  // The positions in `prefix` that hold arrays. The span is repeated for each array element.
   std::vector<size_t> arrays = {};
   std::optional<Bound> low = {};
   std::optional<Bound> high = {};
 };
 
-// What a read in a read-write transaction locks (TX-LOCKS).
+// The lock mode of a read in a read-write transaction (TX-LOCKS).
 enum class RowLock : uint8_t { kShared, kExclusive };
 
 struct ScanPlan {
   const Table* table = nullptr;
   const Index* index = nullptr;
-  std::vector<size_t> columns;  // Positions in the table; they are the output.
-  // None: all of the index. Several do not overlap unless equal values were given; they are read in the order
-  // of the index, whatever their own is.
+  std::vector<size_t> columns;  // The output columns, as positions in the table.
+  // If empty, the whole index is read. Spans overlap only if their values are equal. They are read
+  // in index order, regardless of their order here.
   std::vector<KeySpan> spans;
-  ExpressionPtr filter = {};  // Null: all.
+  ExpressionPtr filter = {};  // Null if there is no filter.
   bool backward = false;
-  // Of rows that pass the filter, no more than this are wanted. Null, or a null value: all.
+  // The maximum number of rows after filtering. A null pointer or SQL NULL means no limit.
   ExpressionPtr limit = {};
   RowLock lock = RowLock::kShared;
-  // It drops most of many rows by what the index has of them, so it is applied before these travel.
+  // Runs the filter at the shards. Set for a selective filter on a large scan if the index has the
+  // filter's columns.
   bool filter_at_shards = false;
 };
 
@@ -86,17 +87,17 @@ struct SystemViewPlan {
   std::vector<size_t> columns;
 };
 
-// FROM generate_series(...), unnest(...). Of several arrays, unnest gives a column each; the shorter ones
-// end in nulls. Functions that may wait, which are pg_sleep and all of schema isochron, are always run this
-// way, also where SELECT isochron.f(...) calls them; their names keep the schema. Those of isochron take
-// arguments of the types that were written, and give one text.
+// A function in FROM, such as generate_series() or unnest(). unnest() returns one column per array
+// and pads shorter arrays with nulls. Functions that may wait (pg_sleep() and all of schema
+// isochron) always run as this step, even in a select list, and have schema-qualified names here.
+// Functions of schema isochron take text arguments and return one text column.
 struct FunctionScanPlan {
   std::string function;
   std::vector<ExpressionPtr> arguments;
   bool with_ordinality = false;
 };
 
-// --- What is done to them ---
+// --- Operators ---
 
 struct FilterPlan {
   PlanPtr input;
@@ -109,14 +110,14 @@ struct ProjectPlan {
 struct SortPlan {
   PlanPtr input;
   std::vector<SortKey> keys;
-  ExpressionPtr limit = {};  // Only the first so many are wanted. Null, or a null value: all.
+  ExpressionPtr limit = {};  // Keeps only the top rows. A null pointer or SQL NULL keeps all.
 };
 struct LimitPlan {
   PlanPtr input;
-  ExpressionPtr count = {};  // Null, or a null value: all.
+  ExpressionPtr count = {};  // A null pointer or SQL NULL means no limit.
   ExpressionPtr offset = {};
 };
-// Rows that differ in `keys`, of which the first is kept; all columns if there are none.
+// Keeps the first row for each value of `keys`. If `keys` is empty, whole rows are compared.
 struct DistinctPlan {
   PlanPtr input;
   std::vector<ExpressionPtr> keys;
@@ -129,19 +130,20 @@ struct AggregateCallPlan {
   bool distinct = false;
   std::vector<SortKey> order = {};
 };
-// One row for each group: the groups' values, then the aggregates. Without `groups`, one row always.
+// Outputs one row per group: the keys, then the aggregates. Without `groups`, it always outputs
+// exactly one row.
 struct AggregatePlan {
   PlanPtr input;
   std::vector<ExpressionPtr> groups;
   std::vector<AggregateCallPlan> aggregates;
   bool sorted = false;  // The input comes sorted by the groups.
-  // The input is a scan. The shards sum their rows up, and the sums are added here.
+  // The input is a scan. The shards compute partial aggregates, which this step merges.
   bool at_shards = false;
 };
 
-// row_number() and other functions over windows: the input's columns, then one for each call.
+// A window function call. WindowPlan outputs the input's columns, then one column per call.
 struct WindowCallPlan {
-  std::string function;  // row_number, rank, dense_rank, lag, lead, first_value, or an aggregate's.
+  std::string function;  // The name of a window function, such as rank, or of an aggregate.
   const Aggregate* aggregate = nullptr;
   std::vector<ExpressionPtr> arguments;
   std::vector<ExpressionPtr> partition_by;
@@ -164,36 +166,36 @@ struct SetOperationPlan {
   bool all = false;
 };
 
-// WITH RECURSIVE: `first`, then `next` on the rows that were found last, until it finds none.
+// WITH RECURSIVE: runs `first`, then `next` on each iteration's rows until it finds none.
 struct RecursionPlan {
   PlanPtr first;
   PlanPtr next;
-  bool distinct = false;  // Rows that were there already are dropped.
-  size_t table = 0;       // Under which `next` finds these rows.
+  bool distinct = false;  // Removes duplicates (UNION without ALL).
+  size_t table = 0;       // The number of the working table that `next` reads.
 };
 struct WorkingTablePlan {
   size_t table = 0;
 };
 
-// Rows come in the order of the left ones, those of kRight and kFull that have no left one at the end.
+// Joins preserve the order of the left rows. Unmatched right rows of kRight and kFull come last.
 enum class JoinKind : uint8_t {
   kInner,
   kLeft,
   kRight,
   kFull,
   kSemi,     // Left rows that have a match.
-  kAnti,     // Left rows that have none.
-  kNullAnti  // NOT IN: none either if a comparison gives null.
+  kAnti,     // Left rows that have no match.
+  kNullAnti  // NOT IN: like kAnti, but a null comparison counts as a match.
 };
 
-// By equal values: `left_keys` refer to the left row, `right_keys` to the right one, both from slot 0.
+// An equijoin. `left_keys` refer to the left row and `right_keys` to the right, both from slot 0.
 struct HashJoinPlan {
   JoinKind kind = JoinKind::kInner;
   PlanPtr left;
-  PlanPtr right;  // What is kept in memory.
+  PlanPtr right;  // The build side, which stays in memory.
   std::vector<ExpressionPtr> left_keys;
   std::vector<ExpressionPtr> right_keys;
-  ExpressionPtr condition = {};  // On both rows, besides.
+  ExpressionPtr condition = {};  // An additional condition on the joined row.
 };
 // Both inputs sorted by their keys, ascending, nulls last.
 struct MergeJoinPlan {
@@ -210,8 +212,7 @@ struct NestedLoopPlan {
   PlanPtr right;  // Kept in memory.
   ExpressionPtr condition = {};
 };
-// For each left row the spans of an index; many left rows are looked up together. The right columns are
-// those of the scan.
+// Looks up index spans for each left row, in batches. The right columns are those of the scan.
 struct LookupJoinPlan {
   JoinKind kind = JoinKind::kInner;  // kInner, kLeft, kSemi or kAnti
   PlanPtr left;
@@ -219,11 +220,11 @@ struct LookupJoinPlan {
   ExpressionPtr condition = {};
 };
 
-// Runs `subquery` for each row of the input and appends what comes of it. `arguments` are evaluated on the
-// row and become the variables that the subquery refers to; without any it runs once.
+// Runs `subquery` for each input row and appends the result. `arguments` are evaluated on that row
+// and set the subquery's variables. Without arguments, the subquery runs once.
 struct SubqueryPlan {
   enum class Kind : uint8_t {
-    kScalar,  // Its only value; null without a row, 21000 with several.
+    kScalar,  // The single value: null if there is no row, error 21000 if there are several.
     kExists,
     kArray,
   };
@@ -245,40 +246,40 @@ struct LateralJoinPlan {
   ExpressionPtr condition = {};
 };
 
-// --- Changes ---
+// --- Writes ---
 
-// The rows of the input have a value for each of the table's columns, defaults included, already of the
-// column's type. Checks, NOT NULL and unique indexes are tested here.
+// Each input row has a correctly typed value for every table column, including defaults. This step
+// enforces CHECK, NOT NULL and unique constraints.
 struct InsertPlan {
   const Table* table = nullptr;
   PlanPtr input;
-  // On the new row.
-  std::vector<ExpressionPtr> checks;  // As Table::checks.
+  // Evaluated on the new row, and parallel to Table::checks.
+  std::vector<ExpressionPtr> checks;
   struct Conflict {
-    const Index* index = nullptr;  // Null: any unique one.
-    // DO UPDATE: a value for each column of the table; empty: DO NOTHING. They refer to the row that is
-    // there, then to the one that was to be inserted.
+    const Index* index = nullptr;  // The arbiter index. Null means any unique index.
+    // One value per table column for DO UPDATE; empty for DO NOTHING. The expressions refer to the
+    // existing row followed by the proposed row.
     std::vector<ExpressionPtr> update = {};
     ExpressionPtr condition = {};
   };
   std::optional<Conflict> conflict = {};
-  std::vector<ExpressionPtr> returning = {};  // On the new row. They are the output.
+  std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
 };
-// The input's rows begin with the old row, all columns of the table, read with exclusive locks. None comes
-// twice.
+// Each input row starts with all columns of the old row, read with an exclusive lock. No table row
+// appears twice.
 struct UpdatePlan {
   const Table* table = nullptr;
   PlanPtr input;
-  std::vector<size_t> columns;        // That are assigned.
-  std::vector<ExpressionPtr> values;  // On the input's row.
-  std::vector<ExpressionPtr> checks;  // On the new row.
-  // On the new row, then what the input has behind the old one.
+  std::vector<size_t> columns;        // The assigned columns.
+  std::vector<ExpressionPtr> values;  // Evaluated on the input row.
+  std::vector<ExpressionPtr> checks;  // Evaluated on the new row.
+  // Evaluated on the input row, with the new row in place of the old row.
   std::vector<ExpressionPtr> returning = {};
 };
 struct DeletePlan {
   const Table* table = nullptr;
-  PlanPtr input;                              // As that of UpdatePlan.
-  std::vector<ExpressionPtr> returning = {};  // On the input's row.
+  PlanPtr input;                              // Has the same layout as UpdatePlan::input.
+  std::vector<ExpressionPtr> returning = {};  // Evaluated on the input row.
 };
 
 struct Plan {
@@ -290,8 +291,8 @@ struct Plan {
 
   Node node;
   std::vector<OutputColumn> output;
-  double rows = 0;  // How many the planner expects.
-  size_t step = 0;  // Its number in its statement, each another one.
+  double rows = 0;  // The estimated number of output rows.
+  size_t step = 0;  // The step's number, unique within the statement.
 };
 
 }  // namespace sql

@@ -16,19 +16,19 @@
 namespace sql {
 namespace {
 
-// Whether all that a plan reads is the row of one key.
+// Whether the plan reads only one row, by primary key.
 bool ReadsOneKey(const Plan& plan) {
   if (const auto* project = std::get_if<ProjectPlan>(&plan.node))
     return ReadsOneKey(*project->input);
   if (const auto* limit = std::get_if<LimitPlan>(&plan.node)) return ReadsOneKey(*limit->input);
   const auto* const scan = std::get_if<ScanPlan>(&plan.node);
-  // An entry of another index would send us to the row.
+  // A secondary index could need a second read to fetch the row.
   return scan != nullptr && scan->index == &scan->table->primary() && scan->spans.size() == 1 &&
          scan->spans[0].arrays.empty() &&
          scan->spans[0].prefix.size() == scan->index->columns.size();
 }
 
-// Types of parameters that nothing has decided.
+// Fails if the type of a parameter could not be inferred.
 absl::Status CheckParameters(const std::vector<Type>& types, size_t count) {
   for (size_t i = 0; i < std::max(count, types.size()); ++i) {
     if (i < types.size() && types[i].id != TypeId::kUnknown) continue;

@@ -1,4 +1,4 @@
-// PlanStatement: from a statement as it is written to how it is run.
+// The planner's entry points, which turn a parsed statement into an executable plan.
 #ifndef SQL_PLAN_PLANNER_H_
 #define SQL_PLAN_PLANNER_H_
 
@@ -20,39 +20,39 @@ struct PlannedStatement {
 
   Kind kind = Kind::kSelect;
   PlanPtr plan;
-  std::shared_ptr<const Catalog> catalog;  // That the plan points into.
-  std::vector<Type> parameters;            // Of $1...; all are known.
-  size_t variables = 0;                    // That the executor makes room for.
-  size_t steps = 0;                        // Of the plan.
-  size_t working_tables = 0;               // Of recursions.
-  // Writes, or locks rows (FOR UPDATE): it wants a read-write transaction.
+  std::shared_ptr<const Catalog> catalog;  // Keeps the plan's tables and indexes alive.
+  std::vector<Type> parameters;            // The resolved types of $1, $2 and so on.
+  size_t variables = 0;                    // The number of subquery variables.
+  size_t steps = 0;                        // The number of plan nodes.
+  size_t working_tables = 0;               // The number of recursive queries.
+  // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.
   bool writes = false;
-  // All it reads are rows of one key each, so one answer has all (ReadBound::single).
+  // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;
-  bool stable = true;  // False: it is to be planned anew each time.
+  bool stable = true;  // If false, the plan must not be cached.
 };
 
-// Of SELECT, INSERT, UPDATE and DELETE; XX000 for any other. `parameters`: what the client said of
-// their types, kUnknown where it left them open. `sizes`: of the tables; null: nobody counts them. Errors have
-// SQLSTATE and position.
+// Plans SELECT, INSERT, UPDATE or DELETE, and fails with XX000 for other statements. `parameters`
+// holds the types that the client declared, with kUnknown for the rest. `sizes` supplies row counts
+// and may be null. Errors carry a SQLSTATE and a position.
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters,
                                                TableSizes* sizes = nullptr);
 
-// An INSERT of rows that come from outside (COPY FROM): its input is `source`, whose rows have a value for
-// each of `columns` (names; empty: all). The caller replaces `source` when it runs it.
+// Plans COPY FROM as an INSERT over a placeholder source, which OpenCopyFrom() replaces. Source
+// rows have one value for each of `copy.columns`, or for all columns if that list is empty.
 absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,
                                               std::shared_ptr<const Catalog> catalog);
 
-// For CREATE TABLE and ALTER TABLE: the expression of a default or a check, bound to a table's columns, in
-// their order. Of a default none may be named. `type`: what it has to be cast to.
+// Binds a DEFAULT or CHECK expression for CREATE TABLE and ALTER TABLE, and casts it to `type`.
+// Column references become positions in `table`. A default may not refer to columns.
 absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const Table* table,
                                                   const Type& type);
 
-// What EXPLAIN writes behind the title of a step.
+// Returns the text that EXPLAIN appends to a step's title.
 using StepNote = std::function<std::string(const Plan& step)>;
-// The lines of EXPLAIN. Without `note`, how many rows are expected.
+// Returns the lines of EXPLAIN. Without `note`, each step shows its estimated row count.
 std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note = nullptr);
 
 }  // namespace sql

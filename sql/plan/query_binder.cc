@@ -31,7 +31,7 @@ const char* NameOf(SetOperation operation) {
   return "UNION";
 }
 
-// The queries of a UNION of UNIONs, from left to right; two of the others.
+// Flattens nested UNIONs into one list, from left to right. INTERSECT and EXCEPT keep two inputs.
 void CollectInputs(const syntax::Select& select, const syntax::Select& root,
                    std::vector<const syntax::Select*>* inputs) {
   const bool same = select.operation == root.operation && select.all == root.all &&
@@ -114,7 +114,7 @@ absl::StatusOr<Query> BindValues(Binding* binding, const syntax::Select& select,
   const Scope scope(outer, with);
   Found found;
   ExpressionBinder binder(binding, &scope, {.name = "VALUES"}, &found);
-  // Each row as a query of its own, so that types are found as those of a UNION.
+  // Treat each row as a query, so that column types are resolved as in a UNION.
   std::vector<Query> rows;
   for (const syntax::Expressions& row : select.values) {
     if (row.size() != select.values.front().size()) {
@@ -145,7 +145,7 @@ absl::StatusOr<Query> BindValues(Binding* binding, const syntax::Select& select,
   return query;
 }
 
-// ORDER BY of what has no FROM: only the columns have names.
+// Binds the ORDER BY of a set operation or VALUES, which may name only output columns.
 absl::Status SortByColumns(const syntax::Select& select, Query* query) {
   if (select.order_by.empty()) return absl::OkStatus();
   logical::Sort sort{.input = nullptr, .keys = {}};

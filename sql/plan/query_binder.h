@@ -1,4 +1,4 @@
-// From a query as it is written to its logical tree.
+// Binds a parsed query and builds its logical tree.
 #ifndef SQL_PLAN_QUERY_BINDER_H_
 #define SQL_PLAN_QUERY_BINDER_H_
 
@@ -18,7 +18,7 @@
 
 namespace sql {
 
-// What a query gives are expressions on the rows of its relation, computed as late as possible.
+// A bound query. Its columns are expressions on the relation's rows, evaluated as late as possible.
 struct Query {
   struct Column {
     std::string_view name;
@@ -28,43 +28,44 @@ struct Query {
   std::vector<Column> columns;
 };
 
-// `outer` and `with`: what the query may refer to, besides what it has itself; may be null. Columns that are
-// literals or parameters of no type yet stay so.
+// `outer` and `with` supply the enclosing names and WITH queries, and may be null. Columns that are
+// untyped literals or parameters remain untyped.
 absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
                                 const CommonTables* with);
 
-// Gives columns that have no type yet the one that they have if nobody wants another: text.
+// Casts the untyped columns to text, the default type.
 absl::Status ResolveUnknown(Binding* binding, std::vector<Query::Column>* columns);
 
-// The column that a key of ORDER BY and its kin names by its position or its name. None: it is an expression
-// of its own. 42P10, 42702
+// Returns the output column that a key of ORDER BY, GROUP BY or DISTINCT ON selects by position or
+// name, or nullopt for any other expression. Fails with 42P10 (bad position) or 42702 (ambiguous
+// name).
 absl::StatusOr<std::optional<size_t>> FindOutputColumn(const std::vector<Query::Column>& columns,
                                                        const syntax::Expression& expression,
                                                        const char* clause);
 
-// What a list of items gives: SELECT's and RETURNING's.
+// Binds a select list or a RETURNING list.
 absl::StatusOr<std::vector<Query::Column>> BindItems(Binding* binding, const Scope& scope,
                                                      const std::vector<syntax::SelectItem>& items,
                                                      Clause clause, Found* found);
 
 inline constexpr Clause kWhere{.name = "WHERE"};
 inline constexpr Clause kJoinConditions{.name = "JOIN conditions", .condition_name = "JOIN/ON"};
-// The rows of `relation` for which a condition holds: WHERE, and ON of inner joins. [NOT] EXISTS and [NOT] IN
-// that all of it depends on become joins.
+// Filters `relation` by a WHERE clause or an inner join's ON clause. Top-level [NOT] EXISTS and
+// [NOT] IN conjuncts become joins where possible.
 absl::StatusOr<logical::RelationPtr> BindWhere(Binding* binding, const Scope& scope,
                                                const syntax::Expression& where, Clause clause,
                                                logical::RelationPtr relation);
 
-// The query of WITH RECURSIVE that `table` is, where `before` is what it may name besides itself. None: it does not
-// name itself.
+// Binds `table` as a recursive query. `before` holds the other WITH queries that it may use.
+// Returns nullopt if the query does not refer to itself.
 absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
                                                    const syntax::CommonTable& table,
                                                    const Scope* scope, const CommonTables& before);
 
-// Puts subqueries beside the rows of `relation`: as parts of a join, where order does not matter...
+// Adds the subqueries' results to `relation` as join inputs, which may reorder the rows.
 logical::RelationPtr JoinSubqueries(logical::RelationPtr relation,
                                     std::vector<logical::Subquery> subqueries);
-// ...or one after the other, which keeps the order.
+// Adds the subqueries' results to `relation` as Apply steps, which preserve the row order.
 logical::RelationPtr ApplySubqueries(logical::RelationPtr relation,
                                      std::vector<logical::Subquery> subqueries);
 
@@ -76,10 +77,10 @@ struct From {
 };
 absl::StatusOr<From> BindFrom(Binding* binding, const std::vector<syntax::FromItemPtr>& items,
                               const Scope* outer, const CommonTables* with);
-// A table of the catalog. 42P01
+// Looks a table up in the catalog. Fails with 42P01 if it does not exist.
 absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Name& name,
                                        int position);
-// Adds a table to a scope, under its alias if it has one. 42P10: more aliases than columns.
+// Adds a table to a scope, under its alias if any. Fails with 42P10 on too many column aliases.
 absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,
                         Attribute first, int position);
 

@@ -1,4 +1,4 @@
-// WITH RECURSIVE t AS (first UNION [ALL] next), where `next` reads from t what was found last.
+// Binds WITH RECURSIVE t AS (first UNION [ALL] next). In `next`, t is the last iteration's output.
 #include <string>
 #include <utility>
 
@@ -24,7 +24,7 @@ absl::Status CheckClauses(const syntax::Select& select) {
                   select.position);
 }
 
-// The columns of `next` as those of `first` are.
+// Casts the columns of `next` to the column types of `first`.
 absl::Status Unify(Binding* binding, const syntax::CommonTable& table, const Query& first,
                    Query* next) {
   const int position = table.select->right->position;
@@ -82,7 +82,7 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
   working.number = binding->AddWorkingTable();
   around.working = &working;
   ASSIGN_OR_RETURN(Query next, BindQuery(binding, *select.right, scope, &own));
-  if (working.uses == 0) return std::nullopt;  // It only could have named itself.
+  if (working.uses == 0) return std::nullopt;  // The query does not refer to itself.
   if (working.uses > 1) {
     return SqlError(kInvalidRecursion,
                     absl::StrCat("recursive reference to query \"", table.name,

@@ -62,7 +62,8 @@ bool RejectsNulls(const ExpressionPtr& condition, const AttributeSet& attributes
   return IsNullWith(condition, attributes);
 }
 
-// The condition with what columns stand for in their places; null if one of them must not be repeated.
+// Replaces computed columns in the condition with their definitions. Returns null if one of those
+// is volatile.
 ExpressionPtr Substitute(const ExpressionPtr& condition,
                          const std::vector<logical::Computed>& columns) {
   bool possible = true;
@@ -79,7 +80,8 @@ ExpressionPtr Substitute(const ExpressionPtr& condition,
   return possible ? result : nullptr;
 }
 
-// Takes those that hold below a step which computes `columns`, in terms of what is there.
+// Removes and returns the conditions that can move below a step that computes `columns`, rewritten
+// in terms of that step's input.
 Conditions TakeSubstituted(Conditions* conditions, const std::vector<logical::Computed>& columns,
                            const AttributeSet& below) {
   Conditions taken;
@@ -112,7 +114,7 @@ class PushDown {
     return Make(std::move(node));
   }
   RelationPtr operator()(logical::Aggregation node) {
-    // Only what all rows of a group share can be asked before.
+    // Only conditions on the grouping keys can run before the aggregation.
     AttributeSet calls;
     for (const logical::Aggregation::Call& call : node.calls) calls.Add(call.result);
     Conditions of_groups = TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
@@ -122,7 +124,7 @@ class PushDown {
     MoveBehind(&conditions_, std::move(of_groups));
     if (node.groups.empty() && node.calls.size() == 1 &&
         node.calls[0].plan.aggregate->name == "max") {
-      // It ignores nulls; without them it may be the last entry of an index.
+      // max() ignores nulls. Filtering them out lets it read just the last entry of an index.
       const ExpressionPtr& value = node.calls[0].plan.arguments[0];
       if (As<ColumnRef>(value) != nullptr && !IsNeverNull(*node.input, *value))
         below.push_back(IsNotNull(value));
@@ -179,19 +181,19 @@ class PushDown {
  private:
   explicit PushDown(Conditions conditions) : conditions_(std::move(conditions)) {}
 
-  // What stays above the step.
+  // The conditions that remain above the step.
   Conditions conditions_;
 };
 
-// No rows, of these columns.
+// Returns an empty relation with these attributes.
 RelationPtr Nothing(const AttributeSet& attributes) {
   logical::Values nothing;
   attributes.ForEach([&](Attribute attribute) { nothing.columns.push_back(attribute); });
   return logical::Make(std::move(nothing));
 }
 
-// Rows of `left` whose values are among few others: those are looked up, each once, instead of all of `left`
-// being read.
+// Turns a semi join with a much smaller right side into an inner join with the distinct right keys.
+// The left rows can then be looked up instead of scanned.
 RelationPtr DriveByRight(logical::PairJoin join) {
   constexpr double kFewer = 10;
   std::vector<ExpressionPtr> keys;

@@ -1,7 +1,8 @@
-// Rewriting of logical trees: the same rows, found with less work.
+// Rewrites a logical tree into a cheaper equivalent.
 //
-// Constants are folded. Conditions move down to the tables that they are about, through queries of FROM,
-// groupings and UNIONs. Outer joins whose made-up rows a condition drops anyway become inner ones.
+// Constants are folded. Conditions are pushed down to their tables, through FROM subqueries,
+// groupings and UNIONs. An outer join becomes an inner join if a condition rejects its
+// null-extended rows.
 #ifndef SQL_PLAN_REWRITE_H_
 #define SQL_PLAN_REWRITE_H_
 

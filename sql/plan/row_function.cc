@@ -22,7 +22,7 @@ constexpr std::string_view kRowFunctions[] = {
 
 using Arguments = std::vector<ExpressionPtr>;
 
-// What generate_series() counts in, by the types of its bounds.
+// Infers the element type of generate_series() from its arguments.
 Type SeriesType(const Arguments& arguments) {
   Type widest = kIntegerType;
   bool times = arguments.size() == 3 && arguments[2]->type.id == TypeId::kInterval;
@@ -79,7 +79,7 @@ absl::StatusOr<RowFunction> Unnest(std::string_view name, Arguments arguments, i
   return function;
 }
 
-// A function whose result is an array, as rows.
+// Builds unnest(array_function(arguments)).
 absl::StatusOr<RowFunction> UnnestCall(Binding* binding, std::string_view name,
                                        const char* array_function, Arguments arguments,
                                        int position) {
@@ -88,7 +88,7 @@ absl::StatusOr<RowFunction> UnnestCall(Binding* binding, std::string_view name,
   return Unnest(name, {std::move(array)}, position);
 }
 
-// Who answers knows what it takes and gives: texts.
+// Binds a function of schema isochron. Arguments and result are text; the callee validates them.
 absl::StatusOr<RowFunction> AskCluster(Binding* binding, const syntax::Name& name,
                                        Arguments arguments, int position) {
   for (ExpressionPtr& argument : arguments) {

@@ -1,7 +1,7 @@
-// Functions that give rows: generate_series(), unnest() and their kin, and all of schema isochron, which may
-// have to ask other nodes.
+// Resolves set-returning functions, such as generate_series() and unnest(), and the functions of
+// schema isochron, which may call other nodes.
 //
-// Those that the executor does not know are made of those that it does.
+// Functions that the executor lacks are expressed in terms of those that it implements.
 #ifndef SQL_PLAN_ROW_FUNCTION_H_
 #define SQL_PLAN_ROW_FUNCTION_H_
 
@@ -22,7 +22,7 @@ struct RowFunction {
     std::string_view name;
     Type type;
   };
-  std::string function;  // As FunctionScanPlan has it.
+  std::string function;  // The name for FunctionScanPlan::function.
   std::vector<ExpressionPtr> arguments;
   std::vector<Column> columns;
   bool with_ordinality = false;  // Its last column is the row's number.
@@ -35,17 +35,17 @@ inline bool MayWait(std::string_view function) {
 }
 
 bool IsRowFunction(const syntax::Name& name);
-// `name` is one. 42883: it does not take these arguments.
+// Requires IsRowFunction(name). Fails with 42883 if the arguments do not fit.
 absl::StatusOr<RowFunction> ResolveRowFunction(Binding* binding, const syntax::Name& name,
                                                std::vector<ExpressionPtr> arguments, int position);
 
-// Refuses what only the call of an aggregate may have. 42809
+// Fails with 42809 if the call uses syntax that only aggregates allow, such as DISTINCT.
 absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position);
-// 42883, with the types of the arguments.
+// Returns the error 42883 (undefined function), listing the argument types.
 absl::Status NoSuchFunction(std::string_view name, const std::vector<ExpressionPtr>& arguments,
                             int position);
 
-// The name of a function, of which the schema has been found to be one of ours. 3F000, 42883
+// Checks a function name's schema and returns the bare name. Fails with 3F000 or 42883.
 absl::StatusOr<std::string> FunctionName(const Binding& binding, const syntax::Name& name,
                                          int position);
 

@@ -1,4 +1,4 @@
-// How single tables and subqueries are read.
+// Plans table scans and subqueries.
 #include <algorithm>
 #include <utility>
 

@@ -11,7 +11,7 @@
 namespace sql {
 namespace {
 
-// How many letters are wrong, at most `most` + 1.
+// Returns the Levenshtein distance. A result above `most` may be inexact.
 size_t EditDistance(std::string_view a, std::string_view b, size_t most) {
   if (std::max(a.size(), b.size()) - std::min(a.size(), b.size()) > most) return most + 1;
   std::vector<size_t> row(b.size() + 1);
@@ -157,7 +157,7 @@ absl::StatusOr<std::vector<Scope::Column>> Scope::Star(const syntax::Name& table
   for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
     const std::optional<uint32_t> place = scope->FindTable(schema, table.back());
     if (!place.has_value()) continue;
-    // Those that a USING has merged are here, too: they are columns of the table.
+    // table.* includes the table's columns that USING has merged.
     std::copy_if(scope->columns_.begin(), scope->columns_.end(), std::back_inserter(columns),
                  [&](const Column& column) {
                    return column.table == *place && (column.in_star || !column.alone);
@@ -171,7 +171,7 @@ absl::Status Scope::NoSuchColumn(std::string_view column, int position) const {
   ErrorReport report{.sqlstate = sqlstate::kUndefinedColumn,
                      .message = absl::StrCat("column \"", std::string(column), "\" does not exist"),
                      .position = position};
-  // As PostgreSQL: what is near enough, and nearer than all others.
+  // Like PostgreSQL, suggest a column whose name is similar enough and closer than all others.
   const size_t most = std::min<size_t>(3, column.size() / 2);
   size_t nearest = most + 1;
   const Column* meant = nullptr;

@@ -1,4 +1,4 @@
-// Scope: which names mean what at one place of a statement.
+// Scope: the table and column names that are visible at one point in a statement.
 #ifndef SQL_PLAN_SCOPE_H_
 #define SQL_PLAN_SCOPE_H_
 
@@ -18,7 +18,7 @@ namespace sql {
 
 class Scope;
 
-// What a recursive query of WITH calls by its own name while it is bound.
+// The table that a recursive WITH query's own name refers to while the query is bound.
 struct WorkingTable {
   struct Column {
     std::string_view name;
@@ -26,21 +26,21 @@ struct WorkingTable {
   };
   std::string_view name;
   std::vector<Column> columns = {};
-  size_t number = 0;  // Binding::AddWorkingTable()
+  size_t number = 0;  // Allocated by Binding::AddWorkingTable().
   size_t uses = 0;
 };
 
-// WITH: queries that have names. Each sees those that were written before it.
+// The queries of one WITH clause. Each can refer to those before it.
 struct CommonTables {
   const std::vector<syntax::CommonTable>* tables = nullptr;
-  size_t visible = 0;            // The first so many.
-  const Scope* scope = nullptr;  // Around the WITH.
+  size_t visible = 0;            // The number of leading `tables` that are visible.
+  const Scope* scope = nullptr;  // The scope that encloses the WITH clause.
   const CommonTables* outer = nullptr;
-  WorkingTable* working = nullptr;  // Null: no recursive query is being bound here.
-  // The query of WITH RECURSIVE that is being defined here; null: none.
+  WorkingTable* working = nullptr;  // Null unless a recursive term is being bound here.
+  // The WITH RECURSIVE query that is being defined here, or null.
   const syntax::CommonTable* defining = nullptr;
-  // Not null: this is "a subquery" or another place where no recursive query around it may refer
-  // to itself.
+  // If set, recursive references are forbidden here. The text names the place for the error
+  // message, for example "a subquery".
   const char* no_recursion_within = nullptr;
 };
 
@@ -49,32 +49,34 @@ class Scope {
   struct Column {
     std::string_view name;
     Attribute attribute = 0;
-    uint32_t table = kNoTable;  // In tables().
-    // Found by its name alone. Not so the two that JOIN ... USING has made into one.
+    uint32_t table = kNoTable;  // An index into tables().
+    // Whether an unqualified name finds the column. False for the inputs that JOIN ... USING
+    // merged.
     bool alone = true;
     bool in_star = true;
   };
   // A table of FROM, by its alias if it has one.
   struct TableEntry {
     std::string_view name;
-    std::string_view schema = {};  // Of a table without alias.
-    std::string_view hidden = {};  // Its own name, where an alias hides it.
+    std::string_view schema = {};  // Set only for a table without an alias.
+    std::string_view hidden = {};  // The table's real name, if an alias hides it.
     bool working_table = false;
   };
   static constexpr uint32_t kNoTable = UINT32_MAX;
 
-  // `outer`: of the query around this one, whose names are seen where there is none here.
+  // `outer` is the enclosing query's scope, which is searched for names that are not found here.
   explicit Scope(const Scope* outer = nullptr, const CommonTables* with = nullptr)
       : outer_(outer), with_(with) {}
 
   void AddTable(TableEntry entry) { tables_.push_back(entry); }
-  // Of the table that was added last.
+  // Adds a column to the most recently added table.
   void AddColumn(std::string_view name, Attribute attribute, bool in_star = true);
-  // What is in `other`, behind what is here. 42712 if a name of a table is in both.
+  // Appends the tables and columns of `other`. Fails with 42712 on a duplicate table name.
   absl::Status Append(const Scope& other, int position);
-  // The same, but its columns are found with the name of their table only.
+  // Like Append(), but only qualified names find the new columns.
   void AppendQualified(const Scope& other);
-  // USING: `attribute` stands for `left` and `right` from now on, in front of all others made so.
+  // For JOIN ... USING, inserts the merged column `attribute` at `place`. It hides `left` and
+  // `right` from unqualified names.
   void Merge(std::string_view name, Attribute attribute, Attribute left, Attribute right,
              size_t place);
 
@@ -85,11 +87,12 @@ class Scope {
 
   bool HasAnyOf(const AttributeSet& attributes) const;
 
-  // What a name means. 42703, 42702, 42P01 with PostgreSQL's hints.
+  // Resolves a column name. Fails with 42703, 42702 or 42P01, with PostgreSQL's hints.
   absl::StatusOr<Attribute> Find(const syntax::Name& name, int position) const;
-  // Here, by its name alone. None: there is no such column. 42702.
+  // Resolves an unqualified name in this scope only. Returns nullopt if it is unknown, and fails
+  // with 42702 if it is ambiguous.
   absl::StatusOr<std::optional<Attribute>> FindHere(std::string_view column, int position) const;
-  // The columns that * stands for, or table.*.
+  // Expands * or table.* into columns.
   absl::StatusOr<std::vector<Column>> Star(const syntax::Name& table, int position) const;
 
  private:

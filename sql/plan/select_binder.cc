@@ -17,7 +17,7 @@ namespace {
 
 using logical::RelationPtr;
 
-// FOR UPDATE and FOR SHARE lock the tables of FROM, also in its queries.
+// FOR UPDATE and FOR SHARE lock the rows of all tables in FROM, including those in its subqueries.
 void LockScans(RelationPtr* relation, RowLock lock) {
   if (auto* scan = logical::As<logical::Scan>(*relation)) {
     scan->lock = lock;
@@ -69,7 +69,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
   if (!order_.empty() || !distinct_on_.empty()) Sort();
   RETURN_IF_ERROR(AddRowFunctions());
   ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, std::move(relation_)));
-  // Those of the columns run for the rows that are left.
+  // Subqueries of the select list run only for the rows that remain after LIMIT.
   relation_ = ApplySubqueries(std::move(relation_), std::move(found_.subqueries));
   return Query{.relation = std::move(relation_), .columns = std::move(columns_)};
 }
@@ -112,7 +112,7 @@ absl::StatusOr<SelectBinder::Key> SelectBinder::BindKey(const syntax::Expression
 // --- Groups ---
 
 absl::StatusOr<ExpressionPtr> SelectBinder::BindGroup(const syntax::Expression& expression) {
-  // A column of FROM goes before one of the select list, other than in ORDER BY.
+  // Unlike ORDER BY, GROUP BY prefers an input column to an output column of the same name.
   const auto* const name = std::get_if<syntax::ColumnName>(&expression.node);
   bool of_from = false;
   if (name != nullptr && name->name.size() == 1) {
@@ -216,7 +216,8 @@ absl::Status SelectBinder::AddRowFunctions() {
   return absl::OkStatus();
 }
 
-// As in PostgreSQL, ORDER BY and its DISTINCT ON come first unless a key needs such a function.
+// As in PostgreSQL, ORDER BY and DISTINCT ON run before set-returning functions unless a key
+// depends on one.
 bool SelectBinder::SortsBeforeRowFunctions() const {
   return !order_.empty() && !OnlyDistinctRows() &&
          !DependenciesOf(found_, KeyAttributes()).HasAnyOf(RowFunctionColumns(found_));
@@ -293,7 +294,7 @@ void SelectBinder::Deduplicate() {
   for (const Query::Column& column : columns_) {
     if (!IsConstant(column.value)) distinct.keys.push_back(column.value);
   }
-  // Rows without anything that differs are all alike.
+  // If all columns are constant, all rows are duplicates.
   if (distinct.keys.empty()) distinct.keys.push_back(MakeConstant(kBooleanType, Datum(true)));
   relation_ = logical::Make(std::move(distinct));
 }

@@ -1,4 +1,4 @@
-// SELECT ... FROM ... WHERE ... GROUP BY ... HAVING ... ORDER BY ... LIMIT, in the order in which it means.
+// SelectBinder: binds the clauses of one SELECT and stacks their steps in evaluation order.
 #ifndef SQL_PLAN_SELECT_BINDER_H_
 #define SQL_PLAN_SELECT_BINDER_H_
 
@@ -15,7 +15,7 @@ namespace sql {
 
 class SelectBinder {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   SelectBinder(Binding* binding, const syntax::Select* select, const Scope* outer,
                const CommonTables* with)
       : binding_(*binding), select_(*select), outer_(outer), with_(with) {}
@@ -23,9 +23,9 @@ class SelectBinder {
   absl::StatusOr<Query> Bind();
 
  private:
-  // What ORDER BY, GROUP BY and DISTINCT ON name: an output column, or an expression of their own.
+  // A key of ORDER BY, GROUP BY or DISTINCT ON: an output column or a separate expression.
   struct Key {
-    ExpressionPtr expression;  // Null: it is the column.
+    ExpressionPtr expression;  // If null, the key is the output column `column`.
     size_t column = 0;
     SortOrder order = {};
   };
@@ -46,7 +46,7 @@ class SelectBinder {
   absl::Status CheckDistinct() const;
   void Deduplicate();
   void Sort();
-  // Columns become attributes, which are computed once.
+  // Turns these output columns into attributes, so that each is evaluated only once.
   void Compute(const std::vector<size_t>& columns);
   // DISTINCT without ON.
   bool OnlyDistinctRows() const { return select_.distinct && select_.distinct_on.empty(); }
@@ -65,11 +65,11 @@ class SelectBinder {
   ExpressionPtr having_;
   std::vector<Key> order_;
   std::vector<Key> distinct_on_;
-  // Of all clauses but FROM and WHERE; placement.h takes them out.
+  // Constructs extracted from all clauses except FROM and WHERE. placement.h consumes them.
   Found found_;
 };
 
-// LIMIT and OFFSET, above all else.
+// Puts the query's LIMIT and OFFSET on top of `relation`.
 absl::StatusOr<logical::RelationPtr> BindLimit(Binding* binding, const syntax::Select& select,
                                                logical::RelationPtr relation);
 

@@ -1,5 +1,5 @@
-// Subqueries in expressions. Where WHERE demands one to have a row, or none, it becomes a join; otherwise it
-// is a value beside the row.
+// Binds subqueries in expressions. EXISTS and IN conjuncts of WHERE become semi or anti joins.
+// Other subqueries become an extra column of the row.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -40,13 +40,13 @@ std::vector<ExpressionPtr> ValuesOf(const Query& query) {
   return values;
 }
 
-// Which of `values` there are does not depend on order, nor on how often each comes.
+// Strips Sort and Distinct steps that do not affect the set of `values`.
 RelationPtr WithoutOrder(RelationPtr relation, const std::vector<ExpressionPtr>& values) {
   for (;;) {
     RelationPtr* input = nullptr;
     if (auto* sort = logical::As<logical::Sort>(relation)) input = &sort->input;
     if (auto* distinct = logical::As<logical::Distinct>(relation)) {
-      // DISTINCT ON other columns chooses among them.
+      // DISTINCT ON other columns can remove values, so it must stay.
       const bool all = std::all_of(values.begin(), values.end(), [&](const ExpressionPtr& value) {
         return std::any_of(distinct->keys.begin(), distinct->keys.end(),
                            [&](const ExpressionPtr& key) { return Alike(*key, *value); });
@@ -59,7 +59,7 @@ RelationPtr WithoutOrder(RelationPtr relation, const std::vector<ExpressionPtr>&
   }
 }
 
-// Of EXISTS: LIMIT 1 says nothing new.
+// Strips a positive constant LIMIT, which does not affect EXISTS.
 RelationPtr WithoutLimit(RelationPtr relation) {
   auto* const limit = logical::As<logical::Limit>(relation);
   if (limit == nullptr || limit->offset != nullptr || limit->count == nullptr) return relation;
@@ -69,14 +69,14 @@ RelationPtr WithoutLimit(RelationPtr relation) {
   return below;
 }
 
-// Takes the conditions that refer to `outer` out of a filter, so that they can join.
+// Removes and returns a filter's conditions that refer to `outer`, for use as join conditions.
 Conditions TakeCorrelated(RelationPtr* relation, const AttributeSet& outer) {
   Conditions taken;
   auto* const join = logical::As<logical::Join>(*relation);
   if (join == nullptr) return taken;
   Conditions stay;
   for (ExpressionPtr& condition : join->conditions) {
-    // Conditions that are one AND are several.
+    // Split an AND into its terms.
     Conditions terms;
     if (const auto* all = As<AndExpression>(condition)) {
       terms = all->terms;
@@ -152,7 +152,7 @@ class WhereBinder {
                            .right = nullptr,
                            .conditions = TakeCorrelated(&query.relation, given_)};
     const bool correlated = !join.conditions.empty();
-    // One that is the same for all rows runs once, up to its first row.
+    // An uncorrelated EXISTS needs no join: it runs once and stops at its first row.
     bool joins = !OuterAttributesOf(*query.relation).HasAnyOf(given_) && (correlated || !exists);
     if (joins && !exists) {
       ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, binder_.BindRow(*node.left));
@@ -302,7 +302,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Sub
                                                  std::move(left), std::move(all), position);
 }
 
-// The comparison of each row is true, false or null; ANY is true if one is, else null if one is.
+// ANY is true if any row's comparison is true. Otherwise it is null if any comparison is null.
 absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::Subquery& node,
                                                                   Query query, int position) {
   const bool all = node.kind == syntax::Subquery::Kind::kAll;

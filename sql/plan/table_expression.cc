@@ -48,7 +48,7 @@ absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const
 namespace {
 
 struct BoundTable {
-  std::vector<ExpressionPtr> defaults = {};  // Null: it was not asked for yet.
+  std::vector<ExpressionPtr> defaults = {};  // An entry is null until its first use.
   std::optional<std::vector<ExpressionPtr>> checks = {};
 };
 struct BoundTables final : Catalog::Kept {

@@ -1,4 +1,5 @@
-// The expressions that a table brings along: defaults and checks, which the catalog keeps as text.
+// Binds a table's DEFAULT and CHECK expressions, which the catalog stores as text. Each is bound
+// once and cached in the Catalog object.
 #ifndef SQL_PLAN_TABLE_EXPRESSION_H_
 #define SQL_PLAN_TABLE_EXPRESSION_H_
 
@@ -15,16 +16,15 @@
 
 namespace sql {
 
-// Both are bound once, and kept with the catalog that has the table.
-// What a column has if nothing is said: its DEFAULT, or null.
+// Returns the column's DEFAULT expression, or a NULL constant if it has none.
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column);
-// The checks, on a row of the table.
+// Returns the CHECK expressions, bound to a row of the table.
 absl::StatusOr<std::vector<ExpressionPtr>> ChecksOf(const Catalog& catalog, const Table& table);
 
-// `value` as the column takes it. 42804: it cannot.
+// Casts `value` for assignment to the column. Fails with 42804 if no such cast exists.
 absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,
                                             ExpressionPtr value, int position);
-// A column that statements may name. 42703
+// Returns the position of a column that statements may name, or fails with 42703.
 absl::StatusOr<size_t> FindColumn(const Table& table, const std::string& name, int position);
 
 }  // namespace sql

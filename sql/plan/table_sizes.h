@@ -1,4 +1,4 @@
-// TableSizes: how many rows tables have, roughly, as the planner is told. Whoever counts them is above.
+// TableSizes: the planner's source of approximate row counts. sql/session implements it.
 #ifndef SQL_PLAN_TABLE_SIZES_H_
 #define SQL_PLAN_TABLE_SIZES_H_
 
@@ -13,10 +13,9 @@ class TableSizes {
  public:
   virtual ~TableSizes() = default;
 
-  // None: nobody has counted them yet.
+  // Returns nullopt if the table has not been counted yet.
   virtual std::optional<double> RowsOf(TableId table) = 0;
-  // Another one than before: some tables have other sizes than plans were made for, and the same statement may
-  // be planned otherwise.
+  // Changes whenever a reported size changes, which makes cached plans outdated.
   virtual uint64_t version() = 0;
 };
 

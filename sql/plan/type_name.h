@@ -1,4 +1,4 @@
-// From a type as it is written to what it is.
+// Resolves a parsed type name to a Type.
 #ifndef SQL_PLAN_TYPE_NAME_H_
 #define SQL_PLAN_TYPE_NAME_H_
 
@@ -8,7 +8,7 @@
 
 namespace sql {
 
-// 42704: there is no such type; 22023: a modifier that it does not take.
+// Fails with 42704 for an unknown type, and with 22023 for an invalid modifier.
 absl::StatusOr<Type> BindType(const syntax::TypeName& name);
 
 }  // namespace sql
