@@ -1,5 +1,5 @@
-// GROUP BY and aggregates. If the input comes sorted by the groups, one is done when another one begins, so that few are
-// kept.
+// GROUP BY and aggregates. If the input is sorted by the grouping keys, a group is complete when
+// the next one begins, so few groups stay in memory.
 #include <algorithm>
 #include <utility>
 
@@ -46,7 +46,7 @@ class AggregateCursor final : public Cursor {
   bool ended_ = false;
 };
 
-// Adds up what the shards have made of their rows.
+// Merges the partial aggregates that the shards have computed.
 class ShardAggregateCursor final : public Cursor {
  public:
   ShardAggregateCursor(const AggregatePlan* plan, std::unique_ptr<ShardSums> sums,

@@ -10,7 +10,7 @@ namespace sql {
 AggregateCalls::AggregateCalls(const std::vector<AggregateCallPlan>* calls,
                                const ExecutionContext* context)
     : context_(*context), memory_(context) {
-  calls_.reserve(calls->size());  // Their sorters point into them.
+  calls_.reserve(calls->size());  // Sorters point into the calls, which must not move.
   for (const AggregateCallPlan& plan : *calls) {
     Call& call = calls_.emplace_back(Call{.plan = &plan});
     if (plan.arguments.size() == 1) call.only_column = As<ColumnRef>(plan.arguments.front());

@@ -60,7 +60,7 @@ std::string RowConstraints::FailingRow(const Row& row) const {
     if (table_.columns[i].hidden) continue;
     std::string value = TextOf(table_.columns[i], row[i], context_);
     if (value.size() > kValueBytesMax) {
-      // Not within a character of UTF-8.
+      // Truncate at a UTF-8 character boundary.
       size_t end = kValueBytesMax;
       while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0) == 0x80) --end;
       value = absl::StrCat(value.substr(0, end), "...");

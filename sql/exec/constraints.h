@@ -1,5 +1,5 @@
-// What a new row has to satisfy: NOT NULL and CHECK, which it does by itself; and how PostgreSQL words it when
-// another row has its values of a unique index.
+// Checks new rows against NOT NULL and CHECK constraints, and builds PostgreSQL's error for a
+// unique violation.
 #ifndef SQL_EXEC_CONSTRAINTS_H_
 #define SQL_EXEC_CONSTRAINTS_H_
 
@@ -16,11 +16,11 @@ namespace sql {
 
 class RowConstraints {
  public:
-  // `checks`: as Table::checks. All outlive it.
+  // `checks` is parallel to Table::checks. All arguments must outlive this object.
   RowConstraints(const Table* table, const std::vector<ExpressionPtr>* checks,
                  const ExecutionContext* context);
 
-  // 23502, 23514
+  // Fails with 23502 (NOT NULL) or 23514 (CHECK).
   absl::Status Check(const Row& row) const;
 
  private:
@@ -32,7 +32,7 @@ class RowConstraints {
   std::vector<size_t> not_null_;
 };
 
-// 23505
+// Returns the error 23505 for a row that duplicates a key of `index`.
 absl::Status UniqueViolation(const Table& table, const Index& index, const Row& row,
                              const ExecutionContext& context);
 

@@ -1,8 +1,8 @@
 // DeferredWrites: holds a statement's writes back until it ends.
 //
-// Subqueries in RETURNING run after rows have changed, but must see the tables as they were when the
-// statement began. They read the transaction directly. TableWriter goes through this class, so its
-// uniqueness checks do see the statement's earlier writes.
+// Subqueries in RETURNING run after rows have changed, but must see the tables as they were when
+// the statement began. They read the transaction directly. TableWriter goes through this class, so
+// its uniqueness checks do see the statement's earlier writes.
 //
 // Owner:  the statement's top cursor.
 // Bounds: the writes count against the statement's memory.
@@ -27,7 +27,7 @@ class DeferredWrites final : public RowAccess {
       : rows_(*context->rows), memory_(context) {}
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
-  // XX000: writers read single keys only.
+  // Always fails with XX000, because writers read single keys only.
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
@@ -39,7 +39,7 @@ class DeferredWrites final : public RowAccess {
   absl::Status Hold(txn::Key key, std::optional<std::string> value);
 
   RowAccess& rows_;
-  std::map<txn::Key, std::optional<std::string>> writes_;  // No value: deleted.
+  std::map<txn::Key, std::optional<std::string>> writes_;  // A deletion is nullopt.
   MemoryHold memory_;
 };
 

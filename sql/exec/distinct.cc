@@ -47,7 +47,8 @@ class DistinctCursor final : public Cursor {
   KeyTable seen_;
 };
 
-// The right rows are counted; each left row then takes one from its count (ALL), or looks whether there is any.
+// Counts the occurrences of each right row. With ALL, each left row then decrements its count;
+// without ALL, it only tests for a match.
 class SetOperationCursor final : public Cursor {
  public:
   SetOperationCursor(const SetOperationPlan* plan, ExecutionContext* context)

@@ -48,7 +48,7 @@ bool ReadsAfterWriting(const PlannedStatement& statement) {
          !std::holds_alternative<DeletePlan>(top);
 }
 
-// The top of a statement that returns rows. It lets only rows out that match the described columns.
+// The top cursor of a statement that returns rows. It checks them against the described columns.
 class ResultCursor final : public Cursor {
  public:
   ResultCursor(const PlannedStatement& statement, ExecutionContext* context)
@@ -80,7 +80,7 @@ class ResultCursor final : public Cursor {
   CursorPtr input_;
 };
 
-// Stands for a step that could not be opened.
+// Replaces a step that could not be opened, and returns its error.
 class FailedCursor final : public Cursor {
  public:
   explicit FailedCursor(absl::Status error) : error_(std::move(error)) {}
@@ -98,7 +98,8 @@ void Prepare(const PlannedStatement& statement, ExecutionContext* context) {
   if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
 }
 
-// Like OpenPlan(), with `source` in place of the step at the bottom. Above it are filters and projections.
+// Like OpenPlan(), but `source` replaces the leaf step. All other steps must be filters or
+// projections.
 CursorPtr OpenOn(const Plan& plan, CursorPtr source, ExecutionContext* context) {
   if (const auto* const filter = std::get_if<FilterPlan>(&plan.node)) {
     return OpenFilter(*filter, OpenOn(*filter->input, std::move(source), context), context);

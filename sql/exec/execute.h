@@ -1,4 +1,4 @@
-// Execution: runs a plan. Steps are cursors that are asked for batches of rows.
+// The executor runs a plan. Each step is a cursor that pulls batches of rows from its inputs.
 //
 //   CO_ASSIGN_OR_RETURN(std::unique_ptr<Cursor> cursor, Open(planned, &context));
 //   for (;;) {
@@ -7,8 +7,9 @@
 //     ...
 //   }
 //
-// INSERT, UPDATE and DELETE are done when their cursor has given its end, also without RETURNING.
-// A cursor that is destroyed before its end just stops. One call at a time, on the loop of the rows.
+// INSERT, UPDATE and DELETE are complete only when the cursor has returned an empty batch, even
+// without RETURNING. A cursor may be destroyed early. Make one call at a time, on the loop that
+// owns the RowAccess.
 #ifndef SQL_EXEC_EXECUTE_H_
 #define SQL_EXEC_EXECUTE_H_
 
@@ -27,7 +28,8 @@
 
 namespace sql {
 
-// At most kBatchRows and about kBatchBytes (batch_meter.h); only an empty one is the end.
+// A batch holds at most kBatchRows rows and about kBatchBytes (batch_meter.h). Only an empty batch
+// marks the end of the result.
 using Batch = std::vector<Row>;
 inline constexpr size_t kBatchRows = 1024;
 inline constexpr size_t kBatchBytes = 2 << 20;
@@ -36,29 +38,29 @@ class Cursor {
  public:
   virtual ~Cursor() = default;
   virtual runtime::Task<absl::StatusOr<Batch>> Next() = 0;
-  // Before the first Next(): probably no more than so many rows will be asked for, so that no more are
-  // read ahead. More may be asked for all the same.
+  // Hints how many rows the caller will need, to limit read-ahead. Call it before the first Next().
+  // The caller may still fetch more rows.
   virtual void Expect(size_t /*rows*/) {}
 };
 
-// The rows of the system's views, which whoever runs the session knows. Outlives the statement.
+// Supplies the rows of system views. The session implements it, and it outlives the statement.
 class SystemViews {
  public:
   virtual ~SystemViews() = default;
-  // A value for each column of `view`.
+  // Returns the rows of `view`, with all its columns.
   virtual runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
                                                                const SessionFacts* session) = 0;
-  // A function of schema isochron, which may ask other nodes: what FunctionScanPlan names so. One row for
-  // most. 42883: there is no such function.
+  // Calls a function that may wait, such as those of schema isochron, by its name in
+  // FunctionScanPlan. Most return one row. Fails with 42883 if the function does not exist.
   virtual runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
                                                                const SessionFacts* session) = 0;
 };
 
-// What a statement may keep in memory (sorts, hash tables).
+// Limits the memory that one statement uses for sorts, hash tables and other buffers.
 class MemoryBudget {
  public:
   explicit MemoryBudget(size_t bytes_max) : bytes_max_(bytes_max) {}
-  // 53200, with a hint: it would be too much. Nothing is taken then.
+  // Reserves `bytes`. Fails with 53200 and reserves nothing if that would exceed the limit.
   absl::Status Take(size_t bytes);
   void Give(size_t bytes) { taken_ -= bytes; }
   size_t taken() const { return taken_; }
@@ -68,35 +70,35 @@ class MemoryBudget {
   size_t taken_ = 0;
 };
 
-// What a step did, for EXPLAIN ANALYZE.
+// One step's statistics for EXPLAIN ANALYZE.
 struct StepFigures {
   uint64_t rows = 0;
-  runtime::Duration time{};  // With the steps below it.
+  runtime::Duration time{};  // Includes the time of the step's inputs.
 };
 
-// All that a running statement shares. Outlives its cursors.
+// The state shared by all cursors of a running statement. It must outlive them.
 struct ExecutionContext {
   RowAccess* rows = nullptr;
   SystemViews* views = nullptr;
   const SessionFacts* session = nullptr;
   Row parameters = {};
-  Row variables = {};                // Open() makes room.
-  const Catalog* catalog = nullptr;  // Open() sets it: the plan's.
-  // What recursions have found last. Open() makes room.
+  Row variables = {};                // Sized by Open().
+  const Catalog* catalog = nullptr;  // Open() sets it to the plan's catalog.
+  // The rows from the previous iteration of each recursive query. Sized by Open().
   std::vector<const std::vector<Row>*> working_tables = {};
   MemoryBudget* memory = nullptr;
   // Rows that were inserted, updated or deleted so far.
   uint64_t rows_changed = 0;
-  // By Plan::step, for which Open() makes room; null unless somebody wants to know.
+  // Statistics indexed by Plan::step and sized by Open(). If null, nothing is measured.
   std::vector<StepFigures>* figures = nullptr;
-  // Where changes go. Open() sets it to `rows`, or to DeferredWrites above them.
+  // The target of writes. Open() sets it to `rows`, or to a DeferredWrites that wraps `rows`.
   RowAccess* writes = nullptr;
 };
 
 // `statement` and `context` outlive the cursor.
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,
                                              ExecutionContext* context);
-// An INSERT whose rows come from `source` and not from its plan (PlanCopyFrom()).
+// Opens a plan from PlanCopyFrom(): an INSERT that takes its rows from `source`.
 absl::StatusOr<std::unique_ptr<Cursor>> OpenCopyFrom(const PlannedStatement& statement,
                                                      std::unique_ptr<Cursor> source,
                                                      ExecutionContext* context);

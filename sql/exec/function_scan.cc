@@ -1,4 +1,4 @@
-// Rows that no table has: those of functions in FROM, and of the system's views.
+// Cursors over computed rows: functions in FROM, and system views.
 #include <algorithm>
 #include <utility>
 
@@ -19,10 +19,10 @@ using runtime::Task;
 
 namespace {
 
-// The values from the first to the last in equal steps: of integers, numerics or times.
+// Produces the values of generate_series() for integers, numerics or timestamps.
 class Series {
  public:
-  // `arguments`: from, to and perhaps the step.
+  // `arguments` holds the start, the stop and optionally the step.
   static absl::StatusOr<Series> Make(const FunctionScanPlan& plan, Row arguments) {
     const Type& type = plan.arguments[0]->type;
     const Type& step_type = plan.arguments.size() > 2 ? plan.arguments[2]->type : type;
@@ -49,7 +49,7 @@ class Series {
     return series;
   }
 
-  // False: it has ended.
+  // Returns false at the end of the series.
   absl::StatusOr<bool> Next(const ExecutionContext* context, Datum* value) {
     if (next_.is_null()) return false;
     const int compared = Compare(type_, next_, last_);
@@ -95,10 +95,10 @@ class Series {
 
   Type type_;
   bool ascending_ = true;
-  Datum next_;  // Null: there is none.
+  Datum next_;  // Null if there is no next value.
   Datum last_;
   Datum step_;
-  const Function* add_ = nullptr;  // Null: they are integers.
+  const Function* add_ = nullptr;  // Null for integers, which are added directly.
 };
 
 class SeriesCursor final : public Cursor {
@@ -139,7 +139,7 @@ class SeriesCursor final : public Cursor {
   int64_t count_ = 0;
 };
 
-// Several arrays stand side by side; the shorter ones are filled up with nulls.
+// Returns one column for each array. Shorter arrays are padded with nulls.
 std::vector<Row> Unnest(const Row& arrays) {
   size_t length = 0;
   for (const Datum& array : arrays) {
@@ -155,7 +155,7 @@ std::vector<Row> Unnest(const Row& arrays) {
   return rows;
 }
 
-// Rows that come all at once.
+// A cursor that computes all its rows at the first call.
 class MadeRowsCursor : public Cursor {
  public:
   Task<absl::StatusOr<Batch>> Next() override {
@@ -187,7 +187,7 @@ class FunctionCursor final : public MadeRowsCursor {
     if (plan_.function == "unnest") {
       CO_RETURN_IF_ERROR(Guarded([&] { rows = Unnest(arguments); }));
     } else if (absl::StrContains(plan_.function, ".")) {
-      // It may wait.
+      // A schema-qualified name marks a function that may wait.
       CO_ASSIGN_OR_RETURN(rows, co_await context_.views->Call(plan_.function, std::move(arguments),
                                                               context_.session));
     } else {

@@ -1,6 +1,7 @@
-// Groups: the rows of a GROUP BY as they are gathered: a hash table of the groups' values, with the aggregates of each.
+// Groups: the hash table of a GROUP BY, from grouping keys to aggregate states.
 //
-// They may be gathered in parts, by several who see some of the rows each: what one has saved, another one merges.
+// For partial aggregation, several instances each see some rows and Save() their states. Another
+// instance then merges these.
 #ifndef SQL_EXEC_GROUPS_H_
 #define SQL_EXEC_GROUPS_H_
 
@@ -18,35 +19,37 @@ namespace sql {
 
 class Groups {
  public:
-  // By the values of `keys`; without any, all rows are one group. All outlive it.
+  // Groups by `keys`. Without keys, all rows form one group. All arguments must outlive this
+  // object.
   Groups(const std::vector<ExpressionPtr>* keys, const std::vector<AggregateCallPlan>* calls,
          const ExecutionContext* context)
       : by_(*keys), context_(*context), calls_(calls, context), keys_(TypesOf(*keys), context) {}
 
   absl::Status Add(const Row& row);
-  // A group for no rows, too, if all are one.
+  // Without keys, creates the single group even though the input may be empty.
   absl::Status AddNoRows();
 
-  // For each group its values, then what its aggregates have saved: what Merge() takes. They have ended.
+  // Returns one row per group for Merge(): the keys, then the partial states. The groups cannot be
+  // used afterwards.
   std::vector<Row> Save();
   absl::Status Merge(Row saved);
 
-  // Those that are not finished yet.
+  // The number of unfinished groups.
   size_t size() const { return groups_.size() - finished_; }
-  // Appends the rows of the next `count` groups, in the order in which they came up.
+  // Appends the result rows of the next `count` groups, in order of first appearance.
   absl::Status Finish(size_t count, Batch* rows);
-  // Forgets those that are finished; one is left, and may go on.
+  // Drops the finished groups. One group must remain, and it can take more rows.
   absl::Status KeepLast();
 
  private:
-  // The number of the group with this key, which is moved away.
+  // Finds or creates the group for `key` and returns its number. May move from `key`.
   absl::StatusOr<size_t> Find(Row* key);
 
   const std::vector<ExpressionPtr>& by_;
   const ExecutionContext& context_;
   AggregateCalls calls_;
   KeyTable keys_;
-  std::vector<AggregateCalls::Group> groups_;  // By the numbers of their keys.
+  std::vector<AggregateCalls::Group> groups_;  // Indexed by the key's number in `keys_`.
   size_t finished_ = 0;
   Row key_;
 };

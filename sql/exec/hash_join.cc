@@ -1,4 +1,4 @@
-// Joins by equal values: the right rows are kept in a hash table, and the left ones come by.
+// Hash join: builds a hash table of the right rows and probes it with the left rows.
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -15,7 +15,7 @@ using runtime::Task;
 
 namespace {
 
-// The right rows, in lists of those that have one key.
+// The build side: the right rows, chained by key.
 class BuiltRows {
  public:
   static constexpr size_t kNone = ~size_t{0};
@@ -46,7 +46,7 @@ class BuiltRows {
     return absl::OkStatus();
   }
 
-  // The first row with this key; kNone: there is none. The next one is next(row).
+  // Returns the first row with this key, or kNone. next() follows the chain.
   size_t Find(const Row& key) const {
     if (HasNull(key)) return kNone;
     const std::optional<size_t> number = keys_.Find(key);
@@ -70,7 +70,7 @@ class BuiltRows {
   const std::vector<ExpressionPtr>& keys_expressions_;
   const ExecutionContext& context_;
   KeyTable keys_;
-  std::vector<List> lists_;  // By the numbers of their keys.
+  std::vector<List> lists_;  // Indexed by the key's number in `keys_`.
   std::vector<Row> rows_;
   std::vector<size_t> next_;
   std::vector<size_t> with_null_;
@@ -79,7 +79,8 @@ class BuiltRows {
   MemoryHold memory_;
 };
 
-// That nulls may be equal to anything is seen by the keys, not by the condition.
+// The join kind for JoinedRows. NOT IN becomes a plain anti join there, because the hash join
+// handles null keys itself.
 JoinKind KindOfShown(JoinKind kind) { return kind == JoinKind::kNullAnti ? JoinKind::kAnti : kind; }
 
 class HashJoinCursor final : public Cursor {
@@ -125,7 +126,7 @@ class HashJoinCursor final : public Cursor {
     co_return absl::OkStatus();
   }
 
-  // One left row, or as much of it as the batch has room for.
+  // Joins one left row, and pauses if the batch fills up.
   absl::Status Join(Batch* batch) {
     if (!in_row_) {
       Row& left = left_rows_[next_left_++];
@@ -145,7 +146,7 @@ class HashJoinCursor final : public Cursor {
     return absl::OkStatus();
   }
 
-  // NOT IN: also rows that may be equal, since a null is in one of the keys, are a match.
+  // Joins one left row for NOT IN, where a null in either key counts as a possible match.
   absl::Status JoinNullAnti(Batch* batch) {
     Row& left = left_rows_[next_left_++];
     RETURN_IF_ERROR(EvaluateAll(plan_.left_keys, &context_, &left, &key_));
@@ -190,13 +191,13 @@ class HashJoinCursor final : public Cursor {
   const ExecutionContext& context_;
   bool begun_ = false;
   BuiltRows built_;
-  std::vector<bool> matched_;  // By right row; of RIGHT and FULL only.
+  std::vector<bool> matched_;  // Indexed by right row. Used only by RIGHT and FULL joins.
   JoinedRows joined_;
   BatchMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;
-  bool in_row_ = false;  // A left row is not done yet.
+  bool in_row_ = false;  // The current left row is only partly joined.
   size_t candidate_ = BuiltRows::kNone;
   Row key_;
   size_t next_unmatched_ = 0;

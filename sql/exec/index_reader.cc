@@ -16,7 +16,7 @@ using runtime::Task;
 
 namespace {
 
-// One answer of the store should not have much more. Rows are fetched fewer at a time when they are large.
+// The target size of one reply from the store. Large rows are fetched in smaller batches.
 constexpr size_t kFetchBytes = 1 << 20;
 constexpr size_t kFirstFetchRows = 256;
 

@@ -1,7 +1,7 @@
-// IndexReader: the rows of a table, by what one of its indexes has of them.
+// IndexReader: reads a table's rows through one of its indexes.
 //
-// Where the index does not have all columns that are wanted, its entries are followed to their rows, many in
-// one call. The filter of the scan is applied as early as its columns are known.
+// If the index does not cover the needed columns, the rows are fetched from the primary index in
+// batches. The scan's filter is applied as soon as its columns are available.
 #ifndef SQL_EXEC_INDEX_READER_H_
 #define SQL_EXEC_INDEX_READER_H_
 
@@ -21,7 +21,7 @@ namespace sql {
 
 class IndexReader {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   IndexReader(const ScanPlan* plan, ExecutionContext* context);
   IndexReader(const IndexReader&) = delete;
   IndexReader& operator=(const IndexReader&) = delete;
@@ -33,14 +33,14 @@ class IndexReader {
     std::vector<txn::Key> keys;
     std::vector<Row> rows;
   };
-  // In the order of `keys`, without those that are not there.
+  // Returns the rows in the order of `keys`, skipping keys that do not exist.
   runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);
 
   struct Page {
     Found found;
-    std::vector<txn::KeyRange> rest;  // Of the ranges, what was not read.
+    std::vector<txn::KeyRange> rest;  // The unread parts of the ranges.
   };
-  // Looks at `rows_max` entries of each range at most.
+  // Reads at most `rows_max` index entries from each range.
   runtime::Task<absl::StatusOr<Page>> Scan(std::vector<txn::KeyRange> ranges, bool backward,
                                            size_t rows_max);
 
@@ -50,10 +50,11 @@ class IndexReader {
   runtime::Task<absl::StatusOr<Found>> More();
 
  private:
-  // Adds the entry's row, if the entry has all of it, or else the key to look for.
+  // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
+  // to `row_keys`.
   absl::Status Add(txn::Key key, std::string value, Found* found,
                    std::vector<txn::Key>* row_keys) const;
-  // Replaces what the entries have of the rows by the rows.
+  // Fetches rows by primary key to replace the partial rows in `found`.
   runtime::Task<absl::Status> Follow(std::vector<txn::Key> row_keys, Found* found);
 
   const ScanPlan& plan_;
@@ -61,13 +62,13 @@ class IndexReader {
   const IndexCodec codec_;
   const KeySpans spans_;
   const bool covers_;
-  std::optional<IndexCodec> rows_codec_;  // Unless it covers.
-  bool filters_entries_ = false;          // The filter needs no more than the entries have.
+  std::optional<IndexCodec> rows_codec_;  // Set only if the index is not covering.
+  bool filters_entries_ = false;          // The index has all columns that the filter uses.
   size_t fetch_rows_;
   // Keys of the entries that More() has yet to follow, and of their rows.
   std::vector<txn::Key> unfollowed_entries_;
   std::vector<txn::Key> unfollowed_rows_;
-  txn::RowProgramPtr filter_at_shards_;  // Null: there is none, or it has to be applied here.
+  txn::RowProgramPtr filter_at_shards_;  // Null if there is no filter or it must run locally.
 };
 
 }  // namespace sql

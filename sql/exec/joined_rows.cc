@@ -34,7 +34,7 @@ absl::StatusOr<bool> JoinedRows::Show(const Row& right, Batch* rows) {
 absl::StatusOr<bool> JoinedRows::Matches(const Row& both) const {
   if (condition_ == nullptr) return true;
   if (kind_ != JoinKind::kNullAnti) return Holds(*condition_, On(&context_, &both));
-  // NOT IN: what may be equal counts as if it were.
+  // For NOT IN, a comparison that yields null counts as a match.
   ASSIGN_OR_RETURN(const Datum value, Evaluate(*condition_, On(&context_, &both)));
   return value.is_null() || value.boolean();
 }

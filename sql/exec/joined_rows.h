@@ -1,8 +1,10 @@
-// JoinedRows: what a join gives for a left row, by its kind. A join step shows it, for each left row, the right
-// rows that may match.
+// JoinedRows: produces the output for one left row according to the join kind. The join step passes
+// it each candidate right row.
 //
 //   joined.Begin(std::move(left));
-//   while (!joined.decided() && ...) { ASSIGN_OR_RETURN(bool matches, joined.Show(right, &batch)); ... }
+//   while (!joined.decided() && ...) {
+//     ASSIGN_OR_RETURN(bool matches, joined.Show(right, &batch));
+//   }
 //   joined.End(&batch);
 #ifndef SQL_EXEC_JOINED_ROWS_H_
 #define SQL_EXEC_JOINED_ROWS_H_
@@ -18,7 +20,7 @@ namespace sql {
 
 class JoinedRows {
  public:
-  // `condition`, on both rows, may be null. Widths: how many columns the rows have.
+  // `condition` is evaluated on the joined row and may be null. The widths are column counts.
   JoinedRows(JoinKind kind, const Expression* condition, size_t left_width, size_t right_width,
              const ExecutionContext* context)
       : kind_(kind),
@@ -28,14 +30,14 @@ class JoinedRows {
         context_(*context) {}
 
   void Begin(Row left);
-  // Whether it matches. Adds the joined row, if the kind wants those.
+  // Returns whether `right` matches. If so, appends the joined row, except in semi and anti joins.
   absl::StatusOr<bool> Show(const Row& right, Batch* rows);
-  // No other right row will change what comes of this left one.
+  // Whether further right rows can no longer change the output for this left row.
   bool decided() const { return matched_ && !gives_both(); }
-  // Adds the left row, if it is wanted with, or without, a match.
+  // Finishes the left row, and appends it if an outer, semi or anti join requires that.
   void End(Batch* rows);
 
-  // Of RIGHT and FULL: a right row without a match.
+  // Pads an unmatched right row with nulls, for RIGHT and FULL joins.
   Row WithoutLeft(const Row& right) const;
   bool keeps_unmatched_right() const {
     return kind_ == JoinKind::kRight || kind_ == JoinKind::kFull;
@@ -53,7 +55,7 @@ class JoinedRows {
   const size_t right_width_;
   const ExecutionContext& context_;
   Row left_;
-  Row both_;  // Where the next joined row is made; what is left of it there is used again.
+  Row both_;  // The buffer for the next joined row, reused between candidates.
   bool matched_ = false;
 };
 

@@ -1,6 +1,7 @@
-// KeySpans: from the spans of a scan to keys of the store.
+// KeySpans: converts the spans of a scan to keys of the store.
 //
-// Spans that name all columns of the primary key, or of a unique index, are keys; others are ranges.
+// A span that fixes all columns of the primary key or of a unique index becomes a single key. Other
+// spans become key ranges.
 #ifndef SQL_EXEC_KEY_SPANS_H_
 #define SQL_EXEC_KEY_SPANS_H_
 
@@ -17,19 +18,21 @@ namespace sql {
 
 class KeySpans {
  public:
-  // All outlive it.
+  // Both arguments must outlive this object.
   KeySpans(const ScanPlan* plan, const IndexCodec* codec);
 
   // Whether each span is one key at most.
   bool are_points() const { return points_; }
 
-  // Adds what the spans come to. A span with a null, or with nothing between its bounds, adds nothing.
+  // These evaluate the spans and append their keys or ranges. Spans that are empty or contain a
+  // null are skipped.
   absl::Status AddPoints(const Evaluation& in, std::vector<txn::Key>* keys) const;
   absl::Status AddRanges(const Evaluation& in, std::vector<txn::KeyRange>* ranges) const;
 
  private:
   bool IsPoint(const KeySpan& span) const;
-  // One, but for each element of arrays; none where there is a null.
+  // Evaluates the span's prefix, once for each combination of array elements. Skips prefixes that
+  // contain a null.
   absl::StatusOr<std::vector<Row>> PrefixesOf(const KeySpan& span, const Evaluation& in) const;
 
   const Table& table_;
@@ -39,7 +42,7 @@ class KeySpans {
   bool points_ = false;
 };
 
-// Sorts them and makes one of those that touch each other.
+// Sorts the ranges and merges those that overlap or touch.
 void Unite(std::vector<txn::KeyRange>* ranges);
 
 }  // namespace sql

@@ -41,7 +41,7 @@ bool HasNull(const Row& row) {
 absl::StatusOr<KeyTable::Added> KeyTable::Add(Row* key) {
   const size_t hash = HashOf(*key);
   if (const std::optional<size_t> found = Find(hash, *key)) return Added{.number = *found};
-  // With its places in the table and in the list.
+  // The memory that each key uses in the hash map and the collision list.
   constexpr size_t kOverhead = 2 * (sizeof(size_t) + sizeof(uint32_t));
   RETURN_IF_ERROR(memory_.Take(BytesOf(*key) + kOverhead));
   if (keys_.size() >= kNone) return InternalError("a hash table has too many keys");

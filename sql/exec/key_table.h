@@ -1,4 +1,4 @@
-// KeyTable: numbers keys in the order in which they first come, by a hash table. Nulls equal each other.
+// KeyTable: a hash table that numbers keys in order of first appearance. Nulls compare equal.
 #ifndef SQL_EXEC_KEY_TABLE_H_
 #define SQL_EXEC_KEY_TABLE_H_
 
@@ -20,7 +20,7 @@ namespace sql {
 std::vector<Type> TypesOf(const std::vector<ExpressionPtr>& expressions);
 std::vector<Type> TypesOf(const std::vector<OutputColumn>& columns);
 
-// The values of `expressions` on a row, into `values`.
+// Evaluates `expressions` on `row` and stores the results in `values`.
 absl::Status EvaluateAll(const std::vector<ExpressionPtr>& expressions,
                          const ExecutionContext* context, const Row* row, Row* values);
 bool HasNull(const Row& row);
@@ -40,7 +40,7 @@ class KeyTable {
 
   size_t size() const { return keys_.size(); }
   const Row& key(size_t number) const { return keys_[number]; }
-  // Once for each key, when nothing is looked for any more.
+  // Moves a key out. Call it at most once per key, after the last lookup.
   Row TakeKey(size_t number) { return std::move(keys_[number]); }
   void Clear();
 
@@ -53,7 +53,7 @@ class KeyTable {
 
   const std::vector<Type> types_;
   std::vector<Row> keys_;
-  // Keys of one hash are a list.
+  // Keys with the same hash form a linked list.
   absl::flat_hash_map<size_t, uint32_t> first_;
   std::vector<uint32_t> next_;
   MemoryHold memory_;

@@ -1,6 +1,6 @@
-// LockedRows: what a change has read of the store, with exclusive locks, before it writes.
+// LockedRows: caches the rows that a statement reads with exclusive locks before it writes.
 //
-// Reads all that it needs in one call, and remembers it, so that each row is read once.
+// Keys are read in one batch, and each key is read only once.
 #ifndef SQL_EXEC_LOCKED_ROWS_H_
 #define SQL_EXEC_LOCKED_ROWS_H_
 
@@ -17,14 +17,14 @@ namespace sql {
 
 class LockedRows {
  public:
-  // Which outlives it.
+  // `rows` must outlive this object.
   explicit LockedRows(RowAccess* rows) : rows_(*rows) {}
 
-  // Reads those that it does not know yet.
+  // Reads and locks the keys that are not cached yet.
   runtime::Task<absl::Status> Read(std::vector<txn::Key> keys);
-  // None: there is no such row. The key must have been read.
+  // Returns the row's value, or nullopt if it does not exist. The key must have been read.
   const std::optional<std::string>& At(const txn::Key& key) const;
-  // Notes what the caller writes: whether there is a row from now on.
+  // Records whether the row exists after a write by the caller.
   void NoteWrite(const txn::Key& key, bool exists);
   void Forget() { known_.clear(); }
 

@@ -1,5 +1,5 @@
-// Joins by looking the right rows up in an index, for many left rows at once: all keys in one call, and ranges
-// that touch each other in one scan.
+// Lookup join: finds the right rows through an index, for a group of left rows at once. All single
+// keys are read in one call, and adjacent ranges are merged into one scan.
 #include <algorithm>
 #include <iterator>
 #include <numeric>
@@ -21,7 +21,7 @@ namespace {
 
 constexpr size_t kScansAtOnce = 32;
 
-// What was found for a group of left rows, sorted by its keys in the index.
+// The right rows found for a group of left rows, sorted by index key.
 class FoundRows {
  public:
   explicit FoundRows(const ExecutionContext* context) : memory_(context) {}
@@ -34,7 +34,7 @@ class FoundRows {
     }
     return absl::OkStatus();
   }
-  // Once all are there.
+  // Call after the last Add().
   void Sort() {
     if (std::is_sorted(keys_.begin(), keys_.end())) return;
     std::vector<size_t> places(keys_.size());
@@ -83,7 +83,7 @@ class LookupJoinCursor final : public Cursor {
     Batch batch;
     while (!meter_.IsFull(batch)) {
       if (!in_row_ && next_left_ == group_end_) {
-        // What there is goes up before more is read.
+        // Return the rows at hand before reading more.
         if (!batch.empty()) break;
         CO_RETURN_IF_ERROR(co_await NextGroup());
         if (next_left_ == group_end_) break;
@@ -95,7 +95,7 @@ class LookupJoinCursor final : public Cursor {
   void Expect(size_t rows) override { left_->Expect(rows); }
 
  private:
-  // What one left row asks for: the found rows from `begin` on, before `end`.
+  // A key range of one left row, and its matches: positions [begin, end) in FoundRows.
   struct Lookup {
     size_t left = 0;
     txn::KeyRange range;
@@ -118,13 +118,13 @@ class LookupJoinCursor final : public Cursor {
 
   Batch left_rows_;
   size_t next_left_ = 0;
-  // The left rows before this one have been looked up.
+  // Left rows before this position have been looked up.
   size_t group_end_ = 0;
-  // Fewer if many rows were found for each.
+  // The number of left rows per group. It shrinks when each has many matches.
   size_t group_rows_ = kBatchRows;
-  std::vector<Lookup> lookups_;  // Of the group, by its left rows.
+  std::vector<Lookup> lookups_;  // The current group's lookups, ordered by left row.
   size_t next_lookup_ = 0;
-  bool in_row_ = false;  // A left row is not done yet.
+  bool in_row_ = false;  // The current left row is only partly joined.
 };
 
 Task<absl::Status> LookupJoinCursor::NextGroup() {
@@ -138,7 +138,7 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
   found_.Clear();
   if (next_left_ == group_end_) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await (reader_.spans().are_points() ? LookUpPoints() : LookUpRanges()));
-  // A group should not bring many batches into memory.
+  // Adapt the group size so that a group's matches fill only a few batches.
   if (found_.size() > 8 * kBatchRows) {
     group_rows_ = std::max<size_t>(1, group_rows_ / 8);
   } else if (found_.size() < kBatchRows) {
@@ -181,7 +181,7 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges() {
     }
   }
   Unite(&all);
-  // From the back, where what is left of a range goes again.
+  // Use the ranges as a stack, onto which their unread parts are pushed back.
   std::reverse(all.begin(), all.end());
   while (!all.empty()) {
     const auto first = all.end() - static_cast<ptrdiff_t>(std::min(all.size(), kScansAtOnce));

@@ -1,4 +1,4 @@
-// MemoryHold: what one step has taken of its statement's memory, and gives back when it goes.
+// MemoryHold: one step's share of the statement's memory budget, released on destruction.
 #ifndef SQL_EXEC_MEMORY_HOLD_H_
 #define SQL_EXEC_MEMORY_HOLD_H_
 
@@ -10,7 +10,7 @@
 
 namespace sql {
 
-// What a row that is kept takes.
+// Returns the memory that a buffered row uses.
 inline size_t BytesOf(const Row& row) {
   size_t bytes = sizeof(Row);
   for (const Datum& value : row) bytes += value.bytes();
@@ -29,7 +29,7 @@ class MemoryHold {
     if (taken.ok()) held_ += bytes;
     return taken;
   }
-  // Of what it has taken.
+  // Releases bytes that Take() has reserved.
   void Give(size_t bytes) {
     budget_.Give(bytes);
     held_ -= bytes;

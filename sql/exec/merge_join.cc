@@ -1,4 +1,5 @@
-// Joins of two inputs that come sorted by what they are joined by. Of the right one, only rows of one key are kept.
+// Merge join of two inputs that are sorted by the join keys. Only the right rows of the current key
+// stay in memory.
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -15,7 +16,7 @@ using runtime::Task;
 
 namespace {
 
-// One side, row by row, with its keys.
+// Iterates over one input of the join and evaluates each row's key.
 class SortedInput {
  public:
   SortedInput(const Plan& plan, const std::vector<ExpressionPtr>* keys, std::vector<Type> types,
@@ -25,7 +26,7 @@ class SortedInput {
         types_(std::move(types)),
         context_(*context) {}
 
-  // Whether Fetch() has to be awaited before there is a row, or the end.
+  // Whether the current batch is used up, so that the caller must await Fetch().
   bool needs_rows() const { return next_ == rows_.size() && !ended_; }
   Task<absl::Status> Fetch() {
     CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
@@ -46,7 +47,7 @@ class SortedInput {
   absl::Status EvaluateKey() {
     if (next_ == rows_.size()) return absl::OkStatus();
     RETURN_IF_ERROR(EvaluateAll(keys_, &context_, &rows_[next_], &key_));
-    // The join compares keys between waits, where no guard can stand.
+    // Check types here: keys are compared in a coroutine, which Guarded() cannot wrap.
     for (size_t i = 0; i < key_.size(); ++i) {
       if (!IsHeldAs(types_[i], key_[i])) return InternalError("a join key has an unexpected type");
     }
@@ -55,7 +56,7 @@ class SortedInput {
 
   const CursorPtr input_;
   const std::vector<ExpressionPtr>& keys_;
-  const std::vector<Type> types_;  // By which the keys are compared.
+  const std::vector<Type> types_;  // The types used to compare keys.
   const ExecutionContext& context_;
   Batch rows_;
   size_t next_ = 0;
@@ -100,7 +101,7 @@ class MergeJoinCursor final : public Cursor {
     return 0;
   }
 
-  // Reads the right rows up to the left key: those that have it become the group.
+  // Advances the right input to the left key and collects the matching rows in `group_`.
   Task<absl::Status> FindGroup() {
     if (!group_.empty() && CompareKeys(key_, left_.key()) >= 0) co_return absl::OkStatus();
     group_.clear();
@@ -119,7 +120,7 @@ class MergeJoinCursor final : public Cursor {
     }
   }
 
-  // One left row, or as much of it as the batch has room for.
+  // Joins one left row, and pauses if the batch fills up.
   absl::Status Join(Batch* batch) {
     for (; matches_ && candidate_ < group_.size(); ++candidate_) {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
@@ -135,11 +136,11 @@ class MergeJoinCursor final : public Cursor {
   SortedInput right_;
   JoinedRows joined_;
   BatchMeter meter_;
-  // The right rows of `key_`, the last that a left row had.
+  // The right rows that match `key_`, the most recent left key.
   std::vector<Row> group_;
   Row key_;
   bool matches_ = false;
-  bool in_row_ = false;  // A left row is not done yet.
+  bool in_row_ = false;  // The current left row is only partly joined.
   size_t candidate_ = 0;
   MemoryHold memory_;
 };

@@ -1,4 +1,4 @@
-// INSERT
+// The cursor for INSERT.
 #include <optional>
 #include <utility>
 
@@ -16,8 +16,8 @@ using runtime::Task;
 
 namespace {
 
-// Whether the rows of an INSERT come from its text (or from a client) and not from tables, where it could see
-// what it has inserted itself.
+// Whether an INSERT takes its rows from VALUES or COPY. A source that scans a table could see the
+// statement's own inserts.
 bool ReadsNoTable(const Plan& plan) {
   if (const auto* const filter = std::get_if<FilterPlan>(&plan.node)) {
     return ReadsNoTable(*filter->input);
@@ -88,7 +88,7 @@ class InsertCursor final : public Cursor {
   const CursorPtr input_;
   ExecutionContext& context_;
   const RowConstraints constraints_;
-  std::optional<OnConflict> on_conflict_;  // Or the other.
+  std::optional<OnConflict> on_conflict_;  // Either this or `writer_` is set.
   std::optional<TableWriter> writer_;
   bool begun_ = false;
   std::vector<Row> read_;

@@ -1,7 +1,7 @@
-// UPDATE and DELETE
+// The cursors for UPDATE and DELETE.
 //
-// All rows are read before the first is written: else a scan could come upon what was written, and find a row
-// again that has moved ahead of it.
+// All rows are read before the first is written. Otherwise the scan could find an updated row again
+// at its new position (the Halloween problem).
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -65,7 +65,7 @@ class UpdateCursor final : public Cursor {
   }
 
  private:
-  // Makes the new rows of the old ones, in their places.
+  // Replaces each old row in `rows_` with its new version, and writes the changes.
   Task<absl::Status> Update() {
     const auto width = static_cast<ptrdiff_t>(plan_.table->columns.size());
     std::vector<Row> old_rows;

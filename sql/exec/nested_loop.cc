@@ -1,4 +1,5 @@
-// Joins by any condition: each left row is held against all right ones, which are kept in memory.
+// Nested loop join, for any condition. Each left row is tested against all right rows, which stay
+// in memory.
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -54,7 +55,7 @@ class NestedLoopCursor final : public Cursor {
     co_return absl::OkStatus();
   }
 
-  // One left row, or as much of it as the batch has room for.
+  // Joins one left row, and pauses if the batch fills up.
   absl::Status Join(Batch* batch) {
     if (!in_row_) joined_.Begin(std::move(left_rows_[next_left_++]));
     if (!in_row_) candidate_ = 0;
@@ -85,7 +86,7 @@ class NestedLoopCursor final : public Cursor {
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;
-  bool in_row_ = false;  // A left row is not done yet.
+  bool in_row_ = false;  // The current left row is only partly joined.
   size_t candidate_ = 0;
   size_t next_unmatched_ = 0;
   MemoryHold memory_;

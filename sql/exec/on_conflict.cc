@@ -48,7 +48,8 @@ std::vector<size_t> OnConflict::AssignedColumns() const {
   return assigned;
 }
 
-// Whether an update may change by what rows are in conflict. `excluded` has the same values there.
+// Whether DO UPDATE may change a column of the arbiter index. Assigning the same column of
+// `excluded` changes nothing.
 bool OnConflict::MovesArbiter() const {
   return updates() && std::any_of(conflict_.index->columns.begin(), conflict_.index->columns.end(),
                                   [&](const IndexColumn& part) {
@@ -60,7 +61,7 @@ bool OnConflict::MovesArbiter() const {
 
 Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
   if (!MovesArbiter()) co_return co_await WriteTogether(rows);
-  // What one row does decides about the next.
+  // Write row by row, because each update can change whether the next row conflicts.
   std::vector<Row> written;
   for (Row& row : *rows) {
     std::vector<Row> one;
@@ -80,7 +81,7 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
   if (!decision.refused.empty()) {
     CO_ASSIGN_OR_RETURN(existing, co_await writer_.ReadRows(decision.refused_by));
   }
-  std::vector<const Row*> replaced;  // Of each row that is written; null: it is new.
+  std::vector<const Row*> replaced;  // The old version of each written row; null for an insert.
   size_t inserts = 0;
   size_t updates = 0;
   for (const bool is_insert : decision.is_insert) {
@@ -105,7 +106,7 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
 
 absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
   Decision decision;
-  absl::flat_hash_set<txn::Key> claimed;  // By rows of this batch that are to be inserted.
+  absl::flat_hash_set<txn::Key> claimed;  // Unique keys taken by this batch's inserts.
   for (Row& row : rows) {
     ASSIGN_OR_RETURN(std::optional<txn::Key> there, writer_.ConflictOf(row, conflict_.index));
     if (there && !updates()) continue;

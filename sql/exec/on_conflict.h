@@ -1,4 +1,4 @@
-// OnConflict: INSERT ... ON CONFLICT. Inserts rows that are new, and leaves or updates those that are there.
+// OnConflict: runs INSERT ... ON CONFLICT. It inserts new rows and skips or updates existing ones.
 #ifndef SQL_EXEC_ON_CONFLICT_H_
 #define SQL_EXEC_ON_CONFLICT_H_
 
@@ -20,22 +20,23 @@ namespace sql {
 
 class OnConflict {
  public:
-  // Of a plan that has a conflict clause. All outlive it.
+  // `plan` must have a conflict clause. All arguments must outlive this object.
   OnConflict(const InsertPlan* plan, const RowConstraints* constraints, ExecutionContext* context);
 
-  // `rows`, which satisfy the constraints, become those that were written, as they are now.
-  // 21000: one was written before by the same command.
+  // Writes `rows`, which must satisfy the constraints, and replaces them with the rows actually
+  // inserted or updated. Fails with 21000 if the command would affect a row twice.
   runtime::Task<absl::Status> Write(std::vector<Row>* rows);
 
  private:
-  // What becomes of a batch.
+  // A batch, divided into inserts and updates.
   struct Decision {
     std::vector<Row> inserted;
-    std::vector<Row> refused;          // That have a conflict, to be updated.
-    std::vector<txn::Key> refused_by;  // The rows that are there.
-    std::vector<bool> is_insert;       // Of each row that is not dropped, in their order.
+    std::vector<Row> refused;          // Proposed rows whose conflict leads to an update.
+    std::vector<txn::Key> refused_by;  // The keys of the existing rows that they conflict with.
+    std::vector<bool> is_insert;       // One flag per row that is not skipped, in input order.
   };
-  // What a conflict with `refused` makes of the row that is there; none: it stays.
+  // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the
+  // WHERE clause rejects the update.
   absl::StatusOr<std::optional<Row>> Updated(const Row& existing, Row refused) const;
 
   bool updates() const { return !conflict_.update.empty(); }
@@ -51,7 +52,7 @@ class OnConflict {
   const ExecutionContext& context_;
   const std::vector<size_t> assigned_;
   TableWriter writer_;
-  // The rows that this command has written, if it updates.
+  // The keys of the rows that this command has written. Used only for DO UPDATE.
   absl::flat_hash_set<txn::Key> written_;
   MemoryHold memory_;
 };

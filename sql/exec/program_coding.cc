@@ -20,12 +20,12 @@ using storage::Decoder;
 
 namespace {
 
-// Deeper than any statement can be written.
+// A nesting limit above the depth of any valid statement.
 constexpr int kDepthMax = 10'000;
 
 absl::Status Garbage() { return absl::DataLossError("bytes that are no program of a scan"); }
 
-// --- Functions: by where they are found, with the types that lead there ---
+// --- Functions, encoded as the kind of lookup and the types to look up ---
 
 enum class Source : uint8_t { kNone, kNamed, kCast, kModifier, kOutput };
 
@@ -79,7 +79,7 @@ absl::StatusOr<const Function*> TakeFunction(Decoder* in) {
   return function;
 }
 
-// --- Expressions: each node with what it has besides its parts, then these ---
+// --- Expressions, encoded as each node's own fields followed by its children ---
 
 struct NodeWriter {
   std::string* out;
@@ -96,7 +96,7 @@ struct NodeWriter {
   void operator()(const Other&) const {}
 };
 
-// A node of the kind that has this number, with room for `parts`.
+// Decodes a node with variant index `kind`, with `parts` placeholders for its children.
 absl::StatusOr<Expression::Node> TakeNode(uint8_t kind, size_t parts, Decoder* in) {
   const std::vector<ExpressionPtr> places(parts);
   const auto is = [kind]<typename T>(const T& node) {

@@ -1,5 +1,5 @@
-// Values and expressions as bytes, for programs that run on other nodes (scan_program.h). Nothing of this is kept on a
-// disk: both ends are nodes of one version.
+// Serializes values and expressions for programs that run on other nodes (scan_program.h). The
+// format is never stored on disk, and both nodes must run the same version.
 #ifndef SQL_EXEC_PROGRAM_CODING_H_
 #define SQL_EXEC_PROGRAM_CODING_H_
 
@@ -17,12 +17,12 @@ void AppendType(const Type& type, std::string* out);
 Type TakeType(storage::Decoder* in);
 
 void AppendDatum(const Datum& value, std::string* out);
-// DATA_LOSS, as below: nobody has written this.
+// TakeDatum() and TakeExpression() fail with DATA_LOSS on malformed input.
 absl::StatusOr<Datum> TakeDatum(storage::Decoder* in);
 
 // Whether an expression means the same on every node: it depends on nothing but its row.
 bool IsPortable(const Expression& expression);
-// CHECKs that it is portable.
+// CHECKs that the expression is portable.
 void AppendExpression(const Expression& expression, std::string* out);
 absl::StatusOr<ExpressionPtr> TakeExpression(storage::Decoder* in);
 

@@ -1,7 +1,6 @@
-// Projection: new rows, made of expressions on old ones.
+// Projection: computes an output row by evaluating expressions on an input row.
 //
-// A value that is a column as it stands is moved out of the old row, not copied, by the last expression that
-// wants it.
+// The last plain reference to an input column moves its value instead of copying it.
 #ifndef SQL_EXEC_PROJECTION_H_
 #define SQL_EXEC_PROJECTION_H_
 
@@ -16,14 +15,14 @@ namespace sql {
 
 class Projection {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Projection(const std::vector<ExpressionPtr>* expressions, const ExecutionContext* context);
 
-  // Replaces `*row` by the new one.
+  // Replaces `*row` with its projection.
   absl::Status Apply(Row* row) const;
 
  private:
-  // An expression that is a column.
+  // An expression that is a plain column reference.
   struct Column {
     size_t to = 0;
     size_t from = 0;
@@ -33,8 +32,8 @@ class Projection {
   const std::vector<ExpressionPtr>& expressions_;
   const ExecutionContext& context_;
   std::vector<Column> columns_;
-  std::vector<size_t> computed_;  // The other expressions.
-  bool keeps_all_ = false;        // Each column is where it was, if the old rows are no wider.
+  std::vector<size_t> computed_;  // Positions of the expressions that are not plain columns.
+  bool keeps_all_ = false;        // The output is a prefix of the input row, or all of it.
 };
 
 }  // namespace sql

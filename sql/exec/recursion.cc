@@ -1,4 +1,4 @@
-// WITH RECURSIVE: round after round, each on the rows that the last one has found, until there are none.
+// WITH RECURSIVE: runs the recursive term on the previous round's rows until a round is empty.
 #include <optional>
 #include <utility>
 
@@ -40,9 +40,9 @@ class RecursionCursor final : public Cursor {
   }
 
  private:
-  // What was found is what the next round sees.
+  // Starts a round with the previous round's rows as the working table.
   Task<absl::Status> BeginRound() {
-    // Rounds may never end, and need nothing that waits.
+    // Yield, because an endless recursion without I/O would block the loop.
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
     round_.reset();
     working_ = std::exchange(found_, {});
@@ -76,9 +76,9 @@ class RecursionCursor final : public Cursor {
   const RecursionPlan& plan_;
   ExecutionContext& context_;
   CursorPtr round_;
-  std::optional<KeyTable> seen_;  // UNION without ALL.
+  std::optional<KeyTable> seen_;  // Removes duplicates for UNION without ALL.
   std::vector<Row> working_;
-  std::vector<Row> found_;  // In this round.
+  std::vector<Row> found_;  // The rows of the current round.
   MemoryHold memory_;
   size_t working_bytes_ = 0;
   size_t found_bytes_ = 0;

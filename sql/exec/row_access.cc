@@ -72,7 +72,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> SnapshotRows::ScanEach(
     if (reads_.timestamp()) {
       tasks.push_back(std::move(scan));
     } else {
-      // It finds the timestamp for the others.
+      // The first scan runs alone, because it chooses the snapshot's timestamp.
       CO_RETURN_IF_ERROR(co_await std::move(scan));
     }
   }

@@ -1,5 +1,5 @@
-// RowAccess: the rows of the store, as a statement reads and writes them: in a transaction with locks, or
-// in a snapshot.
+// RowAccess: the interface through which a statement reads and writes rows, either in a locking
+// transaction or in a snapshot.
 #ifndef SQL_EXEC_ROW_ACCESS_H_
 #define SQL_EXEC_ROW_ACCESS_H_
 
@@ -23,20 +23,20 @@ class RowAccess {
   virtual runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys,
                                                          RowLock lock) = 0;
   virtual runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) = 0;
-  // A page of each, in their order. With a `program`, pages have what that makes of the rows. In a snapshot they
-  // are read side by side, and the program runs at the shards.
+  // Returns one page per query, in order. If `program` is set, the pages hold its output instead of
+  // the rows. A snapshot runs the queries concurrently and the program at the shards.
   virtual runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program);
-  // The same keys, cut where it is known that one shard ends and another begins.
+  // Splits the ranges at the known shard boundaries.
   virtual std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const {
     return ranges;
   }
-  // 25006 in a snapshot.
+  // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;
   virtual absl::Status Delete(txn::Key key) = 0;
 };
 
-// What they read outlives them.
+// The transaction or snapshot must outlive the two adapters below.
 class TransactionRows final : public RowAccess {
  public:
   explicit TransactionRows(txn::Transaction* transaction) : transaction_(*transaction) {}

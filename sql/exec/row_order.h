@@ -1,7 +1,6 @@
-// RowOrder: how rows sort by expressions.
+// RowOrder: compares and sorts rows by key expressions.
 //
-// A key that is no column is computed once for each row and stands behind its columns while the rows are
-// sorted.
+// A key that is not a plain column is computed once per row and appended to it during the sort.
 #ifndef SQL_EXEC_ROW_ORDER_H_
 #define SQL_EXEC_ROW_ORDER_H_
 
@@ -17,15 +16,15 @@ namespace sql {
 
 class RowOrder {
  public:
-  // `width`: how many columns the rows have. The pointers outlive it.
+  // `width` is the number of columns per row. `keys` and `context` must outlive this object.
   RowOrder(const std::vector<SortKey>* keys, size_t width, const ExecutionContext* context);
 
   absl::Status AddKeys(Row* row) const;
   void DropKeys(Row* row) const { row->resize(width_); }
 
-  // Of rows with their keys: below, equal to or above 0.
+  // A three-way comparison of rows that AddKeys() has extended.
   int Compare(const Row& a, const Row& b) const { return CompareFirst(keys_.size(), a, b); }
-  // By the first `count` keys only.
+  // Compares only the first `count` keys.
   int CompareFirst(size_t count, const Row& a, const Row& b) const;
   // Rows that are equal keep their order.
   void Sort(std::vector<Row>* rows) const;

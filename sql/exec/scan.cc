@@ -14,8 +14,8 @@ using runtime::Task;
 
 namespace {
 
-// Page by page. Pages begin as small as the limit and grow from there: what is not read costs nothing, and is
-// not locked either.
+// Reads an index page by page. The first page is no larger than the limit and later pages grow,
+// which avoids reading and locking unneeded rows.
 class ScanCursor final : public Cursor {
  public:
   ScanCursor(const ScanPlan* plan, ExecutionContext* context)
@@ -51,7 +51,7 @@ class ScanCursor final : public Cursor {
   IndexReader reader_;
   bool begun_ = false;
   uint64_t left_ = std::numeric_limits<uint64_t>::max();
-  // Either of them, in the order of the scan.
+  // The keys or the ranges to read (never both), in scan order.
   std::vector<txn::Key> points_;
   std::vector<txn::KeyRange> ranges_;
   size_t next_ = 0;
@@ -84,7 +84,7 @@ absl::Status ScanCursor::Begin() {
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPoints() {
-  // All at once, if they are not very many: a snapshot may have been made for a single read.
+  // Fetch up to a whole batch of keys in one call: the snapshot may allow only a single read.
   const size_t end = std::min(points_.size(), next_ + kBatchRows);
   std::vector<txn::Key> keys(
       std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_)),

@@ -16,12 +16,12 @@
 namespace sql {
 namespace {
 
-// What the groups of one page may take.
+// The memory limit for aggregating one page.
 constexpr size_t kMemoryMax = 64 << 20;
 
 absl::Status Garbage() { return absl::DataLossError("bytes that are no program of a scan"); }
 
-// The table with those that it is interleaved in: all that a codec asks for.
+// Builds the smallest catalog that IndexCodec needs: the table and those it is interleaved in.
 std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* table) {
   std::vector<std::shared_ptr<const Table>> tables;
   while (table != nullptr) {
@@ -39,7 +39,7 @@ std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* ta
   return std::make_shared<const Catalog>(catalog.version(), std::move(tables));
 }
 
-// Makes expressions independent of the statement that runs.
+// Replaces variables and parameters with their values, so that expressions can run elsewhere.
 class Fixer {
  public:
   explicit Fixer(const ExecutionContext* context) : context_(*context) {}
@@ -66,7 +66,7 @@ class Fixer {
   bool portable_ = true;
 };
 
-// --- What comes of an aggregation: the values of a group and of its aggregates, or an error ---
+// --- Aggregation results: a group's keys and partial states, or an error ---
 
 std::string WriteSums(const Row& row) {
   std::string value(1, '\1');
@@ -102,7 +102,7 @@ absl::Status Take(storage::Decoder* in, std::vector<ExpressionPtr>* expressions)
   return absl::OkStatus();
 }
 
-// Null, or one.
+// Represents an optional expression as a list of zero or one.
 std::vector<ExpressionPtr> ListOf(const ExpressionPtr& expression) {
   if (expression == nullptr) return {};
   return {expression};
@@ -110,7 +110,7 @@ std::vector<ExpressionPtr> ListOf(const ExpressionPtr& expression) {
 absl::Status Take(storage::Decoder* in, ExpressionPtr* expression) {
   std::vector<ExpressionPtr> some;
   RETURN_IF_ERROR(Take(in, &some));
-  // What was made ready for many rows is made ready again.
+  // Fold again to rebuild precomputed state, which is not serialized.
   if (!some.empty()) *expression = Fold(some.front());
   return absl::OkStatus();
 }
@@ -132,7 +132,7 @@ txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContex
   Fixer fix(&context);
   Parts parts{.catalog = nullptr, .filter = fix(scan.filter)};
   if (!fix.portable()) return nullptr;
-  // Nothing is decoded but what the filter asks for.
+  // Decode only the columns that the filter uses.
   AttributesOf(*parts.filter).ForEach([&](size_t slot) { parts.columns.push_back(slot); });
   parts.filter = Rewrite(parts.filter, [&](const ExpressionPtr& part) -> ExpressionPtr {
     const auto* const column = As<ColumnRef>(part);
@@ -234,7 +234,7 @@ absl::StatusOr<Row> ScanProgram::ReadSums(absl::string_view value) {
   return row;
 }
 
-// --- Bytes ---
+// --- Serialization ---
 
 std::string ScanProgram::ToBytes() const {
   std::string out;

@@ -1,8 +1,8 @@
-// ScanProgram: what is done with the rows of a scan at their shards (txn/calls/row_program.h), so that few have to travel: those
-// that the filter drops stay there, or all of them do, and sums come in their place.
+// ScanProgram: a filter or partial aggregation that is pushed down to the shards
+// (txn/calls/row_program.h), so that fewer rows cross the network.
 //
-// It is the same code as above the scan, on copies of all it needs. What a filter fails on it lets pass: whoever asked
-// looks again, and finds the error itself.
+// It runs the executor's own code on copies of the expressions and table definitions. If the filter
+// raises an error, the row passes; the gateway evaluates the filter again and reports the error.
 #ifndef SQL_EXEC_SCAN_PROGRAM_H_
 #define SQL_EXEC_SCAN_PROGRAM_H_
 
@@ -24,25 +24,25 @@ namespace sql {
 
 class ScanProgram final : public txn::RowProgram {
  public:
-  // Of a scan that has a filter, or of an aggregation of a scan. Null: what it does depends on more than the rows.
+  // These build the program for a filtered scan and for an aggregation over a scan. They return
+  // null if an expression depends on more than the row.
   static txn::RowProgramPtr Make(const ScanPlan& scan, const ExecutionContext& context);
   static txn::RowProgramPtr Make(const AggregatePlan& sums, const ExecutionContext& context);
-  // For ShardServerOptions::programs.
+  // Decodes the output of ToBytes(). Used as ShardServerOptions::programs.
   static absl::StatusOr<txn::RowProgramPtr> Read(absl::string_view bytes);
 
   std::vector<txn::ScannedRow> Run(std::vector<txn::ScannedRow> rows) const override;
   std::string ToBytes() const override;
 
-  // Of an aggregation: what Groups::Merge() takes, from a row that Run() has given.
+  // Decodes an aggregation's result row from Run() into the input of Groups::Merge().
   static absl::StatusOr<Row> ReadSums(absl::string_view value);
 
  private:
   struct Parts {
-    std::shared_ptr<const Catalog>
-        catalog;  // The table, and those whose rows its own stand behind.
+    std::shared_ptr<const Catalog> catalog;  // The table and the tables it is interleaved in.
     const Table* table = nullptr;
     const Index* index = nullptr;
-    std::vector<size_t> columns = {};  // Of the table. The expressions refer to them.
+    std::vector<size_t> columns = {};  // Table positions of the columns that expressions use.
     ExpressionPtr filter = {};
     bool sums = false;
     std::vector<ExpressionPtr> by = {};

@@ -15,7 +15,7 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kScansAtOnce = 8;
-// Rows cost no way any more, so pages are large.
+// Pages can be large, because their rows do not cross the network.
 constexpr size_t kPageRows = 16 * kBatchRows;
 constexpr size_t kPageBytes = 4 << 20;
 

@@ -1,4 +1,4 @@
-// ShardSums: the groups of an aggregation as the shards have summed them up, page by page, several shards at a time.
+// ShardSums: fetches partial aggregates page by page, from several shards at a time.
 #ifndef SQL_EXEC_SHARD_SUMS_H_
 #define SQL_EXEC_SHARD_SUMS_H_
 
@@ -17,10 +17,10 @@ namespace sql {
 
 class ShardSums {
  public:
-  // Null: the shards cannot do it after all. Both outlive it.
+  // Returns null if the aggregation cannot be pushed down. Both arguments must outlive the result.
   static std::unique_ptr<ShardSums> Make(const AggregatePlan* plan, ExecutionContext* context);
 
-  // For Groups::Merge(). There may be none before the end.
+  // Returns rows for Groups::Merge(). An empty result does not imply ended().
   runtime::Task<absl::StatusOr<std::vector<Row>>> Next();
   bool ended() const { return begun_ && ranges_.empty(); }
 
@@ -33,7 +33,7 @@ class ShardSums {
   const IndexCodec codec_;
   const KeySpans spans_;
   bool begun_ = false;
-  std::vector<txn::KeyRange> ranges_;  // What is left.
+  std::vector<txn::KeyRange> ranges_;  // The ranges still to read.
 };
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// ORDER BY. With a limit no more than about twice as many rows are kept.
+// ORDER BY. With a limit of n rows, at most about 2n rows stay in memory.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -46,7 +46,8 @@ class SortCursor final : public Cursor {
   MemoryHold memory_;
   size_t wanted_ = std::numeric_limits<size_t>::max();
   bool sorted_ = false;
-  // The first `kept_` are in order; later ones come before the last of these, if `kept_` is all that is wanted.
+  // The first `kept_` rows are sorted. Once they reach the limit, a row is added only if it sorts
+  // before the last of them.
   std::vector<Row> rows_;
   size_t kept_ = 0;
   size_t next_ = 0;

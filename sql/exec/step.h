@@ -1,7 +1,8 @@
-// Steps: the cursors that plans are made of, one class for each kind of node. Inside sql/exec only.
+// Steps: the cursors that run a plan, one class for each kind of node. Internal to sql/exec.
 //
-// A step owns the steps below it. It gives at most kBatchRows rows at a time, and an empty batch only at its
-// end; after that it is not asked again. What it keeps is taken from the statement's memory (memory_hold.h).
+// A step owns its inputs. It returns at most kBatchRows rows at a time. An empty batch marks the
+// end, after which the step must not be called again. Buffered rows count against the statement's
+// memory budget (memory_hold.h).
 #ifndef SQL_EXEC_STEP_H_
 #define SQL_EXEC_STEP_H_
 
@@ -19,7 +20,7 @@ namespace sql {
 
 using CursorPtr = std::unique_ptr<Cursor>;
 
-// The step of `plan` with all below it. Both arguments outlive it.
+// Builds the cursor tree for `plan`. Both arguments must outlive the cursor.
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context);
 
 CursorPtr OpenStep(const ValuesPlan& node, ExecutionContext* context);
@@ -47,16 +48,16 @@ CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const UpdatePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const DeletePlan& node, ExecutionContext* context);
 
-// With an input of the caller's in place of the node's (COPY FROM).
+// These read from `input` instead of the node's own input, for COPY FROM.
 CursorPtr OpenFilter(const FilterPlan& node, CursorPtr input, ExecutionContext* context);
 CursorPtr OpenProject(const ProjectPlan& node, CursorPtr input, ExecutionContext* context);
 CursorPtr OpenInsert(const InsertPlan& node, CursorPtr input, ExecutionContext* context);
 
-// A RETURNING list on the rows that `change` gives; `change` itself if the list is empty.
+// Projects the rows of `change` through a RETURNING list. Returns `change` if the list is empty.
 CursorPtr OpenReturning(const std::vector<ExpressionPtr>* returning, CursorPtr change,
                         ExecutionContext* context);
 
-// Where expressions of the statement find their values; `row` may be null.
+// Returns the environment for evaluating expressions on `row`, which may be null.
 inline Evaluation On(const ExecutionContext* context, const Row* row) {
   return {.row = row,
           .parameters = &context->parameters,
@@ -64,7 +65,7 @@ inline Evaluation On(const ExecutionContext* context, const Row* row) {
           .session = context->session};
 }
 
-// The number of LIMIT; none: all rows. 2201W: it is negative.
+// Evaluates a LIMIT. Returns nullopt for no limit, and fails with 2201W if it is negative.
 absl::StatusOr<std::optional<uint64_t>> LimitOf(const ExpressionPtr& limit,
                                                 const ExecutionContext* context);
 
@@ -74,7 +75,7 @@ absl::Status KeepWhere(const Expression& condition, const ExecutionContext* cont
 // Removes the rows from `first` on and returns them.
 Batch SplitBatch(Batch* rows, size_t first);
 
-// The rows from `*next` on as a batch, moved out of `rows`; `*next` goes on.
+// Moves one batch out of `rows`, starting at `*next`, and advances `*next`.
 Batch TakeBatch(std::vector<Row>* rows, size_t* next);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// Subqueries: plans that are run for each row of an input, with variables that are set from it.
+// Subqueries and LATERAL joins: plans that run once per input row, with variables set from it.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -38,7 +38,7 @@ class SubqueryCursor final : public Cursor {
     size_t done = 0;
     for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done) {
       Row& row = batch[done];
-      // What depends on nothing is the same for all rows.
+      // An uncorrelated subquery runs only once.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
         CO_ASSIGN_OR_RETURN(value_, co_await Run());
@@ -95,7 +95,7 @@ class SubqueryCursor final : public Cursor {
   const SubqueryPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
-  std::optional<Datum> value_;  // Of the last run.
+  std::optional<Datum> value_;  // The result of the last run.
   Batch rest_;                  // Input rows for which the last batch had no room.
 };
 
@@ -114,7 +114,7 @@ class LateralJoinCursor final : public Cursor {
     while (!meter_.IsFull(batch) && batch.size() < rows_max) {
       if (subquery_ == nullptr) {
         if (next_left_ == left_rows_.size()) {
-          // What there is goes up before more is read.
+          // Return the rows at hand before reading more.
           if (!batch.empty()) break;
           CO_ASSIGN_OR_RETURN(left_rows_, co_await input_->Next());
           next_left_ = 0;
@@ -150,10 +150,10 @@ class LateralJoinCursor final : public Cursor {
   BatchMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
-  CursorPtr subquery_;  // Of the left row that is not done yet.
+  CursorPtr subquery_;  // The running subquery for the current left row.
   Batch right_rows_;
   size_t next_right_ = 0;
-  size_t expected_ = kBatchRows;  // In the next batch.
+  size_t expected_ = kBatchRows;  // The number of rows wanted in the next batch.
 };
 
 }  // namespace

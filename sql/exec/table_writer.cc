@@ -28,7 +28,7 @@ TableWriter::TableWriter(const Table* table, const std::vector<size_t>* assigned
   }
 }
 
-// Whether it has one of the assigned columns; rows themselves stay where they are unless their key changes.
+// Whether the index contains an assigned column. In the primary index, only key columns count.
 bool TableWriter::IsTouched(const Part& part, const std::vector<size_t>& assigned) const {
   return std::any_of(assigned.begin(), assigned.end(), [&](size_t column) {
     if (!part.primary) return part.codec.Covers({column});
@@ -37,7 +37,7 @@ bool TableWriter::IsTouched(const Part& part, const std::vector<size_t>& assigne
   });
 }
 
-// Rows with a null are all different.
+// Whether uniqueness applies to `row`. Keys that contain a null never conflict.
 bool TableWriter::IsUniqueIn(const Part& part, const Row& row) {
   if (part.primary) return true;
   return part.index->unique &&
@@ -86,7 +86,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes) {
   }
   if (!keys.empty()) CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
   CO_RETURN_IF_ERROR(Guarded([&] { return Check(&entries); }));
-  // What was read is old from now on.
+  // The writes below make the cached reads stale.
   locked_.Forget();
   for (Entry& entry : entries) {
     if (entry.removed) CO_RETURN_IF_ERROR(context_.writes->Delete(*std::move(entry.removed)));

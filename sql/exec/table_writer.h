@@ -1,8 +1,8 @@
-// TableWriter: changes rows of a table, with their entries in all its indexes, those that are being filled
-// included. Only entries that change are written.
+// TableWriter: writes a table's rows and their entries in all indexes, including indexes that are
+// being backfilled. Only entries that change are written.
 //
-// What unique indexes have is read with exclusive locks, all in one call, before anything is written. Since
-// the transaction lays its own writes over what it reads, rows of earlier calls are seen, too.
+// Before any write, the affected keys of unique indexes are read in one call with exclusive locks.
+// A transaction reads its own writes, so the check also sees rows from earlier calls.
 #ifndef SQL_EXEC_TABLE_WRITER_H_
 #define SQL_EXEC_TABLE_WRITER_H_
 
@@ -22,60 +22,60 @@ namespace sql {
 
 class TableWriter {
  public:
-  // `assigned`: positions of the columns in which an updated row may differ; null: any. What is not a value
-  // outlives it.
+  // `assigned` lists the columns that an update may change; null means any column. All arguments
+  // must outlive this object.
   TableWriter(const Table* table, const std::vector<size_t>* assigned, ExecutionContext* context);
 
   struct Change {
-    const Row* before = nullptr;  // Null: the row is new.
-    const Row* after = nullptr;   // Null: it is deleted.
+    const Row* before = nullptr;  // Null for an insert.
+    const Row* after = nullptr;   // Null for a delete.
   };
-  // Whether Change::before of an update has to be the old row. If not, the new one will do.
+  // Whether an update must pass the old row as Change::before. Otherwise it may pass the new row.
   bool needs_old_rows() const { return needs_old_rows_; }
 
-  // Makes the changes as if all at once: a row may take the key that another one leaves. 23505: nothing was
-  // written. The rows outlive the call.
+  // Applies the changes as one set, so a row may take a key that another row gives up. A unique
+  // violation (23505) writes nothing. The rows must outlive the call.
   runtime::Task<absl::Status> Write(std::vector<Change> changes);
 
   // --- For ON CONFLICT, before Write() ---
 
-  // Reads what unique indexes have of these rows; Write() will not read it again.
+  // Reads and caches the unique index entries for these rows, so Write() need not read them again.
   runtime::Task<absl::Status> ReadConflicts(const std::vector<Row>* rows);
-  // The keys by which unique indexes know `row`; of `index` only, unless it is null.
+  // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.
   std::vector<txn::Key> UniqueKeys(const Row& row, const Index* index) const;
-  // The key of the row that has this one's values of `index`, if there is one; if `index` is null, that of an
-  // entry in any unique index.
+  // Returns the primary key of the row that conflicts with `row` in `index`, if any. If `index` is
+  // null, returns the key of a conflicting entry in any unique index.
   absl::StatusOr<std::optional<txn::Key>> ConflictOf(const Row& row, const Index* index) const;
-  // Rows by their keys, all columns. They are there.
+  // Reads whole rows by primary key. The rows must exist.
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadRows(std::vector<txn::Key> keys);
   txn::Key KeyOf(const Row& row) const { return parts_.front().codec.KeyOf(row); }
 
  private:
-  // An index as writes see it. The first is the primary one: the rows themselves.
+  // The write state of one index. The first part is the primary index, which stores the rows.
   struct Part {
     const Index* index = nullptr;
     IndexCodec codec;
     bool primary = false;
-    bool touched = false;  // By updates: its entries may change.
-    // The index is being filled, and an entry may be another row's that has the same values.
+    bool touched = false;  // An update may change this index's entries.
+    // The index is being backfilled, so an entry may belong to another row with the same values.
     bool doubtful = false;
-    // By these columns its entries then tell whose they are.
+    // If `doubtful`, the columns that identify the row to which an entry belongs.
     std::vector<size_t> owner = {};
   };
-  // What one change does in one index.
+  // The effect of one change on one index.
   struct Entry {
     const Part* part = nullptr;
     const Change* change = nullptr;
     std::optional<txn::Key> removed = {};
     std::optional<StoredRow> added = {};
-    bool is_checked = false;  // `added` must not be there.
+    bool is_checked = false;  // The key of `added` must be checked for uniqueness.
   };
 
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
   static bool IsUniqueIn(const Part& part, const Row& row);
   void AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
   absl::StatusOr<bool> IsOwn(const Entry& entry) const;
-  // Whether the removed entries make room for the added ones.
+  // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(std::vector<Entry>* entries);
 
   const Table& table_;

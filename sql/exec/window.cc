@@ -1,7 +1,8 @@
-// Window functions: row_number() OVER (PARTITION BY ... ORDER BY ...) and its kin.
+// Window functions, such as row_number() OVER (PARTITION BY ... ORDER BY ...).
 //
-// For each call the rows are sorted by its window; that of the last call is the order in which they come out. A
-// frame is PostgreSQL's default: from the partition's first row to the last one that sorts like the current one.
+// The rows are sorted once per call, and the last call's window determines the output order. The
+// frame is always PostgreSQL's default: from the partition's first row to the current row's last
+// peer.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -22,7 +23,7 @@ using runtime::Task;
 
 namespace {
 
-// A row among those of its partition, by their places in `rows`.
+// The current row and the bounds of its partition, as positions in `rows`.
 struct WindowPlace {
   const std::vector<Row>* rows = nullptr;
   const std::vector<ExpressionPtr>* arguments = nullptr;
@@ -30,10 +31,10 @@ struct WindowPlace {
   size_t begin = 0;
   size_t end = 0;
   size_t row = 0;
-  // The rows that sort like this one.
+  // The current row's peers: the rows with equal sort keys.
   size_t peers_begin = 0;
   size_t peers_end = 0;
-  int64_t peer_groups = 0;  // Up to this one.
+  int64_t peer_groups = 0;  // The number of peer groups so far, including the current one.
 
   absl::StatusOr<Datum> Argument(size_t index, size_t of_row) const {
     return Evaluate(*(*arguments)[index], On(context, &(*rows)[of_row]));
@@ -45,7 +46,7 @@ struct WindowPlace {
 
 using WindowFunction = absl::StatusOr<Datum> (*)(const WindowPlace& at);
 
-// The row `by` rows on; outside of the partition it is the default.
+// Implements lag() and lead(). Returns the default if the offset leaves the partition.
 absl::StatusOr<Datum> Shifted(const WindowPlace& at, int direction) {
   int64_t by = 1;
   if (at.arguments->size() > 1) {
@@ -53,7 +54,7 @@ absl::StatusOr<Datum> Shifted(const WindowPlace& at, int direction) {
     if (offset.is_null()) return Datum();
     by = offset.integer();
   }
-  // No partition has so many rows that this would matter.
+  // Clamping the offset to the partition size prevents overflow and does not change the result.
   const int64_t place =
       at.number() - 1 + direction * std::clamp<int64_t>(by, -at.size(), at.size());
   if (place >= 0 && place < at.size()) return at.Argument(0, at.begin + static_cast<size_t>(place));
@@ -165,7 +166,7 @@ class WindowCursor final : public Cursor {
     return absl::OkStatus();
   }
 
-  // Of the rows from `begin` on that have its first `keys` keys.
+  // Returns the end of the run of rows that equal row `begin` in the first `keys` sort keys.
   size_t EndOfEqual(const RowOrder& order, size_t keys, size_t begin, size_t limit) const {
     size_t end = begin + 1;
     while (end < limit && order.CompareFirst(keys, rows_[begin], rows_[end]) == 0) ++end;
@@ -195,7 +196,7 @@ class WindowCursor final : public Cursor {
       if (accumulator != nullptr) {
         RETURN_IF_ERROR(Accumulate(at, accumulator.get()));
         ASSIGN_OR_RETURN(const Datum value, accumulator->Finish());
-        // Copies of a text take memory each; those of an array or a numeric share it.
+        // Each copy of a text uses its own memory. Copies of an array or a numeric share theirs.
         const size_t copy = value.kind() == Datum::Kind::kText ? value.bytes() : sizeof(Datum);
         RETURN_IF_ERROR(memory_.Take(value.bytes() + (at.peers_end - at.peers_begin - 1) * copy));
         values->insert(values->end(), at.peers_end - at.peers_begin, value);
