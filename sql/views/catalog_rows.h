@@ -18,26 +18,26 @@ struct CatalogView {
   void (*fill)(const SessionFacts& session, ViewRows* rows);
 };
 
-absl::Span<const CatalogView> RelationViews();  // pg_class and what belongs to tables.
-absl::Span<const CatalogView> TypeViews();      // pg_type, pg_proc and their kin.
+absl::Span<const CatalogView> RelationViews();  // pg_class and other views of tables.
+absl::Span<const CatalogView> TypeViews();      // pg_type, pg_proc and related views.
 absl::Span<const CatalogView> ServerViews();    // Schemas, databases, tablespaces.
 absl::Span<const CatalogView> InformationSchema();
 
-// The system's views first.
+// Visits the system views, then the stored tables.
 void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit);
-// But for those that are no client's: of a table without primary key that by its row ids.
+// Skips indexes that clients do not see: the row id index of a table without a primary key.
 void ForEachIndex(const SessionFacts& session,
                   const std::function<void(const Table&, const Index&)>& visit);
 
 bool IsPrimary(const Table& table, const Index& index);
-bool IsView(const Table& table);  // And no table, as PostgreSQL has it.
+bool IsView(const Table& table);  // Whether PostgreSQL lists it as a view rather than a table.
 // Whether clients see a default. An identity column has one only internally.
 inline bool ShowsDefault(const Column& column) {
   return !column.default_text.empty() && column.identity == Column::Identity::kNone;
 }
-// pg_type.typstorage
+// Returns the value of pg_type.typstorage.
 const char* StorageOf(const Type& type);
-// pg_type.typcollation
+// Returns the value of pg_type.typcollation.
 int64_t CollationOf(const Type& type);
 
 }  // namespace sql

@@ -16,8 +16,8 @@ class Gateway;
 
 namespace sql {
 
-// Reads what is committed now, in a snapshot of its own, so it takes no locks and does not start the
-// session's transaction. Leaves out comments on objects that the session's catalog does not have.
+// Reads the latest committed state in a separate snapshot, so it takes no locks and does not start
+// the session's transaction. Omits comments on objects that the session's catalog lacks.
 runtime::Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gateway,
                                                                      const SessionFacts* session);
 

@@ -1,4 +1,4 @@
-// information_schema: the catalog as the SQL standard has it. Texts where pg_catalog has numbers.
+// information_schema: the SQL standard's views of the catalog, which use names instead of oids.
 #include <algorithm>
 #include <functional>
 #include <optional>
@@ -47,7 +47,7 @@ void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
-// Null where a type has no such measure.
+// A type's lengths and precisions. Those that do not apply are null.
 struct Measures {
   Datum characters = {};
   Datum bytes = {};
@@ -192,7 +192,7 @@ void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-// Of key_column_usage, with the place in the key, and constraint_column_usage, without it.
+// Fills key_column_usage, which unlike constraint_column_usage has each column's key position.
 void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
   ForEachKey(session, [&](const Table& table, const Index& index) {
     int64_t position = 0;

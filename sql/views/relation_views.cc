@@ -1,4 +1,4 @@
-// pg_class and the views around it: what clients read to know tables, columns, indexes and constraints.
+// pg_class and the related views, which describe tables, columns, indexes and constraints.
 #include <set>
 #include <string>
 #include <vector>
@@ -16,7 +16,7 @@ namespace {
 // pg_am.oid
 constexpr int64_t kHeap = 2, kBtree = 403;
 
-// pg_attribute.attnum: like it, the id of a column never changes and never comes again.
+// A column's id serves as pg_attribute.attnum, because it never changes and is never reused.
 int64_t NumberOf(const Column& column) { return column.id.value(); }
 
 std::vector<int64_t> KeyNumbers(const Table& table, const Index& index) {
@@ -33,7 +33,7 @@ int64_t ShownColumns(const Table& table) {
   return shown;
 }
 
-// What a function of SQL says of an oid, so that the views show what clients get when they ask it.
+// Calls a SQL function on an oid, so that a view shows the same text as that function.
 Datum Describe(const SessionFacts& session, absl::string_view function, uint32_t oid) {
   ParameterTypes none;
   const absl::StatusOr<ExpressionPtr> call = Resolver(&none).MakeCall(
@@ -52,7 +52,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"relowner", Number(kOwnerOid)},
                {"relam", Number(is_view ? 0 : kHeap)},
                {"relfilenode", Number(is_view ? 0 : OidOf(table))},
-               {"reltuples", Datum(-1.0)},  // Nobody has counted.
+               {"reltuples", Datum(-1.0)},  // -1 means unknown.
                {"relhasindex", Datum(!table.indexes.empty())},
                {"relpersistence", Datum("p")},
                {"relkind", Datum(is_view ? "v" : "r")},
@@ -170,7 +170,7 @@ void AddColumns(const Table& table, const ExpressionPtr& expression, std::set<in
   for (const ExpressionPtr& part : PartsOf(*expression)) AddColumns(table, part, numbers);
 }
 
-// The columns that a check names.
+// Returns the numbers of the columns that a CHECK constraint uses.
 std::vector<int64_t> CheckedNumbers(const Table& table, const Check& check) {
   const absl::StatusOr<ExpressionPtr> bound = BindTableExpression(check.text, &table, kBooleanType);
   std::set<int64_t> numbers;

@@ -1,7 +1,7 @@
-// The system's views of roles: pg_roles, pg_authid and pg_user.
+// The system views of roles: pg_roles, pg_authid and pg_user.
 //
-// The session's own user is always there, as the owner of everything: who comes in without a password needs no
-// role of his own.
+// The session's user is always listed, as the owner of all objects, because a trusted client can
+// log in without a stored role.
 #ifndef SQL_VIEWS_ROLE_VIEWS_H_
 #define SQL_VIEWS_ROLE_VIEWS_H_
 
@@ -16,7 +16,7 @@ namespace sql {
 
 bool IsRoleView(const Table& view);
 
-// CHECKs that it is one. `roles`: all there are; `user`: the session's.
+// CHECKs IsRoleView(view). `roles` holds all stored roles, and `user` is the session's user.
 std::vector<Row> ReadRoleView(const Table& view, std::vector<Role> roles, const std::string& user);
 
 }  // namespace sql

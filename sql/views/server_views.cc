@@ -1,4 +1,4 @@
-// Schemas, databases and tablespaces: what a client may know of the server.
+// The system views of schemas, databases and tablespaces.
 #include <optional>
 #include <string>
 
@@ -18,7 +18,7 @@ void FillNamespace(const SessionFacts&, ViewRows* rows) {
   }
 }
 
-// The one that the session is in: a cluster has one, whatever clients call it.
+// A cluster has one database. It is listed under the name that the session connected with.
 void FillDatabase(const SessionFacts& session, ViewRows* rows) {
   rows->Add({{"oid", Number(kDatabaseOid)},
              {"datname", Text(session.database())},

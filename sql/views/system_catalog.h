@@ -1,8 +1,8 @@
-// The system catalog: the rows of pg_catalog and information_schema, made of the catalog and of what the
-// session knows. What PostgreSQL has and Isochron has not (triggers, policies, publications...) is there
-// as a view without rows, so that clients that look for it find nothing.
+// Computes the rows of pg_catalog and information_schema from the catalog and the session.
+// PostgreSQL features that Isochron lacks, such as triggers, policies and publications, have empty
+// views so that clients' queries still succeed.
 //
-// The columns: sql/catalog/system_views.h.
+// The views' columns are declared in sql/catalog/system_view_columns.h.
 #ifndef SQL_VIEWS_SYSTEM_CATALOG_H_
 #define SQL_VIEWS_SYSTEM_CATALOG_H_
 
@@ -14,7 +14,7 @@
 
 namespace sql {
 
-// A value for each column of `view`, which is of one of these two schemas.
+// Returns the rows of `view`, which must be in pg_catalog or information_schema.
 std::vector<Row> ReadSystemCatalog(const Table& view, const SessionFacts& session);
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-// pg_type, pg_proc and the views around them: what is the same in every database.
+// pg_type, pg_proc and the related views of built-in objects.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -15,11 +15,11 @@ namespace {
 
 // pg_collation.oid
 constexpr int64_t kDefaultCollation = 100, kBytesCollation = 950;
-// pg_proc.oid of array_in(): by it drivers tell arrays from other types.
+// pg_proc.oid of array_in(), by which drivers recognize array types.
 constexpr int64_t kArrayInput = 750;
 constexpr int64_t kInternalLanguage = 12;
 
-// In pg_type.
+// A type's typcategory, typispreferred and typinput in pg_type.
 struct TypeUse {
   const char* category;
   bool preferred;
@@ -86,7 +86,7 @@ bool IsPseudo(TypeId id) {
 
 void AddType(const Type& type, const std::string& name, const TypeUse& use, ViewRows* rows) {
   const int16_t length = LengthOf(type);
-  // A name is also an array of its bytes.
+  // PostgreSQL gives the type name an element type, "char".
   const bool is_name = type.id == TypeId::kName && !type.array;
   const Type element{is_name ? TypeId::kChar : type.id};
   const uint32_t array = type.array ? 0 : OidOf(Type{type.id, /*array=*/true});
@@ -150,13 +150,13 @@ void FillProc(const SessionFacts&, ViewRows* rows) {
   }
 }
 
-// Operators and casts have no numbers of their own: they get some in their order.
+// Operators and casts have no fixed oids, so they are numbered consecutively.
 constexpr int64_t kFirstOperator = 10'000;
 
 void FillOperator(const SessionFacts&, ViewRows* rows) {
   int64_t number = 0;
   for (const Function& function : AllFunctions()) {
-    // Subscripts are no operator to PostgreSQL.
+    // PostgreSQL does not treat subscripting as an operator.
     if (!function.is_operator || function.name == "[]") continue;
     const bool is_prefix = function.arguments.size() == 1;
     rows->Add({{"oid", Number(kFirstOperator + number++)},

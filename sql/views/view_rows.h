@@ -1,10 +1,10 @@
-// ViewRows: makes the rows of a system's view, column by name.
+// ViewRows: builds the rows of a system view, with values given by column name.
 //
 //   ViewRows rows(view);
 //   rows.Add({{"oid", Number(2)}, {"amname", Datum("heap")}});
 //
-// What is not given is PostgreSQL's "nothing of the kind": 0, false or "" in columns that are never null
-// there, and null in those that may be: texts, arrays and times.
+// Omitted columns get a blank value: 0, false or "" where PostgreSQL never has null, and null for
+// texts, arrays and times.
 #ifndef SQL_VIEWS_VIEW_ROWS_H_
 #define SQL_VIEWS_VIEW_ROWS_H_
 
@@ -30,7 +30,7 @@ class ViewRows {
     Datum value;
   };
 
-  // `view` outlives it.
+  // `view` must outlive this object.
   explicit ViewRows(const Table& view);
 
   // CHECKs that the view has these columns.
@@ -44,12 +44,12 @@ class ViewRows {
   std::vector<Row> rows_;
 };
 
-// Integers and oids.
+// Builds an integer or oid value.
 inline Datum Number(int64_t value) { return Datum(value); }
 inline Datum Text(absl::string_view value) { return Datum(std::string(value)); }
-// information_schema's booleans.
+// information_schema represents booleans as YES and NO.
 inline Datum YesOrNo(bool value) { return Datum(value ? "YES" : "NO"); }
-// An array of whole numbers.
+// Builds an array of integers.
 Datum Numbers(const std::vector<int64_t>& values);
 
 }  // namespace sql
