@@ -1,4 +1,5 @@
-// CatalogNames: the names behind regclass and its kin, in the catalog of the running statement.
+// CatalogNames: converts between oids and names for regclass and the other object identifier types,
+// using the running statement's catalog.
 #ifndef SQL_SESSION_CATALOG_NAMES_H_
 #define SQL_SESSION_CATALOG_NAMES_H_
 
@@ -14,7 +15,7 @@ namespace sql {
 
 class CatalogNames final : public ObjectNames {
  public:
-  // Whose catalog() it asks. It outlives this.
+  // `session` supplies the catalog and must outlive this object.
   explicit CatalogNames(const SessionFacts* session) : session_(session) {}
 
   std::string NameOf(TypeId registered, uint32_t oid) const override {

@@ -1,4 +1,4 @@
-// The formats of COPY: text, csv and binary, as PostgreSQL has them.
+// Reads and writes PostgreSQL's COPY formats: text, CSV and binary.
 #ifndef SQL_SESSION_COPY_FORMAT_H_
 #define SQL_SESSION_COPY_FORMAT_H_
 
@@ -25,10 +25,10 @@ struct CopyOptions {
   char escape = '"';
   bool header = false;
   bool match_header = false;  // HEADER MATCH
-  // FREEZE: others may see the rows before the block ends.
+  // With FREEZE, other sessions may see the rows before the transaction block ends.
   bool freeze = false;
 };
-// Checks the options as PostgreSQL does: 42601, 22023, 0A000.
+// Parses and checks the options as PostgreSQL does. Fails with 42601, 22023 or 0A000.
 absl::StatusOr<CopyOptions> ReadCopyOptions(const syntax::Copy& copy);
 
 struct CopyColumn {
@@ -38,22 +38,23 @@ struct CopyColumn {
   bool force_not_null = false;
   bool force_null = false;
 };
-// Applies FORCE_QUOTE, FORCE_NOT_NULL and FORCE_NULL. 42P10: one names a column that is not copied.
+// Applies FORCE_QUOTE, FORCE_NOT_NULL and FORCE_NULL. Fails with 42P10 if they name a column that
+// is not copied.
 absl::Status ApplyColumnOptions(const syntax::Copy& copy, std::vector<CopyColumn>* columns);
 
-// Rows from bytes that come in pieces of any length.
+// Parses rows from COPY data that arrives in chunks of any size.
 class CopyReader {
  public:
-  // `format` outlives it.
+  // `format` must outlive this object.
   CopyReader(CopyOptions options, std::vector<CopyColumn> columns, const FormatOptions* format)
       : options_(std::move(options)),
         columns_(std::move(columns)),
         format_(*format),
         skip_(options_.header) {}
 
-  // Appends the rows that are complete. Errors (22P04 and those of the values) name the line.
+  // Appends the rows that `piece` completes. Format errors (22P04) and value errors name the line.
   absl::Status Add(absl::string_view piece, std::vector<Row>* rows);
-  // Nothing more comes.
+  // Signals the end of the input and appends any remaining row.
   absl::Status Finish(std::vector<Row>* rows);
 
  private:
@@ -65,7 +66,7 @@ class CopyReader {
   absl::Status ReadRecords(bool last, std::vector<Row>* rows);
   // Moves `looked_` to the next line break that is not quoted or escaped, or to the buffer's end.
   absl::Status FindLineBreak();
-  // The length of the line break at `looked_`; 0: that depends on the next piece.
+  // Returns the length of the line break at `looked_`, or 0 if more input is needed to know it.
   absl::StatusOr<size_t> MeasureLineBreak(bool last);
   absl::Status MatchHeader(const std::vector<Field>& fields) const;
   // Fits a value to its column's length or precision. An error gets the line and the column.
@@ -86,15 +87,15 @@ class CopyReader {
   const FormatOptions& format_;
 
   std::string buffer_;
-  size_t begin_ = 0;   // Of the next record in the buffer.
-  size_t looked_ = 0;  // Up to here there is no end of it.
+  size_t begin_ = 0;   // The offset of the next record in `buffer_`.
+  size_t looked_ = 0;  // How far the search for that record's end has come.
   bool in_quotes_ = false;
   bool escaped_ = false;
   uint64_t line_ = 1;
-  absl::string_view line_break_;  // As on the first line; all others have to match.
+  absl::string_view line_break_;  // The first line's ending, which all lines must use.
   bool skip_ = false;             // The next record is the header.
   bool started_ = false;          // The binary header has been read.
-  bool ended_ = false;            // What follows is not data.
+  bool ended_ = false;            // The end-of-data marker has been read.
 };
 
 class CopyWriter {
@@ -102,7 +103,7 @@ class CopyWriter {
   CopyWriter(CopyOptions options, std::vector<CopyColumn> columns, const FormatOptions* format)
       : options_(std::move(options)), columns_(std::move(columns)), format_(*format) {}
 
-  // Before the rows, and behind them; may be empty.
+  // These return the bytes that precede and follow the rows. Either may be empty.
   std::string Header() const;
   std::string Trailer() const;
   std::string Write(const Row& row) const;

@@ -1,4 +1,4 @@
-// The options of COPY, and which of them go together.
+// Parses the options of COPY and rejects invalid combinations.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -43,7 +43,7 @@ absl::Status ReadFormat(std::string value, CopyOptions* options) {
   return absl::OkStatus();
 }
 
-// Null: the option takes no list of columns.
+// Returns the column flag that an option sets, or null if it takes no column list.
 bool CopyColumn::* ColumnFlag(absl::string_view option) {
   if (option == "force_quote") return &CopyColumn::force_quote;
   if (option == "force_not_null") return &CopyColumn::force_not_null;
@@ -84,7 +84,7 @@ absl::Status ReadOption(const std::string& name, const std::string& value, CopyO
   return absl::OkStatus();
 }
 
-// `given`: the names of the options that were written.
+// `given` holds the names of the options that the statement specified.
 absl::Status CheckCombination(const CopyOptions& options, const std::set<std::string>& given,
                               bool from) {
   const bool csv = options.format == CopyOptions::Format::kCsv;

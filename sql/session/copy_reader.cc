@@ -12,7 +12,7 @@
 namespace sql {
 namespace {
 
-// Of one row.
+// The maximum size of one row in bytes.
 constexpr size_t kRecordMax = 64 << 20;
 constexpr absl::string_view kSignature("PGCOPY\n\xff\r\n\0", 11);
 
@@ -22,7 +22,7 @@ int HexDigit(char c) {
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-// Up to `digits` digits of `base` from `at` on, which is moved behind them.
+// Parses a byte value of up to `digits` digits in `base`, and advances `*at` past them.
 char ReadCode(absl::string_view text, int base, size_t digits, size_t* at) {
   int code = 0;
   for (size_t i = 0; i < digits && *at < text.size(); ++i, ++*at) {
@@ -33,7 +33,7 @@ char ReadCode(absl::string_view text, int base, size_t digits, size_t* at) {
   return static_cast<char>(code);
 }
 
-// The character behind a backslash at `at`, which is moved behind it.
+// Decodes the escape at `*at`, just after a backslash, and advances `*at` past it.
 char Unescape(absl::string_view text, size_t* at) {
   const char c = text[(*at)++];
   switch (c) {
@@ -156,7 +156,7 @@ absl::Status CopyReader::ReadRecord(absl::string_view line, std::vector<Row>* ro
   RETURN_IF_ERROR(CheckText(line));
   std::vector<Field> fields =
       options_.format == CopyOptions::Format::kText ? SplitText(line) : SplitCsv(line);
-  // Escapes can make any byte.
+  // Escapes can produce any byte, so validate the decoded fields too.
   if (absl::StrContains(line, '\\')) {
     for (const Field& field : fields) {
       if (!field.null) RETURN_IF_ERROR(CheckText(field.text));
@@ -185,7 +185,7 @@ absl::Status CopyReader::MatchHeader(const std::vector<Field>& fields) const {
 
 std::vector<CopyReader::Field> CopyReader::SplitText(absl::string_view line) const {
   std::vector<Field> fields(1);
-  size_t begin = 0;  // Of the field, as it is written.
+  size_t begin = 0;  // The offset of the current field in `line`.
   for (size_t at = 0;;) {
     if (at == line.size() || line[at] == options_.delimiter) {
       fields.back().null = line.substr(begin, at - begin) == options_.null;
@@ -203,7 +203,7 @@ std::vector<CopyReader::Field> CopyReader::SplitText(absl::string_view line) con
 
 std::vector<CopyReader::Field> CopyReader::SplitCsv(absl::string_view line) const {
   std::vector<Field> fields(1);
-  bool quoted = false;  // Some of the field: then it is not null.
+  bool quoted = false;  // A field that is even partly quoted is never null.
   bool inside = false;
   for (size_t at = 0;; ++at) {
     if (at == line.size() || (!inside && line[at] == options_.delimiter)) {
@@ -269,7 +269,7 @@ absl::Status CopyReader::ReadBinary(std::vector<Row>* rows) {
   return absl::OkStatus();
 }
 
-// Whether it was all there.
+// Returns false if the header is still incomplete.
 absl::StatusOr<bool> CopyReader::ReadBinaryHeader() {
   const size_t fixed = kSignature.size() + 8;
   if (buffer_.size() < fixed) return false;

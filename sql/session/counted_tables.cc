@@ -15,7 +15,8 @@ using runtime::Task;
 
 namespace {
 
-// Between two counts, at least; and so many times as long as the last one took.
+// The pause between counts is at least kCountEvery, and at least kCountRest times the duration of
+// the last count.
 constexpr Duration kCountEvery = std::chrono::seconds(5);
 constexpr int kCountRest = 100;
 
@@ -43,9 +44,9 @@ Task<void> CountedTables::Work() {
     std::vector<TableId> tables;
     for (const auto& [table, rows] : rows_) tables.push_back(table);
     const size_t known = tables.size();
-    // What cannot be counted now keeps its size.
+    // If counting fails, the tables keep their previous sizes.
     (co_await Count(std::move(tables))).IgnoreError();
-    // New ones need not wait for the others' turn.
+    // Skip the pause if new tables were requested meanwhile.
     if (rows_.size() > known) continue;
     asked_.Reset();
     const Duration took = runtime::Executor::Current().Now() - began;
@@ -70,7 +71,7 @@ Task<absl::Status> CountedTables::Count(std::vector<TableId> tables) {
       rows_.erase(id);
       return true;
     }
-    // Rows that are interleaved with others are counted with them.
+    // The count includes the rows of tables that are interleaved with this one.
     ranges.push_back(IndexCodec(*lease.catalog, *table, table->primary()).All());
     return false;
   });

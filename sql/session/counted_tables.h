@@ -1,11 +1,11 @@
-// CountedTables: how many rows the tables have that statements are planned with.
+// CountedTables: maintains approximate row counts for the planner.
 //
-// A table is counted soon after a statement has first asked for it. From then on all of these are counted again now and
-// then, while statements are planned or run, with pauses that leave nearly all time to others.
+// A table is counted soon after the planner first asks for its size. While statements are being
+// planned or run, these tables are recounted periodically, with pauses much longer than a count.
 //
-// Steady:      a size stays what it was until there are twice as many rows, or half as many: plans that were kept are
-//              made anew when one changes.
-// Place:       one per node, on the loop of its database. What it is made with outlives it.
+// Stability:   a reported size changes only when the table has doubled or halved, because each
+//              change invalidates cached plans.
+// Place:       one per node, on the database's loop. The constructor's arguments must outlive it.
 // Concurrency: one loop.
 #ifndef SQL_SESSION_COUNTED_TABLES_H_
 #define SQL_SESSION_COUNTED_TABLES_H_
@@ -26,24 +26,24 @@
 
 namespace sql {
 
-// Counts the rows of ranges of keys, roughly. Whoever puts the cluster together has it.
+// Estimates the number of rows in key ranges. A higher layer supplies the implementation.
 class RowCounter {
  public:
   virtual ~RowCounter() = default;
-  // Of each of the ranges.
+  // Returns one count per range.
   virtual runtime::Task<absl::StatusOr<std::vector<uint64_t>>> Count(
       std::vector<txn::KeyRange> ranges) = 0;
 };
 
 class CountedTables final : public TableSizes {
  public:
-  // `counter` null: nothing is counted.
+  // If `counter` is null, no table is counted.
   CountedTables(RowCounter* counter, VersionedCatalog* catalogs);
 
   std::optional<double> RowsOf(TableId table) override;
   uint64_t version() override;
 
-  // Counts all tables there are, now.
+  // Counts all tables immediately.
   runtime::Task<absl::Status> CountAll();
 
   runtime::Task<void> Close() { return scope_.Close(); }
@@ -55,7 +55,7 @@ class CountedTables final : public TableSizes {
 
   RowCounter* const counter_;
   VersionedCatalog& catalogs_;
-  std::map<TableId, std::optional<double>> rows_;  // Of those that were asked for.
+  std::map<TableId, std::optional<double>> rows_;  // The tables whose size was requested.
   uint64_t version_ = 1;
   runtime::Event asked_;
   runtime::TaskScope scope_;

@@ -1,7 +1,7 @@
-// Database: what all sessions of a node share.
+// Database: the state that all sessions of a node share.
 //
-// Place:       one per node, on the loop of its gateway. The gateway and the clock outlive it; it outlives
-//              its sessions.
+// Place:       one per node, on the gateway's loop. The gateway and the clock must outlive it, and
+//              it must outlive its sessions.
 #ifndef SQL_SESSION_DATABASE_H_
 #define SQL_SESSION_DATABASE_H_
 
@@ -36,37 +36,37 @@ class SystemViews;
 class TableShards;
 
 struct DatabaseOptions {
-  // What one statement may keep in memory, in bytes.
+  // The memory budget of one statement, in bytes.
   size_t statement_memory_max = 64 << 20;
-  // Attempts of a statement that loses against others.
+  // The maximum number of attempts for a statement that conflicts keep aborting.
   int attempts_max = 50;
-  // Gives tables shards of their own (split_at); null: there are none to give.
+  // Gives tables their own shards (split_at). Null if shards cannot be created.
   TableShards* table_shards = nullptr;
-  // Tells the planner how large tables are (counted_tables.h); null: it takes all for large.
+  // Counts rows for the planner (counted_tables.h). If null, all tables are assumed to be large.
   RowCounter* row_counter = nullptr;
-  // Whether isochron.set_epsilon() and its kin may be called.
+  // Allows the functions for experiments, such as isochron.set_epsilon().
   bool experiments = false;
 };
 
 class Database {
  public:
-  // `cluster_views`: those of schema isochron that say what the nodes do; null: there are none.
+  // `cluster_views` supplies the views of schema isochron that show cluster state. It may be null.
   Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
            SystemViews* cluster_views, DatabaseOptions options);
   ~Database();
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
 
-  // Who may prove to be that; none: there is no such role.
+  // Looks up a role for authentication. Returns nullopt if it does not exist.
   runtime::Task<absl::StatusOr<std::optional<Role>>> FindRole(std::string name);
 
-  // Its sessions, as rows of isochron.sessions.
+  // Returns this node's sessions as rows of isochron.sessions.
   std::vector<Row> ReadSessions() const;
 
-  // No session is left.
+  // All sessions must have been destroyed before this call.
   runtime::Task<void> Close();
 
-  // The one that is in force now.
+  // Returns the catalog that is currently in force.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> NewestCatalog();
 
   class Core;

@@ -1,4 +1,4 @@
-// Database::Core: what the sessions of a node share.
+// Database:    Core: the implementation of Database, which sessions use directly.
 #ifndef SQL_SESSION_DATABASE_CORE_H_
 #define SQL_SESSION_DATABASE_CORE_H_
 
@@ -26,17 +26,17 @@
 
 namespace sql {
 
-// What others are shown of a session (isochron.sessions, pg_stat_activity).
+// A session's entry in isochron.sessions and pg_stat_activity.
 struct SessionRecord {
   int32_t process_id = 0;
   std::string user = {};
   std::string application_name = {};
   std::string client_address = {};
-  std::string state = "idle";                            // As pg_stat_activity has it.
-  std::string query = {};                                // The last one.
-  runtime::Timestamp since = runtime::Timestamp::Min();  // Its state.
+  std::string state = "idle";                            // As in pg_stat_activity.state.
+  std::string query = {};                                // The most recent query text.
+  runtime::Timestamp since = runtime::Timestamp::Min();  // When `state` last changed.
   runtime::Timestamp connected = runtime::Timestamp::Min();
-  std::optional<txn::TransactionId> transaction = {};  // That it is in.
+  std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
 };
 
 class Database::Core {
@@ -63,22 +63,22 @@ class Database::Core {
   StatementCache& statements() { return statements_; }
   CountedTables& sizes() { return sizes_; }
   RowIds& row_ids() { return row_ids_; }
-  // Null: there are none.
+  // May return null.
   SystemViews* cluster_views() { return cluster_views_; }
   const DatabaseOptions& options() const { return options_; }
 
-  // The best guess. Nothing is proven by it.
+  // The best estimate of the current time. It carries no ordering guarantee.
   runtime::Timestamp Now() const { return truetime_.Now().middle(); }
 
   // Counts and logs an XX000 error, whose detail holds the stack.
   void RecordInternalError(const ErrorReport& report);
 
-  // As of now.
+  // Reads the current list of roles.
   runtime::Task<absl::StatusOr<std::vector<Role>>> Roles();
-  // Those of this node, as rows of isochron.sessions.
+  // Returns this node's sessions as rows of isochron.sessions.
   std::vector<Row> ReadSessions() const;
 
-  // Ascending by process id, of which each session gives its record one.
+  // The sessions by process id, which Register() assigns.
   const std::map<int32_t, const SessionRecord*>& sessions() const { return sessions_; }
   int32_t Register(const SessionRecord* session) {
     sessions_[++last_process_id_] = session;

@@ -14,7 +14,7 @@ namespace sql {
 namespace {
 
 constexpr int64_t kSecond = 1'000'000'000;
-// From 1970 to 2000, in seconds.
+// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
 constexpr int64_t kEpoch = 946'684'800;
 
 }  // namespace
@@ -26,7 +26,7 @@ int64_t ToTimestamptz(runtime::Timestamp timestamp) {
 }
 
 absl::StatusOr<runtime::Timestamp> ParseExactTime(absl::string_view text) {
-  // The fraction is read here, since a timestamptz keeps six digits of it.
+  // Parse the fraction here, because timestamptz keeps only six digits.
   std::string whole(text);
   int64_t fraction = 0;
   if (const size_t point = text.find('.'); point != absl::string_view::npos) {

@@ -1,4 +1,4 @@
-// Timestamps of commits, to the nanosecond, beside SQL's, which count microseconds.
+// Conversions for commit timestamps, which have nanoseconds where SQL has only microseconds.
 #ifndef SQL_SESSION_EXACT_TIME_H_
 #define SQL_SESSION_EXACT_TIME_H_
 
@@ -11,12 +11,12 @@
 
 namespace sql {
 
-// As a timestamptz, rounded down.
+// Converts to a timestamptz value, rounding down.
 int64_t ToTimestamptz(runtime::Timestamp timestamp);
 
-// What timestamptz takes, with up to nine digits behind the second: what ExactText() gives is read exactly.
+// Parses timestamptz input with up to nine fractional digits. It inverts ExactText() exactly.
 absl::StatusOr<runtime::Timestamp> ParseExactTime(absl::string_view text);
-// "2024-01-02 03:04:05.123456789+00"
+// Formats a timestamp like "2024-01-02 03:04:05.123456789+00".
 std::string ExactText(runtime::Timestamp timestamp);
 
 }  // namespace sql

@@ -1,12 +1,12 @@
-// HeldResults: keeps results back until it is certain that they stand, so that what lost against others
-// can be tried again and nobody knows.
+// HeldResults: buffers results until they are final, so that an aborted statement can be retried
+// without the client noticing.
 //
 //   HeldResults held(sink, bytes_max);
 //   ... run the statement, with `held` as its sink; commit ...
 //   co_return co_await held.Release();
 //
-// Results that are larger than `bytes_max` pass on as they come; all but the word that a statement is
-// complete, which waits for Release() or for what follows. COPY passes on at once.
+// Results larger than `bytes_max` are streamed instead, except for the command tag, which waits for
+// Release() or for the next result. COPY is never buffered.
 #ifndef SQL_SESSION_HELD_RESULTS_H_
 #define SQL_SESSION_HELD_RESULTS_H_
 
@@ -25,7 +25,7 @@ namespace sql {
 
 class HeldResults final : public ResultSink {
  public:
-  // `sink` null: there will be no results.
+  // `sink` may be null if there will be no results.
   HeldResults(ResultSink* sink, size_t bytes_max) : sink_(sink), bytes_max_(bytes_max) {}
 
   runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override;
@@ -37,9 +37,10 @@ class HeldResults final : public ResultSink {
   runtime::Task<absl::Status> PutCopyData(std::string data) override;
   runtime::Task<absl::Status> EndCopyOut() override;
 
-  // Passes on all that is held.
+  // Forwards all buffered results to the sink.
   runtime::Task<absl::Status> Release();
-  // Whether somebody has seen something. Until then Forget() makes it as if nothing had been.
+  // Whether any result has reached the sink. Until then, Forget() can discard the attempt's
+  // results.
   bool seen() const { return seen_; }
   void Forget();
 

@@ -23,20 +23,20 @@ namespace sql {
 
 // A statement with the types and values of its parameters.
 struct BoundStatement {
-  ParsedStatementPtr parsed;  // Null: the text held no statement.
+  ParsedStatementPtr parsed;  // Null if the text held no statement.
   // The statement of `parsed`, or one nested in it, such as the query of EXPLAIN.
   const syntax::Statement* statement = nullptr;
-  std::vector<Type> types = {};  // As the client declared them.
+  std::vector<Type> types = {};  // The parameter types that the client declared.
   Row parameters = {};
-  // What the client was told when it prepared the statement; null if it was not prepared.
+  // The description sent to the client at prepare time. Null for an unprepared statement.
   StatementDescriptionPtr described = {};
   bool nested = false;  // `described` has the columns of an enclosing statement.
 
   static BoundStatement Of(ParsedStatementPtr parsed);
   BoundStatement Within(const syntax::Statement& inner) const;
-  // Whether it is SELECT, INSERT, UPDATE or DELETE.
+  // Whether the statement is SELECT, INSERT, UPDATE or DELETE.
   bool IsQuery() const;
-  // Whether it is a SELECT without a locking clause.
+  // Whether the statement is a SELECT without a locking clause.
   bool IsPlainRead() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
   // happened to the schema since. Where no such plan exists, this fails.
@@ -44,7 +44,7 @@ struct BoundStatement {
                                   TableSizes* sizes) const;
 };
 
-// 0A000 unless `columns` have the names and types in `described`.
+// Fails with 0A000 unless `columns` have the names and types in `described`.
 absl::Status CheckResultType(const StatementDescription& described,
                              const std::vector<OutputColumn>& columns);
 
@@ -71,9 +71,9 @@ struct Portal {
   std::shared_ptr<const PreparedStatement> statement;
   BoundStatement bound = {};
   int64_t created_at = 0;  // A timestamptz.
-  uint64_t savepoint = 0;  // TransactionBlock::last_savepoint() at that time.
+  uint64_t savepoint = 0;  // TransactionBlock::last_savepoint() at creation.
   bool hold = false;       // WITH HOLD
-  bool committed = false;  // It has outlived its transaction.
+  bool committed = false;  // The cursor has outlived its transaction.
 
   State state = State::kNew;
   std::unique_ptr<QueryRun> run = {};

@@ -1,8 +1,8 @@
 // QueryRun: one run of a planned SELECT, INSERT, UPDATE or DELETE.
 //
-// Place:       with the statement, or with the portal or cursor that is read bit by bit. Rows, views and
-//              facts outlive it; so does the transaction that the rows come from.
-// Bounds:      what it keeps in memory is counted, and refused beyond its budget.
+// Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
+//              RowAccess, its transaction and the environment's objects must outlive it.
+// Bounds:      the run fails if it exceeds its memory budget.
 #ifndef SQL_SESSION_QUERY_RUN_H_
 #define SQL_SESSION_QUERY_RUN_H_
 
@@ -19,7 +19,7 @@
 
 namespace sql {
 
-// What queries of a session run with. All of it outlives them.
+// The session's resources for running queries. They must outlive each run.
 struct QueryEnvironment {
   SystemViews* views = nullptr;
   const SessionFacts* facts = nullptr;
@@ -32,22 +32,22 @@ class QueryRun {
   QueryRun(const QueryRun&) = delete;
   QueryRun& operator=(const QueryRun&) = delete;
 
-  // Before the first Next(). `source`: where the rows of a COPY FROM come from; null: of the plan.
+  // Call before the first Next(). `source` supplies the rows of COPY FROM and is otherwise null.
   absl::Status Open(std::unique_ptr<Cursor> source = nullptr);
-  // Counts rows and time of each step. Before Open().
+  // Enables row counts and timing for each step. Call before Open().
   void Measure();
 
-  // Empty: the end.
+  // Returns an empty batch at the end.
   runtime::Task<absl::StatusOr<Batch>> Next() { return cursor_->Next(); }
 
   const PlannedStatement& plan() const { return *plan_; }
-  // Whether it gives rows to the client, be they none.
+  // Whether the statement returns a result set, even an empty one.
   bool has_columns() const { return HasColumns(*plan_); }
   static bool HasColumns(const PlannedStatement& plan) {
     return plan.kind == PlannedStatement::Kind::kSelect || !plan.plan->output.empty();
   }
   uint64_t rows_changed() const { return context_.rows_changed; }
-  // "UPDATE 3"; `rows_given`: to the client.
+  // Returns the command tag, such as "UPDATE 3". `rows_given` counts the rows sent to the client.
   std::string Tag(uint64_t rows_given) const;
   const std::vector<StepFigures>& figures() const { return figures_; }
 

@@ -1,4 +1,4 @@
-// The setting search_path: how it is written, and how it resolves the names of relations.
+// Parses the setting search_path and uses it to resolve the names of relations.
 #ifndef SQL_SESSION_SEARCH_PATH_H_
 #define SQL_SESSION_SEARCH_PATH_H_
 
@@ -15,15 +15,16 @@
 
 namespace sql {
 
-// The names in a list such as `"$user", public`. None: the syntax is wrong.
+// Returns the names in a list such as `"$user", public`, or nullopt on a syntax error.
 std::optional<std::vector<std::string>> ParseSearchPath(absl::string_view text);
 
-// `catalog`, or a view of it that lives as long as it does. Unknown schemas are skipped, and so is
-// "$user": no role has a schema, and the default role must not get the system schema of its name.
+// Returns `catalog` as seen through `path`; the result lives as long as `catalog`. Unknown schemas
+// are skipped. So is "$user": roles have no schemas, and the default role isochron must not match
+// the system schema of that name.
 const std::shared_ptr<const Catalog>& ApplySearchPath(const std::shared_ptr<const Catalog>& catalog,
                                                       const std::vector<std::string>& path);
 
-// 42P01: there is no such table or view.
+// Fails with 42P01 if there is no such table or view.
 absl::StatusOr<const Table*> ResolveTable(const Catalog& catalog, const syntax::Name& name,
                                           int position);
 

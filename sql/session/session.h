@@ -1,14 +1,15 @@
-// Session: one client's conversation: its statements, its transaction, its settings.
+// Session: one client's statements, transaction and settings.
 //
 //   Session session(&database, {.user = "ada"});
 //   CO_RETURN_IF_ERROR(co_await session.Run("select 1", &output));
 //
 // Simple:      Run() takes text with any number of statements, as psql sends them.
-// Extended:    Prepare(), Describe...(), Bind() and Execute(), as drivers ask for them; names are theirs.
-// Retries:     a statement outside of a transaction block, and a block whose results nobody has seen yet,
-//              are tried again inside when they lose against another transaction. Others get 40001.
-// After an error in a block, all but ROLLBACK is refused with 25P02.
-// Concurrency: the loop of the database's gateway; one call at a time, but for Cancel().
+// Extended:    Prepare(), Describe...(), Bind() and Execute() mirror the messages of the extended
+//              protocol. The client chooses the names of statements and portals.
+// Retries:     after a conflict, the session retries a statement outside a transaction block, or a
+//              block whose results the client has not seen yet. Other conflicts fail with 40001.
+// Errors:      after an error in a block, statements fail with 25P02 until it is rolled back.
+// Concurrency: the loop of the database's gateway; one call at a time, except for Cancel().
 #ifndef SQL_SESSION_SESSION_H_
 #define SQL_SESSION_SESSION_H_
 
@@ -37,23 +38,24 @@ struct SessionOptions {
   std::string database = "isochron";
   std::string application_name = {};
   std::string client_address = {};
-  // As the client's startup message has them: "timezone", "datestyle"...
+  // The settings from the client's startup message, such as "timezone" and "datestyle".
   std::vector<std::pair<std::string, std::string>> settings = {};
 };
 
-// Where the results of statements go. Calls come in the order of the protocol's messages; who takes them
-// may wait (a slow client holds the statement up). An error ends the statement.
+// Receives the results of statements, in the order of the protocol's messages. A call may wait, so
+// a slow client delays its statement. Returning an error ends the statement.
 class ResultSink {
  public:
   virtual ~ResultSink() = default;
 
-  // Before the first row of a statement that gives rows.
+  // Called before the first row of a statement that returns rows.
   virtual runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) = 0;
   virtual runtime::Task<absl::Status> Rows(std::vector<Row> rows) = 0;
-  // "INSERT 0 1"; empty: the text held no statement.
+  // `tag` is a command tag such as "INSERT 0 1". It is empty if the text held no statement.
   virtual runtime::Task<absl::Status> Complete(std::string tag) = 0;
 
-  // COPY FROM STDIN: tells the client to send, then gives what came, piece by piece; none: the end.
+  // For COPY FROM STDIN, BeginCopyIn() asks the client for data. CopyData() then returns each
+  // chunk, and nullopt at the end.
   struct CopyFormat {
     bool binary = false;
     size_t columns = 0;
@@ -70,7 +72,7 @@ enum class TransactionState : uint8_t { kIdle, kInBlock, kFailed };
 
 struct StatementDescription {
   std::vector<Type> parameters;
-  // None: it gives no rows.
+  // Unset if the statement returns no result set.
   std::optional<std::vector<OutputColumn>> columns;
 };
 using StatementDescriptionPtr = std::shared_ptr<const StatementDescription>;
@@ -78,54 +80,56 @@ using StatementDescriptionPtr = std::shared_ptr<const StatementDescription>;
 class Session {
  public:
   Session(Database* database, SessionOptions options);
-  // No call is under way. What was open is rolled back.
+  // Rolls back any open transaction. No call may be in progress.
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // Not OK: a setting of the client's startup message is wrong; then it must not be used.
+  // Returns an error if a startup setting was invalid. The session must not be used in that case.
   const absl::Status& opened() const;
 
-  // Stops at the first error, which is also what a client is told then. Several statements are one
-  // transaction, unless they say something else.
+  // Runs the statements in `text`, stopping at the first error and returning it. They form one
+  // transaction unless they include transaction control statements.
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
 
-  // `name` empty: the unnamed one, which the next replaces. `parameters`: kUnknown where left open.
+  // An empty `name` replaces the unnamed statement. kUnknown in `parameters` means "infer the
+  // type".
   runtime::Task<absl::Status> Prepare(std::string name, std::string text,
                                       std::vector<Type> parameters);
-  // Checks a statement against the current schema, before it is described or bound. 0A000: its
-  // result would have other columns than when it was prepared. Execute() checks this again.
+  // Checks a statement against the current schema before it is described or bound. Fails with 0A000
+  // if its result columns have changed since it was prepared. Execute() checks this again.
   runtime::Task<absl::Status> Revalidate(std::string name);
   absl::StatusOr<StatementDescriptionPtr> DescribeStatement(const std::string& name) const;
   // `parameters` are of the types that DescribeStatement() gives.
   runtime::Task<absl::Status> Bind(std::string portal, std::string statement, Row parameters);
   absl::StatusOr<StatementDescriptionPtr> DescribePortal(const std::string& portal) const;
-  // At most `rows_max` rows (0: all). Whether there may be more: then Complete() was not called, and the
-  // next call goes on. `last`: Sync() follows at once. Then a statement outside of a block is a transaction
-  // of its own, which reads without locks, and is tried again inside if it has to be.
+  // Sends at most `rows_max` rows, or all if it is 0. Returns true if the portal is suspended:
+  // Complete() was not called, and the next call resumes. Set `last` if Sync() follows immediately.
+  // A statement outside a block is then its own transaction, which can be retried internally and
+  // takes no locks if it only reads.
   runtime::Task<absl::StatusOr<bool>> Execute(std::string portal, uint64_t rows_max,
                                               ResultSink* sink, bool last = false);
   void CloseStatement(const std::string& name);
   void ClosePortal(const std::string& portal);
-  // The end of a batch of the extended protocol: commits what was run outside of a block.
+  // Ends a batch of the extended protocol and commits its implicit transaction.
   runtime::Task<absl::Status> Sync();
-  // An error was told to the client: a block has failed, what was outside of one is rolled back.
+  // Call after sending an error. It fails an explicit block and rolls back an implicit one.
   runtime::Task<void> Failed();
   // Called with each error that is sent to the client. Internal errors are counted and logged.
   void RecordError(const ErrorReport& report);
 
-  // Ends the statement that is running with 57014. From the session's loop.
+  // Cancels the running statement with 57014. Call it on the session's loop.
   void Cancel();
 
   TransactionState state() const;
-  // How long the client may say nothing, as the session stands now, before it is sent away.
+  // The idle timeout that applies in the session's current state.
   Timeout idle_limit() const;
   const FormatOptions& format() const;
   int32_t process_id() const;
-  // What the client is to be told of settings: all at first, later those that have changed since the last
-  // call.
+  // Returns the settings to send as ParameterStatus: all reported settings at the first call, and
+  // later only those that changed.
   std::vector<std::pair<std::string, std::string>> TakeParameterStatus();
-  // Notices since the last call.
+  // Returns the notices raised since the last call.
   std::vector<ErrorReport> TakeNotices();
 
  private:

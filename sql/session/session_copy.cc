@@ -1,7 +1,7 @@
-// COPY: rows in and out, in bulk.
+// Runs COPY FROM STDIN and COPY TO STDOUT.
 //
-// Outside of a block, what fits into one transaction is one; more is committed part by part, as it comes.
-// Within a block all of it belongs to the block, unless FREEZE says that others may see it at once.
+// Outside a transaction block, data is committed in parts of about half the transaction size limit.
+// Inside a block, all data belongs to the block, unless FREEZE allows committing it early.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -26,7 +26,7 @@ struct CopyTarget {
 
 namespace {
 
-// Rows that are already there, in batches. They outlive it.
+// A cursor over rows in memory, which must outlive it.
 class GivenRows final : public Cursor {
  public:
   explicit GivenRows(absl::Span<const Row> rows) : rows_(rows) {}
@@ -101,10 +101,10 @@ syntax::Select SelectAll(const syntax::Copy& copy) {
 
 }  // namespace
 
-// A COPY FROM under way.
+// The state of a running COPY FROM.
 struct Session::Core::Loading {
   CopyTarget target;
-  // What fits into one transaction, as far as is known.
+  // The current estimate of how many rows fit into one transaction.
   size_t rows_max = std::numeric_limits<size_t>::max();
   uint64_t written = 0;
 };
@@ -166,7 +166,7 @@ Task<absl::Status> Session::Core::CopyFrom(const syntax::Copy* copy, ResultSink*
   CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(*copy));
   CO_RETURN_IF_ERROR(CheckWritable("COPY FROM"));
   if (!options.freeze || !block_.open()) co_return co_await Load(copy, &options, sink);
-  // The block is committed so far, and goes on behind the rows.
+  // With FREEZE, commit the block so far, load the rows, and then open a new block.
   if (block_.transaction()->begun()) {
     Warn("00000", "COPY WITH (FREEZE) commits what the transaction has done before");
   }
@@ -208,7 +208,7 @@ Task<absl::Status> Session::Core::Load(const syntax::Copy* copy, const CopyOptio
   co_return co_await sink->Complete(absl::StrCat("COPY ", loading.written));
 }
 
-// Outside of a block, what is too much for one transaction is written by several.
+// Writes the rows. Outside a block, it uses several transactions if they do not fit into one.
 Task<absl::Status> Session::Core::Write(Loading* loading, const std::vector<Row>* rows) {
   for (size_t begin = 0; begin < rows->size();) {
     const size_t count = std::min(rows->size() - begin, loading->rows_max);

@@ -53,11 +53,11 @@ class Session::Core final : public SessionFacts {
 
   // --- session_portal.cc ---
   runtime::Task<absl::Status> Prepare(std::string name, std::string text, std::vector<Type> types);
-  // 26000: there is none.
+  // Fails with 26000 if the statement does not exist.
   absl::StatusOr<std::shared_ptr<PreparedStatement>> FindStatement(absl::string_view name) const;
   runtime::Task<absl::Status> Revalidate(std::string name);
   absl::Status Bind(std::string portal, const std::string& statement, Row parameters);
-  // 34000: there is none.
+  // Fails with 34000 if the portal does not exist.
   absl::StatusOr<Portal*> FindPortal(absl::string_view name);
   runtime::Task<absl::StatusOr<bool>> Execute(std::string portal, uint64_t rows_max,
                                               ResultSink* sink, bool last);
@@ -80,7 +80,7 @@ class Session::Core final : public SessionFacts {
   const SettingWriter* setting_writer() const override { return &setting_writer_; }
 
  private:
-  // Something to be done in a transaction. It may be done more than once, each time in another one.
+  // A callback that runs in a transaction. A retry calls it again with a new transaction.
   using Work = std::function<runtime::Task<absl::Status>(SqlTransaction*, ResultSink*)>;
 
   // --- session_text.cc ---
@@ -93,21 +93,21 @@ class Session::Core final : public SessionFacts {
   void EndStatement();
   void UpdateFormat();
   void SetState(absl::string_view state);
-  // With names for the keys in it.
+  // Replaces the raw keys in an error message with readable names.
   absl::Status ForPeople(absl::Status error) const;
   // Adds a hint that says what the failed request has left behind, as far as that is known.
   absl::Status WithProgress(absl::Status error) const;
 
   // --- session_statement.cc ---
-  // 25P02 in a failed block, unless it ends that.
+  // Fails with 25P02 in a failed block, except for COMMIT, ROLLBACK and ROLLBACK TO.
   absl::Status CheckAccepted(const syntax::Statement& statement) const;
   runtime::Task<absl::Status> RunStatement(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> ControlTransaction(const syntax::TransactionControl* control,
                                                  ResultSink* sink);
   absl::Status Begin(const syntax::TransactionControl& control);
-  // COMMIT and ROLLBACK. What was done of it.
+  // Runs COMMIT or ROLLBACK, and returns the command tag for the action actually taken.
   runtime::Task<absl::StatusOr<std::string>> EndBlock(const syntax::TransactionControl* control);
-  // The block has ended after these, also after an error.
+  // These two always end the block, even if the commit fails.
   runtime::Task<absl::Status> CommitBlock();
   void RollBackBlock();
   absl::Status RollBackTo(const std::string& savepoint);
@@ -145,12 +145,12 @@ class Session::Core final : public SessionFacts {
                                         const syntax::ChangeRole* change,
                                         const std::string* verifier, const std::string* tag);
   runtime::Task<absl::Status> DropRoles(const syntax::DropRole* drop, ResultSink* sink);
-  // `missing`: those that were not there.
+  // `missing` receives the names of the roles that did not exist.
   runtime::Task<absl::Status> DeleteRoles(SqlTransaction* transaction, const syntax::DropRole* drop,
                                           std::vector<std::string>* missing);
 
   // --- session_query.cc ---
-  // In the block if there is one, otherwise in a transaction of its own, again until it succeeds.
+  // Runs `work` in the open block, or else in its own transaction, which is retried on conflicts.
   runtime::Task<absl::Status> Transact(Work work, bool writes, ResultSink* sink);
   runtime::Task<absl::Status> InBlock(Work work, ResultSink* sink);
   runtime::Task<absl::Status> Alone(Work work, SqlTransactionOptions options, ResultSink* sink);
@@ -158,7 +158,7 @@ class Session::Core final : public SessionFacts {
                                        ResultSink* sink);
   runtime::Task<absl::Status> RunQueries(const ParsedText* queries, SqlTransaction* transaction,
                                          ResultSink* sink);
-  // The run of a query, opened.
+  // Plans a query and opens its run.
   runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> OpenQuery(const BoundStatement* query,
                                                                      SqlTransaction* transaction,
                                                                      bool measure);
@@ -166,7 +166,7 @@ class Session::Core final : public SessionFacts {
   void Committed(std::optional<runtime::Timestamp> timestamp);
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();
-  // One of the two, as default_transaction_read_only says.
+  // Returns ReadOptions() if default_transaction_read_only is on, and WriteOptions() otherwise.
   SqlTransactionOptions DefaultOptions();
   bool read_only() const;
   absl::Status CheckWritable(absl::string_view command) const;
@@ -179,7 +179,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::StatusOr<StatementDescription>> DescribeQuery(const BoundStatement* query);
   // Sets `catalog_` to the catalog that `query` would run with now.
   runtime::Task<absl::Status> LoadCatalog(const BoundStatement* query);
-  // Describes `bound` and makes it keep to that description.
+  // Describes `bound` and fixes its parameter types and result columns for later runs.
   runtime::Task<absl::StatusOr<std::shared_ptr<PreparedStatement>>> MakePrepared(
       BoundStatement bound, std::string text);
   Portal MakePortal(std::shared_ptr<const PreparedStatement> statement) const;
@@ -197,17 +197,17 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> ReadAll(Portal* portal, SqlTransaction* transaction);
   // Called before a statement writes: a portal returns the rows as they were when it was made.
   void HideWritesFromPortals(const SqlTransaction& transaction);
-  // How many were given. `sink` null: they are passed by.
+  // Sends up to `rows_max` rows and returns their number. A null `sink` discards them.
   runtime::Task<absl::StatusOr<uint64_t>> GiveRows(Portal* portal, uint64_t rows_max,
                                                    ResultSink* sink);
-  // Before a transaction ends: reads what cursors WITH HOLD still have to give, and closes the others.
+  // Before a commit, reads the remaining rows of WITH HOLD cursors and closes all other portals.
   runtime::Task<absl::Status> KeepHeldCursors();
   void ClosePortals();
 
   // --- session_cursor.cc ---
   runtime::Task<absl::Status> PrepareInSql(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> ExecuteInSql(const BoundStatement* bound, ResultSink* sink);
-  // Of EXECUTE, as parameters of these types.
+  // Evaluates the arguments of EXECUTE and converts them to `types`.
   runtime::Task<absl::StatusOr<Row>> EvaluateArguments(const BoundStatement* bound,
                                                        const std::vector<Type>* types);
   absl::Status Deallocate(const std::string& name);
@@ -240,7 +240,8 @@ class Session::Core final : public SessionFacts {
   const std::string database_name_;
   SessionRecord record_;
   Settings settings_;
-  // Of the last transaction, if others made it fail. Who tries it again in this session wins in the end.
+  // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
+  // so it eventually wins under wound-wait.
   std::optional<txn::Age> lost_age_;
   TransactionBlock block_{&database_, &settings_, &record_};
   absl::Status opened_;
@@ -249,16 +250,16 @@ class Session::Core final : public SessionFacts {
   Portals portals_;
   const SettingWriter setting_writer_ = std::bind_front(&Core::SetConfig, this);
 
-  // What the current request, a text or a batch up to Sync, has done that an error cannot undo.
+  // The effects of the current request (a text, or a batch up to Sync) that an error cannot undo.
   struct Progress {
-    bool lasting = false;         // It has committed something, or may have.
-    bool schema_changed = false;  // In an implicit block.
+    bool lasting = false;         // The request has committed something, or may have.
+    bool schema_changed = false;  // The schema was changed in an implicit block.
     uint64_t rows_copied = 0;     // Committed by a COPY that has not finished.
   };
   Progress progress_;
   SessionViews views_;
 
-  // Of the statement that is running, or ran last.
+  // The catalog of the current or most recent statement.
   std::shared_ptr<const Catalog> catalog_;
   RolesAndComments roles_and_comments_;
   const CatalogNames names_{this};
@@ -269,8 +270,8 @@ class Session::Core final : public SessionFacts {
 
   std::optional<runtime::Timestamp> last_commit_;
   std::optional<txn::TransactionId> last_transaction_;
-  std::vector<txn::TimelineStep> timeline_;  // Of the last commit that kept one.
-  bool explaining_ = false;                  // So the next transaction keeps one.
+  std::vector<txn::TimelineStep> timeline_;  // The most recently recorded commit timeline.
+  bool explaining_ = false;                  // EXPLAIN ANALYZE needs the next commit's timeline.
   std::vector<ErrorReport> notices_;
 };
 

@@ -1,4 +1,4 @@
-// PREPARE, EXECUTE, DECLARE and FETCH: prepared statements and portals as SQL has them.
+// PREPARE, EXECUTE, DECLARE and FETCH: the SQL commands for prepared statements and portals.
 #include <limits>
 #include <utility>
 
@@ -15,7 +15,7 @@ using runtime::Task;
 
 namespace {
 
-// An argument as a parameter of type `to` takes it. Texts may be literals, which can be of any type.
+// Converts an EXECUTE argument to type `to`. Text is parsed, as it may be an untyped literal.
 absl::StatusOr<Datum> ToParameter(const Type& from, Datum value, const Type& to,
                                   const SessionFacts& facts) {
   if (value.is_null() || SameKind(from, to)) return value;

@@ -1,4 +1,4 @@
-// EXPLAIN, and with ANALYZE what it really took.
+// Runs EXPLAIN and EXPLAIN ANALYZE.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -24,7 +24,7 @@ std::string Milliseconds(Duration duration) {
 
 }  // namespace
 
-// What EXPLAIN ANALYZE measured.
+// The plan's lines and the execution time that EXPLAIN ANALYZE measured.
 struct Session::Core::Measured {
   std::vector<std::string> lines;
   Duration execution{};

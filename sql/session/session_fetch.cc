@@ -11,13 +11,13 @@ namespace sql {
 using runtime::Task;
 
 Task<absl::Status> Session::Core::StartPortal(Portal* portal, SqlTransaction* transaction) {
-  portal->read.clear();  // Rows of an earlier attempt.
+  portal->read.clear();  // Discard the rows of an earlier attempt.
   CO_ASSIGN_OR_RETURN(portal->run,
                       co_await OpenQuery(&portal->bound, transaction, /*measure=*/false));
   if (portal->run->plan().kind == PlannedStatement::Kind::kSelect) {
     co_return co_await ReadBatch(portal, transaction);
   }
-  // Changes are made to the end, however few of their rows the client reads.
+  // A write runs to completion, however few of its RETURNING rows the client fetches.
   co_return co_await ReadAll(portal, transaction);
 }
 

@@ -1,4 +1,4 @@
-// The extended protocol: prepared statements and portals, which may be read bit by bit.
+// The extended protocol: prepared statements, and portals that can be fetched in parts.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -180,7 +180,8 @@ absl::StatusOr<Portal*> Session::Core::FindPortal(absl::string_view name) {
 Task<absl::StatusOr<bool>> Session::Core::Execute(std::string name, uint64_t rows_max,
                                                   ResultSink* sink, bool last) {
   CO_ASSIGN_OR_RETURN(Portal* const portal, FindPortal(name));
-  // What ends a transaction, or changes the schema, closes this portal too.
+  // Keep the statement alive, because ending the transaction or changing the schema closes the
+  // portal.
   const std::shared_ptr<const PreparedStatement> prepared = portal->statement;
   if (prepared->bound.parsed == nullptr) {
     CO_RETURN_IF_ERROR(co_await sink->Complete(""));
@@ -191,7 +192,7 @@ Task<absl::StatusOr<bool>> Session::Core::Execute(std::string name, uint64_t row
   CO_RETURN_IF_ERROR(CheckAccepted(statement));
   CO_RETURN_IF_ERROR(CheckRunnable(*portal, name));
   const bool has_rows = portal->bound.IsQuery() && portal->bound.described->columns.has_value();
-  // A result that is read in parts needs a transaction that lasts.
+  // A result that is fetched in parts needs a transaction that outlasts this call.
   const bool in_parts = has_rows && (rows_max > 0 || portal->state != Portal::State::kNew ||
                                      portal->visible_writes != nullptr);
   if (!block_.open() && (!last || in_parts) &&

@@ -1,4 +1,4 @@
-// In which transaction a query runs, and what happens when it loses against another one.
+// Chooses the transaction in which a query runs, and retries the query after a conflict.
 #include <algorithm>
 #include <utility>
 
@@ -21,16 +21,16 @@ using runtime::Timestamp;
 
 namespace {
 
-// Results of what may have to be tried again; larger ones pass on, and then it is not.
+// The buffer limit for results. Larger results are streamed, which rules out a retry.
 constexpr size_t kHeldBytesMax = 1 << 20;
 
-// The pauses between attempts: they grow, with jitter, so that who loses again and again makes room.
+// Exponential backoff with jitter between the attempts of a statement.
 class Attempts {
  public:
   explicit Attempts(Database::Core* database)
       : database_(*database), pause_(database->gateway().options().backoff_min) {}
 
-  // OK when it is time for the next one. `lost`: why there has to be one, and the answer if there is none.
+  // Sleeps until the next attempt. Returns `lost`, the last attempt's error, if none is left.
   Task<absl::Status> Next(absl::Status lost) {
     if (++made_ >= database_.options().attempts_max) co_return lost;
     const Duration pause = database_.world().random().Uniform(pause_ / 2, pause_);
@@ -122,7 +122,7 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
   }
 }
 
-// The first statement that touches rows can be tried again: nobody knows yet what was read.
+// A block's first statement that touches rows can be retried, as the client has seen no data yet.
 Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
   if (block_.transaction()->begun()) co_return co_await work(block_.transaction(), sink);
   Attempts attempts(&database_);
@@ -139,7 +139,7 @@ Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
 
 Task<absl::Status> Session::Core::Commit(SqlTransaction* transaction) {
   if (transaction->id().has_value()) last_transaction_ = transaction->id();
-  // It is sent once and has its own deadline: who cancelled it could not be told how it ended.
+  // Shield the commit: cancelling it would leave the outcome unknown. It has its own deadline.
   CO_ASSIGN_OR_RETURN(const std::optional<Timestamp> timestamp,
                       co_await runtime::Shielded(transaction->Commit()));
   Committed(timestamp);

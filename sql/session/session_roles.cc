@@ -1,4 +1,4 @@
-// CREATE ROLE, ALTER ROLE and DROP ROLE: a part of the transaction in which they stand.
+// CREATE ROLE, ALTER ROLE and DROP ROLE, which run as part of the current transaction.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -24,7 +24,7 @@ absl::Status RefuseReadOnly(const SqlTransaction& transaction, absl::string_view
                   absl::StrCat("cannot execute ", tag, " in a read-only transaction"));
 }
 
-// Nobody else has it; it need not be a secret.
+// A salt must be unique but need not be secret.
 std::string NewSalt(runtime::Random* random) {
   std::string salt;
   for (int i = 0; i < 16; ++i) salt.push_back(static_cast<char>(random->Uniform(0, 255)));
@@ -39,7 +39,7 @@ Task<absl::Status> Session::Core::ChangeRole(const syntax::ChangeRole* change, R
   if (named.name.empty()) named.name = user();
   std::string verifier;
   if (change->password.has_value()) {
-    // Once for all attempts of the transaction.
+    // Hash the password once, outside the transaction's retry loop.
     CO_ASSIGN_OR_RETURN(
         verifier, co_await runtime::RunBlocking(
                       &database_.world().blocking(),
@@ -76,7 +76,7 @@ Task<absl::Status> Session::Core::DropRoles(const syntax::DropRole* drop, Result
 Task<absl::Status> Session::Core::DeleteRoles(SqlTransaction* transaction,
                                               const syntax::DropRole* drop,
                                               std::vector<std::string>* missing) {
-  missing->clear();  // Of an earlier attempt.
+  missing->clear();  // Discard the names from an earlier attempt.
   CO_RETURN_IF_ERROR(RefuseReadOnly(*transaction, syntax::kDropRole));
   for (const std::string& name : drop->names) {
     if (name.empty() || name == user()) {

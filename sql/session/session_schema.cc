@@ -31,9 +31,9 @@ Task<absl::Status> CommentOnRole(const syntax::Comment* comment, storage::Key ke
 
 }  // namespace
 
-// In a block they are fine as long as that has not read or written a row: so migrations can stand between
-// BEGIN and COMMIT. The transaction could not take them back, nor go on with the schema it began with.
-// Statements that are one transaction only because they were sent together are divided here.
+// An explicit block may change the schema until it first reads or writes a row, so migrations can
+// run between BEGIN and COMMIT. After that, its transaction could neither undo the change nor
+// continue with the old schema. An implicit block is committed before the change.
 Task<absl::Status> Session::Core::ChangeSchema(const syntax::Statement* statement,
                                                ResultSink* sink) {
   if (block_.open() && !block_.is_explicit()) CO_RETURN_IF_ERROR(co_await Sync());
@@ -63,8 +63,8 @@ Task<absl::Status> Session::Core::UseNewestCatalog() {
   co_return absl::OkStatus();
 }
 
-// A comment commits as its object does: with the session's transaction for a role, otherwise at once.
-// So COMMENT does not keep a later schema change of the same block from running.
+// A comment on a role commits with the session's transaction. Any other comment commits at once, so
+// that it does not prevent a later schema change in the same block.
 Task<absl::Status> Session::Core::Comment(const BoundStatement* bound, ResultSink* sink) {
   const auto& comment = std::get<syntax::Comment>(bound->statement->node);
   CO_RETURN_IF_ERROR(CheckWritable("COMMENT"));

@@ -1,4 +1,4 @@
-// One statement of a client: what kind it is, and what it does to the session.
+// Dispatches one statement by its kind, and runs those that change the session's state.
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -23,7 +23,7 @@ struct Overloaded : Handlers... {
   using Handlers::operator()...;
 };
 
-// What a failed block still accepts.
+// Whether a failed transaction block accepts the statement.
 bool EndsFailure(const syntax::Statement& statement) {
   const auto* const control = std::get_if<Control>(&statement.node);
   return control != nullptr &&
@@ -262,8 +262,8 @@ absl::Status Session::Core::Set(const syntax::Set& set) {
     for (std::string& schema : *values) schema = QuoteIdentifier(schema);
   }
   RETURN_IF_ERROR(settings_.Set(set.name, values, set.local));
-  UpdateFormat();  // What follows in the same text is written that way.
-  // A block that reads only, and has not begun to, takes the new time.
+  UpdateFormat();  // Later statements of the same text use the new format.
+  // A read-only block that has not read yet adopts the new read timestamp.
   if (absl::StartsWith(set.name, "isochron.read_") && block_.open() && block_.read_only()) {
     return block_.SetMode(ReadOptions());
   }
@@ -272,7 +272,7 @@ absl::Status Session::Core::Set(const syntax::Set& set) {
 
 absl::Status Session::Core::SetConfig(const std::string& name,
                                       const std::optional<std::string>& value, bool local) {
-  // These would replace the transaction in which the calling query runs.
+  // These settings would replace the transaction in which the calling query runs.
   if (name == "transaction_read_only" ||
       (absl::StartsWith(name, "isochron.read_") && block_.is_explicit() && block_.read_only())) {
     return NotSupported(absl::StrCat("set_config() of ", name, " for the current transaction"));
@@ -362,7 +362,7 @@ absl::Status Session::Core::DiscardAll() {
 
 // --- The schema ---
 
-// Outside of a block the table gets new, empty indexes; within one its rows are deleted, like by DELETE.
+// Outside a block, the table gets new, empty indexes. Inside a block, TRUNCATE runs as a DELETE.
 Task<absl::Status> Session::Core::Truncate(const BoundStatement* bound, ResultSink* sink) {
   const auto& truncate = std::get<syntax::Truncate>(bound->statement->node);
   if (truncate.restart_identity) {

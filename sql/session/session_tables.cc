@@ -35,7 +35,7 @@ Task<absl::Status> Session::Core::TakeLocks(const syntax::LockTable* lock,
   for (const syntax::Name& name : lock->tables) {
     CO_ASSIGN_OR_RETURN(const Table* const table, ResolveTable(catalog(), name, -1));
     if (transaction->is_snapshot() || table->kind != Table::Kind::kStored) {
-      // ACCESS SHARE keeps a table readable, which these are without a lock.
+      // ACCESS SHARE only keeps a table readable. Snapshots and system views need no lock for that.
       if (lock->mode != syntax::LockTable::Mode::kAccessShare) {
         co_return NotSupported(
             "a lock stronger than ACCESS SHARE in a read-only transaction or on a system view");

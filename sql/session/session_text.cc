@@ -1,5 +1,5 @@
-// What a client sends: texts of statements, batches, cancellation; and where the session stands between
-// them.
+// Handles query texts, the end of batches and cancellation, and tracks the session's state between
+// requests.
 #include <algorithm>
 #include <utility>
 
@@ -21,9 +21,9 @@ using runtime::Task;
 
 namespace {
 
-// What takes longer to parse than others on the loop should wait.
+// Longer texts are parsed off the loop, so that they do not delay other sessions.
 constexpr size_t kLongText = 64 << 10;
-// Of the last statement, that others are shown.
+// The number of bytes of the last statement that the session views show.
 constexpr size_t kShownBytes = 1000;
 
 }  // namespace
@@ -138,7 +138,7 @@ Task<absl::Status> Session::Core::RunAll(std::shared_ptr<const ParsedText> state
     co_return co_await Bounded(Transact(work, writes, sink));
   }
   for (const ParsedStatementPtr& parsed : *statements) {
-    // Several statements belong together, unless BEGIN and COMMIT say where one ends.
+    // Several statements in one text share an implicit block, unless BEGIN and COMMIT delimit them.
     if (!alone && !block_.open() &&
         !std::holds_alternative<syntax::TransactionControl>(parsed->statement().node)) {
       block_.Open(/*is_explicit=*/false, DefaultOptions());
@@ -158,13 +158,13 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
   running_ = &scope;
   absl::Status status = co_await runtime::Under(&scope, std::move(statement));
   running_ = nullptr;
-  // What the waits made of the reason on its way up is less clear. A commit whose end is not known stays
-  // that.
+  // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
+  // unknown commit outcome must still be reported as unknown.
   if (!status.ok() && scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
   co_return WithProgress(ForPeople(std::move(status)));
 }
 
-// What comes from below with a reason (TX-WHY) names keys by their bytes; SQL's own errors name none.
+// Errors from the transaction layer (TX-WHY) contain raw keys. SQL's own errors contain none.
 absl::Status Session::Core::ForPeople(absl::Status error) const {
   bool is_own = false;
   error.ForEachPayload([&is_own](absl::string_view, const absl::Cord&) { is_own = true; });

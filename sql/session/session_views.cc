@@ -80,7 +80,7 @@ std::vector<Row> ReadPgCursors(const Table& view, const Portals& portals) {
 
 }  // namespace
 
-// pg_stat_activity, for the tools that look there.
+// Builds pg_stat_activity, which monitoring tools read.
 std::vector<Row> SessionViews::Activity(const Table& view, const SessionFacts& facts) const {
   ViewRows rows(view);
   for (const auto& [process_id, session] : database_.sessions()) {

@@ -1,7 +1,7 @@
-// SessionViews: the system's views and functions, as one session sees them.
+// SessionViews: the system views and functions, as one session sees them.
 //
-// What sessions and settings are is known here; pg_catalog and information_schema are read from the catalog
-// (system_catalog.h); what the nodes do is asked of whoever runs them.
+// Views of sessions and settings are computed here. Views of the catalog come from
+// sql/views/system_catalog.h, and views of the cluster from the database's `cluster_views`.
 #ifndef SQL_SESSION_SESSION_VIEWS_H_
 #define SQL_SESSION_SESSION_VIEWS_H_
 

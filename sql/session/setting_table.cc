@@ -38,7 +38,7 @@ Checked One(const SettingDefinition& setting, const Values& values) {
                   absl::StrCat("SET ", setting.name, " takes only one argument"));
 }
 
-// Any text.
+// Accepts any text.
 Checked Text(const SettingDefinition& setting, const Values& values) {
   return One(setting, values);
 }
@@ -62,7 +62,7 @@ Checked Boolean(const SettingDefinition& setting, const Values& values) {
                   absl::StrCat("parameter \"", setting.name, "\" requires a Boolean value"));
 }
 
-// What has only one way here.
+// Accepts only the setting's initial value.
 Checked Fixed(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(const std::string value, One(setting, values));
   if (absl::EqualsIgnoreCase(value, setting.initial)) return std::string(setting.initial);
@@ -165,7 +165,7 @@ Checked Encoding(const SettingDefinition& setting, const Values& values) {
   return NotSupported(absl::StrCat("the encoding ", value, " of clients"));
 }
 
-// Dates are written by ISO 8601; 1/2/2024 has the month first.
+// The only date style is ISO, MDY: ISO 8601 output, and month first in input such as 1/2/2024.
 Checked DateStyle(const SettingDefinition& setting, const Values& values) {
   const std::string value = absl::AsciiStrToUpper(absl::StrJoin(values, ","));
   for (const absl::string_view part : absl::StrSplit(value, ',')) {
@@ -226,7 +226,7 @@ Checked PastTimestamp(const SettingDefinition& setting, const Values& values) {
   return value;
 }
 
-// By name, in any case.
+// Ordered by name, ignoring case.
 constexpr SettingDefinition kSettings[] = {
     {"application_name", "", "The name of the client application", Text, true},
     {"bytea_output", "hex", "How bytea is written: hex or escape", Choice, false, "escape, hex"},
@@ -313,7 +313,7 @@ SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view val
 
 std::optional<runtime::Duration> ParseDuration(absl::string_view text) {
   const std::optional<double> milliseconds = ParseQuantity(text, kTimeScales);
-  // A hundred years are enough.
+  // Durations are limited to about a hundred years.
   if (!milliseconds.has_value() || !(std::abs(*milliseconds) < 3.2e12)) return std::nullopt;
   return runtime::Duration(std::llround(*milliseconds * 1e6));
 }

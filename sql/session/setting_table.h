@@ -1,5 +1,5 @@
-// The settings that sessions have: what SET, SHOW and RESET know. A new one is one entry here; what it
-// does is read from Settings::effects() or by its name.
+// The definitions of the settings for SET, SHOW and RESET. A new setting needs one entry in the
+// table. Code reads its value from Settings::effects() or by name.
 #ifndef SQL_SESSION_SETTING_TABLE_H_
 #define SQL_SESSION_SETTING_TABLE_H_
 
@@ -19,15 +19,15 @@ struct SettingDefinition {
   absl::string_view name;  // As PostgreSQL spells it: "TimeZone".
   absl::string_view initial;
   absl::string_view description;
-  // What was written, as the setting keeps it. Null: it cannot be set.
+  // Validates the input of SET and returns the canonical value. Null for a read-only setting.
   absl::StatusOr<std::string> (*check)(const SettingDefinition& self,
                                        const std::vector<std::string>& values) = nullptr;
-  bool reported = false;           // Clients are told of each change.
-  absl::string_view choices = {};  // Of an enumeration, separated by ", ".
+  bool reported = false;           // Each change is sent to the client as ParameterStatus.
+  absl::string_view choices = {};  // The values of an enumeration, separated by ", ".
 };
 
 absl::Span<const SettingDefinition> SettingDefinitions();
-// By its name in any case.
+// Returns the setting's index in SettingDefinitions(). The name is case-insensitive.
 std::optional<size_t> FindSetting(absl::string_view name);
 
 // How pg_settings shows a value: a quantity is a number in the setting's base unit.
@@ -38,7 +38,7 @@ struct SettingDisplay {
 };
 SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view value);
 
-// "10s", "500ms", "2min"; a bare number is milliseconds. None: it is not one.
+// Parses "10s", "500ms" or "2min"; a bare number is milliseconds. Returns nullopt on bad input.
 std::optional<runtime::Duration> ParseDuration(absl::string_view text);
 }  // namespace sql
 

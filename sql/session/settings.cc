@@ -23,14 +23,14 @@ const std::string& Known(const std::vector<std::string>& values, absl::string_vi
   return values[*index];
 }
 
-// None: there is no bound, which is written 0.
+// Returns nullopt for the value 0, which turns the timeout off.
 std::optional<runtime::Duration> TimeoutOf(const std::vector<std::string>& values,
                                            absl::string_view name) {
   const std::optional<runtime::Duration> timeout = ParseDuration(Known(values, name));
   return timeout == runtime::Duration::zero() ? std::nullopt : timeout;
 }
 
-// The values have passed their checks.
+// The values must already have been validated.
 SettingEffects EffectsOf(const std::vector<std::string>& values) {
   SettingEffects effects;
   if (absl::StatusOr<TimeZone> zone = TimeZone::FromSetting(Known(values, "TimeZone")); zone.ok()) {

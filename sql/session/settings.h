@@ -1,9 +1,8 @@
-// Settings: what SET has chosen in one session.
+// Settings: the values of one session's settings.
 //
-// Transactions:  what a transaction has set is taken back when it is rolled back, also to a savepoint.
-//                SET LOCAL ends with the transaction in any case.
-// Names:         those of setting_table.h, and any "prefix.name" that a client makes up. Unknown ones are
-//                42704.
+// Rollback:    ROLLBACK and ROLLBACK TO undo a SET. SET LOCAL always ends with the transaction.
+// Names:       those in setting_table.h, and custom names of the form "prefix.name". Other names
+//              fail with 42704.
 #ifndef SQL_SESSION_SETTINGS_H_
 #define SQL_SESSION_SETTINGS_H_
 
@@ -21,7 +20,7 @@
 
 namespace sql {
 
-// What the session itself has to do with them.
+// The parsed values of the settings that affect the session's behaviour.
 struct SettingEffects {
   TimeZone time_zone = {};
   std::string application_name = {};
@@ -32,7 +31,7 @@ struct SettingEffects {
   int extra_float_digits = 1;
   bool read_only = false;  // default_transaction_read_only
   bool keep_timeline = false;
-  // None: there is no bound.
+  // Each of the following is nullopt when it is turned off.
   std::optional<runtime::Duration> statement_timeout = {};
   std::optional<runtime::Duration> lock_timeout = {};
   std::optional<runtime::Duration> idle_session_timeout = {};
@@ -44,7 +43,7 @@ struct SettingEffects {
 class Settings {
  private:
   struct Values {
-    std::vector<std::string> known;  // By their number in the table.
+    std::vector<std::string> known;  // Parallel to SettingDefinitions().
     std::map<std::string, std::string, std::less<>> made_up;
     SettingEffects effects;
   };
@@ -53,18 +52,18 @@ class Settings {
  public:
   Settings();
 
-  // `values` none: back to what it was when the session began.
+  // If `values` is nullopt, restores the value from the start of the session.
   absl::Status Set(absl::string_view name, const std::optional<std::vector<std::string>>& values,
                    bool local);
   void ResetAll();
-  // What is set from now on is the session's beginning no more.
+  // Ends the startup phase: the current values become those that RESET restores.
   void Founded();
-  // What cannot be set, such as who has logged in. No transaction takes it back.
+  // Sets a read-only setting, such as the session's user. No rollback undoes this.
   void Fix(absl::string_view name, const std::string& value);
 
   std::optional<std::string> Get(absl::string_view name) const;
   const SettingEffects& effects() const { return current_->effects; }
-  // Those of the table, by name; with their descriptions.
+  // One predefined setting. All() lists them in order of name.
   struct Line {
     absl::string_view name;
     std::string value;
@@ -73,7 +72,7 @@ class Settings {
   };
   std::vector<Line> All() const;
 
-  // A savepoint; the first one of a transaction is its beginning.
+  // The settings as of a savepoint or the start of a transaction.
   class Mark {
     friend class Settings;
     ValuesPtr current;
@@ -81,10 +80,10 @@ class Settings {
   };
   Mark Save() const;
   void RollBackTo(const Mark& mark);
-  // Ends what was LOCAL.
+  // Discards the values of SET LOCAL.
   void Commit() { current_ = session_; }
 
-  // Those that clients are told of: all at first, then those that have changed.
+  // Returns all reported settings at the first call, and later only those that changed.
   std::vector<std::pair<std::string, std::string>> TakeChanges();
 
  private:
@@ -93,9 +92,9 @@ class Settings {
                              const Values& reset);
 
   ValuesPtr founding_;
-  ValuesPtr session_;  // What holds after this transaction.
-  ValuesPtr current_;  // With what is LOCAL.
-  ValuesPtr told_;     // What the client knows; null: nothing yet.
+  ValuesPtr session_;  // The values that remain after a commit.
+  ValuesPtr current_;  // The values in effect, including SET LOCAL.
+  ValuesPtr told_;     // The values last reported to the client; null at first.
 };
 
 }  // namespace sql

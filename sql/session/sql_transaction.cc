@@ -171,9 +171,10 @@ void SqlTransaction::KeepTimeline() {
   }
 }
 
-// How a commit ended that was not answered, as who has to repeat it, or not, wants to know for certain.
+// Asks the coordinator for the outcome of an unanswered commit, so that the client knows whether to
+// retry.
 Task<absl::StatusOr<Timestamp>> SqlTransaction::Conclude(absl::Status unknown) {
-  constexpr int kTriesMax = 3;  // Each waits for as long as any call may.
+  constexpr int kTriesMax = 3;  // Each try can last a full call timeout.
   const std::optional<storage::GroupId> coordinator = transaction_->coordinator();
   for (int tries = 0; coordinator.has_value() && tries < kTriesMax; ++tries) {
     const absl::StatusOr<txn::Outcome> outcome =
@@ -203,7 +204,7 @@ Task<absl::StatusOr<T>> SqlTransaction::Limited(Task<absl::StatusOr<T>> read) {
 
 template <typename T>
 Task<absl::StatusOr<T>> SqlTransaction::InTime(Task<absl::StatusOr<T>> read) {
-  // Of all that a read waits for, locks are what may take long.
+  // The timeout covers the whole read, since lock waits are the part that can take long.
   TimeoutScope scope(co_await runtime::CurrentCancelScope(),
                      {.after = lock_timeout_,
                       .sqlstate = sqlstate::kLockNotAvailable,

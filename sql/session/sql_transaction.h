@@ -1,11 +1,11 @@
-// SqlTransaction: what the statements of one transaction share: its locks and writes, or its snapshot,
-// and the version of the catalog that they are planned with.
+// SqlTransaction: the state that one transaction's statements share: locks and writes or a
+// snapshot, and the catalog version that they are planned with.
 //
-// Begins:      with the first row that is read or written. What only asks the catalog touches no row.
-// Catalog:     all statements use the version that is in force at the commit timestamp (SC-VERSIONED):
-//              where that cannot be, the transaction is ABORTED and can be tried again.
-// Read only:   rows come from one snapshot, without locks; to write them is 25006.
-// Ends:        with Commit(), or when it is destroyed: then it is rolled back.
+// Begins:      at the first read or write of a row. Reading the catalog does not begin it.
+// Catalog:     all statements must use the version in force at the commit timestamp (SC-VERSIONED).
+//              Otherwise the transaction fails with ABORTED and can be retried.
+// Read only:   rows come from one snapshot, without locks. Writes fail with 25006.
+// Ends:        with Commit(), or with a rollback in the destructor.
 // Concurrency: one loop, one call at a time.
 #ifndef SQL_SESSION_SQL_TRANSACTION_H_
 #define SQL_SESSION_SQL_TRANSACTION_H_
@@ -29,23 +29,23 @@ namespace sql {
 
 struct SqlTransactionOptions {
   bool read_only = false;
-  // Of one that is read only: as of when; none: as of now.
+  // The read timestamp of a read-only transaction. If unset, it reads the present.
   std::optional<runtime::Timestamp> at = {};
-  // TX-LOCKS: of the attempt before, if that was lost: this one has it, and leaves its own there if it is lost too. Null:
-  // it begins as the youngest.
+  // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
+  // stores its own if it is aborted. If null, it starts as the youngest transaction.
   std::optional<txn::Age>* lost_age = nullptr;
-  // Of one that writes: where its commit says where its time went; null: nobody asks.
+  // If not null, receives the timeline of a read-write transaction's commit.
   std::vector<txn::TimelineStep>* timeline = nullptr;
-  // Where others see its id for as long as it has one; null: nowhere.
+  // If not null, holds the transaction's id while it has one, for the session views.
   std::optional<txn::TransactionId>* shown_id = nullptr;
 };
 
-// 25006, for a command such as "INSERT".
+// Returns the error 25006 (read-only transaction) for a command such as "INSERT".
 absl::Status ReadOnlyViolation(absl::string_view command);
 
 class SqlTransaction final : public RowAccess {
  public:
-  // What is pointed to outlives it.
+  // All pointers, including those in `options`, must outlive this object.
   SqlTransaction(txn::Gateway* gateway, VersionedCatalog* catalogs, SqlTransactionOptions options);
   ~SqlTransaction() override;
 
@@ -56,35 +56,37 @@ class SqlTransaction final : public RowAccess {
   // Whether rows were read or written. Lock() alone does not count.
   bool used() const { return used_; }
   bool begun() const { return transaction_ != nullptr || snapshot_ != nullptr; }
-  // None: a snapshot has none, and what has not begun neither.
+  // Returns nullopt for a snapshot, and before the transaction has begun.
   std::optional<txn::TransactionId> id() const;
 
-  // For the next statement.
+  // Returns the catalog with which to plan the next statement.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Catalog();
-  // Its statement asks for rows only once; unless there are others.
+  // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
   void ExpectOneRead() { one_read_ = !several_; }
   void ExpectSeveral() { several_ = true; }
-  // From now on reads that lock are given up with 55P03 after so long; none: they wait.
+  // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
   void SetLockTimeout(std::optional<runtime::Duration> timeout) { lock_timeout_ = timeout; }
-  // ABORTED if the snapshot is later than what the catalog was known to be in force for. To be asked
+  // Fails with ABORTED if the snapshot's timestamp is past the end of the schema lease. Call it
   // after the first read.
   absl::Status CheckSnapshot() const;
   // Chooses the timestamp of a snapshot now instead of at its first read.
   runtime::Task<absl::Status> FixSnapshot();
-  // For a plan that outlives its statement, after each read: ABORTED if a table, index or column
-  // of the catalog `planned` has been dropped, because its data may be gone.
+  // Call after each read of a plan that outlives its statement. Fails with ABORTED if a table,
+  // index or column of the catalog `planned` has been dropped, because its data may be gone.
   runtime::Task<absl::Status> CheckReadsOf(const sql::Catalog* planned);
 
-  // While a copy of the writes is set, reads do not see later ones. Null ends that.
+  // After ReadWith() of a copy, reads see only the writes in that copy. ReadWith(nullptr) undoes
+  // this.
   std::shared_ptr<const txn::WriteBuffer> CopyWrites() const;
   void ReadWith(const txn::WriteBuffer* writes);
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
-  // None: there was nothing to commit. 40003 only if it cannot be found out how it ended.
+  // Returns the commit timestamp, or nullopt if there was nothing to commit. Fails with 40003 only
+  // if the outcome cannot be determined.
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit();
 
-  // Savepoints undo writes. None: it had not begun.
+  // A point to which writes can be rolled back; nullopt if the transaction had not begun.
   using Savepoint = std::optional<txn::Transaction::Savepoint>;
   Savepoint Save();
   void RollBackTo(const Savepoint& savepoint);
@@ -99,7 +101,7 @@ class SqlTransaction final : public RowAccess {
 
  private:
   void KeepTimeline();
-  // A read, which ends with lock_timeout_ if it locks and there is one.
+  // Applies `lock_timeout_`, if set, to a locking read.
   template <typename T>
   runtime::Task<absl::StatusOr<T>> Limited(runtime::Task<absl::StatusOr<T>> read);
   template <typename T>
@@ -107,7 +109,7 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Conclude(absl::Status unknown);
   RowAccess& Rows();
   absl::Status CheckVersion(const CatalogLease& lease);
-  // ABORTED, for a reason that the transaction does not know of.
+  // Marks the attempt as lost and returns ABORTED, for a reason unknown to txn::Transaction.
   absl::Status Lose(std::string why);
 
   txn::Gateway& gateway_;
@@ -121,11 +123,11 @@ class SqlTransaction final : public RowAccess {
   std::optional<runtime::Duration> lock_timeout_;
 
   std::shared_ptr<const sql::Catalog> catalog_;
-  runtime::Timestamp through_ = runtime::Timestamp::Max();  // `catalog_` is in force.
+  runtime::Timestamp through_ = runtime::Timestamp::Max();  // The end of the schema lease.
 
   std::unique_ptr<txn::Transaction> transaction_;
   std::unique_ptr<txn::ReadOnly> snapshot_;
-  std::unique_ptr<RowAccess> rows_;  // Of one of them.
+  std::unique_ptr<RowAccess> rows_;  // Wraps `transaction_` or `snapshot_`.
   txn::Transaction::Savepoint beginning_ = {};
 };
 

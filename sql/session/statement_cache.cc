@@ -8,7 +8,8 @@ namespace {
 
 constexpr size_t kTextsMax = 1000;
 constexpr size_t kTextBytesMax = 16 << 10;
-// Of one statement, by the types of its parameters: drivers disagree on these.
+// The maximum number of plans per statement. Drivers declare different parameter types, and each
+// combination needs its own plan.
 constexpr size_t kPlansMax = 4;
 
 }  // namespace

@@ -1,10 +1,10 @@
-// StatementCache: what was parsed and planned already, by text, for all sessions of a node.
+// StatementCache: parsed statements and their plans, keyed by text and shared by a node's sessions.
 //
-// Parsing takes longer than many a statement that is run after it; planning as well. A plan holds for one
-// version of the catalog, and is made anew when that has changed, or when tables have grown or shrunk by much.
+// Parsing and planning often take longer than execution. A plan is rebuilt when the catalog version
+// changes or tables grow or shrink substantially.
 //
-// Bounds:      on the number of texts and on the length of each: the one that was not used for the
-//              longest time goes. Who runs a statement keeps it alive.
+// Bounds:      the number and length of texts are limited, and the least recently used text is
+//              evicted. A running statement keeps its entry's contents alive.
 // Concurrency: one loop.
 #ifndef SQL_SESSION_STATEMENT_CACHE_H_
 #define SQL_SESSION_STATEMENT_CACHE_H_
@@ -27,7 +27,7 @@ namespace sql {
 
 using PlannedPtr = std::shared_ptr<const PlannedStatement>;
 
-// One statement with the plans that were made of it.
+// A parsed statement with its cached plans.
 class ParsedStatement {
  public:
   explicit ParsedStatement(syntax::Statement statement) : statement_(std::move(statement)) {}
@@ -36,18 +36,18 @@ class ParsedStatement {
 
   const syntax::Statement& statement() const { return statement_; }
 
-  // Of SELECT, INSERT, UPDATE and DELETE. As PlanStatement() takes them.
+  // Like PlanStatement(), but reuses a cached plan if possible.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
                                   const std::vector<Type>& parameters, TableSizes* sizes);
 
  private:
   struct Made {
-    std::vector<Type> parameters;  // As they were given.
+    std::vector<Type> parameters;  // The types as the client declared them.
     PlannedPtr plan;
   };
 
   const syntax::Statement statement_;
-  std::vector<Made> plans_;  // Of one version of the catalog, and of the tables' sizes.
+  std::vector<Made> plans_;  // All for the same catalog version and table sizes.
   uint64_t sizes_version_ = 0;
 };
 using ParsedStatementPtr = std::shared_ptr<ParsedStatement>;
@@ -64,8 +64,8 @@ class StatementCache {
     std::shared_ptr<const ParsedText> parsed;
   };
 
-  std::list<Entry> entries_;  // The last one used is the first.
-  // Looked up only, never walked through.
+  std::list<Entry> entries_;  // The most recently used entry is first.
+  // Never iterated, so its order cannot affect determinism.
   std::unordered_map<std::string_view, std::list<Entry>::iterator> by_text_;
 };
 

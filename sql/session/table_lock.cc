@@ -13,7 +13,7 @@ namespace {
 
 using TableLockMode = syntax::LockTable::Mode;
 
-// A key that modes lock as shared from one strength on, and exclusively from another.
+// A marker key, with the weakest table lock modes that lock it shared and exclusively.
 struct LockMarker {
   const char* name;
   TableLockMode shared_from;
@@ -55,7 +55,8 @@ runtime::Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
     CO_RETURN_IF_ERROR(
         co_await transaction->Lock(std::move(entries), exclusive_from(TableLockMode::kExclusive)));
-    // Every write touches the primary index. Only readers can do without it.
+    // Locking the primary index stops all writers. Only readers can bypass it through other
+    // indexes.
     if (lock.mode < TableLockMode::kExclusive) break;
   }
   co_return absl::OkStatus();

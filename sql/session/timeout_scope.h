@@ -1,7 +1,8 @@
-// Timeout: how long something may take, and what a client is told when that is over.
-// TimeoutScope: ends all waits under it then.
+// Timeout: a time limit, and the error that the client receives when it expires.
+// TimeoutScope: cancels all waits under it when the limit expires.
 //
-// The error is made when the time is over: every statement has such a scope, and costs little more than an error.
+// The error is built only on expiry. Every statement has such a scope, and building an error costs
+// almost as much as a simple statement.
 #ifndef SQL_SESSION_TIMEOUT_SCOPE_H_
 #define SQL_SESSION_TIMEOUT_SCOPE_H_
 
@@ -15,7 +16,7 @@
 namespace sql {
 
 struct Timeout {
-  std::optional<runtime::Duration> after;  // None: it may take for ever.
+  std::optional<runtime::Duration> after;  // If unset, there is no limit.
   const char* sqlstate;
   const char* message;
 };

@@ -65,7 +65,7 @@ void TransactionBlock::End() {
 
 Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit() {
   CHECK(open_ && !failed_);
-  // It is sent once and has its own deadline: who cancels it then could not be told how it ended.
+  // Shield the commit: cancelling it would leave the outcome unknown. It has its own deadline.
   absl::StatusOr<std::optional<Timestamp>> committed =
       co_await runtime::Shielded(transaction_->Commit());
   if (committed.ok()) {
@@ -86,7 +86,7 @@ void TransactionBlock::RollBack() {
 void TransactionBlock::Fail() {
   CHECK(open_);
   failed_ = true;
-  // Others need not wait for locks that nobody can use any more.
+  // Without savepoints the block cannot recover, so release its locks now.
   if (savepoints_.empty()) transaction_.reset();
 }
 

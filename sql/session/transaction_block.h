@@ -1,8 +1,8 @@
-// TransactionBlock: where a session stands between BEGIN and COMMIT: the transaction, its savepoints, what
-// it has set, and whether it has failed.
+// TransactionBlock: a session's state between BEGIN and COMMIT: the transaction, its savepoints,
+// its changes to settings, and whether it has failed.
 //
-// A block is explicit (BEGIN), or it was opened for a batch of statements that belong together without it.
-// After an error nothing but its end, or a savepoint, is accepted (25P02).
+// A block is explicit (BEGIN) or implicit (statements sent together). After an error, everything
+// except COMMIT, ROLLBACK and ROLLBACK TO fails with 25P02.
 #ifndef SQL_SESSION_TRANSACTION_BLOCK_H_
 #define SQL_SESSION_TRANSACTION_BLOCK_H_
 
@@ -25,7 +25,7 @@ namespace sql {
 
 class TransactionBlock {
  public:
-  // They outlive it.
+  // All arguments must outlive this object.
   TransactionBlock(Database::Core* database, Settings* settings, SessionRecord* record)
       : database_(*database), settings_(*settings), record_(*record) {}
 
@@ -33,28 +33,28 @@ class TransactionBlock {
   bool is_explicit() const { return explicit_; }
   bool failed() const { return failed_; }
   bool read_only() const { return options_.read_only || writes_refused_; }
-  // Null: there is no block.
+  // Returns null if no block is open, or if it has failed without savepoints.
   SqlTransaction* transaction() { return transaction_ ? &*transaction_ : nullptr; }
   const SqlTransaction* transaction() const { return transaction_ ? &*transaction_ : nullptr; }
 
-  // CHECKs that there is none. `options` may change until it has begun.
+  // CHECKs that no block is open. SetMode() can change `options` until the transaction begins.
   void Open(bool is_explicit, SqlTransactionOptions options);
-  // BEGIN after statements that belong together without one.
+  // Handles BEGIN inside an implicit block.
   void MakeExplicit() { explicit_ = true; }
-  // SET TRANSACTION. `options` are those of a new transaction in the wanted mode. 25001: it is too
-  // late for READ WRITE, or for another read timestamp.
+  // Implements SET TRANSACTION. `options` are those of a new transaction in the wanted mode. Fails
+  // with 25001 if it is too late for READ WRITE or for another read timestamp.
   absl::Status SetMode(SqlTransactionOptions options);
 
-  // The block has ended in any case. The commit timestamp, if there was something to commit.
+  // Ends the block, even on failure. Returns the commit timestamp if there was anything to commit.
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit();
   void RollBack();
-  // Only its end or ROLLBACK TO is accepted from now on. Without savepoints the transaction ends.
+  // Marks the block as failed. Without savepoints, its transaction is rolled back at once.
   void Fail();
-  // A new attempt. Nobody has seen anything of this one.
+  // Starts a new attempt. The client must not have seen results of the current attempt.
   void Restart() { MakeTransaction(); }
 
   void Save(std::string name);
-  // 3B001: there is no such savepoint.
+  // Fails with 3B001 if there is no such savepoint.
   absl::Status Release(absl::string_view name);
   // Returns the number of the savepoint.
   absl::StatusOr<uint64_t> RollBackTo(absl::string_view name);
@@ -88,14 +88,14 @@ class TransactionBlock {
   bool explicit_ = false;
   bool failed_ = false;
   SqlTransactionOptions options_;
-  bool writes_refused_ = false;  // It became read-only too late to be a snapshot.
+  bool writes_refused_ = false;  // The block became read-only too late to use a snapshot.
   // A new attempt takes the same address, because open cursors point to it.
   std::optional<SqlTransaction> transaction_;
   std::set<TableLock> locks_;
   uint64_t last_savepoint_ = 0;
   std::optional<uint64_t> schema_changed_;  // last_savepoint_ at the latest schema change.
   std::optional<Settings::Mark> settings_before_;
-  std::vector<Savepoint> savepoints_;  // The latest is the last.
+  std::vector<Savepoint> savepoints_;  // Oldest first.
 };
 
 }  // namespace sql
