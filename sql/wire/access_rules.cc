@@ -18,9 +18,9 @@ namespace {
 using Address = std::array<uint8_t, 16>;
 
 constexpr int kAddressBits = 128;
-constexpr int kIpv4Offset = 96;  // Of an IPv4 address in the IPv6 one that stands for it.
+constexpr int kIpv4Offset = 96;  // The bit offset of an IPv4 address in its IPv6 mapping.
 
-// `*offset`: how many bits come before those that people count.
+// Sets `*offset` to the number of bits to add to a prefix length: 96 for IPv4, 0 for IPv6.
 std::optional<Address> ParseAddress(const std::string& text, int* offset) {
   Address address{};
   *offset = 0;
@@ -32,7 +32,7 @@ std::optional<Address> ParseAddress(const std::string& text, int* offset) {
   return std::nullopt;
 }
 
-// "10.1.0.0/16", "fd00::/8", or one address.
+// Parses "10.1.0.0/16", "fd00::/8" or a single address.
 bool ParseNetwork(absl::string_view text, AccessRule* rule) {
   const std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('/', 1));
   int offset = 0;
@@ -70,7 +70,7 @@ std::optional<AccessRule> ParseRule(absl::string_view line) {
   return rule;
 }
 
-// "10.1.2.3:4711", "[fd00::1]:4711"
+// Extracts the address from "10.1.2.3:4711" or "[fd00::1]:4711".
 std::optional<Address> AddressOf(absl::string_view peer) {
   absl::string_view host = peer.substr(0, peer.rfind(':'));
   absl::ConsumePrefix(&host, "[");

@@ -1,10 +1,10 @@
-// AccessRules: whom a server lets in, by where a client is, and what has to be shown for it.
+// AccessRules: decides by a client's address whether it may connect and how it must authenticate.
 //
-//   local trust                 on the server's own machine: without a password
-//   10.1.0.0/16 password        from these addresses: with that of a role (SCRAM-SHA-256)
-//   all password tls            all others: the same, and over TLS only
+//   local trust                 clients on the server's machine need no password
+//   10.1.0.0/16 password        these addresses need a role's password (SCRAM-SHA-256)
+//   all password tls            all others need a password and TLS
 //
-// The first rule that names where the client is decides; whom none names is refused.
+// The first matching rule applies. A client that matches no rule is refused.
 #ifndef SQL_WIRE_ACCESS_RULES_H_
 #define SQL_WIRE_ACCESS_RULES_H_
 
@@ -22,25 +22,25 @@ namespace sql::wire {
 struct AccessRule {
   enum class Place : uint8_t { kLocal, kNetwork, kAll };
   Place place = Place::kAll;
-  // Of kNetwork: an address as IPv6 has it (IPv4 in ::ffff:0:0/96), and how many of its bits count.
+  // For kNetwork: an IPv6 address (IPv4 is mapped to ::ffff:0:0/96) and its prefix length.
   std::array<uint8_t, 16> address{};
   int bits = 0;
 
-  bool password = true;  // Otherwise a client is who it says it is.
-  bool tls = false;      // Demanded.
+  bool password = true;  // If false, the client's user name is trusted.
+  bool tls = false;      // Whether TLS is required.
 };
 
 class AccessRules {
  public:
-  // What counts unless something else is said.
+  // The rules that apply if none are configured.
   static std::vector<std::string> Defaults() { return {"local trust", "all password tls"}; }
-  // INVALID_ARGUMENT: one sentence that names the rule.
+  // Fails with INVALID_ARGUMENT, naming the malformed rule.
   static absl::StatusOr<AccessRules> Parse(const std::vector<std::string>& lines);
 
-  // Defaults().
+  // Uses Defaults().
   AccessRules();
 
-  // Null: no rule names where it is.
+  // Returns the first rule that matches the client, or null.
   const AccessRule* Find(const runtime::ByteStream& client) const;
 
  private:

@@ -14,7 +14,7 @@ namespace {
 
 using runtime::Task;
 
-// What the client says next of its password; good until the channel is next used.
+// Reads the client's next SASL message, which is valid until the channel is used again.
 Task<absl::StatusOr<ClientMessage>> NextProof(ClientChannel* channel) {
   CO_RETURN_IF_ERROR(co_await channel->Flush());
   CO_ASSIGN_OR_RETURN(const ClientMessage message, co_await channel->Next());
@@ -50,7 +50,7 @@ Task<absl::Status> AskForPassword(ClientChannel* channel, std::string user, Scra
   co_return absl::OkStatus();
 }
 
-// What a client has to prove; of a role that cannot log in by a password, something that nobody can.
+// Returns the role's verifier. If there is none, returns a fake verifier that no password matches.
 ScramVerifier VerifierOf(const std::optional<Role>& role, const std::string& user,
                          const Secrets& secrets) {
   if (role.has_value()) {

@@ -1,6 +1,7 @@
-// Authenticate(): lets a client in, or not.
+// Authenticate(): accepts or refuses a client's login.
 //
-// What has to be shown is said by AccessRules. A password never travels, and none is taken in the clear.
+// AccessRules choose the method. Passwords are checked only by SCRAM, so they never cross the
+// network.
 #ifndef SQL_WIRE_AUTHENTICATION_H_
 #define SQL_WIRE_AUTHENTICATION_H_
 

@@ -72,7 +72,7 @@ Task<absl::Status> ClientChannel::Send(std::string bytes) {
 }
 
 Task<absl::Status> ClientChannel::StartTls() {
-  // What came with the request came in the clear, from whoever sits between us and the client.
+  // Bytes that arrived with the request were not encrypted, so an attacker may have injected them.
   if (!in_.empty()) {
     co_return End(
         SqlError(sqlstate::kProtocolViolation, "received unencrypted data after SSL request"));
@@ -80,7 +80,7 @@ Task<absl::Status> ClientChannel::StartTls() {
   CO_RETURN_IF_ERROR(co_await Send("S"));
   const absl::Status started = co_await stream_.StartTls();
   if (started.ok()) co_return started;
-  gone_ = true;  // TLS itself has told the client what is wrong.
+  gone_ = true;  // The TLS layer has already reported the failure to the client.
   co_return End(started);
 }
 

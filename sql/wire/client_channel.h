@@ -1,11 +1,11 @@
-// ClientChannel: a client's byte stream, as messages both ways.
+// ClientChannel: sends and receives protocol messages over a client's byte stream.
 //
-// What is said gathers in out() until Flush(), so that the answer to a small query is one write.
+// Output collects in out() until Flush(), so the reply to a small query takes one write.
 //
-// Cancellation: reads listen to the scope of who reads. Writes listen only to that of the connection: a
-//               statement that is cancelled must not leave half a message behind.
-// End:          once the client has gone, or nobody can say where its next message begins, status() is the
-//               reason, and all calls give it.
+// Cancelling:  reads obey the caller's cancel scope. Writes obey only the connection's scope, so a
+//              cancelled statement never leaves a partial message.
+// End:         after a disconnect or a framing error, status() holds the reason and all calls
+//              return it.
 #ifndef SQL_WIRE_CLIENT_CHANNEL_H_
 #define SQL_WIRE_CLIENT_CHANNEL_H_
 
@@ -24,27 +24,27 @@ namespace sql::wire {
 
 class ClientChannel {
  public:
-  // `connection`: the scope that the connection lives under. Both outlive it.
+  // `connection` is the connection's cancel scope. It and `stream` must outlive this object.
   ClientChannel(runtime::ByteStream* stream, runtime::CancelScope* connection,
                 size_t message_bytes_max)
       : stream_(*stream), connection_(connection), in_(message_bytes_max) {}
 
-  // The views in what these give are good until the next call. A client that closes its side without a
-  // word has said kTerminate. Cancelling the wait loses nothing, and is no end.
+  // String views in these results are valid until the next call. End of stream is reported as
+  // kTerminate. Cancelling the wait loses no data and leaves the channel usable.
   runtime::Task<absl::StatusOr<StartupPacket>> NextStartupPacket();
   runtime::Task<absl::StatusOr<ClientMessage>> Next();
 
-  // Whether the client has said already that its batch ends here.
+  // Whether the next buffered message is Sync.
   bool SyncIsNext() const { return in_.NextIs(ClientMessageType::kSync); }
 
   ServerMessages& out() { return out_; }
   runtime::Task<absl::Status> Flush();
-  // To be called now and then where much is said.
+  // Whether the output buffer should be flushed. Check this regularly while writing large results.
   bool HasMuchToSay() const { return out_.size() >= kMuch; }
 
-  // Answers a request for TLS, and begins it.
+  // Accepts an SSLRequest and runs the TLS handshake.
   runtime::Task<absl::Status> StartTls();
-  // Answers such a request with no.
+  // Declines a request for encryption.
   runtime::Task<absl::Status> Decline() { return Send("N"); }
 
   // The client has logged in, and may now send messages of this size.
@@ -55,15 +55,15 @@ class ClientChannel {
 
   const runtime::ByteStream& stream() const { return stream_; }
   const absl::Status& status() const { return status_; }
-  // Nobody hears us any more.
+  // Whether the client can no longer receive messages.
   bool gone() const { return gone_; }
-  // What the client said makes no sense: nothing more is read. Gives `reason`.
+  // Stops all reading after a protocol violation. Returns `reason`.
   absl::Status End(absl::Status reason);
 
  private:
   static constexpr size_t kMuch = 65536;
 
-  // Waits for more bytes. False: there will be none.
+  // Waits for more bytes. Returns false at the end of the stream.
   runtime::Task<absl::StatusOr<bool>> Receive();
   runtime::Task<absl::Status> Send(std::string bytes);
 

@@ -9,7 +9,8 @@
 namespace sql::wire {
 namespace {
 
-// Takes fields from the front of a body. Once one was not there all others are empty, and End() says why.
+// Reads a body field by field. After the first error all reads return empty values, and End()
+// returns that error.
 class Fields {
  public:
   explicit Fields(absl::string_view body) : rest_(body) {}
@@ -32,7 +33,7 @@ class Fields {
     const absl::string_view byte = Bytes(1);
     return byte.empty() ? '\0' : byte[0];
   }
-  // Up to a zero byte.
+  // Reads a zero-terminated string.
   absl::string_view Text() {
     const size_t end = rest_.find('\0');
     if (!ok() || end == absl::string_view::npos) {
@@ -43,7 +44,7 @@ class Fields {
     rest_.remove_prefix(end + 1);
     return text;
   }
-  // A length, -1 for none, and so many bytes.
+  // Reads a length-prefixed value. A length of -1 means NULL.
   std::optional<absl::string_view> Value() {
     const auto length = static_cast<int32_t>(Int32());
     if (length == -1) return std::nullopt;
@@ -96,7 +97,7 @@ absl::StatusOr<StartupPacket> ReadStartupPacket(absl::string_view packet) {
       startup.secret_key = static_cast<int32_t>(fields.Int32());
       break;
     default:
-      // Other versions may say other things.
+      // Other major versions may use a different layout.
       if (startup.code >> 16 != 3) return startup;
       for (absl::string_view name = fields.Text(); !name.empty(); name = fields.Text()) {
         startup.parameters.emplace_back(name, fields.Text());
@@ -138,7 +139,7 @@ absl::StatusOr<BindMessage> ReadBind(absl::string_view body) {
 absl::StatusOr<ExecuteMessage> ReadExecute(absl::string_view body) {
   Fields fields(body);
   ExecuteMessage execute{.portal = fields.Text()};
-  // Below zero is all, too.
+  // A negative limit also means no limit.
   const auto rows_max = static_cast<int32_t>(fields.Int32());
   if (rows_max > 0) execute.rows_max = static_cast<uint32_t>(rows_max);
   RETURN_IF_ERROR(fields.End());

@@ -1,6 +1,6 @@
-// What the messages of clients say. Each is read from its body; one that does not hold together is 08P01.
+// Parses the bodies of client messages. A malformed body fails with 08P01.
 //
-// Texts are views of that body.
+// String views in the results point into the body.
 #ifndef SQL_WIRE_CLIENT_MESSAGES_H_
 #define SQL_WIRE_CLIENT_MESSAGES_H_
 
@@ -15,37 +15,39 @@
 
 namespace sql::wire {
 
-// The first packet of a connection: one of these codes, or the version of the protocol (major << 16 | minor).
+// A connection's first packet starts with one of these codes or with the protocol version (major <<
+// 16 | minor).
 inline constexpr uint32_t kCancelRequestCode = 80877102;
 inline constexpr uint32_t kSslRequestCode = 80877103;
 inline constexpr uint32_t kGssEncRequestCode = 80877104;
 
 struct StartupPacket {
   uint32_t code = 0;
-  // kCancelRequestCode
+  // Set only for kCancelRequestCode.
   int32_t process_id = 0;
   int32_t secret_key = 0;
-  // Of a version: "user", "database", "client_encoding"...
+  // The parameters of a StartupMessage, such as "user", "database" and "client_encoding".
   std::vector<std::pair<std::string, std::string>> parameters = {};
 };
 absl::StatusOr<StartupPacket> ReadStartupPacket(absl::string_view packet);
 
-// The body of kQuery and kCopyFail.
+// Parses the body of kQuery or kCopyFail.
 absl::StatusOr<absl::string_view> ReadText(absl::string_view body);
 
 struct ParseMessage {
   absl::string_view statement;
   absl::string_view text;
-  std::vector<uint32_t> types = {};  // Oids; 0: not said.
+  std::vector<uint32_t> types = {};  // Parameter type oids; 0 means unspecified.
 };
 absl::StatusOr<ParseMessage> ReadParse(absl::string_view body);
 
-// How a value is written.
+// The wire format of a value.
 enum class Format : uint16_t { kText = 0, kBinary = 1 };
 
-// A list of formats as messages have it: none means text for all, one is for all, others are one for each.
+// Format codes. An empty list means text for all values, a single code applies to all values, and a
+// longer list has one code per value.
 using Formats = std::vector<Format>;
-// `index` < the number of values that `formats` was checked to fit.
+// The caller must have checked that `formats` covers `index`.
 inline Format FormatOf(const Formats& formats, size_t index) {
   if (formats.empty()) return Format::kText;
   return formats.size() == 1 ? formats[0] : formats[index];
@@ -55,25 +57,25 @@ struct BindMessage {
   absl::string_view portal;
   absl::string_view statement;
   Formats parameter_formats = {};
-  std::vector<std::optional<absl::string_view>> parameters = {};  // None: null.
+  std::vector<std::optional<absl::string_view>> parameters = {};  // nullopt is SQL NULL.
   Formats result_formats = {};
 };
 absl::StatusOr<BindMessage> ReadBind(absl::string_view body);
 
 struct ExecuteMessage {
   absl::string_view portal;
-  uint32_t rows_max = 0;  // 0: all.
+  uint32_t rows_max = 0;  // 0 means no limit.
 };
 absl::StatusOr<ExecuteMessage> ReadExecute(absl::string_view body);
 
-// The body of kDescribe and kClose: whose?
+// The body of kDescribe or kClose, which names a portal or a prepared statement.
 struct TargetMessage {
-  bool portal = false;  // Or else a statement.
+  bool portal = false;  // False for a prepared statement.
   absl::string_view name;
 };
 absl::StatusOr<TargetMessage> ReadTarget(absl::string_view body);
 
-// The first kPassword of SASL; later ones are all data.
+// The first kPassword message of a SASL exchange. Later messages hold only data.
 struct SaslInitialResponse {
   absl::string_view mechanism;
   absl::string_view data;

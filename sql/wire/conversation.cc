@@ -24,7 +24,7 @@ absl::Status ShuttingDown() {
   return SqlError(sqlstate::kAdminShutdown, "terminating connection due to administrator command");
 }
 
-// What messages of a batch say of their statement, for the position of an error; empty: nothing.
+// Returns a Parse message's statement text, for error positions. Empty for other messages.
 std::string TextOf(const ClientMessage& message) {
   if (message.type != ClientMessageType::kParse) return "";
   const absl::StatusOr<ParseMessage> parse = ReadParse(message.body);
@@ -56,7 +56,7 @@ Task<absl::Status> Conversation::Run() {
     // A client that sends without reading is made to wait here, so its answers do not pile up.
     if (channel_.HasMuchToSay()) CO_RETURN_IF_ERROR(co_await channel_.Flush());
     if (!in_batch_) request_times_.Record(runtime::Executor::Current().Now() - asked_);
-    // A client that asks without a pause must not keep the loop from others.
+    // Yield regularly, so that a pipelining client cannot starve others on the loop.
     if (++handled_ % kMessagesPerTurn == 0) (void)co_await runtime::Yield();
   }
 }
@@ -98,7 +98,7 @@ Task<absl::Status> Conversation::Handle(ClientMessage message) {
     case ClientMessageType::kExecute:
     case ClientMessageType::kParse:
       break;
-    // The rest of a COPY that failed, which the client did not know yet.
+    // Ignore COPY messages that the client sent before it learned that the COPY had failed.
     case ClientMessageType::kCopyData:
     case ClientMessageType::kCopyDone:
     case ClientMessageType::kCopyFail:
@@ -113,7 +113,7 @@ Task<absl::Status> Conversation::Handle(ClientMessage message) {
   if (status.ok()) co_return absl::OkStatus();
   skipping_ = true;
   co_await Refuse(status, TextOf(message));
-  // The client may wait for this before it sends its Sync.
+  // The client may wait for the error before it sends Sync.
   co_return co_await channel_.Flush();
 }
 
@@ -132,7 +132,7 @@ Task<absl::Status> Conversation::Query(ClientMessage message) {
   if (status.ok()) status = co_await session_.Run(text, &results_);
   CO_RETURN_IF_ERROR(channel_.status());
   if (!status.ok()) {
-    // Aborted: one reason is enough.
+    // After Abort(), report only the shutdown and not the statement's error too.
     CO_RETURN_IF_ERROR(listening_.reason());
     co_await Refuse(status, std::move(text));
   }
@@ -260,7 +260,8 @@ Task<absl::Status> Conversation::Execute(ClientMessage message) {
   const absl::StatusOr<ExecuteMessage> execute = ReadExecute(message.body);
   if (!execute.ok()) co_return channel_.End(execute.status());
   const std::string portal(execute->portal);
-  // Its place stays while others come and go. One that SQL declared, and no Bind, gives text.
+  // The RowFormat is in a std::map, so its address is stable. A cursor from DECLARE uses text
+  // format.
   CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr description, session_.DescribePortal(portal));
   results_.ForPortal(&RowFormatOf(portal, description));
   CO_ASSIGN_OR_RETURN(const bool more,

@@ -1,7 +1,7 @@
-// Conversation: one client's requests, from the first after it was let in to the last.
+// Conversation: serves one client's requests, from login until the connection ends.
 //
-// Simple queries are answered one by one. The messages of the extended protocol come in batches that end with
-// Sync: after an error the rest of its batch is skipped.
+// Simple queries are answered one by one. Messages of the extended protocol come in batches that
+// end with Sync. After an error, the rest of the batch is skipped.
 //
 // Place: one per connection, on the loop of its session; channel and session outlive it.
 #ifndef SQL_WIRE_CONVERSATION_H_
@@ -24,8 +24,8 @@ namespace sql::wire {
 
 class Conversation {
  public:
-  // `connection`: the scope that the connection lives under. `request_times`: from a request to the end of its
-  // answer.
+  // `connection` is the connection's cancel scope. `request_times` records the time from each
+  // request to the end of its reply.
   Conversation(ClientChannel* channel, Session* session, runtime::CancelScope* connection,
                runtime::LatencyHistogram* request_times)
       : channel_(*channel),
@@ -34,32 +34,32 @@ class Conversation {
         listening_(connection),
         request_times_(*request_times) {}
 
-  // Until the client takes its leave: OK. Otherwise it is to be told why it ends.
+  // Returns OK when the client terminates, and otherwise the fatal error to send to it.
   runtime::Task<absl::Status> Run();
 
-  // Ends what is running, if something is, by the wish of the client.
+  // Cancels the running statement, if any, at the client's request.
   void CancelStatement() { session_.Cancel(); }
   // Ends the conversation with 57P01 as soon as no transaction is open.
   void Stop();
-  // Ends it now.
+  // Ends the conversation immediately.
   void Abort();
 
  private:
   // Neither a transaction nor a batch is open, so ending here loses nothing.
   bool AtRest() const { return !in_batch_ && session_.state() == TransactionState::kIdle; }
 
-  // The next message, unless the client says nothing for too long.
+  // Waits for the next message, subject to the session's idle timeout.
   runtime::Task<absl::StatusOr<ClientMessage>> Listen();
-  // Errors of all these end the conversation.
+  // An error returned by these methods ends the conversation.
   runtime::Task<absl::Status> Handle(ClientMessage message);
   runtime::Task<absl::Status> Query(ClientMessage message);
   runtime::Task<absl::Status> Sync();
-  // What ends each answer but those within a batch.
+  // Sends ReadyForQuery, which ends the reply to a Query or Sync.
   runtime::Task<absl::Status> Ready();
-  // Tells of an error. `text`: what its position is in.
+  // Sends an error. `text` is the statement that the error's position refers to.
   runtime::Task<void> Refuse(absl::Status error, std::string text);
 
-  // Messages of a batch. Their errors are the client's, and end the batch.
+  // These handle the messages of a batch. An error goes to the client and ends only the batch.
   runtime::Task<absl::Status> HandleInBatch(ClientMessage message);
   runtime::Task<absl::Status> Parse(ClientMessage message);
   runtime::Task<absl::Status> Bind(ClientMessage message);
@@ -72,16 +72,16 @@ class Conversation {
   ClientChannel& channel_;
   Session& session_;
   ResultMessages results_;
-  runtime::CancelScope listening_;  // For the next request.
+  runtime::CancelScope listening_;  // Covers the wait for the next request.
   runtime::LatencyHistogram& request_times_;
 
   std::map<std::string, RowFormat> portals_;
   bool in_batch_ = false;
-  bool skipping_ = false;  // Up to the next Sync.
+  bool skipping_ = false;  // After an error, messages are skipped until Sync.
   bool waiting_ = false;
   bool stopping_ = false;
-  uint64_t handled_ = 0;          // Messages.
-  runtime::MonotonicTime asked_;  // When the request came that is being answered.
+  uint64_t handled_ = 0;          // The number of messages handled.
+  runtime::MonotonicTime asked_;  // When the current request arrived.
 };
 
 }  // namespace sql::wire

@@ -12,19 +12,19 @@ namespace sql::wire {
 namespace {
 
 constexpr size_t kLengthBytes = 4;
-// As PostgreSQL has them.
+// The same limits as in PostgreSQL.
 constexpr size_t kPacketBytesMax = 10'000;
 constexpr size_t kSmallMessageBytesMax = 10'000;
 constexpr size_t kAnyMessageBytesMax = 0x3fffffff;
-// A buffer that grew for one large message is given back.
+// A buffer that grew beyond this size for a large message is freed afterwards.
 constexpr size_t kKeptBytesMax = 65536;
 
-// The length counts itself.
+// Reads a length field, whose value includes its own four bytes.
 size_t LengthAt(absl::string_view bytes) {
   return boost::endian::load_big_u32(reinterpret_cast<const unsigned char*>(bytes.data()));
 }
 
-// How long the body of such a message may be; 0: there is no such message.
+// Returns the maximum body size for a message type, or 0 for an unknown type.
 size_t BodyBytesMax(ClientMessageType type) {
   switch (type) {
     case ClientMessageType::kBind:
@@ -85,7 +85,7 @@ absl::StatusOr<std::optional<ClientMessage>> MessageBuffer::Next() {
   if (dropping_ > 0) return std::nullopt;
   if (dropped_.has_value()) return std::exchange(dropped_, std::nullopt);
   if (waiting().empty()) return std::nullopt;
-  // The type is checked first: of what is not our protocol, the length means nothing.
+  // Check the type first: if the client speaks another protocol, the length is meaningless.
   const auto type = static_cast<ClientMessageType>(waiting()[0]);
   const size_t body_bytes_max = BodyBytesMax(type);
   if (body_bytes_max == 0) {

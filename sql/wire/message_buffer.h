@@ -1,10 +1,11 @@
-// MessageBuffer: cuts the bytes of a client into messages.
+// MessageBuffer: splits a client's byte stream into messages.
 //
 //   buffer.Append(bytes);
-//   ASSIGN_OR_RETURN(const std::optional<ClientMessage> message, buffer.Next());  // None: more must come.
+//   ASSIGN_OR_RETURN(const std::optional<ClientMessage> message, buffer.Next());
 //
-// An error of it (08P01) means that nobody can say where the next message begins, so the connection must end.
-// A message that is only too large is dropped as it comes, and the conversation can go on.
+// Next() returns nullopt if it needs more bytes. An error (08P01) means that framing is lost, so
+// the connection must end. An oversized message is discarded as it arrives, and the connection can
+// continue.
 #ifndef SQL_WIRE_MESSAGE_BUFFER_H_
 #define SQL_WIRE_MESSAGE_BUFFER_H_
 
@@ -19,7 +20,7 @@
 
 namespace sql::wire {
 
-// By their byte on the wire.
+// Each value is the message's type byte on the wire.
 enum class ClientMessageType : char {
   kBind = 'B',
   kClose = 'C',
@@ -31,7 +32,7 @@ enum class ClientMessageType : char {
   kFlush = 'H',
   kFunctionCall = 'F',
   kParse = 'P',
-  kPassword = 'p',  // All that a client says to prove who it is.
+  kPassword = 'p',  // All authentication responses, including SASL.
   kQuery = 'Q',
   kSync = 'S',
   kTerminate = 'X',
@@ -39,32 +40,33 @@ enum class ClientMessageType : char {
 
 struct ClientMessage {
   ClientMessageType type = ClientMessageType::kTerminate;
-  // In the buffer, until that is next called.
+  // Points into the MessageBuffer and is valid until its next call.
   absl::string_view body = {};
-  // Above 0: it had so many bytes, too many, and `body` is empty.
+  // If nonzero, the size of an oversized message that was discarded. `body` is then empty.
   size_t dropped_bytes = 0;
 };
 
-// What the sender of such a message is told: 54000.
+// Returns the error 54000 for a discarded message.
 absl::Status TooLarge(const ClientMessage& message);
 
 class MessageBuffer {
  public:
-  // `message_bytes_max`: of a message's body. What holds names only is never longer than 10,000.
+  // `message_bytes_max` limits a message's body. Messages that hold only names are always limited
+  // to 10,000 bytes.
   explicit MessageBuffer(size_t message_bytes_max) : message_bytes_max_(message_bytes_max) {}
 
   void Append(absl::string_view bytes);
 
-  // The next packet of those that open a connection, which have no type.
+  // Returns the next startup packet. These have no type byte.
   absl::StatusOr<std::optional<absl::string_view>> NextPacket();
   absl::StatusOr<std::optional<ClientMessage>> Next();
 
-  // Whether the next message has come, at least its beginning, and is of this type.
+  // Whether the next message has started to arrive and has this type.
   bool NextIs(ClientMessageType type) const {
     return dropping_ == 0 && !waiting().empty() && waiting()[0] == static_cast<char>(type);
   }
 
-  // Nothing has come that was not taken.
+  // Whether all received bytes have been consumed.
   bool empty() const { return taken_ == bytes_.size() && dropping_ == 0; }
 
   void set_message_bytes_max(size_t bytes) { message_bytes_max_ = bytes; }
@@ -75,9 +77,9 @@ class MessageBuffer {
 
   size_t message_bytes_max_;
   std::string bytes_;
-  size_t taken_ = 0;  // Bytes before it belong to messages that were given.
+  size_t taken_ = 0;  // The number of leading bytes already returned as messages.
 
-  // Of a message that is too large: what is still to come, and what to say of it then.
+  // For an oversized message: the bytes still to discard, and the placeholder to return afterwards.
   size_t dropping_ = 0;
   std::optional<ClientMessage> dropped_;
 };

@@ -1,4 +1,4 @@
-// ResultMessages: the results of a session's statements, told to the client as they come.
+// ResultMessages: streams a session's results to the client as protocol messages.
 //
 // Place: one per conversation; the session and the channel outlive it.
 #ifndef SQL_WIRE_RESULT_MESSAGES_H_
@@ -14,7 +14,7 @@
 
 namespace sql::wire {
 
-// How a portal's rows are written. Kept with the portal, since its rows may be asked for in several parts.
+// The wire format of a portal's rows. It is kept across Execute messages for the same portal.
 struct RowFormat {
   StatementDescriptionPtr description = {};  // The result that `formats` was checked against.
   Formats formats = {};
@@ -26,9 +26,9 @@ class ResultMessages final : public ResultSink {
   ResultMessages(Session* session, ClientChannel* channel)
       : session_(*session), channel_(*channel) {}
 
-  // What follows are the results of a Query: as text, each with a description of its columns.
+  // Prepares for the results of a Query: text format, each result with a RowDescription.
   void ForQuery();
-  // Those of an Execute, which has no descriptions. `format` outlives the results.
+  // Prepares for the results of an Execute, without RowDescription. `format` must outlive them.
   void ForPortal(RowFormat* format);
 
   void TellNotices();

@@ -1,4 +1,4 @@
-// Secrets: what only the server can know, made from one secret that it was given.
+// Secrets: derives cancel keys, nonces and fake verifiers from one server secret.
 //
 // Place: one per ClientServer.
 #ifndef SQL_WIRE_SECRETS_H_
@@ -13,14 +13,15 @@ namespace sql::wire {
 
 class Secrets {
  public:
-  // `secret`: 32 bytes that nobody can guess, others at each start.
+  // `secret` must be 32 unpredictable bytes that differ at each start.
   explicit Secrets(std::string secret) : secret_(std::move(secret)) {}
 
-  // What a client must know to cancel the statements of a session.
+  // Returns the key that a client must present to cancel a session's statement.
   int32_t CancelKey(int32_t process_id) const;
-  // Another one each time.
+  // Returns a fresh nonce at each call.
   std::string Nonce();
-  // Of a user who has no password: nothing proves it, and the client cannot tell it from a real one.
+  // Returns a fake verifier for a user without a password. No password matches it, and a client
+  // cannot distinguish it from a real verifier.
   ScramVerifier VerifierOfNobody(const std::string& user) const;
 
  private:

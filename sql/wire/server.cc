@@ -22,9 +22,9 @@ using runtime::ByteStream;
 using runtime::CancelScope;
 using runtime::Task;
 
-// Before trying again when the system has no more connections to give.
+// The pause after a failed accept, for example when file descriptors run out.
 constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
-// For clients that are sent away to hear why.
+// The time allowed for sending a fatal error before disconnecting.
 constexpr runtime::Duration kLastWords = std::chrono::seconds(1);
 // At shutdown a client has this long to send its next statement, which is then answered with 57P01
 // and not run. libpq takes an error between statements for a notice, and the application would see
@@ -36,7 +36,7 @@ constexpr size_t kWarnedNamesMax = 100;
 
 Task<absl::Status> Wait(runtime::Event* event) { co_return co_await event->Wait(); }
 
-// A deadline has no meaning to the client unless it is said what it was for.
+// Turns DEADLINE_EXCEEDED into an error that names the authentication timeout.
 absl::Status InTime(absl::Status status) {
   if (!absl::IsDeadlineExceeded(status)) return status;
   return SqlError(sqlstate::kQueryCancelled, "canceling authentication due to timeout");
@@ -107,7 +107,7 @@ Task<absl::Status> ClientServer::Welcome(ClientChannel* channel, CancelScope* co
   CO_RETURN_IF_ERROR(InTime(startup.status()));
   if (const auto* request = std::get_if<CancelRequest>(&*startup)) {
     Cancel(*request);
-    co_return absl::OkStatus();  // Which says nothing of whether there was such a session.
+    co_return absl::OkStatus();  // Do not reveal whether the session exists.
   }
   co_return co_await LetIn(channel, std::get<SessionOptions>(*startup), deadline, connection);
 }
@@ -156,7 +156,7 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
   if (!admitted.ok()) refused_.Add();
   CO_RETURN_IF_ERROR(InTime(admitted));
   channel->MarkAuthenticated(options_.message_bytes_max);
-  // It may have come in without a wait that would have told it.
+  // Check for shutdown here, because a login that never waited has not noticed the cancellation.
   CO_RETURN_IF_ERROR(welcoming_.reason());
   co_return co_await Converse(channel, std::move(options), connection);
 }

@@ -1,5 +1,5 @@
-// ClientServer: serves PostgreSQL's clients: lets them in, gives each a session, cancels statements on request,
-// and ends all of it in good order.
+// ClientServer: serves PostgreSQL clients. It authenticates them, gives each a session, handles
+// cancel requests and shuts down gracefully.
 //
 //   ClientServer clients(&world, &database, {.secret = secret});
 //   clients.Serve(&listener);
@@ -46,13 +46,13 @@ inline constexpr size_t kReservedConnections = 5;
 
 struct ClientServerOptions {
   AccessRules access = {};
-  // From which the keys for cancelling are made: 32 bytes that nobody can guess, others at each start.
+  // The source of cancel keys and nonces: 32 unpredictable bytes that differ at each start.
   std::string secret;
   // Further clients are refused with 53300.
   size_t connections_max = 1000;
-  // A client that has not come in by then is sent away.
+  // A client that has not logged in within this time is disconnected.
   runtime::Duration authentication_timeout = std::chrono::seconds(60);
-  // Of one message, so of a statement with its parameters. Larger ones are refused with 54000.
+  // Limits one message, and thus a statement or its parameters. Larger messages fail with 54000.
   size_t message_bytes_max = size_t{64} << 20;
   // Names of the database besides "isochron" and "postgres"; others are refused with 3D000. With
   // "*" among them every name is accepted, and a warning is logged.
@@ -62,24 +62,25 @@ struct ClientServerOptions {
 class ClientServer {
  public:
   ClientServer(runtime::World* world, Database* database, ClientServerOptions options);
-  ~ClientServer();  // After Close().
+  ~ClientServer();  // Close() must have completed.
   ClientServer(const ClientServer&) = delete;
   ClientServer& operator=(const ClientServer&) = delete;
 
-  // Serves those who connect there, until Close().
+  // Accepts connections from `listener` until Close().
   void Serve(runtime::StreamListener* listener);
 
-  // Lets nobody in any more. Clients are told 57P01 at once if they have no open transaction, others when theirs
-  // ends, or when `grace` is over.
+  // Stops accepting clients. Idle clients are disconnected with 57P01 first, and the others when
+  // their transaction ends or `grace` expires.
   runtime::Task<void> Close(runtime::Duration grace);
 
-  // How many clients are in.
+  // The number of logged-in clients.
   size_t connections() const { return conversations_.size(); }
 
  private:
   runtime::Task<void> Accept(runtime::StreamListener* listener);
   runtime::Task<void> Talk(std::unique_ptr<runtime::ByteStream> stream);
-  // These give what the client is told when the connection ends; OK: nothing. `connection`: the scope of all of it.
+  // These return the fatal error to send when the connection ends, or OK if there is none.
+  // `connection` is the connection's cancel scope.
   runtime::Task<absl::Status> Welcome(ClientChannel* channel, runtime::CancelScope* connection);
   runtime::Task<absl::Status> LetIn(ClientChannel* channel, SessionOptions options,
                                     runtime::MonotonicTime deadline,
@@ -89,7 +90,7 @@ class ClientServer {
   absl::Status CheckRoom(const SessionOptions& session) const;
   absl::Status CheckDatabase(const std::string& name);
   void Cancel(const CancelRequest& request);
-  // Whether all have left in time.
+  // Waits for all clients to disconnect. Returns false on timeout.
   runtime::Task<bool> AllLeft(runtime::Duration timeout);
 
   runtime::World& world_;
@@ -104,9 +105,9 @@ class ClientServer {
 
   size_t streams_ = 0;
   std::set<std::string> warned_names_;              // Unknown database names that are in the log.
-  std::map<int32_t, Conversation*> conversations_;  // By the process id that clients know.
+  std::map<int32_t, Conversation*> conversations_;  // Keyed by the session's process id.
   runtime::Event all_left_;
-  runtime::CancelScope welcoming_;  // Those who are not in yet.
+  runtime::CancelScope welcoming_;  // Covers the clients that have not logged in yet.
   runtime::TaskScope listening_;
   runtime::TaskScope connections_;
 };

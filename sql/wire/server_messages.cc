@@ -19,7 +19,7 @@ void Store(Integer value, char* bytes) {
       reinterpret_cast<unsigned char*>(bytes), value);
 }
 
-// PostgreSQL warns of what was not meant to be, as COMMIT outside of a block, and else gives notice.
+// As in PostgreSQL, a likely mistake such as COMMIT outside a block is a WARNING, not a NOTICE.
 absl::string_view SeverityName(Severity severity, absl::string_view sqlstate) {
   switch (severity) {
     case Severity::kError:
@@ -148,7 +148,7 @@ void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::
   Begin(severity == Severity::kNotice ? 'N' : 'E');
   const absl::string_view name = SeverityName(severity, report.sqlstate);
   ErrorField('S', name);
-  ErrorField('V', name);  // The same, whatever the language.
+  ErrorField('V', name);  // The untranslated severity.
   ErrorField('C', report.sqlstate);
   ErrorField('M', report.message);
   ErrorField('D', report.detail);
@@ -159,7 +159,7 @@ void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::
     const absl::string_view before = text.substr(0, static_cast<size_t>(report.position));
     ErrorField('P', absl::StrCat(CharactersOf(before) + 1));
   }
-  if (!report.table.empty()) ErrorField('s', "public");  // All stored tables are there.
+  if (!report.table.empty()) ErrorField('s', "public");  // All stored tables are in public.
   ErrorField('t', report.table);
   ErrorField('c', report.column);
   ErrorField('n', report.constraint);

@@ -1,6 +1,6 @@
-// ServerMessages: what a server says, written one behind the other into one buffer.
+// ServerMessages: encodes the server's messages consecutively into one buffer.
 //
-// What a row needs is written where it stays: there is no string for a message or a value.
+// Rows are encoded in place, without a temporary string per message or value.
 #ifndef SQL_WIRE_SERVER_MESSAGES_H_
 #define SQL_WIRE_SERVER_MESSAGES_H_
 
@@ -19,7 +19,7 @@
 
 namespace sql::wire {
 
-// The messages that say no more than that something has happened.
+// The messages that have no body.
 enum class Notification : char {
   kBindComplete = '2',
   kCloseComplete = '3',
@@ -31,31 +31,31 @@ enum class Notification : char {
 };
 
 enum class Severity : uint8_t {
-  kError,   // The statement ended.
-  kFatal,   // So does the connection.
-  kNotice,  // Nothing ended; a warning if its SQLSTATE says so.
+  kError,   // Ends the statement.
+  kFatal,   // Ends the connection.
+  kNotice,  // A notice or a warning, depending on the SQLSTATE.
 };
 
 class ServerMessages {
  public:
   size_t size() const { return bytes_.size(); }
-  // All that was written since the last call.
+  // Returns the buffered bytes and empties the buffer.
   std::string Take();
 
   void Notify(Notification notification);
 
-  // --- The beginning ---
+  // --- Startup ---
   void AuthenticationOk();
   void AuthenticationSasl(const std::vector<std::string>& mechanisms);
   void AuthenticationSaslContinue(absl::string_view data);
   void AuthenticationSaslFinal(absl::string_view data);
-  // `version`: the newest that we speak. `unknown`: options of the protocol that the client asked for.
+  // `version` is the newest supported version. `unknown` lists the unrecognized protocol options.
   void NegotiateProtocolVersion(uint32_t version, const std::vector<std::string>& unknown);
   void BackendKeyData(int32_t process_id, int32_t secret_key);
 
   void ParameterStatus(absl::string_view name, absl::string_view value);
   void ReadyForQuery(TransactionState state);
-  // `text`: the statement that the report's position is in; positions are left out without it.
+  // `text` is the statement that the report's position refers to. If empty, no position is sent.
   void Report(Severity severity, const ErrorReport& report, absl::string_view text);
 
   // --- Results ---
@@ -70,7 +70,7 @@ class ServerMessages {
   void CopyData(absl::string_view data);
 
  private:
-  // A message is what is written between the two.
+  // Begin() starts a message, and End() fills in its length.
   void Begin(char type);
   void End();
 
@@ -78,13 +78,13 @@ class ServerMessages {
   void Int16(size_t value);
   void Int32(uint32_t value);
   void Bytes(absl::string_view bytes) { bytes_.append(bytes.data(), bytes.size()); }
-  // With a zero byte behind it, which it does not hold itself.
+  // Writes `text` up to its first zero byte, followed by a terminating zero.
   void Text(absl::string_view text);
   void ErrorField(char field, absl::string_view text);
   void CopyResponse(char type, const ResultSink::CopyFormat& format);
 
   std::string bytes_;
-  size_t length_at_ = 0;  // Of the message that was begun.
+  size_t length_at_ = 0;  // The offset of the current message's length field.
 };
 
 }  // namespace sql::wire

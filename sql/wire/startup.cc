@@ -18,7 +18,7 @@ using Parameters = std::vector<std::pair<std::string, std::string>>;
 
 constexpr uint32_t kVersion = 3 << 16;
 
-// Options of the protocol itself begin so; there are none yet that we know.
+// The prefix of protocol options. The server supports none of them.
 constexpr char kProtocolOption[] = "_pq_.";
 
 std::vector<std::string> SplitAtBlanks(absl::string_view text) {
@@ -44,7 +44,7 @@ absl::Status CheckVersion(uint32_t version) {
                                version & 0xffff, ": server supports 3.0 to 3.0"));
 }
 
-// Takes an offer of a newer version down to ours.
+// Sends NegotiateProtocolVersion if the client asks for a newer version or for protocol options.
 void Negotiate(const StartupPacket& packet, ServerMessages* out) {
   std::vector<std::string> unknown;
   for (const auto& [name, value] : packet.parameters) {
@@ -107,7 +107,7 @@ absl::StatusOr<Parameters> ParseOptions(absl::string_view options) {
 
 Task<absl::StatusOr<std::variant<SessionOptions, CancelRequest>>> ReceiveStartup(
     ClientChannel* channel) {
-  // Each may be asked for once.
+  // A client may request each kind of encryption only once.
   bool asked_for_tls = false;
   bool asked_for_gss = false;
   while (true) {

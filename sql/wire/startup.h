@@ -1,5 +1,5 @@
-// ReceiveStartup(): how a conversation begins: the client may ask for TLS, and then says who it is and what it
-// wants, or which statement of another connection to cancel.
+// ReceiveStartup(): reads the start of a connection: an optional request for TLS, then either a
+// StartupMessage or a CancelRequest.
 #ifndef SQL_WIRE_STARTUP_H_
 #define SQL_WIRE_STARTUP_H_
 
@@ -22,12 +22,12 @@ struct CancelRequest {
   int32_t secret_key = 0;
 };
 
-// Errors are fit to tell the client: 08P01, 0A000 (a version that we do not speak), 28000 (no user).
+// The errors are meant for the client: 08P01, 0A000 (unsupported version) and 28000 (no user).
 runtime::Task<absl::StatusOr<std::variant<SessionOptions, CancelRequest>>> ReceiveStartup(
     ClientChannel* channel);
 
-// The settings in a startup parameter "options" (PGOPTIONS): "-c name=value --name=value", where a backslash
-// goes before a blank that is part of a value.
+// Parses the startup parameter "options" (PGOPTIONS): "-c name=value --name=value". A backslash
+// escapes a space in a value.
 absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ParseOptions(
     absl::string_view options);
 
