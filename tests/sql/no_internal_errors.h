@@ -1,5 +1,5 @@
-// Every SQL test fails if it causes an internal error (sql/types/internal_error.h), even one that no
-// statement reports. Linking no_internal_errors.cc installs the check.
+// Every SQL test fails if it causes an internal error (sql/types/internal_error.h), even if no
+// statement reports it. Linking no_internal_errors.cc installs the check.
 #ifndef TESTS_SQL_NO_INTERNAL_ERRORS_H_
 #define TESTS_SQL_NO_INTERNAL_ERRORS_H_
 
@@ -7,7 +7,8 @@
 
 namespace sql {
 
-// For tests that break invariants on purpose: the errors since the last call, which are excused.
+// Returns the number of internal errors since the last call, and keeps them from failing the test.
+// Use it in tests that break invariants on purpose.
 uint64_t TakeInternalErrors();
 
 }  // namespace sql

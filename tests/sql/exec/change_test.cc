@@ -1,4 +1,4 @@
-// INSERT, UPDATE and DELETE: what they write, what they refuse, and how often they ask the store.
+// Tests INSERT, UPDATE and DELETE: their writes, their errors and the number of store calls.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -129,7 +129,7 @@ TEST_F(Changes, AnUpdateMayTakeAKeyThatAnotherRowLeaves) {
 
 TEST_F(Changes, DoNotSeeWhatTheyHaveWritten) {
   Expect({
-      // By the index on age, in which rows move ahead.
+      // This scans the index on age, where each update moves its row ahead of the scan.
       {"update people set age = age + 1 where age > 0", "(3)"},
       {"select id, age from people order by id", "1 37; 2 41; 3 41"},
       {"insert into people select id + 10, null, name, age from people", "(3)"},
@@ -180,7 +180,7 @@ TEST_F(Changes, CopyFromAddsDefaults) {
   ExpectIndexesAgree();
 }
 
-// --- An index that is being filled ---
+// --- An index that is being backfilled ---
 
 TEST(IndexesBeingFilled, KeepEntriesOfOtherRows) {
   Table table =
@@ -192,7 +192,7 @@ TEST(IndexesBeingFilled, KeepEntriesOfOtherRows) {
   const Table& stored = *runner.tables()->FindTable("", "t");
   const IndexCodec rows(*runner.tables(), stored, stored.indexes[0]);
   const IndexCodec entries(*runner.tables(), stored, stored.indexes[1]);
-  // It was there before the index, which has not come to it yet.
+  // A row that predates the index and that the backfill has not reached yet.
   const Row old = {Datum(int64_t{1}), Datum(int64_t{5})};
   ASSERT_TRUE(runner.store().Put(rows.KeyOf(old), rows.Encode(old).value).ok());
 

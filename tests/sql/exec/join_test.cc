@@ -1,4 +1,4 @@
-// Joins: all ways to do one give the same rows, and those are what SQL says.
+// Tests that all join algorithms return the rows that SQL specifies.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ std::vector<Type> TypesOfJoin(JoinKind kind) {
   return std::vector<Type>(left_only ? 2 : 4, kIntegerType);
 }
 
-// The inputs have two columns and are joined by their first; `condition` is on both rows.
+// Joins two-column inputs on their first columns. `condition` applies to the joined row.
 PlanPtr HashJoin(JoinKind kind, PlanPtr left, PlanPtr right, ExpressionPtr condition) {
   HashJoinPlan join{.kind = kind,
                     .left = std::move(left),
@@ -61,7 +61,7 @@ PlanPtr MergeJoin(JoinKind kind, PlanPtr left, PlanPtr right, ExpressionPtr cond
   return MakePlan(std::move(join), TypesOfJoin(kind));
 }
 
-// Rows in one order.
+// Sorts the rows, so that results can be compared regardless of order.
 std::string Sorted(const std::string& rows) {
   std::vector<std::string> lines = absl::StrSplit(rows, "; ");
   std::sort(lines.begin(), lines.end());
@@ -113,13 +113,13 @@ TEST(Joins, AllWaysGiveTheSameRows) {
   StatementRunner runner({});
   runtime::Random random(1);
   for (int i = 0; i < 60; ++i) {
-    // Sometimes more than a batch comes of one.
+    // Every tenth join is large enough to exceed one batch.
     const int64_t size = i % 10 == 0 ? 150 : 12;
     const PlanPtr left = MakeValues(RandomRows(&random, random.Uniform(0, size)), 2);
     const PlanPtr right = MakeValues(RandomRows(&random, random.Uniform(0, size)), 2);
     const ExpressionPtr condition = i % 2 == 0 ? nullptr : MakeOperation("<", Slot(1), Slot(3));
     for (const JoinKind kind : kAllKinds) {
-      // NOT IN with a condition: that of a nested loop is the comparison, too.
+      // Skip NOT IN with an extra condition: a nested loop cannot separate it from the comparison.
       if (kind == JoinKind::kNullAnti && condition != nullptr) continue;
       const std::string rows = Sorted(runner.Run(NestedLoop(kind, left, right, condition)));
       ASSERT_EQ(Sorted(runner.Run(HashJoin(kind, left, right, condition))), rows);
@@ -151,7 +151,7 @@ class LookupJoins : public ::testing::Test {
     runner_.Run(MakePlan(std::move(insert), {}));
   }
 
-  // Items by what `index` has first, which is the left row's first column: their columns from there on.
+  // Looks up items whose first column in `index` equals the left row's first column.
   PlanPtr Lookup(JoinKind kind, PlanPtr left, size_t index, std::vector<size_t> columns) const {
     LookupJoinPlan join{.kind = kind,
                         .left = std::move(left),

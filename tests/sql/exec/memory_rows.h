@@ -1,5 +1,5 @@
-// MemoryRows: rows in memory, with a count of what is asked of them. Own writes are seen at once, as a
-// transaction lays them over what it reads.
+// MemoryRows: an in-memory RowAccess that counts its calls. As in a transaction, reads see earlier
+// writes immediately.
 #ifndef TESTS_SQL_EXEC_MEMORY_ROWS_H_
 #define TESTS_SQL_EXEC_MEMORY_ROWS_H_
 
@@ -15,10 +15,10 @@ namespace sql {
 class MemoryRows final : public RowAccess {
  public:
   struct Counts {
-    size_t gets = 0;       // Calls.
-    size_t scans = 0;      // Calls.
-    size_t rows = 0;       // That were given.
-    size_t exclusive = 0;  // Calls that locked so.
+    size_t gets = 0;       // Calls of Get().
+    size_t scans = 0;      // Calls of Scan().
+    size_t rows = 0;       // Rows returned.
+    size_t exclusive = 0;  // Calls that asked for exclusive locks.
     size_t writes = 0;
 
     friend bool operator==(const Counts&, const Counts&) = default;
@@ -26,19 +26,19 @@ class MemoryRows final : public RowAccess {
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
-  // A program runs as another node would run it: made again of its bytes.
+  // Serializes and decodes the program before running it, as if it went to another node.
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
   const std::map<txn::Key, std::string>& all() const { return rows_; }
-  // Since the last call.
+  // Returns the counts and resets them.
   Counts TakeCounts() { return std::exchange(counts_, {}); }
 
  private:
   using Stored = std::map<txn::Key, std::string>::value_type;
-  // Null: there is none.
+  // These return null if the range has no rows.
   const Stored* FirstIn(const txn::KeyRange& range) const;
   const Stored* LastIn(const txn::KeyRange& range) const;
 

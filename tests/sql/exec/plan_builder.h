@@ -1,4 +1,4 @@
-// Plans by hand, for steps that are tested alone.
+// Builds plans without the planner, for tests of single steps.
 #ifndef TESTS_SQL_EXEC_PLAN_BUILDER_H_
 #define TESTS_SQL_EXEC_PLAN_BUILDER_H_
 
@@ -19,7 +19,7 @@ inline PlanPtr MakePlan(Plan::Node node, const std::vector<Type>& types) {
   return std::make_shared<const Plan>(Plan{.node = std::move(node), .output = std::move(output)});
 }
 
-// Rows of integers.
+// Builds a VALUES plan of integer columns.
 inline PlanPtr MakeValues(const std::vector<Row>& rows, size_t width) {
   ValuesPlan values;
   for (const Row& row : rows) {
@@ -29,7 +29,7 @@ inline PlanPtr MakeValues(const std::vector<Row>& rows, size_t width) {
   return MakePlan(std::move(values), std::vector<Type>(width, kIntegerType));
 }
 
-// Of an integer column.
+// Returns a reference to an integer column.
 inline ExpressionPtr Slot(size_t slot) { return MakeColumnRef(kIntegerType, slot, ""); }
 
 inline ExpressionPtr MakeOperation(const std::string& name, ExpressionPtr a, ExpressionPtr b) {

@@ -1,4 +1,4 @@
-// What is done to rows: filters, groups, windows, orders, sets, subqueries.
+// Tests filters, grouping, windows, sorting, set operations and subqueries.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -40,7 +40,7 @@ TEST_F(Queries, Group) {
       {"select string_agg(kind, '-' order by id desc) from pets", "cat-dog-cat-dog-cat"},
       {"select string_agg(distinct kind, '-' order by kind desc) from pets", "dog-cat"},
       {"select array_agg(age order by age, id) from pets", "{3,3,5,5,7,NULL}"},
-      // By the primary key, so that the input comes sorted.
+      // Grouping by the primary key makes the input arrive sorted.
       {"select id, count(*) from pets where id < 4 group by id", "1 1; 2 1; 3 1"},
   });
 }
@@ -81,7 +81,7 @@ TEST_F(Queries, Sort) {
       {"select distinct on (kind) kind, id from pets order by kind, age desc",
        "cat 3; dog 5; null 4"},
   });
-  // More than is kept at once.
+  // Insert more rows than a sort with LIMIT keeps in memory.
   runner_.Run(
       "insert into pets select n, 'fish', (n * 7919) % 10007 from "
       "generate_series(100, 6000) as n");

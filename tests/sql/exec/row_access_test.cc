@@ -1,5 +1,5 @@
-// Rows in transactions and snapshots of a simulated cluster, whose shards have the keys below "h", below "p",
-// and all others.
+// Tests RowAccess in transactions and snapshots of a simulated cluster, whose three shards are
+// split at the keys "h" and "p".
 #include "sql/exec/row_access.h"
 
 #include <gmock/gmock.h>
@@ -17,7 +17,7 @@ namespace {
 using runtime::Task;
 using ::testing::Optional;
 
-// "a=1 k=1, q=1": the rows of each range.
+// Formats the rows of each range, for example "a=1 k=1, q=1".
 Task<std::string> ShowEach(RowAccess* rows, std::vector<txn::KeyRange> ranges) {
   std::vector<txn::ScanQuery> queries;
   for (txn::KeyRange& range : ranges) queries.push_back({.range = std::move(range)});

@@ -1,4 +1,4 @@
-// Scans: which rows, in which order, and how much is asked of the store for them.
+// Tests scans: their rows, their order and how much they read from the store.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,7 +28,7 @@ class Scans : public ::testing::Test {
     return table;
   }
 
-  // What it gives, and what was asked of the store meanwhile.
+  // Returns the statement's result and sets `*counts` to its store accesses.
   std::string Run(const std::string& statement, Counts* counts) {
     std::string rows = runner_.Run(statement);
     *counts = runner_.store().TakeCounts();

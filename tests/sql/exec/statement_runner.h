@@ -1,4 +1,4 @@
-// StatementRunner: runs plans and statements on tables in memory, and shows what comes of them as text.
+// StatementRunner: runs plans and statements on in-memory tables and returns the results as text.
 //
 //   runner.Run("select id, name from people")   "1 ada; 2 null"
 //   runner.Run("insert into people ...")        "(2)", which is how many rows it changed
@@ -22,22 +22,22 @@ namespace sql {
 
 class StatementRunner final : public SessionFacts, public SystemViews {
  public:
-  // All tables are to have ids of their own.
+  // The tables must have distinct ids.
   explicit StatementRunner(std::vector<Table> tables);
 
   std::string Run(const std::string& statement, Row parameters = {});
   std::string Run(const PlannedStatement& planned, Row parameters = {});
   std::string Run(const PlanPtr& plan);
-  // The same, with the error.
+  // Like Run(), but returns the rows or the error unformatted.
   absl::StatusOr<std::vector<Row>> Rows(const PlannedStatement& planned, Row parameters);
-  // Of one statement. CHECKs that it is right.
+  // Plans one statement and CHECKs that planning succeeds.
   PlannedStatement PlanOf(const std::string& statement) const;
-  // COPY table FROM these rows.
+  // Runs a COPY FROM statement with `rows` as its data.
   std::string Copy(const std::string& statement, std::vector<Row> rows);
 
   MemoryRows& store() { return store_; }
   const std::shared_ptr<const Catalog>& tables() const { return catalog_; }
-  // Of the statements that are to come.
+  // These apply to later statements.
   void set_memory_max(size_t bytes) { memory_max_ = bytes; }
   void set_figures(std::vector<StepFigures>* figures) { figures_ = figures; }
 
@@ -77,7 +77,7 @@ class StatementRunner final : public SessionFacts, public SystemViews {
   uint64_t rows_changed_ = 0;
 };
 
-// A column, and a table with its primary key. Others are not null only if they say so.
+// These build test schemas. Columns outside the primary key are nullable unless `not_null` is set.
 Column MakeColumn(const std::string& name, Type type, bool not_null = false);
 Table MakeTable(uint64_t id, const std::string& name, std::vector<Column> columns,
                 std::vector<size_t> primary_key);

@@ -1,4 +1,4 @@
-// What real clients ask, as it was seen on the wire (tests/sql/syntax/clients): all of it has a plan.
+// Tests that the statements captured from real clients (tests/sql/syntax/clients) can be planned.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 namespace sql {
 namespace {
 
-// What psql asks for \sf, \dL, \drds, \ddp and \dF is about things that are not here.
+// Statements with these names are skipped. psql sends them for \sf, \dL, \drds, \ddp and \dF.
 constexpr absl::string_view kMissing[] = {"pg_get_functiondef", "tableoid",
                                           "pg_db_role_setting", "pg_default_acl",
                                           "pg_ts_config",       "regnamespace"};
@@ -37,7 +37,7 @@ TEST_P(ClientsPlanTest, ArePlanned) {
   for (const syntax::Statement& statement : *statements) {
     if (IsMissing(statement.text)) continue;
     const std::string told = story.Take(statement);
-    // Of a table that only they have, the name is all that is looked at.
+    // The table t existed only in the database from which the statements were captured.
     if (absl::StrContains(told, "relation \"t\" does not exist")) continue;
     EXPECT_NE(told.substr(0, 5), "ERROR") << told << statement.text;
   }

@@ -52,7 +52,7 @@ std::vector<IndexColumn> IndexColumns(const Table& table, const std::vector<std:
   return columns;
 }
 
-// What a table without primary key has in its place.
+// Adds the hidden row id that serves as key in a table without a primary key.
 void AddRowId(Table* table) {
   table->columns.push_back({.id = ColumnId(static_cast<uint32_t>(table->columns.size() + 1)),
                             .name = "row_id",

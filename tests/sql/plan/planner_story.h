@@ -1,4 +1,4 @@
-// PlannerStory: statements over a catalog that statements make; what each is planned as.
+// PlannerStory: runs planner scenarios, which build a catalog and print the plans of statements.
 #ifndef TESTS_SQL_PLAN_PLANNER_STORY_H_
 #define TESTS_SQL_PLAN_PLANNER_STORY_H_
 
@@ -21,11 +21,11 @@ class PlannerStory {
  public:
   PlannerStory();
 
-  // CREATE TABLE and CREATE INDEX change the catalog, `rows TABLE NUMBER` what is known of a table's size. `columns
-  // QUERY` tells what a query gives, `facts STATEMENT` what else is known of it; of any other statement, the plan.
-  // Whole lines.
+  // Runs one command and returns its output as complete lines. CREATE TABLE and CREATE INDEX change
+  // the catalog. `rows TABLE NUMBER` sets a table's size. `columns QUERY` prints the result
+  // columns, and `facts STATEMENT` other properties. Any other statement prints its plan.
   std::string Do(const std::string& line);
-  // The same of one statement. Those that have neither a plan nor a table to make tell nothing.
+  // Like Do(), for a parsed statement. Returns an empty string for statements without a plan.
   std::string Take(const syntax::Statement& statement);
 
  private:

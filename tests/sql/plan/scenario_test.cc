@@ -1,5 +1,5 @@
-// The scenario files of tests/sql/plan/scenarios, a test each. With ISOCHRON_REWRITE set they are written anew
-// with what happened; the difference is for people to judge.
+// Runs each file in tests/sql/plan/scenarios as a test. With ISOCHRON_REWRITE set, the files are
+// overwritten with the actual output; review the diff.
 #include "tests/scenario.h"
 
 #include <gtest/gtest.h>

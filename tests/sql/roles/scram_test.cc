@@ -1,4 +1,4 @@
-// SCRAM-SHA-256: the example of RFC 7677, verifiers as PostgreSQL keeps them, and what is refused.
+// Tests SCRAM-SHA-256: the example of RFC 7677, PostgreSQL's verifier format and invalid messages.
 #include "sql/roles/scram.h"
 
 #include <gtest/gtest.h>
@@ -60,7 +60,8 @@ TEST(Scram, AVerifierIsKeptAsPostgresqlDoes) {
 TEST(Scram, PasswordsAreNormalized) {
   EXPECT_EQ(SaslPrep("pass\u00A0word"), "pass word");
   EXPECT_EQ(SaslPrep("\u2168\u00AD\uFB01e\u0301"), "IXfi\u00E9");
-  // Empty after mapping, prohibited, unassigned in Unicode 3.2, mixed directions, not UTF-8.
+  // These stay unchanged: empty after mapping, prohibited, unassigned in Unicode 3.2, mixed
+  // directions, and invalid UTF-8.
   for (const char* kept : {"", "\u00AD", "\u2168\a", "\u2168\U0001F600", "\u0627\u2168", "\xff"}) {
     EXPECT_EQ(SaslPrep(kept), kept);
   }

@@ -45,7 +45,7 @@ std::shared_ptr<const Catalog> MakeCatalog() {
        .include = {0}},
   };
   t.checks = {{"t_amount_check", "amount > 0"}};
-  // Without a primary key, so it has one by a column that nobody sees.
+  // This table declares no primary key, so its key is a hidden column.
   Table u;
   u.id = TableId(16399);
   u.name = "u";

@@ -1,7 +1,6 @@
-// CatalogSession: a session that reads the system's views and nothing else: statements are parsed, planned and
-// run, without a cluster.
+// CatalogSession: parses, plans and runs queries on the system views, without a cluster.
 //
-// Its tables are what comes of
+// Its catalog corresponds to these statements:
 //   create table t (id bigint primary key, name varchar(20) not null default 'x' unique,
 //                   amount numeric(10,2) check (amount > 0));
 //   create index t_amount on t (amount desc, name) include (id);
@@ -26,7 +25,7 @@ class CatalogSession final : public SessionFacts, public SystemViews {
  public:
   CatalogSession();
 
-  // The rows of one query as psql -At prints them, or its error.
+  // Returns a query's rows as psql -At prints them, or its error.
   std::vector<std::string> Query(const std::string& text);
 
   // --- SessionFacts ---

@@ -27,7 +27,7 @@ std::vector<std::string> Texts(const std::vector<Row>& rows) {
   return texts;
 }
 
-// In pieces of every length.
+// Parses `data` once with every possible chunk size.
 absl::StatusOr<std::vector<std::string>> Read(const CopyOptions& options, const std::string& data) {
   absl::StatusOr<std::vector<std::string>> result;
   for (size_t length = data.size(); length > 0; --length) {

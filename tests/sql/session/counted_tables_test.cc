@@ -1,4 +1,4 @@
-// How the planner hears of the tables' sizes.
+// Tests when tables are counted and which sizes the planner sees.
 #include "sql/session/counted_tables.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ namespace {
 using runtime::Task;
 using namespace std::chrono_literals;
 
-// All tables have so many rows.
+// Reports the same row count for every table.
 class SameForAll final : public RowCounter {
  public:
   Task<absl::StatusOr<std::vector<uint64_t>>> Count(std::vector<txn::KeyRange> ranges) override {
@@ -37,7 +37,7 @@ class CountedTablesTest : public testing::Test {
   }
   ~CountedTablesTest() override { Do(End(this)); }
 
-  // What a statement is planned with.
+  // Returns the table size that the planner would use.
   std::optional<double> Rows() {
     std::optional<double> rows;
     Do(Ask(this, &rows));
@@ -47,7 +47,7 @@ class CountedTablesTest : public testing::Test {
   void Wait(runtime::Duration length) { cluster_.cluster().RunFor(length); }
 
   SameForAll counter_;
-  uint64_t version_ = 0;  // When it was asked last.
+  uint64_t version_ = 0;  // CountedTables::version() at the last call of Rows().
 
  private:
   void Do(Task<bool> task) { ASSERT_TRUE(cluster_.cluster().Await(1, std::move(task))); }

@@ -21,7 +21,7 @@ std::string Joined(const std::vector<std::string>& lines) {
   return text;
 }
 
-// "INSERT 0 3" counts 3.
+// Returns the row count of a command tag: 3 for "INSERT 0 3".
 std::string CountOf(const std::string& tag) {
   const size_t blank = tag.rfind(' ');
   return blank == std::string::npos ? tag : tag.substr(blank + 1);
@@ -36,13 +36,13 @@ std::string LogicStory::Filled(std::string text) const {
   return text;
 }
 
-// "ok", "count 3" or "error 23505 ...", in the words of the file if they are right.
+// Returns "ok", "count 3" or "error 23505 ...". A matching `expected` is returned unchanged.
 std::string LogicStory::Outcome(const std::string& expected) const {
   Client& client = *cluster_.client(session_);
   if (!client.status().ok()) {
     const ErrorReport report = ReportOf(client.status());
     const std::string full = absl::StrCat("error ", report.sqlstate, " ", report.message);
-    // The file may leave the end of the sentence out.
+    // The file may give just a prefix of the error message.
     return absl::StartsWith(full, expected) && expected.size() >= 11 ? expected : full;
   }
   if (absl::StartsWith(expected, "count")) {
@@ -58,7 +58,7 @@ std::string LogicStory::Answer(const Block& block, const std::string& verb, bool
   if (!client.status().ok()) return absl::StrCat("statement ", Outcome(""), "\n", statement);
   if (client.results().empty()) return absl::StrCat(verb, "\n", statement, "----\n");
   std::vector<std::string> rows = client.results().back().rows;
-  // An empty line would be the end.
+  // An empty line would end the block.
   for (std::string& row : rows) {
     if (row.empty()) row = "(empty)";
   }

@@ -1,16 +1,16 @@
-// LogicStory: plays a file of statements and what comes of them (tests/sql/logic), and tells it again as
-// it went this time: a file is right if it is told as it was.
+// LogicStory: runs a file of statements and expected results (tests/sql/logic) and prints it again
+// with the actual results. The test passes if both texts are equal.
 //
-//   session ada [at NODE]       the statements that follow are hers; the first session is called "main"
-//   statement ok                the statement stands on the lines below, up to an empty one
-//   statement count 2           and says so in its tag
+//   session ada [at NODE]       switches to this session; the first session is called "main"
+//   statement ok                runs the statement on the next lines, up to an empty line
+//   statement count 2           also checks the row count in the command tag
 //   statement error 23505 duplicate key value violates unique constraint "t_pkey"
-//   query                       with its rows behind "----", values joined by "|"
-//   query rowsort               in no order of its own: the rows are sorted
-//   copy 2                      COPY FROM STDIN, with the data behind "----"
-//   begin ok                    like `statement`, without waiting for its end: it waits for a lock, say
-//   await ok                    ... which comes here, for the session whose turn it is
-//   let name                    keeps the value that a query gives; "${name}" below is that value
+//   query                       expects the rows after "----", with values joined by "|"
+//   query rowsort               sorts the rows before comparing them
+//   copy 2                      runs COPY FROM STDIN with the data after "----"
+//   begin ok                    starts a statement that may block, and does not wait for it
+//   await ok                    waits for the statement that the current session has started
+//   let name                    saves a query's value, which later lines use as "${name}"
 //   sleep 100ms
 //
 // Lines that begin with # are comments.
@@ -38,10 +38,10 @@ class LogicStory {
     std::string command;             // Its first line.
     std::vector<std::string> lines;  // The statement.
     std::vector<std::string> expected;
-    bool answered = false;  // "----" stands in it.
+    bool answered = false;  // The block contains "----".
   };
 
-  // The block as it went.
+  // Runs the block and returns its text with the actual results.
   std::string Play(const Block& block);
   std::string Answer(const Block& block, const std::string& verb, bool sorted);
   std::string Outcome(const std::string& expected) const;

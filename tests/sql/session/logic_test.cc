@@ -1,5 +1,5 @@
-// The files of tests/sql/logic, a test each, on a simulated cluster. With ISOCHRON_REWRITE set they are
-// written anew with what happened; the difference is for people to judge.
+// Runs each file in tests/sql/logic as a test on a simulated cluster. With ISOCHRON_REWRITE set,
+// the files are overwritten with the actual output; review the diff.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,4 +1,4 @@
-// The extended protocol, as drivers speak it: statements that are prepared, bound and executed, until Sync.
+// Tests a session's side of the extended protocol: Prepare, Bind, Execute and Sync.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ class PortalTest : public testing::Test {
   Client& client() { return *cluster_.client("ada"); }
   Session& session() { return client().session(); }
 
-  // What a task on the session's node gives.
+  // Runs a task on the session's node and returns its result.
   template <typename T>
   T Await(Task<T> task) {
     std::optional<T> result = cluster_.cluster().Await(1, std::move(task));
@@ -39,7 +39,7 @@ class PortalTest : public testing::Test {
   absl::Status Bind(const std::string& portal, const std::string& statement, Row parameters = {}) {
     return Await(session().Bind(portal, statement, std::move(parameters)));
   }
-  // The rows that it gave, and its tag if it is complete.
+  // Returns the portal's rows, followed by its command tag if it has completed.
   std::vector<std::string> Execute(const std::string& portal, uint64_t rows_max = 0,
                                    bool last = false) {
     client().results().clear();

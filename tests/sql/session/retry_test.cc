@@ -1,4 +1,4 @@
-// Who tries a transaction again in its session, after others or the network made it fail.
+// Tests a client's retry, in the same session, of a transaction that was aborted.
 #include <gtest/gtest.h>
 
 #include "tests/sql/session/sql_cluster.h"
@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// TX-LOCKS: the age is kept, also if it took a while to find out that the commit had not come through.
+// TX-LOCKS: a retry keeps the age even if the failed commit's outcome was unknown at first.
 TEST(RetryTest, ACommitWhoseEndWasUnknownLeavesItsAgeToTheNextAttempt) {
   SqlCluster cluster;
   cluster.Run("ada", "CREATE TABLE accounts (id int PRIMARY KEY, balance int)");
@@ -20,7 +20,7 @@ TEST(RetryTest, ACommitWhoseEndWasUnknownLeavesItsAgeToTheNextAttempt) {
   cluster.cluster().universe().Partition(
       {{runtime::NodeId(1), runtime::NodeId(2)}, {runtime::NodeId(kFar)}});
   cluster.Begin("grace", "COMMIT");
-  cluster.cluster().RunFor(11s);  // Longer than a call may take.
+  cluster.cluster().RunFor(11s);  // Longer than the call timeout.
   ASSERT_TRUE(cluster.client("grace")->running());
   cluster.cluster().universe().Heal();
   ASSERT_TRUE(cluster.Await("grace"));

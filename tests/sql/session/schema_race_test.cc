@@ -19,7 +19,7 @@ namespace sql {
 namespace {
 
 struct ModelColumn {
-  int id = 0;  // Never used again.
+  int id = 0;  // Ids are never reused.
   std::string name;
   std::string type;
 };
@@ -180,7 +180,7 @@ class SchemaRace {
     return outcome;
   }
 
-  // At once or in parts, alone or in an implicit block.
+  // Executes the portal in a random mode: at once or in parts, alone or in an implicit block.
   absl::Status Execute() {
     const auto rows_max = static_cast<uint64_t>(random_.Uniform(0, 1));
     const bool last = random_.Chance(0.5);

@@ -65,7 +65,7 @@ Task<absl::Status> Client::Complete(std::string tag) {
 
 Task<absl::Status> Client::BeginCopyIn(CopyFormat) { co_return absl::OkStatus(); }
 
-// In small pieces, as a network may bring them.
+// Returns the data in small chunks, as a network might deliver it.
 Task<absl::StatusOr<std::optional<std::string>>> Client::CopyData() {
   constexpr size_t kPiece = 7;
   while (copy_paused_)
@@ -162,7 +162,7 @@ void SqlCluster::Begin(const std::string& name, const std::string& text,
                        const std::string& copy_data) {
   Client* const found = client(name);
   cluster_.Begin(connections_[name].node, Detached(found->Run(text, copy_data)));
-  // Long enough to have begun, and to wait if it has to.
+  // Give the statement time to start and to reach any lock wait.
   cluster_.RunFor(std::chrono::milliseconds(50));
 }
 

@@ -1,5 +1,5 @@
-// SqlCluster: a simulated cluster (tests/txn/transaction_cluster.h) that speaks SQL on each node, and the
-// clients that talk to it.
+// SqlCluster: a simulated cluster (tests/txn/transaction_cluster.h) with a Database on each node,
+// and named clients.
 #ifndef TESTS_SQL_SESSION_SQL_CLUSTER_H_
 #define TESTS_SQL_SESSION_SQL_CLUSTER_H_
 
@@ -17,12 +17,12 @@
 
 namespace sql {
 
-// What a client was told of one text, and what it sends when it is asked to copy.
+// Records the results of one query text, and supplies the data for COPY FROM.
 class Client final : public ResultSink {
  public:
   struct Result {
     std::vector<OutputColumn> columns;
-    // Values joined by "|" as psql has them unaligned; a null is NULL. Of COPY: its lines.
+    // Each row's values joined by "|", with NULL for a null. For COPY TO, the output lines.
     std::vector<std::string> rows;
     std::string tag;
   };
@@ -30,9 +30,9 @@ class Client final : public ResultSink {
   explicit Client(Session* session) : session_(*session) {}
 
   Session& session() { return session_; }
-  // Of the last text.
+  // The results of the last query text.
   std::vector<Result>& results() { return results_; }
-  // Of all results, and of one that is not complete.
+  // Takes the rows of all results, including an incomplete one.
   std::vector<std::string> TakeRows();
   const absl::Status& status() const { return status_; }
   bool running() const { return running_; }
@@ -68,13 +68,13 @@ class SqlCluster {
   txn::TransactionCluster& cluster() { return cluster_; }
   Database* database(int node) { return databases_[static_cast<size_t>(node)].get(); }
 
-  // The one of that name; made at `node` if there is none.
+  // Returns the client with this name, and connects it to `node` on first use.
   Client* client(const std::string& name, int node = 1);
-  // Runs a text to its end.
+  // Runs a query text to completion.
   Client& Run(const std::string& name, const std::string& text, const std::string& copy_data = {});
-  // Does not wait for it.
+  // Starts a query text without waiting for it to finish.
   void Begin(const std::string& name, const std::string& text, const std::string& copy_data = {});
-  // Whether what was begun has ended.
+  // Waits for the text that Begin() started. Returns false if it does not finish.
   bool Await(const std::string& name);
 
  private:

@@ -1,4 +1,4 @@
-// The system catalog: the rows that PostgreSQL 15 has for the tables of CatalogSession.
+// Tests that the system views describe CatalogSession's tables as PostgreSQL 15 does.
 #include "sql/views/system_catalog.h"
 
 #include <gmock/gmock.h>
@@ -69,7 +69,7 @@ TEST_F(SystemCatalogTest, Constraints) {
               ElementsAre("t_pkey|p|t|{1}", "t_name_key|u|t|{2}", "t_amount_check|c|t|{3}"));
 }
 
-// What asyncpg, JDBC and psycopg ask of types.
+// Checks the columns of pg_type that asyncpg, JDBC and psycopg read.
 TEST_F(SystemCatalogTest, Types) {
   const auto type = [this](const char* name) {
     return Select({"oid", "typlen", "typbyval", "typtype", "typcategory", "typispreferred",
@@ -113,21 +113,21 @@ TEST_F(SystemCatalogTest, InformationSchema) {
               ElementsAre("BASE TABLE"));
 }
 
-// Clients look for what only PostgreSQL has, and are to find nothing rather than an error.
+// Clients also query views of unsupported features, which must be empty rather than fail.
 TEST_F(SystemCatalogTest, EachViewCanBeRead) {
   for (const auto& view : session_.catalog().system_views()) {
     if (view->schema == "isochron") continue;
     for (const Row& row : ReadSystemCatalog(*view, session_)) {
       ASSERT_EQ(row.size(), view->columns.size()) << view->name;
       for (size_t i = 0; i < row.size(); ++i) {
-        // A value of another kind than its column's would stop the process here.
+        // A value that does not match its column's type would stop the process here.
         if (!row[i].is_null()) ToText(view->columns[i].type, row[i], session_.format());
       }
     }
   }
 }
 
-// What psql asks for \d t, a part after the other.
+// Runs the queries that psql sends for \d t.
 TEST_F(SystemCatalogTest, PsqlDescribesATable) {
   EXPECT_THAT(
       session_.Query("SELECT c.oid, n.nspname, c.relname FROM pg_catalog.pg_class c "
@@ -162,7 +162,7 @@ TEST_F(SystemCatalogTest, PsqlDescribesATable) {
           "UNIQUE (name)|u"));
 }
 
-// SQLAlchemy reads a primary key so.
+// SQLAlchemy uses a query of this form to read a primary key.
 TEST_F(SystemCatalogTest, KeysComeInTheirOrder) {
   EXPECT_THAT(
       session_.Query("select a.attname from pg_attribute a join ("
@@ -173,7 +173,7 @@ TEST_F(SystemCatalogTest, KeysComeInTheirOrder) {
       ElementsAre("amount", "name", "id"));
 }
 
-// SQLAlchemy takes the columns of an index from the texts of its vectors.
+// SQLAlchemy finds an index's columns by parsing the text form of its int2vector values.
 TEST_F(SystemCatalogTest, VectorsAreWrittenWithBlanks) {
   EXPECT_THAT(session_.Query("select i.relname, ix.indkey::varchar, ix.indoption::varchar "
                              "from pg_index ix join pg_class i on i.oid = ix.indexrelid "

@@ -20,9 +20,9 @@ class TableLockTest : public testing::Test {
   void Ada(const std::string& text) {
     EXPECT_EQ(cluster_.Run("ada", text).status(), absl::OkStatus()) << text;
   }
-  // 'w' if another transaction has to wait with this statement, otherwise '.'.
+  // Runs the statement in a second transaction. Returns 'w' if it must wait, and '.' otherwise.
   char Conflict(const std::string& text) {
-    // It has to be the younger one on any clock. An older one would abort the holder.
+    // The second transaction must be younger on every clock, or it would wound the lock holder.
     cluster_.cluster().RunFor(std::chrono::milliseconds(5));
     const absl::Status status = cluster_.Run("ben", "BEGIN; " + text).status();
     cluster_.Run("ben", "ROLLBACK");

@@ -1,4 +1,4 @@
-// Whom a server lets in, by where a client is.
+// Tests which access rule applies to a client's address.
 #include "sql/wire/access_rules.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 namespace sql::wire {
 namespace {
 
-// What a client has to show.
+// Returns the authentication that the rules require of `peer`, or "refused".
 std::string Decide(const std::vector<std::string>& rules, const std::string& peer,
                    bool local = false) {
   const auto client = runtime::MemoryStream::MakePair({.local = local, .peer = peer}).first;

@@ -1,4 +1,4 @@
-// What is read from the bodies of messages, and what does not hold together.
+// Tests the parsing of valid and malformed message bodies.
 #include "sql/wire/client_messages.h"
 
 #include <gmock/gmock.h>
@@ -14,7 +14,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// Without type and length.
+// Encodes a message and strips its type and length.
 std::string BodyOf(absl::string_view message) { return ClientBytes(message).substr(5); }
 
 TEST(ClientMessages, BindCarriesValuesAndFormats) {
@@ -43,7 +43,7 @@ TEST(ClientMessages, ExecuteBelowZeroRowsIsAll) {
   EXPECT_EQ(ReadExecute(BodyOf("Execute \"\" -1"))->rows_max, 0u);
 }
 
-// Each body, cut anywhere or with something behind it, is refused.
+// A body is refused if it is truncated at any point or has trailing bytes.
 TEST(ClientMessages, WhatIsCutOffOrTooLongIsAProtocolViolation) {
   const struct {
     const char* message;

@@ -1,4 +1,4 @@
-// How bytes become messages, whatever pieces they come in, and what is too large or makes no sense.
+// Tests message framing with arbitrary chunks, oversized messages and invalid input.
 #include "sql/wire/message_buffer.h"
 
 #include <gmock/gmock.h>
@@ -16,7 +16,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// Types and bodies of all messages that are there.
+// Returns the types and bodies of all complete messages in the buffer.
 std::vector<std::string> TakeAll(MessageBuffer* buffer) {
   std::vector<std::string> messages;
   while (true) {
@@ -65,7 +65,7 @@ TEST(MessageBuffer, WhatIsNoMessageIsSaidSoAtOnce) {
       {"GET / HTTP/1.1\r\n", "invalid frontend message type 71"},
       {std::string("Q\0\0\0\3", 5), "invalid message length"},
       {std::string("Q\x7f\0\0\0", 5), "invalid message length"},
-      // A name of a megabyte.
+      // A Describe message of one megabyte.
       {std::string("D\0\x10\0\0", 5), "invalid message length"},
   };
   for (const auto& one : cases) {

@@ -34,13 +34,13 @@ std::string Unescape(absl::string_view text) {
   return plain;
 }
 
-// The words of a message.
+// Splits a message's text notation into words.
 class Words {
  public:
   explicit Words(absl::string_view text) : rest_(absl::StripAsciiWhitespace(text)) {}
 
   bool more() const { return !rest_.empty(); }
-  // Empty at the end.
+  // Returns an empty string after the last word.
   std::string Next() {
     size_t end = 0;
     if (absl::ConsumePrefix(&rest_, "\"")) {
@@ -60,7 +60,7 @@ class Words {
     CHECK(word.empty() || absl::SimpleAtoi(word, &number)) << word;
     return number;
   }
-  // All that is left, as it stands.
+  // Returns the remaining text without splitting it.
   std::string Rest() { return Unescape(std::exchange(rest_, absl::string_view())); }
 
  private:
@@ -204,9 +204,9 @@ std::string Columns(Body* body) {
   std::string text = "RowDescription";
   for (int left = body->Int16(); left > 0; --left) {
     absl::StrAppend(&text, " ", body->Text());
-    body->Bytes(6);  // Its table and number.
+    body->Bytes(6);  // Skip the table oid and column number.
     absl::StrAppend(&text, ":", body->Int32());
-    body->Bytes(6);  // Its length and modifier.
+    body->Bytes(6);  // Skip the type's length and modifier.
     if (body->Int16() == 1) text += ":binary";
   }
   return text;
@@ -229,7 +229,7 @@ std::string Fields(absl::string_view name, Body* body) {
     const absl::string_view field = body->Bytes(1);
     if (field[0] == '\0') return text;
     const std::string value = body->Text();
-    // It is said twice.
+    // Field V only repeats the severity in field S.
     if (field != "V") absl::StrAppend(&text, " ", field, "=", value);
   }
 }
@@ -328,7 +328,7 @@ std::string ClientBytes(absl::string_view line) {
 }
 
 std::string DescribeServerBytes(absl::string_view bytes) {
-  // The answers to requests for encryption stand alone.
+  // The reply to an encryption request is a single byte without framing.
   if (bytes == "N" || bytes == "S") return absl::StrCat(bytes, "\n");
   std::string text;
   while (!bytes.empty()) {

@@ -1,11 +1,11 @@
-// Messages as people read them: what clients say is written as text, and what servers say is told as text.
+// A text notation for protocol messages: encodes client messages and prints server messages.
 //
 //   Query select 1
 //   Parse "s" "select $1" 23
 //   Bind "" "s" text 5 null ; results binary
 //   Describe statement "s" | Execute "" 10 | Sync          (several in one write)
 //
-// A word may stand in quotes; \n, \t, \0 and \xff mean what they do in C++.
+// A word may be quoted. The escapes \n, \t, \0 and \xff work as in C++.
 #ifndef TESTS_SQL_WIRE_MESSAGE_TEXT_H_
 #define TESTS_SQL_WIRE_MESSAGE_TEXT_H_
 
@@ -15,10 +15,10 @@
 
 namespace sql::wire {
 
-// The bytes of one line. CHECKs that they can be understood.
+// Encodes the messages on one line. CHECKs that the line is well formed.
 std::string ClientBytes(absl::string_view line);
 
-// A line for each message. Bytes that are none are told as they are.
+// Returns one line per message. Bytes that do not form a message are printed escaped.
 std::string DescribeServerBytes(absl::string_view bytes);
 
 }  // namespace sql::wire

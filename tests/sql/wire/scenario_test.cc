@@ -1,5 +1,5 @@
-// The scenario files of tests/sql/wire/scenarios, a test each. With ISOCHRON_REWRITE set they are written
-// anew with what happened; the difference is for people to judge.
+// Runs each file in tests/sql/wire/scenarios as a test. With ISOCHRON_REWRITE set, the files are
+// overwritten with the actual output; review the diff.
 #include "tests/scenario.h"
 
 #include <gtest/gtest.h>
@@ -23,7 +23,7 @@ TEST_P(WireScenario, IsToldAsItWas) {
   });
 }
 
-// Answers that are written make the server wait for a client that does not read them.
+// The server must flush large output before Sync, so that a client that does not read is held back.
 TEST(WirePipeline, WritesItsAnswersBeforeTheyPileUp) {
   WireStory story;
   story.Do("ada: is here");

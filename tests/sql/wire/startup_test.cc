@@ -1,4 +1,4 @@
-// What a client may open a connection with, and how PGOPTIONS are read.
+// Tests the parsing of the startup parameter "options" (PGOPTIONS).
 #include "sql/wire/startup.h"
 
 #include <gmock/gmock.h>

@@ -24,7 +24,7 @@ namespace {
 
 using runtime::Task;
 
-constexpr int kNode = 4;  // A gateway only.
+constexpr int kNode = 4;  // This node is a gateway without replicas.
 constexpr runtime::Duration kQuiet = std::chrono::milliseconds(500);
 constexpr char kPassword[] = "pencil";
 constexpr char kClientNonce[] = "client";
@@ -43,7 +43,7 @@ std::string ClientKey(absl::string_view password, const std::string& salt, int i
   return HmacSha256(std::string(salted.begin(), salted.end()), "Client Key");
 }
 
-// A role whose password is known.
+// Creates the role ada with the password kPassword.
 Task<bool> MakeAda(txn::Gateway* gateway) {
   const syntax::ChangeRole ada{
       .create = true, .name = "ada", .can_login = true, .password = kPassword};
@@ -162,7 +162,7 @@ std::string WireStory::Say(const std::string& name, std::string message) {
   }
   Client* const client = Find(name);
   if (message == "is here") {
-    // Whose greeting needs no telling.
+    // Log in and omit the server's startup messages from the output.
     Say(name, absl::StrCat("Startup user=", name));
     return "";
   }

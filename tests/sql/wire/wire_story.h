@@ -1,5 +1,5 @@
-// WireStory: clients of a ClientServer that say what a scenario's lines have them say. The server, its
-// database and the cluster under it are all there, simulated.
+// WireStory: runs a scenario's clients against a ClientServer, with a real Database on a simulated
+// cluster.
 //
 // tests/sql/wire/scenarios/README.md has the commands.
 #ifndef TESTS_SQL_WIRE_WIRE_STORY_H_
@@ -23,15 +23,15 @@ class WireStory {
   WireStory();
   ~WireStory();
 
-  // Carries one line out and gives what the clients heard until all was quiet, a line for each message.
+  // Runs one line and returns the messages that the clients received, one per line.
   std::string Do(const std::string& line);
 
  private:
   struct Client {
     std::unique_ptr<runtime::MemoryStream> stream;
-    std::string last;                // What it heard last, as bytes.
-    std::string key_data;            // Of BackendKeyData.
-    std::string first_sasl_message;  // What it said of itself, without its header.
+    std::string last;                // The bytes that the client received last.
+    std::string key_data;            // The body of BackendKeyData.
+    std::string first_sasl_message;  // The first SCRAM message, without its GS2 header.
     bool ended = false;
   };
 
@@ -43,7 +43,7 @@ class WireStory {
   void Restart(absl::string_view settings);
   std::string Say(const std::string& name, std::string message);
   Client* Find(const std::string& name, const runtime::MemoryStreamOptions& options = {});
-  // The messages that prove a password, from what the server asked.
+  // These build the client's two SCRAM messages.
   std::string FirstProof(Client* client);
   std::string LastProof(const Client& client, absl::string_view password);
   std::string Listen();

@@ -1,5 +1,5 @@
-// Runs statements on tables in memory: one a line, answered by its rows, their columns with | between them and ~
-// for null, or by ERROR and its SQLSTATE; then ====.
+// Reads one statement per line and runs it on in-memory tables. Prints the rows (with | between
+// columns and ~ for null) or ERROR and the SQLSTATE, followed by a line ====.
 #include <iostream>
 #include <string>
 #include <utility>
@@ -20,7 +20,7 @@ namespace {
 
 constexpr SortOrder kDescending = {.descending = true, .nulls_first = true};
 
-// As TABLES in made_queries.py has them, with indexes of every kind.
+// The same tables as TABLES in made_queries.py, with indexes of every kind.
 std::vector<Table> Tables() {
   Table a = MakeTable(
       100, "a",
