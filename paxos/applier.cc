@@ -18,14 +18,14 @@
 namespace paxos {
 namespace {
 
-// Between two attempts when the store takes nothing.
+// The delay between retries while the store refuses writes.
 constexpr Duration kPause = std::chrono::milliseconds(50);
 
-// Between two looks at a group whose keys are taken over.
+// The polling interval while a merge waits for the other group.
 constexpr Duration kTakeoverLook = std::chrono::milliseconds(2);
 
-// Of the groups that began with a part of this one's keys so many are remembered. Who is so far behind that it
-// misses more of them has no replica there, like one that lost its disk.
+// The number of split-off groups that a group remembers. A node that misses more splits gets no
+// replica of the older groups, as if it had lost its disk.
 constexpr size_t kChildrenMax = 64;
 
 absl::Status NoStore() { return absl::UnavailableError("the store is being opened"); }
@@ -147,7 +147,7 @@ runtime::Task<void> Applier::Run() {
   ended_.Set();
 }
 
-// Waits until there is enough to apply, or until it is time.
+// Waits for a full batch, or for the end of the batching delay.
 runtime::Task<absl::Status> Applier::Gather() {
   const bool in_step = restored_ && state_.slot == told_;
   if (!in_step || hurried_ || state_.slot < gathered_through_) co_return absl::OkStatus();
@@ -167,11 +167,11 @@ runtime::Task<absl::Status> Applier::Step() {
   co_return co_await ApplyQueued();
 }
 
-// --- Where the store stands ---
+// --- Restoring from the store ---
 
 absl::StatusOr<std::optional<AppliedState>> Applier::ReadState() {
   absl::StatusOr<storage::View> view = home_.store()->NewView(group_);
-  // A snapshot whose installation has not ended.
+  // A snapshot is only partly installed.
   if (absl::IsFailedPrecondition(view.status())) return std::nullopt;
   RETURN_IF_ERROR(view.status());
   ASSIGN_OR_RETURN(const std::optional<std::string> bytes, view->Applied());
@@ -193,7 +193,7 @@ runtime::Task<absl::Status> Applier::Restore() {
   const storage::StoreEpoch epoch = store->epoch();
   const uint64_t changes = store_changes_;
   CO_ASSIGN_OR_RETURN(std::optional<AppliedState> state, ReadState());
-  // The log holds what was applied after that, unless it was cut above.
+  // Slots after the checkpoint can be replayed, unless the log was truncated past it.
   if (!state || (state->slot < told_ && Next(state->slot) < listener_.truncated_before())) {
     Lost();
     co_return absl::OkStatus();
@@ -201,7 +201,7 @@ runtime::Task<absl::Status> Applier::Restore() {
   state_ = *std::move(state);
   checkpoint_ = state_.slot;
   bytes_since_checkpoint_ = 0;
-  // A batch may be there although its write seemed to fail.
+  // A batch may have reached the store even though its write reported a failure.
   std::vector<Chosen> there;
   while (!queue_.empty() && queue_.front().slot <= state_.slot) {
     there.push_back(std::move(queue_.front()));
@@ -210,7 +210,7 @@ runtime::Task<absl::Status> Applier::Restore() {
   CHECK(state_.slot <= told_ || (!there.empty() && there.back().slot == state_.slot))
       << "group " << group_ << " has applied slot " << state_.slot << ", told " << told_;
   CO_RETURN_IF_ERROR(ReadChildren());
-  // A snapshot may have gone past the slots at which they began.
+  // A snapshot may have skipped the splits that created these child groups.
   for (size_t i = 0; i < children_.size(); ++i) {
     CO_RETURN_IF_ERROR(co_await home_.Expect(group_, self_, children_[i]));
   }
@@ -284,7 +284,7 @@ std::vector<Chosen> Applier::TakeQueued() {
 runtime::Task<absl::Status> Applier::ApplyQueued() {
   std::vector<Chosen> chosen = TakeQueued();
   const absl::Status applied = co_await ApplyBatch(&chosen);
-  if (!installed_) co_return absl::OkStatus();  // A snapshot will have all of it.
+  if (!installed_) co_return absl::OkStatus();  // A snapshot will cover these entries.
   if (!applied.ok()) {
     queue_.insert(queue_.begin(), std::make_move_iterator(chosen.begin()),
                   std::make_move_iterator(chosen.end()));
@@ -341,7 +341,7 @@ runtime::Task<absl::Status> Applier::Write(storage::ApplyBatch batch, AppliedSta
     machine_.Checkpoint(&batch);
     batch.SetApplied(group_, EncodeAppliedState(state));
   }
-  // The batch belongs to the store that it was made for.
+  // The batch is invalid if the store was reopened after it was built.
   if (!restored_) co_return NoStore();
   const size_t versions = batch.versions();
   CO_RETURN_IF_ERROR(co_await home_.store()->Write(std::move(batch)));
@@ -363,7 +363,7 @@ runtime::Task<absl::Status> Applier::Write(storage::ApplyBatch batch, AppliedSta
 
 bool Applier::NeedsCheckpoint(const AppliedState& state) const {
   const HostOptions& options = home_.options();
-  // What is replayed has to fit into the window of open slots, with what was open anyway.
+  // After a crash, the replayed slots and the open slots must fit in the log window together.
   const uint64_t slots = state.slot.value() - checkpoint_.value();
   return checkpoint_due_ || options.checkpoint_pause == Duration(0) || machine_.NeedsCheckpoint() ||
          state.configuration_slot != state_.configuration_slot ||
@@ -385,7 +385,7 @@ runtime::Task<void> Applier::DemandCheckpoint() {
   Wake();
 }
 
-// --- Groups that begin with a part of this one's keys (SH-SPLIT) ---
+// --- Splits (SH-SPLIT) ---
 
 runtime::Task<absl::Status> Applier::WriteWithBirths(storage::ApplyBatch batch, AppliedState state,
                                                      std::vector<Birth> births,
@@ -396,10 +396,10 @@ runtime::Task<absl::Status> Applier::WriteWithBirths(storage::ApplyBatch batch, 
                      .slot = births[i].slot,
                      .floor = births[i].floor,
                      .configuration = members[i].OnlyVoters()});
-    // Its promises are to be kept from the first one on, so its log is there before its state.
+    // Create the child's log before its state, so that even its first promise is durable.
     CO_RETURN_IF_ERROR(co_await home_.Expect(group_, self_, begun.back()));
   }
-  // What is thrown away here is below a horizon that they must know.
+  // Pause garbage collection: the children must inherit a horizon that covers all deleted versions.
   const absl::Status stopped = co_await listener_.StopCollecting();
   absl::Status done = stopped;
   std::vector<storage::GroupId> added;
@@ -424,7 +424,7 @@ runtime::Task<absl::Status> Applier::WriteWithBirths(storage::ApplyBatch batch, 
 absl::StatusOr<bool> Applier::AddBirth(const Birth& birth, const Child& child, Timestamp horizon,
                                        storage::ApplyBatch* batch) {
   absl::StatusOr<storage::View> there = home_.store()->NewView(birth.group);
-  // It gets a snapshot already.
+  // The child is already installing a snapshot.
   if (absl::IsFailedPrecondition(there.status())) return false;
   RETURN_IF_ERROR(there.status());
   ASSIGN_OR_RETURN(const std::optional<std::string> applied, there->Applied());
@@ -459,13 +459,13 @@ absl::Status Applier::ReadChildren() {
   return absl::OkStatus();
 }
 
-// --- Groups whose keys this one takes over (SH-MERGE) ---
+// --- Merges (SH-MERGE) ---
 
 runtime::Task<absl::StatusOr<Held>> Applier::Hold(Takeover takeover) {
   while (true) {
     absl::StatusOr<Held> held = home_.Hold(takeover);
     if (!absl::IsUnavailable(held.status())) co_return held;
-    // A snapshot is to come instead, or the store was opened again.
+    // Give up if a snapshot is about to be installed or the store was reopened.
     if (stopped_ || !restored_) co_return NoStore();
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kTakeoverLook));
   }
@@ -474,11 +474,11 @@ runtime::Task<absl::StatusOr<Held>> Applier::Hold(Takeover takeover) {
 runtime::Task<absl::Status> Applier::WriteWithTakeover(storage::ApplyBatch batch,
                                                        AppliedState state, Takeover takeover) {
   const absl::StatusOr<Held> held = co_await Hold(takeover);
-  // The others of this group have the rows: a majority has come so far, or it would not have been decided.
+  // The rows are missing here, so get a snapshot. A majority had them when the merge was decided.
   if (absl::IsNotFound(held.status()) && !stopped_) Lost();
   CO_RETURN_IF_ERROR(held.status());
   Group& other = *held->group;
-  // What is thrown away of either is below a horizon that counts for all of it from now on.
+  // Pause garbage collection in both groups: the merged horizon must cover all deleted versions.
   absl::Status done = co_await other.StopCollecting();
   if (done.ok()) done = co_await listener_.StopCollecting();
   if (done.ok() && !restored_) done = NoStore();

@@ -1,15 +1,15 @@
-// Applier: brings what is chosen into the store, in the order of the slots, through the state
-// machine.
+// Applier: runs chosen entries through the state machine in slot order, and writes the results to
+// the store.
 //
-// Place:       a part of Group, which gives it what the kernel handed out.
-// Invariants:  (1) The rows of what it says is applied stand in the store. (2) A checkpoint, which is the group's
-//              applied state, stands in the same batch as all state up to there; a crash takes the group back to
-//              it. (3) A slot reaches the listener once.
-// Trouble:     a batch that the store did not take is tried again when the store can. A store that
-//              was opened again may hold less than before: then the applier reads where it stands,
-//              lets the state machine start from there, and replays from the log. What neither has
-//              is lost: the listener is told, and a snapshot is to be had.
-// Concurrency: one loop. It has a task only while there is something to do.
+// Place:       a part of Group, which passes it the kernel's chosen entries.
+// Invariants:  (1) The rows of every slot reported as applied are in the store. (2) A checkpoint
+//              (the group's AppliedState) is written in the same batch as all state up to its slot.
+//              After a crash, the group restarts from it. (3) The listener sees each slot once.
+// Errors:      a failed batch is retried when the store recovers. A reopened store may have lost
+//              recent writes; the applier then restores the state machine from the store and
+//              replays the log. If the log lacks those entries, it reports that a snapshot is
+//              needed.
+// Concurrency: one loop. Its task runs only while there is work.
 #ifndef PAXOS_APPLIER_H_
 #define PAXOS_APPLIER_H_
 
@@ -38,18 +38,17 @@ class Applier {
  public:
   class Listener {
    public:
-    // `chosen`, the last of which stands in `slot`, was applied.
+    // The entries in `chosen`, ending at `slot`, were applied.
     virtual void AppliedThrough(Slot slot, const std::vector<Chosen>& chosen) = 0;
-    // Of rows, the newest at `timestamp`; they are in the store.
+    // `versions` row versions were written to the store, the newest at `timestamp`.
     virtual void WroteVersions(size_t versions, Timestamp timestamp) = 0;
-    // The state machine was restored, or has come nearer to where it was.
+    // The state machine was restored, or made progress in replaying the log.
     virtual void CameNearer() = 0;
-    // The state is gone, or too old for this replica's log. The applier stands still until
-    // Installed().
+    // The state is lost, or older than the start of the log. The applier stops until Installed().
     virtual void StateLost() = 0;
-    // Where the log was cut.
+    // The first slot that the log still keeps.
     virtual Slot truncated_before() const = 0;
-    // Between the two no versions are thrown away.
+    // Pause and resume the garbage collection of row versions.
     virtual runtime::Task<absl::Status> StopCollecting() = 0;
     virtual void CollectAgain() = 0;
 
@@ -60,46 +59,44 @@ class Applier {
   struct Start {
     AppliedState state;
     bool installed = true;
-    // See GroupMeta. The state to begin with if the store has nothing of the group.
+    // The initial state, used if the store has no data of the group. See GroupMeta.
     std::shared_ptr<const Founding> founding;
     ReplicaId self = {};
   };
 
-  // All outlive it; its task is one of `scope`.
+  // The pointer arguments must outlive the applier. Its task runs in `scope`.
   Applier(GroupHome* home, storage::GroupId group, Start start, StateMachine* machine,
           Listener* listener, runtime::TaskScope* scope);
 
-  // Begins to work: the state machine is restored first.
+  // Restores the state machine and starts applying.
   void Begin();
-  // Slots that follow those before.
+  // Queues chosen entries, which must directly follow those added before.
   void Add(std::vector<Chosen> chosen);
-  // Somebody waits for what comes next: it is applied at once. Otherwise what comes in a while is
-  // applied together.
+  // Applies the next entries without the usual batching delay, because a caller is waiting.
   void Hurry();
-  // The store was opened again, or is another one.
+  // Reports that the store was reopened or replaced.
   void StoreChanged();
 
-  // Stands still from now on, for a snapshot; ends when nothing is under way.
+  // Stops applying so that a snapshot can be installed, and waits for work in progress.
   runtime::Task<absl::Status> Stop();
-  // A snapshot was installed.
+  // Resumes from the state of a newly installed snapshot.
   void Installed(AppliedState state);
 
-  // For another group that takes these rows over (SH-MERGE): from now on nothing is applied, and the store has all that
-  // was. False: something is under way, or not all up to `slot` is applied.
+  // Stops applying so that another group can take over the rows (SH-MERGE). All applied changes are
+  // then in the store. Returns false if work is in progress or `slot` is not applied yet.
   bool Pause(Slot slot);
-  // What the store has of the group was changed meanwhile.
+  // Ends a Pause(), during which the group's stored state was changed.
   void Resume();
 
   bool installed() const { return installed_; }
-  // What is in the store, as far as the state machine knows it.
+  // The state machine's position as of the last write to the store.
   const AppliedState& state() const { return state_; }
-  // Whether the state machine may be asked: it was restored, and has all it ever had.
+  // Whether the state machine is readable: it is restored and has finished any replay.
   bool current() const { return installed_ && restored_ && state_.slot >= told_; }
   Slot applied() const { return state_.slot; }
-  // After a crash, what follows it comes from the log.
+  // The last checkpoint's slot. Later slots are replayed from the log after a crash.
   Slot checkpoint() const { return checkpoint_; }
-  // The groups that began with a part of this one's keys, of which somebody may still lack a replica: the
-  // latest ones.
+  // The groups most recently split off this one. A lagging node may still have to create them.
   const std::vector<Child>& children() const { return children_; }
 
  private:
@@ -108,35 +105,35 @@ class Applier {
   runtime::Task<void> Run();
   runtime::Task<absl::Status> Gather();
   runtime::Task<absl::Status> Step();
-  // Reads where the store stands, and restores the state machine from there.
+  // Reads the stored checkpoint and restores the state machine from it.
   runtime::Task<absl::Status> Restore();
   absl::StatusOr<std::optional<AppliedState>> ReadState();
   void Lost();
   runtime::Task<absl::Status> Replay();
   runtime::Task<absl::Status> ApplyQueued();
   runtime::Task<absl::Status> ApplyBatch(const std::vector<Chosen>* chosen);
-  // Writes the batch, after which the group stands at `state`. With a checkpoint if it needs one, or it is time.
+  // Writes `batch`, which advances the group to `state`. Adds a checkpoint if one is due.
   runtime::Task<absl::Status> Write(storage::ApplyBatch batch, AppliedState state);
   bool NeedsCheckpoint(const AppliedState& state) const;
-  // Sees to it that there is one before long.
+  // Schedules a checkpoint.
   void AwaitCheckpoint();
   runtime::Task<void> DemandCheckpoint();
-  // The same if groups begin with it.
+  // Like Write(), for a batch that splits off new groups.
   runtime::Task<absl::Status> WriteWithBirths(storage::ApplyBatch batch, AppliedState state,
                                               std::vector<Birth> births,
                                               std::vector<Configuration> members);
-  // The same if it takes over the rows of other groups.
+  // Like Write(), for a batch that takes over another group's rows.
   runtime::Task<absl::Status> WriteWithTakeover(storage::ApplyBatch batch, AppliedState state,
                                                 Takeover takeover);
   absl::Status AddRowsOf(const Group& other, storage::ApplyBatch* batch);
-  // Waits until the other group's replica here has come as far as it has to.
+  // Waits until the other group's local replica has applied `takeover.slot`, and pauses it.
   runtime::Task<absl::StatusOr<Held>> Hold(Takeover takeover);
-  // Adds what a group begins with; whether there was nothing of it yet.
+  // Adds a new group's initial state to `batch`. Returns false if the store already has the group.
   absl::StatusOr<bool> AddBirth(const Birth& birth, const Child& child, Timestamp horizon,
                                 storage::ApplyBatch* batch);
   void Remember(Child child, storage::ApplyBatch* batch);
   absl::Status ReadChildren();
-  // What takes over keys, or would have to wait, is applied alone.
+  // Whether `next` can join a batch. A merge, or a command that must wait, is applied alone.
   bool IsDue(const Chosen& next) const;
   std::vector<Chosen> TakeQueued();
 
@@ -150,19 +147,19 @@ class Applier {
 
   AppliedState state_;
   Slot checkpoint_;
-  size_t bytes_since_checkpoint_ = 0;  // Of commands.
+  size_t bytes_since_checkpoint_ = 0;  // The size of the commands applied since then.
   bool checkpoint_due_ = false;
   bool awaits_checkpoint_ = false;  // DemandCheckpoint() is under way.
   std::vector<Child> children_;     // Ascending by slot.
   bool installed_;
-  Slot told_;                 // The listener was told up to here.
-  Slot added_;                // The last one that was given to it.
+  Slot told_;                 // The last slot reported to the listener.
+  Slot added_;                // The last slot passed to Add().
   std::deque<Chosen> queue_;  // Slots after told_.
   bool restored_ = false;
-  storage::StoreEpoch epoch_;  // Of the store when the state machine was restored.
+  storage::StoreEpoch epoch_;  // The store's epoch when the state machine was restored.
   uint64_t store_changes_ = 0;
   bool hurried_ = false;
-  // What had come when the last pause was over: it is applied without another one.
+  // Slots through this one have already waited for one batching delay, and get no second one.
   Slot gathered_through_;
   Signal hurry_;
   bool running_ = false;

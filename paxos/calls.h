@@ -1,4 +1,4 @@
-// What members of a group ask each other by unary calls.
+// The unary RPCs between the members of a group.
 #ifndef PAXOS_CALLS_H_
 #define PAXOS_CALLS_H_
 

@@ -39,14 +39,14 @@ absl::StatusOr<std::vector<AcceptedEntry>> Decode(Slot from, const wire::FetchCh
   return entries;
 }
 
-// All that `node` has to give. OUT_OF_RANGE: a snapshot is needed.
+// Fetches all chosen entries that `node` has. Returns OUT_OF_RANGE if a snapshot is needed.
 Task<absl::Status> LearnFrom(Group* group, NodeId node) {
   GroupHome& home = group->home();
   bool learned = false;
   while (true) {
     while (!group->HasRoom()) {
       CO_RETURN_IF_ERROR(co_await group->WaitForChange(MonotonicTime::Max()));
-      // Nothing is applied any more that would make room.
+      // Without state no entry is applied, so the window would stay full.
       if (!group->installed()) co_return absl::OutOfRangeError("the state was lost");
     }
     const Slot from = Next(group->replica().chosen_through());
@@ -83,7 +83,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
                                    std::move(request), home.options().chunk_timeout());
 }
 
-// A connection that breaks does not end a snapshot: the chunk is asked for again.
+// Fetches a chunk with retries, so that a broken connection does not abort the snapshot.
 Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunkAgain(Group* group, NodeId node,
                                                                uint64_t snapshot,
                                                                std::string token) {
@@ -99,7 +99,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunkAgain(Group* group, Nod
   }
 }
 
-// A new one, or the one that was begun before something went wrong here.
+// Fetches the first chunk of an interrupted snapshot if possible, or else of a new one.
 Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchFirst(Group* group, NodeId node) {
   if (group->begun_snapshot() != 0) {
     absl::StatusOr<wire::FetchSnapshotReply> reply =
@@ -109,7 +109,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchFirst(Group* group, NodeId n
   co_return co_await FetchChunk(group, node, 0, "");
 }
 
-// Its place there is free at once; otherwise it would be dropped in time.
+// Lets `node` drop the snapshot now, instead of after its idle timeout.
 Task<void> ReleaseSnapshot(Group* group, NodeId node, uint64_t snapshot) {
   GroupHome& home = group->home();
   wire::FetchSnapshotRequest request;
@@ -120,8 +120,8 @@ Task<void> ReleaseSnapshot(Group* group, NodeId node, uint64_t snapshot) {
                                home.options().call_timeout);
 }
 
-// What is here of keys that the snapshot does not have: of an install that was begun with another range, or of
-// a group that has given up some of its keys since.
+// Removes the group's local rows outside the snapshot's range. An interrupted install of another
+// range, or a split that this replica missed, may have left them.
 Task<absl::Status> RemoveRemains(Group* group, storage::KeyRange range) {
   storage::Store* const store = group->home().store();
   if (store == nullptr) co_return absl::UnavailableError("the store is being replaced");
@@ -140,7 +140,7 @@ Task<absl::Status> RemoveRemains(Group* group, storage::KeyRange range) {
   co_return absl::OkStatus();
 }
 
-// The range is the group's own here before anything of it is written.
+// Claims `range` for the group on this node, and then starts the install.
 Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* group,
                                                                         storage::KeyRange range,
                                                                         uint64_t snapshot) {
@@ -152,26 +152,26 @@ Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* g
   co_return co_await storage::SnapshotInstaller::Begin(home.store(), group->id(), range, snapshot);
 }
 
-// The snapshot that was installed; it is to be released.
+// Installs a snapshot from `node` and returns its id. The caller must release it.
 Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   GroupHome& home = group->home();
   CO_ASSIGN_OR_RETURN(const Permits::Permit permit, co_await home.installs().Take());
   CO_ASSIGN_OR_RETURN(wire::FetchSnapshotReply reply, co_await FetchFirst(group, node));
   CO_ASSIGN_OR_RETURN(const AppliedState state, DecodeAppliedState(reply.applied()));
   if (state.slot < group->replica().applied()) {
-    // Nobody comes back for it; the next attempt makes another.
+    // Release the snapshot: the next attempt asks for a new one.
     co_await ReleaseSnapshot(group, node, reply.snapshot());
     co_return absl::FailedPreconditionError("the snapshot is older than what is here");
   }
   absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>> begun =
       co_await Begin(group, state.range, reply.snapshot());
   if (!begun.ok()) {
-    // Nothing has come of it, and the next attempt may be long after.
+    // If the install never began, release the snapshot: the next attempt may be much later.
     if (group->begun_snapshot() == 0) co_await ReleaseSnapshot(group, node, reply.snapshot());
     co_return begun.status();
   }
   const std::unique_ptr<storage::SnapshotInstaller> installer = *std::move(begun);
-  // A crash may have left some of it here.
+  // An install that a crash interrupted resumes at its token, not at the first chunk.
   if (!installer->resume_token().empty()) reply.clear_chunk();
   while (!installer->done()) {
     if (reply.chunk().empty()) {
@@ -187,7 +187,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
       CO_RETURN_IF_ERROR(co_await installer->Add(std::move(chunk)));
       continue;
     }
-    // The next one is on its way while this one is written.
+    // Fetch the next chunk while this one is written.
     auto [added, next] =
         co_await runtime::WhenAll(installer->Add(std::move(chunk)),
                                   FetchChunkAgain(group, node, reply.snapshot(), reply.next()));
@@ -207,8 +207,8 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   co_return reply.snapshot();
 }
 
-// A snapshot, and then what was chosen while it was on its way: until it is released `node` keeps
-// its log from there on.
+// Installs a snapshot, and then fetches the entries chosen in the meantime. `node` keeps those
+// entries until the snapshot is released.
 Task<absl::Status> InstallAndLearnFrom(Group* group, NodeId node) {
   CO_ASSIGN_OR_RETURN(const uint64_t snapshot, co_await InstallFrom(group, node));
   const absl::Status learned = co_await LearnFrom(group, node);
@@ -220,8 +220,8 @@ Task<absl::Status> InstallAndLearnFrom(Group* group, NodeId node) {
 
 Task<absl::Status> OpenInstalled(storage::LogStore* log, storage::Store* store,
                                  storage::GroupId group, storage::Slot slot) {
-  // What was accepted here up to that slot is perhaps not what was chosen, and nobody may learn it from
-  // this log. But others may need it as long as the snapshot is not whole (PX-DURABLE).
+  // Entries accepted here through `slot` may differ from the chosen ones, so they must not be
+  // served. They had to be kept until the snapshot was complete (PX-DURABLE).
   CO_RETURN_IF_ERROR(
       co_await log->Write(storage::LogWrite{.group = group, .truncate_before = Next(slot)}));
   co_return co_await storage::SnapshotInstaller::Open(store, group);

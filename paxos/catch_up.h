@@ -1,8 +1,7 @@
-// Catching up: a replica that misses what is chosen asks other members for it; if their logs were
-// cut above, it takes a snapshot (PX-SNAPSHOT).
+// Catch-up: a lagging replica fetches chosen entries from other members. If they have truncated
+// those entries, it installs a snapshot (PX-SNAPSHOT).
 //
-// All of it is pulled, in unary calls, by the one who lags: a slow follower costs the others the
-// answers it asks for, and no memory.
+// The lagging replica pulls everything with unary calls, so other members buffer nothing for it.
 #ifndef PAXOS_CATCH_UP_H_
 #define PAXOS_CATCH_UP_H_
 
@@ -20,12 +19,12 @@ namespace paxos {
 
 class Group;
 
-// Ends when `group` has all that one member, `first` if possible, had to give; or after a pause
-// when none could give anything. The group outlives it.
+// Fetches all chosen entries that one member has, trying `first` first. If no member can supply
+// any, returns after a pause. `group` must outlive the task.
 runtime::Task<void> CatchUp(Group* group, ReplicaId first);
 
-// All of a snapshot taken at `slot` is durable here: from now on the group is installed, and its log begins
-// behind that slot. Done again after a crash in its midst.
+// Completes the install of a durable snapshot taken at `slot`: truncates the log through that slot
+// and makes the group readable. Recovery repeats the call if a crash interrupts it.
 runtime::Task<absl::Status> OpenInstalled(storage::LogStore* log, storage::Store* store,
                                           storage::GroupId group, storage::Slot slot);
 

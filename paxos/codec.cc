@@ -23,7 +23,7 @@ absl::StatusOr<Duration> DecodeLength(int64_t nanoseconds) {
   return length;
 }
 
-// --- One of these for each kind of body; DecodeBody() dispatches on the type of its argument. ---
+// --- An encoder and a decoder for each message body. DecodeBody() is overloaded by type. ---
 
 void EncodeReleased(const Released& released, wire::Released* out) {
   EncodeBallot(released.ballot, out->mutable_ballot());
@@ -111,7 +111,7 @@ absl::StatusOr<Body> DecodeBody(wire::Promise* in) {
     if (entry.slot <= last) return Bad("slots that do not ascend");
     promise.accepted.push_back(std::move(entry));
   }
-  // The gaps between them are filled with no-ops.
+  // Limit the span of the slots, because the candidate fills every gap with no-ops.
   if (!promise.accepted.empty() &&
       promise.accepted.back().slot.value() - promise.accepted.front().slot.value() >= kEntriesMax) {
     return Bad("slots that lie too far apart");

@@ -1,10 +1,8 @@
-// The wire forms of what replicas say to each other, and the parts that the disk forms share
-// (records.h).
+// The wire encoding of Paxos messages, and the parts shared with the disk records (records.h).
 //
-// Encoding appends to a message under construction, so that a batch is built in place. Decoding
-// takes what it can out of the message (commands are moved, not copied) and validates everything:
-// numbers stand within bounds that keep arithmetic on them whole, lists are ordered as they must
-// be, lengths are limited. What is wrong is DATA_LOSS.
+// Encoding appends to a protobuf, so that a batch is built in place. Decoding moves commands out of
+// the protobuf. It checks that numbers cannot overflow, lists are ordered and lengths are within
+// limits, and returns DATA_LOSS for invalid input.
 #ifndef PAXOS_CODEC_H_
 #define PAXOS_CODEC_H_
 
@@ -28,16 +26,15 @@ namespace paxos {
 
 namespace wire = ::isochron::paxos;
 
-// No slot or round that was ever given comes near them.
+// Limits for decoding, far above any real slot or round.
 inline constexpr uint64_t kSlotMax = uint64_t{1} << 62;
 inline constexpr uint64_t kRoundMax = uint64_t{1} << 62;
-// The entries of a message: many times what a window holds.
+// The limit on entries in one message, far above the size of a log window.
 inline constexpr uint64_t kEntriesMax = uint64_t{1} << 20;
 inline constexpr Duration kLengthMax = std::chrono::hours(1);
 
-// A message of `group`.
 void EncodeMessage(storage::GroupId group, const Message& message, wire::GroupMessage* out);
-// Takes the commands out of `in`.
+// Moves the commands out of `in`.
 absl::StatusOr<Message> DecodeMessage(wire::GroupMessage* in);
 
 void EncodeBallot(Ballot ballot, wire::Ballot* out);

@@ -1,5 +1,5 @@
-// CopyPace: how fast copies of groups come to a node, all together. Without a limit they would take most of the machine from
-// those who read and write there.
+// CopyPace: limits the combined rate of a node's incoming snapshots, which would otherwise starve
+// its reads and writes.
 //
 //   co_await runtime::SleepUntil(pace.Took(bytes, runtime::Now()));
 //
@@ -17,16 +17,16 @@ namespace paxos {
 
 class CopyPace {
  public:
-  // 0: no limit.
+  // A rate of 0 means no limit.
   explicit CopyPace(size_t bytes_per_second) : bytes_per_second_(bytes_per_second) {}
 
-  // So many bytes have come: until when nothing more is to be asked for.
+  // Records that `bytes` arrived, and returns the earliest time for the next request.
   runtime::MonotonicTime Took(size_t bytes, runtime::MonotonicTime now) {
     if (bytes_per_second_ == 0) return now;
     constexpr double kSecond = 1e9;
     const double length =
         kSecond * static_cast<double>(bytes) / static_cast<double>(bytes_per_second_);
-    // What came slower than it might is made up for, within bounds.
+    // Unused allowance carries over, up to kMadeUpFor.
     next_ = std::max(next_, now - kMadeUpFor) + runtime::Duration(static_cast<int64_t>(length));
     return next_;
   }

@@ -1,9 +1,9 @@
-// The errors of this floor: one function each, which says who may try what again.
+// The errors of paxos/, one function each. Each error says whether and where to retry.
 //
 //   if (const absl::Status done = ...; RetryOf(done) == Retry::kElsewhere) node = LeaderOf(done);
 //
-// Code that retries switches on Retry and nothing else. What stands in a status for it is lost when
-// the status crosses the network; what answers calls from other nodes translates it.
+// Retry logic should depend only on Retry. That value is lost when a status crosses the network, so
+// RPC handlers must translate it.
 #ifndef PAXOS_ERRORS_H_
 #define PAXOS_ERRORS_H_
 
@@ -19,13 +19,13 @@
 namespace paxos {
 
 enum class Retry : uint8_t {
-  kNever,      // It would fail again.
-  kHere,       // Nothing was done; the same later, here.
-  kElsewhere,  // Nothing was done; at the node of LeaderOf(), or at any other member if none is known.
-  kUnknown,  // It may have been done, or may still be. Only who can find out may repeat it.
+  kNever,      // A retry would fail too.
+  kHere,       // The request had no effect. Retry on this node later.
+  kElsewhere,  // No effect. Retry at LeaderOf(), or at another member if that is unknown.
+  kUnknown,    // The request may yet take effect. Find out its outcome before retrying.
 };
 
-// kNever for a status that is not of this floor.
+// Returns kNever for a status that was not created in this file.
 Retry RetryOf(const absl::Status& status);
 // The node that may lead the group, if that is known.
 std::optional<runtime::NodeId> LeaderOf(const absl::Status& status);
@@ -34,16 +34,16 @@ std::optional<runtime::NodeId> LeaderOf(const absl::Status& status);
 absl::Status NotLeader(storage::GroupId group, std::optional<runtime::NodeId> leader);
 // FAILED_PRECONDITION, kElsewhere. There is no replica of the group here (any more).
 absl::Status NoSuchGroup(storage::GroupId group);
-// RESOURCE_EXHAUSTED, kHere. More would wait than may.
+// RESOURCE_EXHAUSTED, kHere. Too many proposals are pending.
 absl::Status Overloaded(storage::GroupId group);
-// UNAVAILABLE, kHere. The lease or the clock does not allow it now.
+// UNAVAILABLE, kHere. The lease or the clock does not allow the request now.
 absl::Status NotNow(storage::GroupId group, absl::string_view why);
-// As `why`: RESOURCE_EXHAUSTED or UNAVAILABLE, kHere: the disk takes nothing now; or DATA_LOSS,
-// kElsewhere: it lost what this node must not forget.
+// Keeps the code of `why`. RESOURCE_EXHAUSTED or UNAVAILABLE, kHere: the disk refuses writes for
+// now. DATA_LOSS, kElsewhere: the disk has lost durable state.
 absl::Status DiskTrouble(const absl::Status& why);
-// UNKNOWN, kUnknown. What was proposed in `slot` may be chosen, or not.
+// UNKNOWN, kUnknown. The proposal in `slot` may or may not be chosen.
 absl::Status OutcomeUnknown(storage::GroupId group, Slot slot, absl::string_view why);
-// INVALID_ARGUMENT, kNever. No such change of the members can be made.
+// INVALID_ARGUMENT, kNever. The membership change is invalid.
 absl::Status BadChange(storage::GroupId group, absl::string_view why);
 
 }  // namespace paxos

@@ -21,12 +21,12 @@ constexpr size_t kWritesMax = 64;
 constexpr uint64_t kWorth = 8;
 constexpr Duration kPatience = std::chrono::minutes(10);
 constexpr Duration kSettling = std::chrono::minutes(1);
-// A look at so much takes less than a tenth of a second.
+// A range of this size is scanned in less than 0.1 s.
 constexpr uint64_t kSmallBytes = 8 << 20;
 
 }  // namespace
 
-// While it lives, a pass is under way.
+// Marks a pass as running for the lifetime of this object.
 class GarbageCollector::Running {
  public:
   explicit Running(GarbageCollector* collector) : collector_(*collector) {
@@ -92,13 +92,13 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
     storage::Store* const store = home_.store();
     if (stopped_ || store == nullptr) co_return absl::UnavailableError("there is no state now");
     CO_ASSIGN_OR_RETURN(const storage::View view, store->NewView(group_));
-    // What a pass that was cut off by a crash left is found by the next one, after the next write.
+    // Garbage from a pass that a crash interrupted is collected after the next write.
     knows_all_ = newest <= view.horizon();
     if (knows_all_) co_return absl::OkStatus();
   }
   const Running running(this);
   const bool knew_all = std::exchange(knows_all_, true);
-  // Whatever there is was written by now.
+  // Treat the unknown earlier writes as one large bucket at the newest timestamp.
   if (!knew_all) writes_ = {{newest, newest, ~uint32_t{0}}};
   const absl::StatusOr<uint64_t> entries = co_await CollectFrom(horizon, std::move(range));
   if (!entries.ok()) {

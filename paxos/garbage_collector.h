@@ -1,14 +1,15 @@
-// GarbageCollector: throws away the versions of a group's rows that nobody can read any more.
+// GarbageCollector: deletes a group's row versions that can no longer be read.
 //
-// Place:       one for each Group, which owns it; its host calls Collect() now and then.
-// Worth it:    a pass looks at all rows, and finds at most one version for each that was written since the last
-//              one. So it waits until an eighth as many were written as there are, or for ten minutes.
-// Settling:    of rows that have just come (a start, a snapshot, a split or a merge) it is not known how many
-//              versions are old. A look at all of them takes the processor from who copies and changes
-//              shards at that time. So for a minute only small groups are looked at, and those that grow.
-// Excluded:    while a snapshot is being installed, the group is being removed, or rows change their
-//              group, nothing is collected: what was found in the state before would be thrown away in
-//              the state after. So Stop() comes before them, and Resume() after.
+// Place:       owned by a Group. The host calls Collect() periodically.
+// Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
+//              It therefore waits until the writes reach an eighth of the entries, or for ten
+//              minutes.
+// New rows:    after a start, snapshot, split or merge the amount of garbage is unknown, and a scan
+//              would slow down the shard changes in progress. For one minute, only small or growing
+//              groups are scanned.
+// Exclusion:   call Stop() before installing a snapshot, removing the group or moving rows between
+//              groups, and Resume() afterwards. Otherwise deletions computed from the old state
+//              would be applied to the new state.
 // Concurrency: one loop; one Collect() at a time.
 #ifndef PAXOS_GARBAGE_COLLECTOR_H_
 #define PAXOS_GARBAGE_COLLECTOR_H_
@@ -30,20 +31,21 @@ namespace paxos {
 
 class GarbageCollector {
  public:
-  // It outlives this.
+  // `home` must outlive the collector.
   GarbageCollector(GroupHome* home, storage::GroupId group);
 
-  // Versions of rows were written, the newest at `timestamp`, which never falls.
+  // Records newly written row versions. `timestamp` is that of the newest, and never decreases.
   void Wrote(size_t versions, Timestamp timestamp);
 
-  // Collects below `horizon` in the keys that are the group's in the store. `newest` is the timestamp of the last
-  // write. UNAVAILABLE when it was stopped or the store is not there; the rest is done by a later call.
+  // Deletes the versions in `range` that no read at or above `horizon` needs. `newest` is the last
+  // write's timestamp. Returns UNAVAILABLE if stopped or the store is closed; a later call finishes
+  // the work.
   runtime::Task<absl::Status> Collect(Timestamp horizon, Timestamp newest, storage::KeyRange range);
 
-  // Whether Collect() could find anything, and enough for its pains.
+  // Whether Collect() could find enough garbage to justify a scan.
   bool IsWorthIt(Timestamp horizon) const;
 
-  // Ends when nothing is under way; nothing begins before Resume().
+  // Waits for a running pass to end, and prevents new passes until Resume().
   runtime::Task<absl::Status> Stop();
   void Resume();
 
@@ -57,21 +59,21 @@ class GarbageCollector {
     uint64_t versions = 0;
   };
 
-  // The rows have just come, are many, and not many more were written.
+  // Whether to postpone the scan: the range is new here, large, and has not grown much.
   bool Settles(const storage::KeyRange& range);
-  // The number of entries that it looked at.
+  // Runs one pass and returns the number of entries examined.
   runtime::Task<absl::StatusOr<uint64_t>> CollectFrom(Timestamp horizon, storage::KeyRange range);
 
   GroupHome& home_;
   const storage::GroupId group_;
-  // What was written above the horizon of the last pass, ascending; a few, which so become coarser.
+  // Writes above the last pass's horizon, oldest first. Buckets get coarser to bound their number.
   std::deque<Writes> writes_;
   Duration coarseness_{1};
-  // There may be more than `writes_` says: rows of before a restart, or of a snapshot.
+  // False if `writes_` may miss versions from before a restart or from a snapshot.
   bool knows_all_ = false;
   MonotonicTime settled_at_;
   std::optional<uint64_t> came_with_bytes_;
-  uint64_t entries_ = 0;  // That the last pass looked at.
+  uint64_t entries_ = 0;  // The number of entries that the last pass examined.
   MonotonicTime passed_at_ = MonotonicTime::Min();
   bool stopped_ = false;
   runtime::Event idle_;

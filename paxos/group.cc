@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t kNodesMax = 4 * Configuration::kMembersMax;
 
-// How often a kernel that wants to be told the time at once is told it in one turn.
+// The limit on Replica::Tick() calls in one turn, when the kernel keeps asking for another.
 constexpr int kTicksMax = 4;
 
 ReplicaOptions WithSelf(ReplicaOptions options, ReplicaId self) {
@@ -236,7 +236,7 @@ void Group::StateLost() {
 }
 
 void Group::CollectAgain() {
-  // Who removes or replaces the state has stopped it for longer.
+  // Collection stays stopped while the state is being removed or replaced.
   if (!ended_ && begun_snapshot_ == 0) garbage_collector_.Resume();
 }
 
@@ -278,7 +278,7 @@ std::vector<runtime::NodeId> Group::Teachers(ReplicaId first) const {
   std::sort(others.begin(), others.end(),
             [&](const Member& a, const Member& b) { return order(a) < order(b); });
   std::vector<runtime::NodeId> nodes;
-  // While it was away all whom it knows may have been replaced, and be gone.
+  // Also try a source outside the known configuration: all known members may have been replaced.
   const auto heard = nodes_.find(first);
   if (heard != nodes_.end() && replica_.configuration().Find(first) == nullptr) {
     nodes.push_back(heard->second);
@@ -311,7 +311,7 @@ void Group::Installed(const AppliedState& state) {
   Changed();
 }
 
-// --- What is thrown away ---
+// --- Garbage collection and log truncation ---
 
 bool Group::MayHaveGarbage() const {
   return !ended_ && applier_.current() && garbage_collector_.IsWorthIt(Horizon());

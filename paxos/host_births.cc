@@ -1,10 +1,13 @@
-// Groups that begin with a part of another one's keys (SH-SPLIT), and whose keys are whose on this node.
+// Creates the groups that result from splits (SH-SPLIT), and tracks which group owns which keys on
+// this node.
 //
-// The replica of a new group stands in the log before its state stands in the store, and takes part when it
-// has that: it is `unborn` until its parent's replica here has applied the split. A replica is made once: those
-// that are gone leave a mark in the log. So a parent that applies the split again, since the store came back with
-// less or was thrown away, makes nobody anew who has voted (PX-DURABLE). And a state is durable before its replica takes
-// part, since the parent's may be gone when the store comes back.
+// A child replica is written to the log first. It is `unborn` until the local parent replica has
+// applied the split and so written the child's state. That state is synced before the child takes
+// part, because the parent may be gone after a crash.
+//
+// A replica is created only once: a removed replica leaves a tombstone in the log. A parent that
+// replays the split after the store lost data therefore cannot recreate a replica that has voted
+// (PX-DURABLE).
 #include <algorithm>
 #include <utility>
 
@@ -21,7 +24,7 @@ namespace {
 using runtime::Task;
 using storage::GroupId;
 
-// Between two attempts while the store or the log takes nothing.
+// The delay between retries while the store or the log refuses writes.
 constexpr Duration kPause = std::chrono::milliseconds(50);
 
 }  // namespace
@@ -30,17 +33,17 @@ bool Host::Core::HasLivedHere(GroupId id) const {
   return groups_.contains(id) || unborn_.contains(id) || ended_.contains(id);
 }
 
-// --- Before it begins ---
+// --- Creating the child's log ---
 
 Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child child) {
   const GroupId id = child.group;
-  // A member that joined the parent later is none of those it began with. Ids are never given twice.
+  // A replica that joined the parent after the split is not in the child. Ids are never reused.
   if (!child.configuration.IsVoter(self) || HasLivedHere(id)) co_return absl::OkStatus();
   if (!leaving_.insert(id).second) co_return absl::UnavailableError("it is being made or removed");
   HardState state;
   state.self = self;
   state.configuration = child.configuration;
-  // PX-CEILING: every later phase 1 hears of it.
+  // PX-CEILING: every phase 1 in the child will report the parent's timestamp bound.
   state.ceiling = child.floor;
   const Founding founding{
       .configuration = std::move(child.configuration), .parent = parent, .parent_slot = child.slot};
@@ -60,7 +63,7 @@ bool Host::Core::StateMayCome(const Founding& founding) const {
   return parent != nullptr && (!parent->current() || parent->applied() < founding.parent_slot);
 }
 
-// --- When it begins ---
+// --- Starting the child ---
 
 void Host::Core::HasApplied(GroupId group, Slot slot) {
   if (!unborn_.empty()) BeginThoseOf(group, slot);
@@ -90,12 +93,12 @@ Task<void> Host::Core::BringToLife(GroupId id) {
 
 Task<absl::Status> Host::Core::TryBringToLife(GroupId id) {
   if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
-  // PX-DURABLE: from now on the parent's replica may go, and then nobody could apply the split again.
+  // PX-DURABLE: sync first, since the parent may now be removed and could not replay the split.
   CO_RETURN_IF_ERROR(co_await store_->SyncApplied());
   if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store_->Groups());
   const auto there = std::ranges::find(stored, id, &storage::StoredGroup::group);
-  // Without a state it gets a snapshot from the others.
+  // A child without stored state fetches a snapshot from the other members.
   storage::RecoveredGroup log = unborn_.at(id).log;
   CO_RETURN_IF_ERROR(
       co_await RecoverGroup(std::move(log), there == stored.end() ? nullptr : &*there));
@@ -106,7 +109,7 @@ Task<absl::Status> Host::Core::TryBringToLife(GroupId id) {
   group->Begin();
   const std::shared_ptr<Group> from = FindGroup(parent);
   const ReplicaId leader = from == nullptr ? ReplicaId() : from->replica().leader_hint();
-  // Whoever served these keys goes on with them.
+  // The parent's leader is the child's first candidate, so the keys keep their leader.
   if (leader != ReplicaId()) group->SetFirstCandidate(leader);
   co_return absl::OkStatus();
 }
@@ -125,7 +128,7 @@ void Host::Core::Discard(GroupId child) {
   scope_.Spawn(RemoveStoredInBackground(child));
 }
 
-// --- Whose keys are whose ---
+// --- Key ownership ---
 
 Task<absl::StatusOr<Permits::Permit>> Host::Core::Claim(GroupId group, storage::KeyRange range) {
   CO_ASSIGN_OR_RETURN(Permits::Permit permit, co_await claims_.Take());

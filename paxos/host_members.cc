@@ -1,4 +1,4 @@
-// How replicas come to a node and leave it, and what members of a group ask of this one.
+// Creates, joins and removes a node's replicas, and serves the calls of other members.
 #include <algorithm>
 #include <utility>
 
@@ -20,14 +20,14 @@ using runtime::NodeId;
 using runtime::Task;
 using storage::GroupId;
 
-// Groups that somebody wrote about without this node belonging to them: past it, all are forgotten.
+// The limit on remembered join attempts. When it is exceeded, all are forgotten.
 constexpr size_t kJoinsKept = 4096;
-// Between two attempts to remove a group from a store that takes nothing.
+// The delay between attempts to remove a group while the disk refuses writes.
 constexpr Duration kMemberPause = std::chrono::milliseconds(200);
 
 }  // namespace
 
-// --- At the beginning of a group ---
+// --- Creating a group ---
 
 Task<absl::StatusOr<std::shared_ptr<Group>>> Host::Core::CreateGroup(GroupId id,
                                                                      Configuration configuration) {
@@ -104,8 +104,8 @@ Task<absl::Status> Host::Core::Join(NodeId sender, GroupId id, ReplicaId replica
   if (self == nullptr || self->node != world_.node() || self->voter) {
     co_return absl::DataLossError("the leader's answer does not name this replica as a learner");
   }
-  // PX-DURABLE: this replica may have lived on a disk that is gone, and given its vote then, to
-  // this leader or one before it. Until such a vote has run out nobody else gets it.
+  // PX-DURABLE: this replica may have granted a lease vote that was lost with an earlier disk.
+  // Refuse other candidates until any such vote has expired.
   const Moment moment = Now();
   if (!moment.time_safe) co_return absl::UnavailableError("the clock is not time-safe");
   state.promised = ballot;
@@ -161,11 +161,11 @@ Task<void> Host::Core::EraseGroup(GroupId id) {
   co_await group->End();
   WatchCandidacy(group);
   ClearAlarm(group.get());
-  // What it still had under way stands before the erasure in the log.
+  // The group's pending saves must reach the log before its erase record.
   while (!(co_await saves_->Drain()).ok()) {
     if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
   }
-  // What it gave to groups that began with a part of its keys can be had again from its log only (SH-SPLIT).
+  // SH-SPLIT: sync the state of child groups first, since only this group's log could rebuild it.
   while (!store_usable_ || !(co_await store_->SyncApplied()).ok()) {
     if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
   }
@@ -207,7 +207,7 @@ Task<absl::Status> Host::Core::RemoveStored(GroupId group) {
   co_return absl::OkStatus();
 }
 
-// --- What others ask ---
+// --- Calls from other members ---
 
 Task<absl::StatusOr<wire::FetchChosenReply>> Host::Core::ServeFetchChosen(
     NodeId caller, wire::FetchChosenRequest request) {
@@ -233,7 +233,7 @@ Task<absl::StatusOr<wire::FetchChosenReply>> Host::Core::ServeFetchChosen(
     reply.add_entries(std::move(entry.bytes));
     next = Next(next);
   }
-  // It was cut in this moment, or was lost.
+  // The requested entries were just truncated, or are lost.
   if (next == from) reply.set_needs_snapshot(true);
   co_return reply;
 }

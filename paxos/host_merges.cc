@@ -1,7 +1,7 @@
-// Groups that take over the keys of another one, with the rows that stand there already (SH-MERGE).
+// Merges: one group takes over another group's keys, and the rows stay in place (SH-MERGE).
 //
-// Rows are given from replica to replica, on each node by itself: in one write to the store, once both have come as far
-// as the merge says. Until then they are the old group's here, whatever is decided elsewhere.
+// Each node transfers ownership on its own, in one store write, once both local replicas have
+// reached the merge. Until then the rows belong to the old group on this node.
 #include <algorithm>
 #include <utility>
 

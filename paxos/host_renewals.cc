@@ -1,10 +1,10 @@
-// Leases that are renewed for many groups at once. A node leads thousands of groups of which most are quiet; what their
-// leaders would ask of another node, once in renew_every each, travels as one message, stands on its disk as one record,
-// and has one answer.
+// Joint lease renewal. A node may lead thousands of groups, most of them idle. Once per
+// renew_every, their renewals to another node share one message, one disk record and one reply.
 //
-// Safe: each vote is given by the group's own acceptor, for the ballot that has it (PX-LEASE). The record says until when
-// votes were given at the latest; after a crash every vote that the node's groups had given counts as renewed until then
-// (PX-DURABLE). What is unusual in any way, the acceptor refuses, and the leader asks by itself.
+// Safety:      each group's own acceptor extends its vote, and only for the ballot that holds it
+//              (PX-LEASE). The record stores the latest expiry. After a crash, every vote of the
+//              node counts as renewed until then (PX-DURABLE). In any unusual state the acceptor
+//              refuses, and the leader falls back to an ordinary renewal.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -20,9 +20,9 @@ namespace {
 
 using runtime::Task;
 
-// In one message.
+// The limit on renewals in one message.
 constexpr int kRenewalsMax = 16384;
-// Records on their way to a disk that does not answer; who asks meanwhile asks again.
+// The limit on records waiting for the disk. Further requests are dropped, and leaders retry.
 constexpr size_t kSavingMax = 64;
 
 bool IsWhole(const wire::Renewals& renewals) {
@@ -35,12 +35,12 @@ bool IsWhole(const wire::Renewals& renewals) {
 
 }  // namespace
 
-// --- Who leads ---
+// --- The leaders' side ---
 
 Task<void> Host::Core::RenewQuietGroups() {
   const int64_t period = options_.replica.renew_every.count();
   while (true) {
-    // A little before the moment at which each renews by itself (Replica::Renew).
+    // Run shortly before the groups would renew individually (Replica::Renew).
     const int64_t now = executor_.Now().nanoseconds() + period / 8;
     const MonotonicTime next(now - now % period + period - period / 8);
     if (!(co_await runtime::SleepUntil(next)).ok()) co_return;
@@ -51,7 +51,7 @@ Task<void> Host::Core::RenewQuietGroups() {
 void Host::Core::RenewTogether() {
   const Moment moment = Now();
   asked_.clear();
-  // PX-STALL: with a disk that does not answer each group is on its own, and sees it.
+  // PX-STALL: if the last record is still unsaved, each group renews alone and detects the stall.
   if (!moment.time_safe || counting_own_) return;
   const JointRequest request{{moment.now.earliest + options_.replica.lease, options_.replica.lease},
                              moment.now.latest - Duration(1)};
@@ -73,7 +73,7 @@ void Host::Core::RenewTogether() {
       wire::MessageBatch& batch = batches[member.node];
       wire::Renewals& renewals = *batch.mutable_renewals();
       if (renewals.group_size() == 0) {
-        // Never one that was used before a crash: an answer to that must not count for this.
+        // Request numbers are not reused after a crash, so that a stale reply cannot match.
         renewals.set_number(++requests_);
         renewals.mutable_vote()->set_expiry(request.vote.expiry.nanoseconds());
         renewals.mutable_vote()->set_length_ns(request.vote.length.count());
@@ -129,7 +129,7 @@ void Host::Core::ReceiveRenewed(const wire::Renewed& renewed) {
   }
 }
 
-// --- Who votes ---
+// --- The voters' side ---
 
 void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals) {
   if (!IsWhole(renewals)) return instruments_.messages_bad.Add();
@@ -149,7 +149,8 @@ void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& r
                        group->Extend(renewal, request, moment);
     if (!given) answer.add_refused(static_cast<uint32_t>(i));
   }
-  // Without one it is said of no vote. A clock in doubt gives none, and would make this one last for ever.
+  // Record the expiry only if a vote was extended. An unsafe clock extends none, and its unbounded
+  // interval would make the recorded expiry infinite.
   if (answer.refused_size() < renewals.group_size()) NoteGiven(request.vote, moment);
   scope_.Spawn(AnswerRenewals(sender, std::move(answer)));
 }

@@ -1,4 +1,4 @@
-// What a host and its groups count, for all groups together.
+// A host's metrics, summed over all its groups.
 #ifndef PAXOS_INSTRUMENTS_H_
 #define PAXOS_INSTRUMENTS_H_
 

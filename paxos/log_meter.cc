@@ -5,7 +5,7 @@
 namespace paxos {
 namespace {
 
-// What an entry costs beside its own bytes: record head, ballot, timestamp, its place in an index.
+// The overhead of an entry: record header, ballot, timestamp and index entry.
 constexpr uint64_t kOverhead = 64;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// LogMeter: how much of a group's log could be cut, by rough marks instead of a size for each slot.
-// One loop.
+// LogMeter: decides where a group's log can be truncated. It keeps a few coarse size marks instead
+// of a size per slot. Used on one loop.
 #ifndef PAXOS_LOG_METER_H_
 #define PAXOS_LOG_METER_H_
 
@@ -14,24 +14,24 @@ namespace paxos {
 
 class LogMeter {
  public:
-  // About `retained_bytes` are to stay. The log holds slots up to `last` already, of unknown size.
+  // Keeps about `retained_bytes` of log. The log already holds slots through `last`, of unknown
+  // size.
   LogMeter(size_t retained_bytes, Slot last);
 
-  // `bytes` were written in `slot`.
+  // Records that `bytes` were written in `slot`.
   void Wrote(Slot slot, size_t bytes);
-  // The highest slot below which the log may go: with what follows it still being about
-  // retained_bytes, and at most `applied` + 1. None if that frees nothing worth it.
+  // Returns the first slot to keep so that about retained_bytes remain, at most `applied` + 1.
+  // Returns nullopt if truncating would free too little.
   std::optional<Slot> CutPoint(Slot applied) const { return CutPoint(applied, retained_bytes_); }
-  // The same, and what follows `needed` stays too, as long as that is at most `needed_bytes_max`.
+  // Also keeps the entries after `needed`, unless they exceed `needed_bytes_max`.
   std::optional<Slot> CutPoint(Slot applied, Slot needed, size_t needed_bytes_max) const;
   void Cut(Slot before);
-  // What was written and not cut.
+  // The bytes written and not yet truncated.
   uint64_t bytes() const { return bytes_; }
 
  private:
   struct Mark {
-    Slot
-        last;  // The highest slot that was written up to here; no mark falls behind the one before.
+    Slot last;  // The highest slot written so far. It never decreases.
     uint64_t bytes = 0;
   };
   static constexpr size_t kMarks = 8;
@@ -39,9 +39,9 @@ class LogMeter {
   std::optional<Slot> CutPoint(Slot at_most, size_t retained_bytes) const;
 
   const size_t retained_bytes_;
-  // Ascending; the last one is being filled. As many as kMarks and what cannot be cut yet.
+  // Oldest first; the last mark is being filled. About kMarks, more while truncation is held back.
   std::deque<Mark> marks_;
-  uint64_t bytes_ = 0;  // Of all marks.
+  uint64_t bytes_ = 0;  // The sum over all marks.
 };
 
 }  // namespace paxos

@@ -9,7 +9,7 @@
 namespace paxos {
 namespace {
 
-// A batch that has grown so large goes at once.
+// A batch that reaches this size is sent immediately.
 constexpr size_t kMessageBytesMax = 1 << 20;
 
 size_t WireBytes(const Message& message) {
@@ -54,7 +54,7 @@ void MessageBatcher::Send(runtime::NodeId node, Batch* batch) {
   const absl::Status sent =
       network_.Send(node, kPaxosMessages, batch->messages.SerializeAsString());
   (sent.ok() ? instruments_.messages_sent : instruments_.messages_dropped).Add(count);
-  // What was large once is not kept for ever.
+  // Free the memory of a large batch instead of reusing it.
   if (batch->bytes >= kMessageBytesMax) {
     batch->messages = wire::MessageBatch();
   } else {

@@ -1,4 +1,4 @@
-// MessageBatcher: the messages of all groups to each other node, sent once in a turn of the loop.
+// MessageBatcher: combines all groups' messages into one batch per node and turn of the loop.
 #ifndef PAXOS_MESSAGE_BATCHER_H_
 #define PAXOS_MESSAGE_BATCHER_H_
 
@@ -13,19 +13,19 @@
 
 namespace paxos {
 
-// What the nodes of Paxos groups send each other: a MessageBatch.
+// The network message kind that carries a MessageBatch.
 inline constexpr runtime::MessageKind kPaxosMessages{0x50};
 
 class MessageBatcher {
  public:
-  // Both outlive it.
+  // `network` and `instruments` must outlive the batcher.
   MessageBatcher(runtime::Network* network, Instruments* instruments);
   ~MessageBatcher();
 
   void Add(runtime::NodeId node, storage::GroupId group, const Message& message);
   bool empty() const { return added_ == 0; }
-  // Sends all that was added. What finds no room in the network's queue is lost; it is sent again
-  // by who needs it.
+  // Sends all added messages. If the network's queue is full they are dropped, and Paxos
+  // retransmits.
   void Flush();
 
  private:
@@ -35,7 +35,7 @@ class MessageBatcher {
 
   runtime::Network& network_;
   Instruments& instruments_;
-  std::map<runtime::NodeId, std::unique_ptr<Batch>> batches_;  // Kept, to be filled again.
+  std::map<runtime::NodeId, std::unique_ptr<Batch>> batches_;  // Reused between flushes.
   size_t added_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Permits: how many may do something at the same time. One loop.
+// Permits: a counting semaphore for the tasks of one loop.
 #ifndef PAXOS_PERMITS_H_
 #define PAXOS_PERMITS_H_
 
@@ -21,7 +21,7 @@ class Permits {
   };
 
  public:
-  // One of them, given back when it is destroyed; also after the Permits.
+  // A held permit, released on destruction. It may outlive its Permits.
   class Permit {
    public:
     explicit Permit(std::shared_ptr<State> state) : state_(std::move(state)) { --state_->free; }
@@ -39,12 +39,12 @@ class Permits {
 
   explicit Permits(size_t count) : state_(std::make_shared<State>()) { state_->free = count; }
 
-  // None if none is free now.
+  // Returns nullopt if no permit is free.
   std::optional<Permit> TryTake() {
     if (state_->free == 0) return std::nullopt;
     return Permit(state_);
   }
-  // Waits until one is free.
+  // Waits until a permit is free.
   runtime::Task<absl::StatusOr<Permit>> Take() {
     const std::shared_ptr<State> state = state_;
     while (state->free == 0) {

@@ -1,8 +1,7 @@
-// The driver's records on disk: a group's metadata in the log store, an entry of its log, and how
-// far it has applied.
+// The disk records of Paxos: a group's metadata, its log entries and its applied state.
 //
-// Decoding is for bytes from a disk or another node: whatever is wrong with them is DATA_LOSS, and
-// what is taken is whole and makes sense by itself.
+// Decoders validate their input, which comes from a disk or another node. They return DATA_LOSS
+// unless the record is complete and self-consistent.
 #ifndef PAXOS_RECORDS_H_
 #define PAXOS_RECORDS_H_
 
@@ -26,10 +25,11 @@ namespace paxos {
 // The largest command.
 inline constexpr size_t kCommandBytesMax = 4 << 20;
 
-// How a group began, at the replicas that it began with: there slot 0 is a state that needs no snapshot.
+// A group's origin, known only to its founding replicas. They start at slot 0 without a snapshot.
 struct Founding {
   Configuration configuration;
-  // SH-SPLIT: that state comes from this group, which gives it when it applies `parent_slot`. 0: it is empty.
+  // SH-SPLIT: the group that writes the initial state when it applies `parent_slot`. 0 if the
+  // initial state is empty.
   storage::GroupId parent = {};
   Slot parent_slot = {};
 
@@ -38,19 +38,19 @@ struct Founding {
 
 // A group's metadata in the log.
 struct GroupMeta {
-  // There was a replica here, and it is gone. The rest says nothing.
+  // Marks the tombstone of a removed replica. `hard_state` and `founding` are then meaningless.
   bool ended = false;
-  // So is the whole group: whoever still has one of its replicas is told.
+  // The whole group has ended. Nodes that still have a replica are notified.
   bool over = false;
   HardState hard_state;
-  std::shared_ptr<const Founding> founding;  // Null: it joined later.
+  std::shared_ptr<const Founding> founding;  // Null if the replica joined later.
 };
 
-// Written by each batch that is applied; travels with snapshots.
+// How far a group has applied its log. Written with each checkpoint, and included in snapshots.
 struct AppliedState {
   Slot slot;
   Timestamp timestamp = Timestamp::Min();
-  // In force after `slot`, and where it was chosen.
+  // The configuration in force after `slot`, and the slot in which it was chosen.
   Configuration configuration;
   Slot configuration_slot;
   storage::KeyRange range;
@@ -60,49 +60,49 @@ struct AppliedState {
 
 // `founding` may be null.
 std::string EncodeGroupMeta(const HardState& hard_state, const Founding* founding);
-// Of a replica that has ended.
+// Encodes the tombstone of a removed replica.
 std::string EncodeEndedMeta(bool over);
 absl::StatusOr<GroupMeta> DecodeGroupMeta(absl::string_view bytes);
 
-// Votes that a node's groups gave again all at once: the latest of their ends. A group's own metadata says to whom its vote
-// went, and when that ended before.
+// The latest expiry of a node's jointly renewed votes. Each group's own metadata has the vote's
+// holder, and the expiry of its last individual renewal.
 struct GivenVotes {
   Timestamp held_until = Timestamp::Min();
   Timestamp expiry = Timestamp::Min();
 };
-// Where that stands in the log: no group has this number.
+// The reserved group id under which the log stores GivenVotes.
 inline constexpr storage::GroupId kGivenVotes{0};
 std::string EncodeGivenVotes(const GivenVotes& given);
 absl::StatusOr<GivenVotes> DecodeGivenVotes(absl::string_view bytes);
 
-// The slot stands beside it in the log.
+// The slot is not encoded: the log stores it separately.
 std::string EncodeLogEntry(const AcceptedEntry& accepted);
 absl::StatusOr<AcceptedEntry> DecodeLogEntry(Slot slot, absl::string_view bytes);
 
-// What a group keeps, in its own state, of one that it gave a part of its keys to (SH-SPLIT).
+// A parent group's record of a group that was split off it (SH-SPLIT).
 struct Child {
   storage::GroupId group;
-  Slot slot;  // At which it was given them.
-  // It assigns nothing at or below it.
+  Slot slot;  // The slot of the split in the parent's log.
+  // The child assigns only timestamps above this bound.
   Timestamp floor = Timestamp::Min();
-  Configuration configuration;  // That it began with.
+  Configuration configuration;  // The child's initial membership.
 
   friend bool operator==(const Child&, const Child&) = default;
 };
-// The keys of the state under which they stand. A state machine uses none that begins with 0xff.
+// The state keys of Child records. They begin with 0xff, which state machines must not use.
 std::string ChildKey(storage::GroupId group);
 storage::KeyRange ChildKeys();
 std::string EncodeChild(const Child& child);
 absl::StatusOr<Child> DecodeChild(absl::string_view bytes);
 
-// The same for a group whose rows are another one's now.
+// Returns `state` with an empty range, for a group whose rows another group has taken over.
 AppliedState WithoutRows(AppliedState state);
 std::string EncodeAppliedState(const AppliedState& state);
 absl::StatusOr<AppliedState> DecodeAppliedState(absl::string_view bytes);
 
-// Whether a key is in both.
+// Whether the two ranges share a key.
 bool Overlap(const storage::KeyRange& a, const storage::KeyRange& b);
-// The keys whose rows are the group's in this store; none if it has nothing of it.
+// Returns the key range that the group owns in this store; empty if it has no state there.
 absl::StatusOr<storage::KeyRange> RangeOf(const storage::StoredGroup& stored);
 
 }  // namespace paxos

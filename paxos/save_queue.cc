@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kUnderWayMax = 16;
 constexpr size_t kBatchBytesMax = 4 << 20;
-// Between two attempts while the disk is in trouble.
+// The delay between retries while the disk fails.
 constexpr Duration kPause = std::chrono::milliseconds(50);
 
 size_t BytesOf(const GroupSave& save) {
@@ -96,7 +96,7 @@ void SaveQueue::Ended(Batch* batch) {
   Flush();
 }
 
-// What follows a refused one waits for it, even if it was written.
+// Reports batches in order: a written batch waits for any refused batch before it.
 void SaveQueue::ReportDurable() {
   while (!under_way_.empty() && under_way_.front()->durable) {
     const std::shared_ptr<Batch> batch = std::move(under_way_.front());

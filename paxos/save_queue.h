@@ -1,11 +1,10 @@
-// SaveQueue: the saves of all groups on their way to the log, in order.
+// SaveQueue: writes the saves of all groups to the log store, in order.
 //
-// Order:       the saves of a group become durable in the order in which they came, also when the
-//              log refuses some: then everything from the first refused one on is written again,
-//              in order, before anything new (PX-DURABLE: what a later save says must not be
-//              overwritten by an earlier one, nor be told before it).
-// Grouped:     what gathers in a turn is one write; several writes are under way at a time. While
-//              the disk is in trouble all gathers, and goes on by itself.
+// Order:       a group's saves become durable in the order of arrival. If the log refuses a write,
+//              that write and all later ones are repeated in order before any new one. An earlier
+//              save must never overwrite a later save, or be reported after it (PX-DURABLE).
+// Batching:    the saves of one loop turn form one write, and several writes may be in flight.
+//              While the disk fails, saves accumulate; writing resumes automatically.
 // Concurrency: one loop.
 #ifndef PAXOS_SAVE_QUEUE_H_
 #define PAXOS_SAVE_QUEUE_H_
@@ -29,18 +28,18 @@ class SaveQueue {
  public:
   using DurableCallback = std::function<void(storage::GroupId, SaveId)>;
 
-  // All outlive it. `durable` is told of each save.
+  // The pointer arguments must outlive the queue. `durable` is called for each completed save.
   SaveQueue(storage::LogStore* log, Instruments* instruments, runtime::TaskScope* scope,
             DurableCallback durable);
   ~SaveQueue();
 
   void Add(GroupSave save);
-  // Begins to write what was added.
+  // Starts writing the added saves.
   void Flush();
   bool gathering() const { return !gathering_.empty(); }
-  // What is not durable yet, roughly.
+  // The approximate size of the saves that are not durable yet.
   size_t bytes() const { return bytes_; }
-  // Waits until all that was added before is durable.
+  // Waits until all saves added so far are durable.
   runtime::Task<absl::Status> Drain();
 
  private:
@@ -57,7 +56,7 @@ class SaveQueue {
   runtime::TaskScope& scope_;
   const DurableCallback durable_;
   std::vector<GroupSave> gathering_;
-  std::deque<std::shared_ptr<Batch>> under_way_;  // In order; at most a few.
+  std::deque<std::shared_ptr<Batch>> under_way_;  // The few writes in flight, oldest first.
   bool trouble_ = false;
   size_t bytes_ = 0;
   uint64_t added_ = 0;

@@ -1,4 +1,4 @@
-// Signal: something has changed; whoever waits looks again. One executor.
+// Signal: a condition variable for the tasks of one executor. Waiters recheck their condition.
 #ifndef PAXOS_SIGNAL_H_
 #define PAXOS_SIGNAL_H_
 
@@ -10,13 +10,13 @@ namespace paxos {
 
 class Signal {
  public:
-  // Wakes all that wait.
+  // Wakes all waiters.
   void Raise() {
     while (!waiters_.empty()) waiters_.front().Wake();
   }
 
-  // Awaitable: absl::Status. OK when the signal was raised or `until` has come, otherwise why the
-  // task was cancelled.
+  // Awaiting it returns OK when the signal is raised or `until` is reached. If the task is
+  // cancelled, it returns the reason.
   class Awaiter final : public runtime::Waiter, private runtime::Timer {
    public:
     Awaiter(runtime::WaitList* list, runtime::MonotonicTime until) : list_(list), until_(until) {}

@@ -1,10 +1,10 @@
-// SnapshotShelf: the snapshots that this node gives to others at the moment.
+// SnapshotShelf: the snapshots that this node is sending to other nodes.
 //
-// Bounded:     a few at a time, and one of a group for a node: who begins anew has given up what it
-//              had before. One that is not asked for in a while is dropped, since it pins disk space;
-//              earlier if another one wants its place. Who wanted it begins again.
-// Log:         a snapshot stands here until who got it has also learned what was chosen meanwhile:
-//              the log is not cut above it (Group::CutPoint).
+// Bounded:     a few at a time, and one per group and receiver: a new snapshot replaces the old. An
+//              idle snapshot pins disk space, so it is dropped after a timeout, or earlier to make
+//              room for another. Its receiver must then start over.
+// Log:         a snapshot is kept until its receiver has also fetched the entries chosen since. The
+//              log is not truncated past it (Group::CutPoint).
 // Concurrency: one loop; chunks are read as blocking work.
 #ifndef PAXOS_SNAPSHOT_SHELF_H_
 #define PAXOS_SNAPSHOT_SHELF_H_
@@ -30,19 +30,19 @@ class SnapshotShelf {
   explicit SnapshotShelf(GroupHome* home);
   ~SnapshotShelf();
 
-  // A chunk of a snapshot of `request.group`, whose replica here is installed, for `asker`.
-  // NOT_FOUND: there is no such snapshot (any more). RESOURCE_EXHAUSTED: as many as may be are under
-  // way.
+  // Returns a snapshot chunk to `asker`. The local replica of `request.group` must be installed.
+  // Fails with NOT_FOUND for an unknown or dropped snapshot, and with RESOURCE_EXHAUSTED if too
+  // many are being sent.
   runtime::Task<absl::StatusOr<::isochron::paxos::FetchSnapshotReply>> Serve(
       runtime::NodeId asker, ::isochron::paxos::FetchSnapshotRequest request);
 
-  // `asker` fetches what follows the snapshot of `group` that it got.
+  // Resets the snapshot's idle timeout while `asker` fetches the entries that follow it.
   void Used(storage::GroupId group, runtime::NodeId asker);
-  // The lowest slot of which a snapshot of `group` is being given.
+  // The slot of the oldest snapshot of `group` that is being sent.
   std::optional<Slot> OldestGiven(storage::GroupId group) const;
 
   void DropIdle();
-  // The store is closed.
+  // Called when the store closes.
   void DropAll() { given_.clear(); }
 
  private:
@@ -50,7 +50,7 @@ class SnapshotShelf {
 
   absl::StatusOr<std::shared_ptr<Given>> Begin(
       runtime::NodeId asker, const ::isochron::paxos::FetchSnapshotRequest& request);
-  // Whether there is room for one more for `asker`, perhaps in the place of another one.
+  // Makes room for a new snapshot, by dropping another if allowed. Returns false if there is none.
   bool MakeRoom(storage::GroupId group, runtime::NodeId asker);
   void DropUnused(Duration at_least);
 

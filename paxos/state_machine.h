@@ -1,15 +1,14 @@
-// StateMachine: what a group replicates. The floors above implement it, one object for each replica.
+// StateMachine: the state that a group replicates. Higher layers implement it, once per replica.
 //
 // Place:       owned by the Group, called by it alone, on its loop.
-// Order:       Restored() comes first, and again whenever the state in the store is not what was
-//              applied last: after a snapshot, and after a store that failed was opened again, with
-//              an earlier state perhaps. Between two of them come the batches, one at a time, in
-//              the order of the slots, each slot once. LeadershipGained() and LeadershipLost() take
-//              turns.
-// Own state:   its keys do not begin with 0xff: those are the group's (records.h).
-// Checkpoints: the store knows a group's applied state as of its last checkpoint, and after a crash what follows is
-//              applied again. A machine may put off what it writes besides rows, if it reads no row in Apply():
-//              rows that the store has already are written again as they are.
+// Order:       Restored() is called first, and again after a snapshot or after the store is
+//              reopened, possibly with an earlier state. Between those calls, batches are applied
+//              one at a time in slot order, each slot once. LeadershipGained() and LeadershipLost()
+//              alternate.
+// Own state:   state keys that begin with 0xff are reserved for the group (records.h).
+// Checkpoints: after a crash, the entries since the last checkpoint are applied again. A machine
+//              that reads no rows in Apply() may defer its other writes to the checkpoint, because
+//              replay rewrites the same rows.
 // Determinism: the same commands at the same slots make the same changes on every replica.
 #ifndef PAXOS_STATE_MACHINE_H_
 #define PAXOS_STATE_MACHINE_H_
@@ -42,20 +41,20 @@ struct Command {
   std::shared_ptr<const std::string> bytes;  // Never null.
 };
 
-// A group that begins with a part of this one's keys, whose rows stay where they are (SH-SPLIT). Its
-// members are the voters that this one has then.
+// A new group that a split creates from part of this group's keys (SH-SPLIT). The rows stay in
+// place. Its members are this group's voters at the split.
 struct Birth {
-  storage::GroupId group;  // Never used before.
-  Slot slot;               // The command that says so.
+  storage::GroupId group;  // A fresh id.
+  Slot slot;               // The slot of the split command.
   Timestamp timestamp;
-  // It assigns nothing at or below it: what leaders of this group have promised for these keys.
+  // Bounds the timestamps that the parent's leaders promised. The new group assigns above it.
   Timestamp floor;
-  storage::KeyRange range;  // As its machine will have it.
+  storage::KeyRange range;  // The range() of the new group's state machine.
   storage::ApplyBatch state;
 };
 
-// Another group whose keys, and the rows that stand there, become this one's (SH-MERGE). Its replicas are on the same
-// nodes, and from `slot` on it has changed no row.
+// A group whose keys and rows are merged into this group (SH-MERGE). Its replicas are on the same
+// nodes, and it changes no rows from `slot` on.
 struct Takeover {
   storage::GroupId group;
   Slot slot;
@@ -65,61 +64,61 @@ class StateMachine {
  public:
   virtual ~StateMachine() = default;
 
-  // The keys whose rows are the group's, as of the last Restored() or Apply(): what a snapshot
-  // holds. Ranges of groups on one node do not overlap.
+  // The group's key range as of the last Restored() or Apply(). A snapshot covers this range. The
+  // ranges of the groups on one node do not overlap.
   virtual storage::KeyRange range() const = 0;
 
-  // Nothing will be read below it any more: of the versions at or below it only the newest of each
-  // row is kept. Min(): all are kept. It is not above the timestamp of anything that a command may
-  // still write; the group sees to that for those that are written at their entry's timestamp.
+  // The oldest timestamp that may still be read. Garbage collection keeps only each row's newest
+  // version at or below it; Min() keeps all. It must not exceed the timestamp of any future write.
+  // The group ensures that for writes at their entry's timestamp.
   virtual Timestamp horizon() const { return Timestamp::Min(); }
 
-  // The store holds the state as of `applied`; slot 0 is the empty beginning. What is kept in
-  // memory is to be read anew from `store`, which is good until the next call of Restored() or
-  // StateLost(). An error other than a cancellation is the store's trouble: it is called again.
+  // Reloads in-memory state from `store`, which is at slot `applied` (0 is the initial state).
+  // `store` is valid until the next Restored() or StateLost(). Any error except cancellation counts
+  // as a store failure, and the call is retried.
   virtual runtime::Task<absl::Status> Restored(storage::Store* store, Slot applied,
                                                Timestamp timestamp) = 0;
 
-  // Whether Apply() would not wait for this command. One that is not due is applied alone, so that what stands before
-  // and after it does not wait for it.
+  // Whether Apply() can execute this command without waiting. Other commands are applied alone, so
+  // that they do not delay the rest of a batch.
   virtual bool Due(const Command&) const { return true; }
 
-  // Adds to `batch`, which outlives the task, what the commands change. It may wait (TX-COMMIT-WAIT),
-  // and is cancelled when the group ends. An error other than a cancellation is the store's trouble:
-  // Restored() follows.
+  // Adds the commands' changes to `batch`, which outlives the task. May wait (TX-COMMIT-WAIT), and
+  // is cancelled when the group ends. Any other error counts as a store failure, and Restored()
+  // follows.
   virtual runtime::Task<absl::Status> Apply(std::vector<Command> commands,
                                             storage::ApplyBatch* batch) = 0;
 
-  // Whether what the last Apply() added has to have a checkpoint with it. If not, one comes in a while.
+  // Whether the last Apply() needs a checkpoint in the same batch. Otherwise one follows later.
   virtual bool NeedsCheckpoint() const { return true; }
-  // Adds to `batch`, after what Apply() has added, what it has put off since the last checkpoint.
+  // Appends to `batch` the writes deferred since the last checkpoint.
   virtual void Checkpoint(storage::ApplyBatch* /*batch*/) {}
 
-  // The groups that begin with what the last Apply() added; asked once after each.
+  // Returns the groups that the last Apply() split off. Called once after each Apply().
   virtual std::vector<Birth> TakeBirths() { return {}; }
 
-  // The groups whose rows become this one's with what the last Apply() added, likewise. A command that does
-  // that is never Due(), and so applied alone.
+  // Returns the groups that the last Apply() merged into this one. A merge command is never Due(),
+  // so it is applied alone.
   virtual std::vector<Takeover> TakeTakeovers() { return {}; }
 
-  // Whether it has rows here that are another group's by now: whoever is to have them may take them.
+  // Whether this replica still stores rows that now belong to another group, which may claim them.
   virtual bool HasRowsOfOthers() const { return false; }
-  // Whether its replicas may come and go now.
+  // Whether membership changes are allowed now.
   virtual bool MembersMayChange() const { return true; }
 
-  // Whether the group has ended for good, by a command that was applied: its replicas are to go.
+  // Whether an applied command has ended the group, so that its replicas should be removed.
   virtual bool IsOver() const { return false; }
 
-  // What Apply() and Checkpoint() added last can be read from the store; all up to `slot` has been applied.
+  // Reports that the last batch is readable in the store, and all slots through `slot` are applied.
   virtual void Applied(Slot slot, Timestamp timestamp) = 0;
 
-  // The state is gone, damaged or behind what a snapshot will bring: nothing may be read before
-  // Restored().
+  // Reports that the state is lost, damaged or about to be replaced by a snapshot. It must not be
+  // read until Restored().
   virtual void StateLost() = 0;
 
-  // The replica leads under `ballot`, and all that was chosen before is applied.
+  // The replica now leads under `ballot`, and has applied all earlier chosen entries.
   virtual void LeadershipGained(Ballot ballot) = 0;
-  // It does not lead any more under `ballot`, and has not since its lease ended.
+  // The replica no longer leads under `ballot`. Its lease may have ended before this call.
   virtual void LeadershipLost(Ballot ballot) = 0;
 };
 

@@ -1,15 +1,17 @@
-// ApplyBatch: what a group changes by applying log entries, written all or nothing.
+// ApplyBatch: the changes that result from applying log entries. It is written atomically.
 //
 //   ApplyBatch batch(epoch);
 //   batch.Put(key, commit_timestamp, row);
 //   batch.SetApplied(group, EncodeApplied(slot, ...));
 //   CO_RETURN_IF_ERROR(co_await store->Write(std::move(batch)));
 //
-// Versions are added in any order, above the group's horizon (see Store::CollectGarbage); the same
-// (key, timestamp) only again when a log is replayed, with the same value. The epoch is the one in
-// which the group last read its applied state: a store that has been reopened since may hold less
-// than was written, and refuses the batch.
-// A value that is moved and not copied, and is empty for good afterwards; any thread.
+// Versions may be added in any order, above the group's horizon (see Store::CollectGarbage). A
+// (key, timestamp) pair may be repeated only by log replay, with the same value.
+//
+// The epoch is the one in which the group last read its applied state. A store that was reopened
+// since may have lost writes, and refuses the batch.
+//
+// Move-only, and unusable after a move. It may be used on any thread.
 #ifndef STORAGE_APPLY_BATCH_H_
 #define STORAGE_APPLY_BATCH_H_
 
@@ -27,38 +29,37 @@
 
 namespace storage {
 
-// Which opening of a store; grows whenever it is opened again.
+// Identifies one opening of a store. It increases with each reopening.
 using StoreEpoch = runtime::StrongId<struct StoreEpochTag, uint64_t>;
 
 class ApplyBatch {
  public:
   explicit ApplyBatch(StoreEpoch epoch) : epoch_(epoch) {}
 
-  // The row of `key` from `timestamp` on.
+  // Writes a version of the row `key` at `timestamp`.
   void Put(absl::string_view key, runtime::Timestamp timestamp, absl::string_view value);
-  // From `timestamp` on there is no such row: a tombstone.
+  // Writes a tombstone for `key` at `timestamp`.
   void Delete(absl::string_view key, runtime::Timestamp timestamp);
 
-  // The group's own state, without versions: the locks of prepared transactions and the like. It
-  // travels with the group's snapshots.
+  // Changes the group's unversioned state, such as the locks of prepared transactions. Snapshots
+  // include this state.
   void PutState(GroupId group, absl::string_view key, absl::string_view value);
   void DeleteState(GroupId group, absl::string_view key);
 
-  // How far the group has applied; any bytes.
+  // Records how far the group has applied its log. The store does not interpret the bytes.
   void SetApplied(GroupId group, absl::string_view applied);
-  // Of a group that begins with rows of another one: below it some versions may be missing.
+  // Sets the horizon of a group that inherits rows, whose older versions may have been collected.
   void SetHorizon(GroupId group, runtime::Timestamp horizon);
 
-  // Adds all of `other`, whose epoch is the same.
+  // Appends the changes of `other`, which must have the same epoch.
   void Append(const ApplyBatch& other);
 
   StoreEpoch epoch() const { return epoch_; }
-  // How many versions of rows it has, deletions included.
+  // The number of row versions, including tombstones.
   size_t versions() const { return versions_; }
-  // What it takes in memory and in the log.
+  // The batch's size in memory and in LevelDB's log.
   size_t bytes() const { return changes_->ApproximateSize(); }
-  // For what is inside storage/: the changes as LevelDB has them, and a value under a stored key,
-  // which gets its checksum.
+  // Internal to storage/: the underlying LevelDB batch, and a raw write that adds the checksum.
   leveldb::WriteBatch& changes() { return *changes_; }
   void PutStored(absl::string_view stored_key, absl::string_view value);
 
@@ -67,10 +68,10 @@ class ApplyBatch {
                   absl::string_view row);
 
   StoreEpoch epoch_;
-  // LevelDB's own batch copies all it has when it is moved, and one of a snapshot has a megabyte.
+  // Held by pointer, because moving a WriteBatch copies it, and a snapshot's batch has a megabyte.
   std::unique_ptr<leveldb::WriteBatch> changes_ = std::make_unique<leveldb::WriteBatch>();
   size_t versions_ = 0;
-  // Kept from call to call for their memory.
+  // Scratch buffers, reused to avoid allocations.
   std::string stored_key_;
   std::string sealed_;
 };

@@ -45,7 +45,7 @@ uint64_t Decoder::TakeVarint() {
   for (int shift = 0; shift < 64; shift += 7) {
     const uint8_t byte = TakeByte();
     const uint64_t bits = byte & 0x7f;
-    // The shortest form only: no zero at the end, and nothing past 64 bits.
+    // Accept only the shortest encoding: no trailing zero byte, and at most 64 bits.
     if ((byte == 0 && shift > 0) || bits << shift >> shift != bits) break;
     value |= bits << shift;
     if (byte < 0x80) return failed_ ? 0 : value;

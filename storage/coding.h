@@ -1,6 +1,5 @@
-// The little encodings that records are made of: fixed-width integers (little-endian), varints, and
-// bytes behind their length. Decoding never reads past the end, and refuses as DATA_LOSS what
-// encoding cannot have made.
+// The primitive encodings of records: little-endian integers, varints and length-prefixed bytes.
+// Decoding never reads past the end, and returns DATA_LOSS for input that no encoder produces.
 #ifndef STORAGE_CODING_H_
 #define STORAGE_CODING_H_
 
@@ -28,8 +27,8 @@ inline uint32_t ReadFixed32(const char* from) {
 void AppendVarint(uint64_t value, std::string* out);
 void AppendBytes(absl::string_view bytes, std::string* out);
 
-// Takes values from the front of `bytes`, which it points into. After a first error all that it
-// gives is empty or zero, so status() is asked once, at the end.
+// Reads values from the front of `bytes`, without copying. After an error all reads return empty or
+// zero, so callers check the status once, at the end.
 class Decoder {
  public:
   explicit Decoder(absl::string_view bytes) : rest_(bytes) {}
@@ -43,7 +42,7 @@ class Decoder {
   bool failed() const { return failed_; }
   bool at_end() const { return rest_.empty(); }
   absl::string_view rest() const { return rest_; }
-  // OK if all that was taken was there, and nothing is left.
+  // Returns OK if every read succeeded and no bytes remain.
   absl::Status Finish(absl::string_view what) const;
 
  private:

@@ -10,9 +10,9 @@
 namespace storage {
 namespace {
 
-constexpr uint32_t kPolynomial = 0x82f63b78u;  // Castagnoli's, reflected.
+constexpr uint32_t kPolynomial = 0x82f63b78u;  // The Castagnoli polynomial, bit-reversed.
 
-// tables[k][byte]: what `byte` contributes when k zero bytes follow it.
+// tables[k][byte] is the CRC contribution of `byte` followed by k zero bytes.
 using Tables = std::array<std::array<uint32_t, 256>, 8>;
 
 constexpr Tables MakeTables() {

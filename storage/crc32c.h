@@ -1,8 +1,7 @@
 // CRC-32C (Castagnoli): the checksum of everything that storage/ writes.
 //
-// With the processor's own instruction where it has one (x86-64 with SSE 4.2), else by table; both
-// give the same. Stored checksums are masked, as in LevelDB's files: the CRC of bytes that hold
-// their own CRC is weak.
+// Uses the CRC instruction on x86-64 with SSE 4.2, and lookup tables elsewhere. Stored checksums
+// are masked as in LevelDB, because the CRC of data that embeds its own CRC is weak.
 #ifndef STORAGE_CRC32C_H_
 #define STORAGE_CRC32C_H_
 
@@ -12,11 +11,11 @@
 
 namespace storage {
 
-// The checksum of what `crc` is of, followed by `data`. Begin with 0.
+// Extends the checksum `crc` by `data`. The initial value is 0.
 uint32_t ExtendCrc32c(uint32_t crc, absl::string_view data);
 inline uint32_t Crc32c(absl::string_view data) { return ExtendCrc32c(0, data); }
 
-// By table only: what machines without the instruction use.
+// The table-based fallback for processors without the instruction.
 uint32_t ExtendCrc32cByTable(uint32_t crc, absl::string_view data);
 
 constexpr uint32_t kCrc32cMaskDelta = 0xa282ead8u;

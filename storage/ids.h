@@ -1,4 +1,4 @@
-// The names of what is stored: which group, and where in its log.
+// The identifiers of groups and of log positions.
 #ifndef STORAGE_IDS_H_
 #define STORAGE_IDS_H_
 
@@ -11,7 +11,7 @@ namespace storage {
 // A Paxos group: the replicas of one shard. 0 is none.
 using GroupId = runtime::StrongId<struct GroupIdTag, uint64_t>;
 
-// A position in a group's log. The first is 1; 0 stands before all.
+// A position in a group's log, starting at 1. Slot 0 precedes all entries.
 using Slot = runtime::StrongId<struct SlotTag, uint64_t>;
 
 constexpr Slot Next(Slot slot) { return Slot(slot.value() + 1); }

@@ -18,7 +18,7 @@ constexpr uint8_t kNullFirst = 1;
 constexpr uint8_t kPresent = 2;
 constexpr uint8_t kNullLast = 3;
 
-// Text: a zero byte is escaped, and the end sorts before all that could go on.
+// In text, zero bytes are escaped, and the terminator sorts before any continuation.
 constexpr uint8_t kEscape = 0;
 constexpr uint8_t kEnd = 1;
 constexpr uint8_t kEscapedZero = 0xff;
@@ -117,8 +117,8 @@ KeyBuilder& KeyBuilder::AppendNumeric(const std::optional<Numeric>& value, Order
   return End(ordering);
 }
 
-// A number that is not zero is 0.d1d2d3... * 10^exponent with d1 > 0: exponent, then the digits two
-// by two, each pair plus one, then a zero.
+// A nonzero number is 0.d1d2d3... * 10^exponent with d1 > 0. Its encoding is the exponent, then a
+// byte for each pair of digits (their value plus one), then a zero byte.
 void KeyBuilder::AppendDigits(const Numeric& number) {
   CHECK(std::all_of(number.digits.begin(), number.digits.end(),
                     [](char digit) { return digit >= '0' && digit <= '9'; }));
@@ -203,7 +203,7 @@ absl::StatusOr<std::optional<double>> KeyReader::ReadDouble(Ordering ordering) {
   if (!present) return std::optional<double>();
   ASSIGN_OR_RETURN(const uint64_t bits, ReadBigEndian(8, ordering));
   const auto value = std::bit_cast<double>((bits & kSignBit) != 0 ? bits ^ kSignBit : ~bits);
-  // Neither -0 nor another NaN is ever written.
+  // The builder never writes -0 or a non-canonical NaN.
   if (OrderedBits(value) != bits) return Garbage();
   return std::optional<double>(value);
 }
@@ -259,7 +259,7 @@ absl::StatusOr<std::optional<Numeric>> KeyReader::ReadNumeric(Ordering ordering)
 }
 
 absl::StatusOr<Numeric> KeyReader::ReadNumber(bool negative, Ordering ordering) {
-  if (negative) {  // It is complemented once more.
+  if (negative) {  // A negative number's bytes are complemented once more.
     const bool ascending = ordering.direction == Direction::kAscending;
     ordering.direction = ascending ? Direction::kDescending : Direction::kAscending;
   }

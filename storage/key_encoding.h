@@ -3,13 +3,12 @@
 //   Key key = KeyBuilder().AppendInt64(7, {}).AppendText("name", {}).Take();
 //   KeyReader reader(key); ... reader.ReadInt64({}) ...
 //
-// A key is its values one after the other; no encoding is a proper prefix of another, so tuples
-// compare value by value, and equal values have equal bytes. Each value begins with a byte that
-// says whether it is null, by which nulls sort first or last; the bytes of a descending value are
-// complemented.
+// A key is the concatenation of its values. No encoding is a proper prefix of another, so tuples
+// compare value by value, and equal values have equal bytes. Each value begins with a tag byte that
+// sorts nulls first or last. The bytes of a descending value are complemented.
 //
-// Reading wants the types and orderings that were appended: they are not in the key. What no
-// builder could have made is refused as DATA_LOSS.
+// The key does not record types or orderings, so the reader must supply them. Bytes that no builder
+// produces yield DATA_LOSS.
 //
 // Format: docs/formats.md, "Keys".
 #ifndef STORAGE_KEY_ENCODING_H_
@@ -29,19 +28,19 @@ namespace storage {
 enum class Direction { kAscending, kDescending };
 enum class Nulls { kFirst, kLast };
 
-// How one column sorts. The default is SQL's as PostgreSQL has it.
+// How one column sorts. The defaults are PostgreSQL's.
 struct Ordering {
   Direction direction = Direction::kAscending;
   Nulls nulls = Nulls::kLast;
 };
 
-// A number of any precision: +-digits * 10^-scale, or one of the values that are no numbers.
+// An arbitrary-precision number, +-digits * 10^-scale, or an infinity or NaN.
 // Ordered -Infinity < numbers < Infinity < NaN; NaN equals itself.
 struct Numeric {
   enum class Kind { kNegativeInfinity, kNumber, kInfinity, kNaN };
 
   Kind kind = Kind::kNumber;
-  // Of a number only. "" is zero; leading and trailing zeros do no harm.
+  // Only for kNumber. Empty `digits` mean zero; leading and trailing zeros are allowed.
   bool negative = false;
   std::string digits = {};
   int32_t scale = 0;
@@ -54,18 +53,18 @@ using Uuid = std::array<uint8_t, 16>;
 class KeyBuilder {
  public:
   KeyBuilder() = default;
-  // Goes on behind `begin`.
+  // Appends to the prefix `begin`.
   explicit KeyBuilder(Key begin) : key_(std::move(begin)) {}
 
-  // std::nullopt is null.
+  // In all Append functions, std::nullopt encodes SQL NULL.
   KeyBuilder& AppendBool(std::optional<bool> value, Ordering ordering);
-  // Also dates, times and timestamps: whatever is a 64-bit count.
+  // Also used for dates, times, timestamps and other 64-bit counts.
   KeyBuilder& AppendInt64(std::optional<int64_t> value, Ordering ordering);
   // -0 equals 0; NaN sorts after all and equals itself.
   KeyBuilder& AppendDouble(std::optional<double> value, Ordering ordering);
   // Equal numbers of different scale are equal. CHECKs that `digits` holds digits.
   KeyBuilder& AppendNumeric(const std::optional<Numeric>& value, Ordering ordering);
-  // Text and bytea, by bytes.
+  // Encodes text or bytea, in bytewise order.
   KeyBuilder& AppendText(std::optional<absl::string_view> value, Ordering ordering);
   KeyBuilder& AppendUuid(const std::optional<Uuid>& value, Ordering ordering);
 
@@ -73,9 +72,9 @@ class KeyBuilder {
   Key Take() { return std::move(key_); }
 
  private:
-  // Begins a value: whether it is not null, so that its bytes follow.
+  // Appends a value's null tag. Returns true if the value's bytes must follow.
   bool Begin(bool present, Ordering ordering);
-  // Ends it: complements what was appended since Begin() if it descends.
+  // Finishes a value: for descending order, complements the bytes appended since Begin().
   KeyBuilder& End(Ordering ordering);
   void AppendBigEndian(uint64_t bits, int bytes);
   void AppendDigits(const Numeric& number);
@@ -84,8 +83,8 @@ class KeyBuilder {
   size_t begin_ = 0;  // Where the bytes of the current value begin.
 };
 
-// Reads values in the order in which they were appended. Keeps pointing into `key`. After an error
-// it stands anywhere.
+// Reads values in the order in which they were appended. `key` must outlive the reader. After an
+// error its position is unspecified.
 class KeyReader {
  public:
   explicit KeyReader(absl::string_view key) : rest_(key) {}
@@ -93,7 +92,7 @@ class KeyReader {
   absl::StatusOr<std::optional<bool>> ReadBool(Ordering ordering);
   absl::StatusOr<std::optional<int64_t>> ReadInt64(Ordering ordering);
   absl::StatusOr<std::optional<double>> ReadDouble(Ordering ordering);
-  // In the shortest form: no leading or trailing zeros, scale below 0 for 1e+6 and the like.
+  // Returns the number without leading or trailing zeros, so 1e+6 has a negative scale.
   absl::StatusOr<std::optional<Numeric>> ReadNumeric(Ordering ordering);
   absl::StatusOr<std::optional<std::string>> ReadText(Ordering ordering);
   absl::StatusOr<std::optional<Uuid>> ReadUuid(Ordering ordering);
@@ -102,7 +101,7 @@ class KeyReader {
   absl::string_view rest() const { return rest_; }
 
  private:
-  // Whether a value follows that is not null.
+  // Reads a null tag. Returns true if a non-null value follows.
   absl::StatusOr<bool> Begin(Ordering ordering);
   // The next byte of the value, complemented if it descends.
   absl::StatusOr<uint8_t> NextByte(Ordering ordering);
@@ -112,14 +111,14 @@ class KeyReader {
   absl::string_view rest_;
 };
 
-// Text with its zero bytes escaped and an end, as AppendText() has it: for keys within keys.
+// Appends `text` with escaped zero bytes and a terminator, like AppendText(). Used to nest keys.
 void AppendEscaped(absl::string_view text, std::string* out);
-// Takes such text from the front of `*in`.
+// Consumes and unescapes the output of AppendEscaped() from the front of `*in`.
 absl::StatusOr<std::string> TakeEscaped(absl::string_view* in);
 
 // The range of all keys that begin with `prefix`.
 KeyRange PrefixRange(absl::string_view prefix);
-// Of those that go on with a value that is not null.
+// The range of keys in which `prefix` is followed by a non-null value.
 KeyRange NotNullRange(absl::string_view prefix);
 
 }  // namespace storage

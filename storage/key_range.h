@@ -22,7 +22,7 @@ struct KeyRange {
   bool Contains(const KeyRange& other) const {
     return other.start >= start && (end.empty() || (!other.end.empty() && other.end <= end));
   }
-  // Whether no key is in it.
+  // Whether the range contains no key.
   bool empty() const { return !end.empty() && start >= end; }
 
   friend bool operator==(const KeyRange&, const KeyRange&) = default;

@@ -1,5 +1,5 @@
-// LogCache: the payloads of the latest batches, so that what was just written is read back without
-// the disk. Bounded in bytes; the oldest goes first.
+// LogCache: keeps the payloads of the latest batches, so that recent entries need no disk read. Its
+// size is bounded, and it evicts the oldest batch first.
 #ifndef STORAGE_LOG_CACHE_H_
 #define STORAGE_LOG_CACHE_H_
 
@@ -20,7 +20,7 @@ class LogCache {
  public:
   explicit LogCache(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // A batch behind all that were added before.
+  // Adds a batch, which must follow all earlier batches in the log.
   void Add(BatchPlace place, std::shared_ptr<const std::string> payload) {
     bytes_ += payload->size();
     batches_.push_back({place, std::move(payload)});
@@ -30,7 +30,7 @@ class LogCache {
     }
   }
 
-  // The bytes at `place`, good until the next Add().
+  // Returns the bytes at `place` if cached. They are valid until the next Add().
   std::optional<absl::string_view> Find(const LogPlace& place) const {
     const std::pair at(place.segment, place.offset);
     auto batch = std::upper_bound(

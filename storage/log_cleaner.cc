@@ -19,11 +19,11 @@ namespace {
 using runtime::operator""ms;
 
 constexpr runtime::Duration kRetryDelay = 500ms;
-// How much is moved with one batch: little, so that commits stay quick, unless the files get large.
+// The bytes relocated per batch: few, to keep commits fast, unless the files are far too large.
 constexpr size_t kMoveBytes = 128 << 10;
 constexpr size_t kMoveBytesInExcess = 1 << 20;
 constexpr double kMuchExcess = 0.25;
-// So many segments may be much smaller than they should be.
+// The number of undersized segments that is tolerated.
 constexpr size_t kSmallSegmentsMax = 8;
 
 }  // namespace
@@ -38,7 +38,7 @@ LogCleaner::LogCleaner(runtime::World* world, std::string directory, LogStoreOpt
       scope_(runtime::Executor::Current()) {}
 
 double LogCleaner::Excess() const {
-  // Each live byte is there twice, and as much may be dead.
+  // Live data is stored twice, and an equal amount of dead data is allowed.
   const uint64_t allowed = 4 * index_->live_bytes() + 3 * options_.segment_bytes;
   return static_cast<double>(index_->file_bytes()) / static_cast<double>(allowed) - 1;
 }
@@ -70,7 +70,7 @@ runtime::Task<void> LogCleaner::Run() {
 runtime::Task<absl::Status> LogCleaner::Clean() {
   const std::deque<LogSegment>& segments = index_->segments();
   if (segments.size() == 1 && dropped_.empty()) {
-    // It is being written: an empty batch begins the next one.
+    // The segment to clean is still being written. An empty batch starts the next segment.
     const std::vector<Relocation> nothing;
     co_return co_await committer_->Relocate(&nothing);
   }
@@ -108,7 +108,7 @@ runtime::Task<absl::Status> LogCleaner::MoveLive(LogSegment segment, uint64_t en
       moving.push_back({record, place});
       bytes += record.bytes.size() + kRecordOverheadMax;
       if (bytes < (Excess() > kMuchExcess ? kMoveBytesInExcess : kMoveBytes)) continue;
-      // What is moved points into `loaded`, which stays.
+      // The relocations point into `loaded`, which outlives the call.
       CO_RETURN_IF_ERROR(co_await committer_->Relocate(&moving));
       moving.clear();
       bytes = 0;
@@ -122,7 +122,7 @@ runtime::Task<absl::Status> LogCleaner::MoveLive(LogSegment segment, uint64_t en
 
 runtime::Task<absl::Status> LogCleaner::RemoveDropped() {
   if (dropped_.empty()) co_return absl::OkStatus();
-  // Every batch says which segments are needed; this one does so soon.
+  // Every batch records the oldest needed segment. Write one now, before removing files.
   const std::vector<Relocation> nothing;
   CO_RETURN_IF_ERROR(co_await committer_->Relocate(&nothing));
   const absl::Status removed = co_await runtime::RunBlocking(
@@ -133,7 +133,7 @@ runtime::Task<absl::Status> LogCleaner::RemoveDropped() {
         return absl::OkStatus();
       });
   if (!removed.ok()) {
-    // The next start removes them.
+    // The next start removes the leftover files.
     world_->log().Write(runtime::Severity::kWarning, "log.segment_not_removed",
                         {{"reason", std::string(removed.message())}});
   }

@@ -1,11 +1,11 @@
-// LogCleaner: keeps the log's files small. In the background it empties the oldest segment, by
-// having written again what still lives in it, and removes it.
+// LogCleaner: bounds the size of the log. In the background it rewrites the live records of the
+// oldest segment, and then removes that segment.
 //
-// When:        nothing lives in it; or the files are more than twice what lives in them (both
-//              copies) and three segments; or there are many small ones; or a bad copy was found in
-//              it or after it.
-// Crash:       a segment is removed only after a durable batch has said that it is not needed.
-// Speed:       what is moved goes along with ordinary batches, a bounded part in each.
+// When:        the oldest segment has no live records; or the files exceed twice the live data
+//              (both copies) plus three segments; or many segments are small; or a corrupt copy was
+//              found in this segment or a later one.
+// Crash:       a segment is removed only after a durable batch has marked it as unneeded.
+// Speed:       each ordinary batch carries a bounded amount of relocated records.
 #ifndef STORAGE_LOG_CLEANER_H_
 #define STORAGE_LOG_CLEANER_H_
 
@@ -24,7 +24,7 @@ namespace storage {
 
 class LogCleaner {
  public:
-  // All of them outlive it.
+  // The pointer arguments must outlive the cleaner.
   LogCleaner(runtime::World* world, std::string directory, LogStoreOptions options, LogIndex* index,
              LogCommitter* committer);
 
@@ -33,7 +33,7 @@ class LogCleaner {
 
  private:
   bool Needed() const;
-  // How far the files are beyond what they may be, as a fraction of that.
+  // How far the files exceed their allowed size, as a fraction of that size.
   double Excess() const;
   runtime::Task<void> Run();
   runtime::Task<absl::Status> Clean();
@@ -45,7 +45,7 @@ class LogCleaner {
   const LogStoreOptions options_;
   LogIndex* const index_;
   LogCommitter* const committer_;
-  std::vector<SegmentNumber> dropped_;  // From the index; their files are still there.
+  std::vector<SegmentNumber> dropped_;  // Segments dropped from the index whose files still exist.
   runtime::TaskScope scope_;
 };
 

@@ -20,7 +20,7 @@ namespace {
 using runtime::operator""ms;
 using runtime::operator""s;
 
-// How long the disk is left alone after it has failed: at first, and at most.
+// The initial and maximum delay before retrying a failed disk.
 constexpr runtime::Duration kBackoffMin = 50ms;
 constexpr runtime::Duration kBackoffMax = 2s;
 
@@ -43,13 +43,13 @@ void AppendWrite(const LogWrite& write, std::string* payload) {
 
 }  // namespace
 
-// One try to make a batch durable: the blocking work, all that it needs, and what came of it.
+// One blocking attempt to make a batch durable, with its inputs and results.
 struct LogCommitter::Attempt {
   leveldb::Env* files;
   std::string directory;
-  SegmentHeader new_segment;  // To be made if there is no writer.
+  SegmentHeader new_segment;  // The segment to create if `writer` is null.
   std::unique_ptr<SegmentWriter> writer;
-  std::unique_ptr<SegmentWriter> left;  // To be closed.
+  std::unique_ptr<SegmentWriter> left;  // The previous segment's writer, to be closed.
   uint64_t sequence;
   SegmentNumber first_segment;
   std::shared_ptr<const std::string> payload;
@@ -58,7 +58,7 @@ struct LogCommitter::Attempt {
   absl::Status Run() {
     left = nullptr;
     const absl::Status written = Write();
-    // Closed here and now: what a file still has in its buffer must not reach a later attempt's.
+    // Close the file now, so that its buffered bytes cannot end up in a later attempt's file.
     if (!written.ok()) writer = nullptr;
     return written;
   }
@@ -72,7 +72,7 @@ struct LogCommitter::Attempt {
   }
 };
 
-// Waits for room; woken when it has been given.
+// A writer that waits for queue space.
 struct LogCommitter::RoomWaiter final : runtime::Waiter {
   RoomWaiter(runtime::WaitList* waiters, size_t size) : list(waiters), bytes(size) {}
   bool await_ready() const noexcept { return false; }
@@ -96,7 +96,7 @@ LogCommitter::LogCommitter(runtime::World* world, std::string directory, LogStor
       cache_(cache),
       metrics_(metrics),
       scope_(runtime::Executor::Current()) {
-  // A batch is what was gathered, what is moved, and one write too many of either.
+  // A batch holds new writes and relocations, and each part may exceed its limit by one write.
   CHECK_LE(2 * (options_.batch_bytes_max + LogStore::kWriteBytesMax), kBatchPayloadBytesMax);
   // Offsets in a segment have 32 bits.
   CHECK_LE(options_.segment_bytes, size_t{1} << 30);
@@ -141,7 +141,7 @@ runtime::Task<absl::Status> LogCommitter::Admit(size_t bytes) {
   if (TryAdmit(bytes)) co_return absl::OkStatus();
   const absl::Status waited = co_await RoomWaiter(&room_waiters_, bytes);
   if (!waited.ok()) {
-    // One that gave up may have kept a smaller one behind it waiting.
+    // This cancelled waiter may have blocked a smaller write behind it.
     MakeRoom();
     co_return waited;
   }
@@ -215,7 +215,7 @@ runtime::Task<void> LogCommitter::Run() {
     written_.Set();
   }
   if (written.ok() && state_ == LogState::kClosed) {
-    // Nothing follows the last batch, so only this one proves that it was synced.
+    // Append an empty batch: only a successor proves that the last batch was synced.
     (co_await WriteOnce(std::make_shared<const std::string>(), nullptr)).IgnoreError();
   }
   FailQueued(Check());
@@ -225,7 +225,7 @@ std::shared_ptr<const std::string> LogCommitter::MakePayload(
     std::shared_ptr<Gathering>* gathering) {
   auto payload = std::make_shared<std::string>();
   if (relocations_ != nullptr) {
-    // First, and only what the batches before have left live: what is newer must win.
+    // Relocations go first, and only if still live, so that newer writes override them.
     for (const Relocation& relocation : *std::exchange(relocations_, nullptr)) {
       if (index_->IsLive(relocation.record, relocation.place)) {
         AppendRecord(relocation.record, payload.get());
@@ -284,7 +284,7 @@ runtime::Task<absl::Status> LogCommitter::WriteOnce(std::shared_ptr<const std::s
   const absl::Status written =
       co_await runtime::RunBlocking(&world_->blocking(), [attempt] { return attempt->Run(); });
   if (!written.ok()) {
-    // What the file holds from here on is unknown, also after a sync that would succeed.
+    // The rest of the file is now unreliable, even if a later sync succeeded.
     metrics_->failures.Add();
     world_->experiments().Probe("storage.log_segment_abandoned");
     co_return written;
@@ -308,7 +308,7 @@ absl::Status LogCommitter::Durable(const std::shared_ptr<const std::string>& pay
       .payload_offset = static_cast<uint32_t>(offset + kBatchHeaderBytes),
       .twin_distance = static_cast<uint32_t>(BatchTwinOffset(offset, payload->size()) - offset)};
   const absl::Status applied = index_->Apply(*payload, place, metas);
-  // A tail may come from anywhere; what was made here is right.
+  // A recovered tail may be corrupt, but a batch built by this process must be valid.
   if (metas != nullptr) RETURN_IF_ERROR(applied);
   CHECK(applied.ok()) << applied;
   cache_->Add(place, payload);

@@ -1,11 +1,11 @@
-// LogCommitter: group commit. Gathers what is to be written, writes it batch by batch, each synced
-// before the next is begun, and goes on in a new segment when the disk has failed.
+// LogCommitter: group commit. It collects writes into batches, and syncs each batch before it
+// starts the next. After a disk failure it continues in a new segment.
 //
 // Place:       a part of the LogStore, on its loop; it alone writes to segments.
-// Order:       Admit() and Gather() keep the order of their callers. A batch takes effect in index
-//              and cache when it is durable, before anybody is told.
-// Trouble:     see LogStore. A batch keeps its bytes and its sequence number until it is durable,
-//              so which of the attempts a crash leaves does not matter.
+// Order:       Admit() and Gather() preserve the order of their callers. A durable batch is added
+//              to the index and the cache before its writers are notified.
+// Errors:      see LogStore. Retries of a batch use the same bytes and sequence number, so it does
+//              not matter which attempt survives a crash.
 #ifndef STORAGE_LOG_COMMITTER_H_
 #define STORAGE_LOG_COMMITTER_H_
 
@@ -30,56 +30,56 @@
 
 namespace storage {
 
-// A record to be written again elsewhere, if it is still live when its turn comes.
+// A record to copy to the newest segment, if it is still live when the batch is built.
 struct Relocation {
   LogRecord record;
   LogPlace place;
 };
 
-// The batch that may not have been synced before a restart: it is written again first.
+// The last batch before a restart. It may not have been synced, so it is rewritten first.
 struct LogTail {
   uint64_t sequence = 1;
-  SegmentNumber segment = 1;  // The new segment that it goes to.
+  SegmentNumber segment = 1;  // The new segment to write the batch to.
   std::string payload;
 };
 
 class LogCommitter {
  public:
-  // What is written together, while it is being collected and on its way.
+  // A batch of writes that is being collected or written.
   struct Gathering {
     std::string payload;
     size_t writes = 0;
-    size_t bytes = 0;  // Admitted for it.
+    size_t bytes = 0;  // The queue space that its writes reserved.
     runtime::Event done;
-    absl::Status result;  // Once done.
+    absl::Status result;  // Valid once `done` is set.
   };
 
-  // `world`, `index`, `cache` and `metrics` outlive it.
+  // `world`, `index`, `cache` and `metrics` must outlive the committer.
   LogCommitter(runtime::World* world, std::string directory, LogStoreOptions options,
                LogIndex* index, LogCache* cache, LogMetrics* metrics);
 
-  // Writes the tail, to a new segment, and begins to serve. After an error it was not started.
+  // Rewrites the tail into a new segment and starts accepting writes. On error, nothing is started.
   runtime::Task<absl::Status> Start(LogTail tail, LogIndex::Metas* metas);
-  // Refuses what is new, writes what was gathered unless the disk is in trouble, and ends with a
-  // batch that proves that the one before was synced.
+  // Refuses new writes, and flushes queued ones unless the disk is failing. A final empty batch
+  // proves that the last real batch was synced.
   runtime::Task<void> Close();
 
-  // Takes room for `bytes`, waiting for it in order. OK means that Gather() follows at once.
+  // Reserves queue space for `bytes`, waiting in FIFO order. After OK, call Gather() at once.
   runtime::Task<absl::Status> Admit(size_t bytes);
-  // The same if no wait is needed.
+  // Like Admit(), but returns false instead of waiting.
   bool TryAdmit(size_t bytes);
-  // Adds what was admitted with `bytes` to the batch that is being gathered.
+  // Adds `writes`, for which `bytes` were reserved, to the open batch.
   std::shared_ptr<Gathering> Gather(absl::Span<const LogWrite> writes, size_t bytes);
 
-  // Writes again those of `relocations` that are live when their batch is made. One at a time.
+  // Rewrites the `relocations` that are still live when their batch is built. One call at a time.
   runtime::Task<absl::Status> Relocate(const std::vector<Relocation>* relocations);
 
   LogState state() const { return state_; }
   absl::Status Check() const;
 
-  // Both copies of something are bad. For good.
+  // Marks the log as permanently damaged, because both copies of some data are corrupt.
   void SetDamaged(const absl::Status& why);
-  // A bad copy was found: all segments up to this one are to be cleaned.
+  // Requests cleaning of all segments through `segment`, in which a corrupt copy was found.
   void CleanThrough(SegmentNumber segment);
   SegmentNumber clean_through() const { return clean_through_; }
   // Set after each batch.
@@ -90,7 +90,7 @@ class LogCommitter {
   struct RoomWaiter;
 
   runtime::Task<void> Run();
-  // The next batch's payload; what is gathered goes to `gathering`, null if there is none.
+  // Builds the next batch's payload. Sets `gathering` to its writes, or to null if it has none.
   std::shared_ptr<const std::string> MakePayload(std::shared_ptr<Gathering>* gathering);
   runtime::Task<absl::Status> WriteUntilDurable(std::shared_ptr<const std::string> payload);
   runtime::Task<absl::Status> WriteOnce(std::shared_ptr<const std::string> payload,
@@ -112,16 +112,16 @@ class LogCommitter {
   LogMetrics* const metrics_;
 
   LogState state_ = LogState::kHealthy;
-  absl::Status trouble_;                   // Why it is not healthy.
-  std::unique_ptr<SegmentWriter> writer_;  // Null: the next batch begins a new segment.
+  absl::Status trouble_;                   // Why the log is not healthy.
+  std::unique_ptr<SegmentWriter> writer_;  // If null, the next batch starts a new segment.
   SegmentNumber next_segment_ = 1;         // The number of the next segment file.
   uint64_t next_sequence_ = 1;
   SegmentNumber clean_through_ = 0;
 
   std::deque<std::shared_ptr<Gathering>> queue_;
-  size_t queued_bytes_ = 0;  // Admitted, and not yet durable.
+  size_t queued_bytes_ = 0;  // Bytes admitted but not yet durable.
   runtime::WaitList room_waiters_;
-  int waking_ = 0;  // Writers that have room and not yet gathered.
+  int waking_ = 0;  // Admitted writers that have not called Gather() yet.
   const std::vector<Relocation>* relocations_ = nullptr;
   std::shared_ptr<Gathering> relocated_;
 

@@ -87,7 +87,7 @@ absl::StatusOr<BatchHeader> DecodeBatchHeader(absl::string_view bytes) {
 }
 
 uint32_t EntryCrc(GroupId group, Slot slot, absl::string_view bytes) {
-  std::string place;  // Short: it does not leave the stack.
+  std::string place;  // Short enough to need no heap allocation.
   AppendFixed64(group.value(), &place);
   uint32_t crc = Crc32c(place);
   place.clear();

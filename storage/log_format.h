@@ -1,6 +1,5 @@
-// The bytes of a log segment: its header, the batches in it, the records in a batch. What they mean
-// is docs/formats.md, "Log segments". Pure functions; any bytes decode to a value or an error, and
-// no length is believed before it was checked.
+// The encoding of a log segment's header, batches and records; see docs/formats.md, "Log segments".
+// All functions are pure. Decoders accept arbitrary bytes, and check every length before using it.
 #ifndef STORAGE_LOG_FORMAT_H_
 #define STORAGE_LOG_FORMAT_H_
 
@@ -17,7 +16,7 @@ namespace storage {
 
 constexpr uint32_t kLogFormatVersion = 1;
 
-// No two copies of anything share a page: a disk that loses or tears one leaves the other.
+// The two copies of a header or batch never share a page, so one survives a lost or torn page.
 constexpr size_t kLogPageBytes = 4096;
 
 constexpr uint64_t RoundUpToPage(uint64_t offset) {
@@ -31,26 +30,25 @@ struct SegmentHeader {
   SegmentNumber segment = 0;
   // The oldest segment that was still needed when this one was made.
   SegmentNumber first_segment = 0;
-  // Drawn for each segment and repeated in its batches: nothing else looks like one of them, not
-  // even bytes that a user stored in order to.
+  // A random value that the segment's batch headers repeat, so that user data cannot imitate them.
   uint64_t salt = 0;
-  // The sequence number of its first batch. What the segment before holds from that number on does
-  // not count.
+  // The sequence number of the first batch. Batches from this number on in the previous segment are
+  // ignored.
   uint64_t first_sequence = 0;
 
   friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
 };
 
 constexpr size_t kSegmentHeaderBytes = 64;
-// Where the copy of the header begins, and where the first batch does.
+// The offsets of the header's second copy (its twin) and of the first batch.
 constexpr size_t kSegmentTwinOffset = kLogPageBytes;
 constexpr size_t kSegmentHeadBytes = kSegmentTwinOffset + kSegmentHeaderBytes;
 
-// Both copies and the gap between them: kSegmentHeadBytes bytes.
+// Encodes both copies of the header and the padding between them: kSegmentHeadBytes bytes.
 std::string EncodeSegmentHead(const SegmentHeader& header);
 
-// One copy, from its kSegmentHeaderBytes. FAILED_PRECONDITION for a whole header of another format
-// version, DATA_LOSS for anything else that is none.
+// Decodes one copy of kSegmentHeaderBytes. Returns FAILED_PRECONDITION for an intact header of
+// another format version, and DATA_LOSS for other invalid input.
 absl::StatusOr<SegmentHeader> DecodeSegmentHeader(absl::string_view bytes);
 
 enum class BatchCopy { kFirst, kTwin };
@@ -69,10 +67,10 @@ struct BatchHeader {
 };
 
 constexpr size_t kBatchHeaderBytes = 36;
-// No longer batch is written, or believed.
+// The largest payload that is written or accepted when reading.
 constexpr uint32_t kBatchPayloadBytesMax = 64 << 20;
 
-// Where the twin of the batch copy at `offset` begins, and what follows both.
+// For a batch at `offset`: the offset of its second copy (its twin), and of the next batch.
 constexpr uint64_t BatchTwinOffset(uint64_t offset, uint64_t payload_bytes) {
   return RoundUpToPage(offset + kBatchHeaderBytes + payload_bytes);
 }
@@ -82,25 +80,24 @@ constexpr uint64_t BatchEndOffset(uint64_t offset, uint64_t payload_bytes) {
 
 std::string EncodeBatchHeader(const BatchHeader& header);
 
-// From the beginning of `bytes`; DATA_LOSS if no whole header is there. The payload is not looked
-// at.
+// Decodes the header at the start of `bytes`, or returns DATA_LOSS. Does not check the payload.
 absl::StatusOr<BatchHeader> DecodeBatchHeader(absl::string_view bytes);
 
-// What a batch is made of.
+// The kinds of records in a batch.
 enum class RecordKind : uint8_t { kErase = 1, kMeta = 2, kEntry = 3, kTruncate = 4 };
 
 struct LogRecord {
   RecordKind kind = RecordKind::kErase;
   GroupId group = {};
-  Slot slot = {};                // Of an entry or a truncation.
-  absl::string_view bytes = {};  // Of metadata or an entry; into the payload.
+  Slot slot = {};                // For kEntry and kTruncate.
+  absl::string_view bytes = {};  // For kMeta and kEntry. Points into the payload.
 
   friend bool operator==(const LogRecord&, const LogRecord&) = default;
 };
 
-// At most what a record takes besides its bytes.
+// An upper bound on a record's encoded size, excluding `bytes`.
 constexpr size_t kRecordOverheadMax = 32;
-// Directly before an entry's bytes stands their checksum, which covers group and slot too.
+// An entry's bytes are preceded by a checksum, which also covers its group and slot.
 constexpr size_t kEntryCrcBytes = 4;
 uint32_t EntryCrc(GroupId group, Slot slot, absl::string_view bytes);
 
@@ -112,8 +109,8 @@ class RecordReader {
   explicit RecordReader(absl::string_view payload) : rest_(payload) {}
 
   bool done() const { return rest_.empty(); }
-  // The next record; DATA_LOSS if there is none that makes sense. Not when done(). Entries' own
-  // checksums are not checked: those of the batch were.
+  // Returns the next record, or DATA_LOSS if it is malformed. Requires !done(). Skips the checksums
+  // of entries, since the batch's checksum was verified.
   absl::StatusOr<LogRecord> Next();
 
  private:

@@ -8,7 +8,7 @@
 namespace storage {
 namespace {
 
-// What a live record counts for: its bytes and about what stands before them.
+// The approximate header size that is counted for each live record.
 constexpr uint64_t kRecordBytes = 16;
 
 uint64_t LiveBytes(const LogPlace& place) { return place.size + kRecordBytes; }
@@ -126,7 +126,8 @@ bool LogIndex::IsLive(const LogRecord& record, const LogPlace& place) const {
   const LogGroup& group = found->second;
   switch (record.kind) {
     case RecordKind::kErase:
-      // It hides what older segments hold of the group, and those are gone when its own one goes.
+      // An erase record only hides older records, which are gone by the time its segment is
+      // removed.
       return false;
     case RecordKind::kMeta:
       return group.meta == place;

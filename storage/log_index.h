@@ -1,8 +1,7 @@
-// LogIndex: where on disk everything lives that the log still needs, and how much of each segment
-// does.
+// LogIndex: the disk location of every live log record, and the live bytes of each segment.
 //
-// It is built by applying batches in the order they are on disk, at recovery and while running
-// alike, always after they are durable. Lives on the log store's loop.
+// It is built by applying durable batches in disk order, both at recovery and in normal operation.
+// It is used on the log store's loop.
 //
 // Invariants: (1) segments have adjacent numbers, oldest first;
 //             (2) live_bytes of a segment is the sum over the records that are live in it;
@@ -27,10 +26,10 @@ namespace storage {
 
 // Where a record's bytes are.
 struct LogPlace {
-  SegmentNumber segment = 0;  // 0: nowhere.
-  uint32_t offset = 0;        // Of the bytes, in the batch's first copy.
+  SegmentNumber segment = 0;  // 0 if there is no record.
+  uint32_t offset = 0;        // The file offset of the bytes in the batch's first copy.
   uint32_t size = 0;
-  uint32_t twin_distance = 0;  // From there to the same bytes in the twin.
+  uint32_t twin_distance = 0;  // The distance to the same bytes in the second copy.
 
   friend bool operator==(const LogPlace&, const LogPlace&) = default;
 };
@@ -47,12 +46,12 @@ struct BatchPlace {
   uint32_t twin_distance = 0;
 };
 
-// What a group keeps in the log, without the bytes. Small: there are thousands.
+// The locations of one group's records. Kept small, since a node has thousands of groups.
 struct LogGroup {
   LogPlace meta;
-  SegmentNumber truncated_in = 0;  // The segment that says so; 0: it never was.
+  SegmentNumber truncated_in = 0;  // The segment with the truncation record; 0 if none.
   Slot truncated_before;
-  // They come in any order: what is moved out of old segments is found behind what came later.
+  // Entries arrive in any order, because the cleaner rewrites old entries after newer ones.
   absl::btree_map<Slot, LogPlace> entries;
 };
 
@@ -67,22 +66,23 @@ class LogIndex {
  public:
   using Metas = std::map<GroupId, std::string>;
 
-  // A new newest segment. The first one may have any number.
+  // Appends a segment. The first segment may have any number.
   void AddSegment(SegmentNumber number, uint64_t first_sequence);
-  // The newest segment has grown.
+  // Updates the file size of the newest segment.
   void SetFileBytes(uint64_t bytes);
-  // The oldest segment, in which nothing lives, is no longer needed. It is not the newest.
+  // Drops the oldest segment, which must have no live records and must not be the newest.
   void DropFirstSegment();
 
-  // A batch of the newest segment is durable. The latest metadata goes to `metas` too, if given.
-  // DATA_LOSS if its records make no sense.
+  // Indexes a durable batch of the newest segment, and copies its metadata to `metas` if that is
+  // not null. Returns DATA_LOSS for malformed records.
   absl::Status Apply(absl::string_view payload, BatchPlace batch, Metas* metas);
 
-  // Whether the record, which stands at `place`, still counts. `place.offset` and `size` are those
-  // of its bytes, if it has any.
+  // Whether the record at `place` is still needed. `place.offset` and `place.size` refer to the
+  // record's bytes, if it has any.
   bool IsLive(const LogRecord& record, const LogPlace& place) const;
 
-  // The entries of [from, to) up to `bytes_max`, but at least one.
+  // Locates the entries in [from, to), up to `bytes_max` bytes. The first entry may exceed the
+  // limit.
   std::vector<PlacedEntry> Find(GroupId group, Slot from, Slot to, size_t bytes_max) const;
 
   const absl::btree_map<GroupId, LogGroup>& groups() const { return groups_; }
@@ -90,7 +90,7 @@ class LogIndex {
   uint64_t file_bytes() const { return file_bytes_; }
   uint64_t live_bytes() const { return live_bytes_; }
 
-  // The first and last slots that hold something; 0 if none does.
+  // The first and last slots with an entry; 0 if the group has none.
   static Slot FirstSlot(const LogGroup& group);
   static Slot LastSlot(const LogGroup& group);
 
@@ -104,8 +104,8 @@ class LogIndex {
 
   absl::btree_map<GroupId, LogGroup> groups_;
   std::deque<LogSegment> segments_;
-  uint64_t file_bytes_ = 0;  // Of all segments,
-  uint64_t live_bytes_ = 0;  // and what lives in them, counted once.
+  uint64_t file_bytes_ = 0;  // The total size of all segments.
+  uint64_t live_bytes_ = 0;  // The size of the live records, counting one copy.
 };
 
 }  // namespace storage

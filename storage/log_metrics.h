@@ -1,4 +1,4 @@
-// LogMetrics: what the log store counts.
+// LogMetrics: the log store's metrics.
 #ifndef STORAGE_LOG_METRICS_H_
 #define STORAGE_LOG_METRICS_H_
 

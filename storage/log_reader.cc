@@ -14,22 +14,22 @@
 namespace storage {
 namespace {
 
-// Neighbours so near are fetched by one read, up to so many bytes.
+// Entries at most kGapBytesMax apart share one read of at most kRunBytesMax.
 constexpr uint64_t kGapBytesMax = 16 << 10;
 constexpr uint64_t kRunBytesMax = 1 << 20;
-// A sync that is under way, or a disk that errs once, is no reason to call both copies bad.
+// Retry before declaring both copies corrupt: a running sync or a transient error may interfere.
 constexpr int kReadAttempts = 3;
 
 uint64_t Begin(const LogPlace& place) { return place.offset - kEntryCrcBytes; }
 uint64_t End(const LogPlace& place) { return uint64_t{place.offset} + place.size; }
 
-// Whether the one after can be read in one go with those from `first` to `last`.
+// Whether `after` can share one read with the entries from `first` to `last`.
 bool Adjoins(const LogPlace& first, const LogPlace& last, const LogPlace& after) {
   return after.segment == last.segment && Begin(after) >= End(last) &&
          Begin(after) - End(last) <= kGapBytesMax && End(after) - Begin(first) <= kRunBytesMax;
 }
 
-// Checksum and bytes of an entry as they stand on disk.
+// Verifies `stored`, an entry's checksum followed by its bytes, and returns the bytes.
 absl::StatusOr<std::string> CheckEntry(absl::string_view stored, GroupId group,
                                        const PlacedEntry& entry) {
   if (stored.size() == kEntryCrcBytes + entry.place.size) {
@@ -47,7 +47,7 @@ class Fetch {
   Fetch(leveldb::Env* files, std::string directory, GroupId group)
       : files_(files), directory_(std::move(directory)), group_(group) {}
 
-  // Entries that adjoin.
+  // Fetches neighbouring entries with one read.
   void Run(const PlacedEntry* begin, const PlacedEntry* end, std::vector<FetchedEntry>* fetched) {
     const uint64_t from = Begin(begin->place);
     const absl::StatusOr<std::string> run =
@@ -67,7 +67,7 @@ class Fetch {
     return CheckEntry(all.substr(at, kEntryCrcBytes + entry.place.size), group_, entry);
   }
 
-  // One entry by itself, from either copy.
+  // Fetches a single entry, trying both copies several times.
   FetchedEntry Insist(const PlacedEntry& entry) {
     FetchedEntry fetched;
     for (int attempt = 0; attempt < kReadAttempts; ++attempt) {

@@ -1,5 +1,5 @@
-// FetchEntries: reads entries from segment files, each checked against its own checksum, from the
-// twin if the first copy is bad (PX-CHECKSUM). Blocking.
+// FetchEntries: reads entries from segment files and verifies their checksums. It falls back to the
+// second copy if the first is corrupt (PX-CHECKSUM). Blocks on the disk.
 #ifndef STORAGE_LOG_READER_H_
 #define STORAGE_LOG_READER_H_
 
@@ -20,7 +20,7 @@ struct FetchedEntry {
   bool first_copy_bad = false;
 };
 
-// As many as `entries`, in their order.
+// Returns one result for each of `entries`, in the same order.
 std::vector<FetchedEntry> FetchEntries(leveldb::Env* files, const std::string& directory,
                                        GroupId group, const std::vector<PlacedEntry>& entries);
 

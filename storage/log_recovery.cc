@@ -17,7 +17,7 @@ absl::Status Missing(SegmentNumber segment) {
   return absl::DataLossError(absl::StrCat("log segment ", segment, " is missing"));
 }
 
-// The error, saying which segment it is about.
+// Prefixes the error's message with the segment's path.
 absl::Status InSegment(const absl::Status& status, const std::string& directory,
                        SegmentNumber segment) {
   return {status.code(),
@@ -57,27 +57,27 @@ class Recovery {
   }
 
  private:
-  // The last segment that holds a batch; none if the log is new.
+  // Finds the last segment that holds a batch. A new log has none.
   absl::Status FindTail() {
     if (found_.segments.empty()) return absl::OkStatus();
     tail_segment_ = found_.segments.back();
     ASSIGN_OR_RETURN(tail_, LoadTail(tail_segment_));
-    // One without a batch was being made when the program ended. If the disk failed it then, what it wrote
-    // may have been there after a restart and gone after a crash, so there may be several. The first
-    // one has none before it.
+    // Skip segments without a batch: they were being created when the process ended. There may be
+    // several, since a failed write can survive a restart and then vanish in a crash. Segment 1 has
+    // no predecessor.
     while (!tail_.has_value() && tail_segment_ > 1) {
       --tail_segment_;
       if (!Has(tail_segment_)) return Missing(tail_segment_);
       ASSIGN_OR_RETURN(tail_, LoadTail(tail_segment_));
     }
-    // What a newer one does not hold was synced before it was begun.
+    // All batches before a newer segment's first sequence number were synced, so they must exist.
     const uint64_t next = tail_.has_value() ? tail_->scan.batches.back().sequence + 1 : 1;
     if (next >= proven_sequence_) return absl::OkStatus();
     return InSegment(absl::DataLossError("it ends early, though another was begun after it"),
                      directory_, tail_segment_);
   }
 
-  // As the last segment; nothing if no batch ever was in it.
+  // Loads `segment` as the last segment. Returns nullopt if it never held a batch.
   absl::StatusOr<std::optional<LoadedSegment>> LoadTail(SegmentNumber segment) {
     absl::StatusOr<LoadedSegment> loaded = LoadSegment(files_, directory_, segment, std::nullopt);
     if (loaded.ok()) {
@@ -88,8 +88,8 @@ class Recovery {
       return std::optional<LoadedSegment>(*std::move(loaded));
     }
     if (!absl::IsDataLoss(loaded.status())) return loaded.status();
-    // A head without a whole header was torn, if nothing follows it: it is synced before anything
-    // does.
+    // An invalid header is a torn write only if nothing follows it, because the header is synced
+    // before any batch is written.
     uint64_t size = 0;
     RETURN_IF_ERROR(FromFiles(files_->GetFileSize(SegmentPath(directory_, segment), &size)));
     if (size > kSegmentHeadBytes) return loaded.status();
@@ -120,7 +120,7 @@ class Recovery {
       if (!Has(segment + 1)) return Missing(segment + 1);
       ASSIGN_OR_RETURN(SegmentReader next, SegmentReader::Open(files_, directory_, segment + 1));
       ASSIGN_OR_RETURN(const std::string head, next.Read(0, kSegmentHeadBytes));
-      int bad_copies = 0;  // They are counted when it is that segment's turn.
+      int bad_copies = 0;  // Ignored here; counted when that segment is scanned.
       const absl::StatusOr<SegmentHeader> header = DecodeSegmentHead(head, &bad_copies);
       if (!header.ok()) return InSegment(header.status(), directory_, segment + 1);
       end_sequence = header->first_sequence;
@@ -158,9 +158,9 @@ class Recovery {
   LogFiles found_;
   SegmentNumber tail_segment_ = 0;
   std::optional<LoadedSegment> tail_;
-  // Batches below it were synced, though the last segments hold none yet.
+  // The headers of trailing empty segments prove that batches below this number were synced.
   uint64_t proven_sequence_ = 0;
-  uint64_t sequence_ = 0;  // Where the segment begins that was applied last.
+  uint64_t sequence_ = 0;  // The first sequence number of the segment applied last.
   RecoveredLog log_;
 };
 

@@ -1,4 +1,4 @@
-// RecoverLog: what a log directory holds, after a crash or not. Blocking; it changes nothing.
+// RecoverLog: reads a log directory at startup. It blocks on the disk and changes nothing.
 #ifndef STORAGE_LOG_RECOVERY_H_
 #define STORAGE_LOG_RECOVERY_H_
 
@@ -17,22 +17,22 @@
 namespace storage {
 
 struct RecoveredLog {
-  // All but the very last batch. That may be there without ever having been synced (it reached the
-  // page cache, the process died), so it is the tail: to be written again before it counts.
+  // Indexes all batches but the last, which is the `tail`. The tail may have reached only the page
+  // cache before the process died, so it must be rewritten before it counts as durable.
   LogIndex index;
   LogIndex::Metas metas;
   LogTail tail;
-  // Bad copies whose twins were whole, and the newest segment that has one; 0 without.
+  // The number of corrupt copies with an intact twin, and the newest segment with one (0 if none).
   int bad_copies = 0;
   SegmentNumber clean_through = 0;
-  // What may be removed once the tail is durable.
+  // Files to remove once the tail is durable.
   LogFiles leftovers;
 };
 
-// DATA_LOSS, FAILED_PRECONDITION or UNAVAILABLE, as LogStore::Open() has them.
+// Fails with DATA_LOSS, FAILED_PRECONDITION or UNAVAILABLE; see LogStore::Open().
 absl::StatusOr<RecoveredLog> RecoverLog(leveldb::Env* files, const std::string& directory);
 
-// A segment, read and scanned. What reads as lost is read again, since a disk may also err once.
+// A segment's bytes and their scan. Loading rereads corrupt data, since the error may be transient.
 struct LoadedSegment {
   SegmentBytes bytes;
   SegmentScan scan;

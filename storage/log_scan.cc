@@ -23,7 +23,7 @@ class Scanner {
     return absl::OkStatus();
   }
 
-  // Takes the batch that is next, if a copy of it is whole.
+  // Reads the next batch. Returns false if neither copy is intact.
   bool ReadBatch() {
     const std::optional<BatchHeader> first = ReadCopy(BatchCopy::kFirst, offset_);
     std::optional<BatchHeader> twin;
@@ -33,7 +33,7 @@ class Scanner {
       twin = FindTwin();
     }
     if (!first.has_value() && !twin.has_value()) return false;
-    // The last one may have a single copy; that is known when no other follows.
+    // The last batch may lack a copy, so a bad copy counts only once another batch follows.
     scan_.bad_copies += std::exchange(bad_copies_of_last_, 0);
     bad_copies_of_last_ = first.has_value() && twin.has_value() ? 0 : 1;
     const BatchHeader& header = first.has_value() ? *first : *twin;
@@ -50,7 +50,7 @@ class Scanner {
     return true;
   }
 
-  // Whether a batch that was begun after the present one had been synced is still to be seen.
+  // Whether a later batch exists, which proves that the current batch was synced.
   bool LaterBatchFollows() const {
     for (uint64_t at = offset_; at + kBatchHeaderBytes <= bytes_.size(); ++at) {
       const size_t found = bytes_.find("ISB", static_cast<size_t>(at));
@@ -71,7 +71,7 @@ class Scanner {
   }
 
  private:
-  // The header of the next batch in the copy at `offset`.
+  // Returns the header at `offset` if it is the given copy of the next batch.
   std::optional<BatchHeader> HeaderAt(BatchCopy copy, uint64_t offset) const {
     const auto header = DecodeBatchHeader(From(bytes_, offset));
     if (!header.ok() || header->copy != copy || header->salt != scan_.header.salt ||
@@ -81,7 +81,7 @@ class Scanner {
     return *header;
   }
 
-  // The same, if the whole copy is good.
+  // Like HeaderAt(), but also verifies the payload.
   std::optional<BatchHeader> ReadCopy(BatchCopy copy, uint64_t offset) const {
     const std::optional<BatchHeader> header = HeaderAt(copy, offset);
     if (!header.has_value()) return std::nullopt;
@@ -92,7 +92,7 @@ class Scanner {
     return header;
   }
 
-  // The twin of the next batch when the first copy does not tell where it is: on some page boundary.
+  // Searches page boundaries for the next batch's second copy, when the first header is unreadable.
   std::optional<BatchHeader> FindTwin() const {
     const uint64_t last =
         std::min<uint64_t>(bytes_.size(), BatchTwinOffset(offset_, kBatchPayloadBytesMax));
@@ -106,8 +106,8 @@ class Scanner {
 
   const absl::string_view bytes_;
   SegmentScan scan_;
-  uint64_t offset_ = kSegmentHeadBytes;  // Of the next batch,
-  uint64_t sequence_ = 0;                // and its number.
+  uint64_t offset_ = kSegmentHeadBytes;  // The offset of the next batch.
+  uint64_t sequence_ = 0;                // The sequence number of the next batch.
   int bad_copies_of_last_ = 0;
 };
 

@@ -1,8 +1,7 @@
-// ScanSegment: what a segment's bytes hold, both copies of everything checked (PX-CHECKSUM).
+// ScanSegment: parses a segment and verifies both copies of every batch (PX-CHECKSUM). No I/O.
 //
-// It tells a torn tail from lost data. A batch is begun only when the one before it has been
-// synced, so nothing valid can follow a batch that was torn; where something does, what is missing
-// had been acknowledged. Pure.
+// It distinguishes a torn tail from data loss. A batch is started only after its predecessor is
+// synced. So if a valid batch follows an unreadable one, acknowledged data was lost.
 #ifndef STORAGE_LOG_SCAN_H_
 #define STORAGE_LOG_SCAN_H_
 
@@ -19,25 +18,24 @@ namespace storage {
 struct ScannedBatch {
   uint64_t sequence = 0;
   SegmentNumber first_segment = 0;
-  uint32_t payload_offset = 0;  // In the first copy.
-  uint32_t twin_distance = 0;   // From there to the same in the twin.
-  absl::string_view payload;    // Of a whole copy, in the bytes that were scanned.
+  uint32_t payload_offset = 0;  // The payload's offset in the first copy.
+  uint32_t twin_distance = 0;   // The distance to the payload of the second copy.
+  absl::string_view payload;    // Points to an intact copy in the scanned bytes.
 };
 
 struct SegmentScan {
   SegmentHeader header;
   std::vector<ScannedBatch> batches;
-  // Copies of synced data that are bad, while their twins are whole.
+  // The number of corrupt copies of synced data whose other copy is intact.
   int bad_copies = 0;
 };
 
-// A segment's header from kSegmentHeadBytes bytes, by either copy; `bad_copies` is added to.
+// Decodes either copy of the header from kSegmentHeadBytes bytes, and adds to `bad_copies`.
 absl::StatusOr<SegmentHeader> DecodeSegmentHead(absl::string_view bytes, int* bad_copies);
 
-// Of a segment that has a successor, `end_sequence` is the first batch that is not its own: all
-// before must be there. Without it this is the last segment, which ends where a crash tore it; of
-// its very last batch one copy may be missing. `bytes` are at most 4 GiB.
-// DATA_LOSS, or FAILED_PRECONDITION for an unknown format version.
+// `end_sequence` is the next segment's first batch; all earlier batches must be present. Omit it
+// for the last segment, which may have a torn tail and only one copy of its last batch. `bytes` is
+// at most 4 GiB. Fails with DATA_LOSS, or FAILED_PRECONDITION for an unknown format version.
 absl::StatusOr<SegmentScan> ScanSegment(absl::string_view bytes,
                                         std::optional<uint64_t> end_sequence);
 

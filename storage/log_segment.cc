@@ -30,7 +30,7 @@ bool ParseNumber(absl::string_view text, SegmentNumber* number) {
 
 leveldb::Slice Slice(absl::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
-// Says durably that the segment is there: its name, and with it the segment's.
+// Writes and syncs the segment's marker file, which also makes the segment's name durable.
 absl::Status WriteMark(leveldb::Env* files, const std::string& directory, SegmentNumber segment) {
   leveldb::WritableFile* opened = nullptr;
   RETURN_IF_ERROR(FromFiles(files->NewWritableFile(MarkPath(directory, segment), &opened)));
@@ -58,7 +58,7 @@ std::string SegmentPath(const std::string& directory, SegmentNumber segment) {
 }
 
 absl::StatusOr<LogFiles> ListLogFiles(leveldb::Env* files, const std::string& directory) {
-  // That it exists already is no error; what else may be wrong shows when it is read.
+  // Ignore errors: the directory may exist, and listing it reports any other problem.
   files->CreateDir(directory);
   std::vector<std::string> names;
   RETURN_IF_ERROR(FromFiles(files->GetChildren(directory, &names)));
@@ -78,7 +78,7 @@ absl::StatusOr<LogFiles> ListLogFiles(leveldb::Env* files, const std::string& di
 }
 
 void RemoveMark(leveldb::Env* files, const std::string& directory, SegmentNumber segment) {
-  // One that stays says nothing wrong, and the next start removes it.
+  // A leftover marker is harmless, and the next start removes it.
   files->RemoveFile(MarkPath(directory, segment));
 }
 
@@ -144,7 +144,7 @@ absl::StatusOr<std::unique_ptr<SegmentWriter>> SegmentWriter::Create(leveldb::En
                                                                      const std::string& directory,
                                                                      SegmentHeader header) {
   leveldb::WritableFile* opened = nullptr;
-  // It is cut to nothing but never removed: the mark may say already that it is there.
+  // Truncate an existing file instead of removing it: its marker may already be durable.
   RETURN_IF_ERROR(
       FromFiles(files->NewWritableFile(SegmentPath(directory, header.segment), &opened)));
   auto writer = std::unique_ptr<SegmentWriter>(

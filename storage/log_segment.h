@@ -1,10 +1,9 @@
-// Segment files: their names, and the blocking work on them. The rest of the log store knows files
-// only through this.
+// The names of segment files, and blocking I/O on them. The log store reaches files through these
+// functions.
 //
-// A directory holds log segments of adjacent numbers, oldest first, and one empty-handed file
-// `MANIFEST-<n>`: segment n has been there, so its loss is noticed though nothing follows it. Its
-// name makes LevelDB's Env sync the directory together with it, which makes the segment's own name
-// durable.
+// A directory holds consecutively numbered segments and a marker file `MANIFEST-<n>`. The marker
+// proves that segment n existed, so that the loss of the newest segment is detected. LevelDB's Env
+// syncs the directory along with a file of that name, which makes the segment's name durable.
 #ifndef STORAGE_LOG_SEGMENT_H_
 #define STORAGE_LOG_SEGMENT_H_
 
@@ -22,7 +21,7 @@
 
 namespace storage {
 
-// RESOURCE_EXHAUSTED if the disk is full, else UNAVAILABLE.
+// Converts a file error to RESOURCE_EXHAUSTED if the disk is full, or else to UNAVAILABLE.
 absl::Status FromFiles(const leveldb::Status& status);
 
 std::string SegmentPath(const std::string& directory, SegmentNumber segment);
@@ -32,7 +31,7 @@ struct LogFiles {
   std::vector<SegmentNumber> marks;     // The MANIFEST files, ascending.
 };
 
-// Makes the directory if need be.
+// Creates the directory if it does not exist.
 absl::StatusOr<LogFiles> ListLogFiles(leveldb::Env* files, const std::string& directory);
 
 void RemoveMark(leveldb::Env* files, const std::string& directory, SegmentNumber segment);
@@ -52,12 +51,12 @@ class SegmentBytes {
   size_t size_ = 0;
 };
 
-// `size` bytes of a segment, fewer at its end. Reads ahead only.
+// Reads parts of a segment, forwards only. A read at the end of the file may be short.
 class SegmentReader {
  public:
   static absl::StatusOr<SegmentReader> Open(leveldb::Env* files, const std::string& directory,
                                             SegmentNumber segment);
-  // `offset` is not below the end of what was read before.
+  // `offset` must not be before the end of the previous read.
   absl::StatusOr<std::string> Read(uint64_t offset, size_t size);
   uint64_t position() const { return position_; }
 
@@ -66,12 +65,12 @@ class SegmentReader {
   uint64_t position_ = 0;
 };
 
-// The segment that is being written. One call at a time; none after one that failed, since what a
-// failed sync has lost cannot be had by another sync.
+// Appends to the newest segment, one call at a time. It must not be used after a failure, because a
+// second sync cannot recover data that a failed sync lost.
 class SegmentWriter {
  public:
-  // Makes the file, in place of one of that number that holds nothing acknowledged, and syncs its
-  // head and its name before any batch can be written to it.
+  // Creates the file and syncs its header and name. An existing file of that number is replaced,
+  // and must hold no acknowledged data.
   static absl::StatusOr<std::unique_ptr<SegmentWriter>> Create(leveldb::Env* files,
                                                                const std::string& directory,
                                                                SegmentHeader header);

@@ -22,7 +22,7 @@
 namespace storage {
 namespace {
 
-// So often a read is begun again because the cleaner has moved what it was after.
+// The limit on attempts of a read whose entries the cleaner keeps moving.
 constexpr int kReadsWhileCleaning = 5;
 
 LogStoreOptions WithExperiments(LogStoreOptions options, runtime::Experiments& experiments) {
@@ -33,7 +33,7 @@ LogStoreOptions WithExperiments(LogStoreOptions options, runtime::Experiments& e
   return options;
 }
 
-// What the records of `writes` take, or which limit they break.
+// Returns the size of the records of `writes`, or an error if they exceed a limit.
 absl::StatusOr<size_t> SizeOf(absl::Span<const LogWrite> writes) {
   size_t size = 0;
   for (const LogWrite& write : writes) {
@@ -143,7 +143,7 @@ class LogStore::Core {
     }
   }
 
-  // Copies are bad; their twins are whole, and all up to that segment is written again.
+  // Reports corrupt copies with intact twins, and has all segments through `segment` rewritten.
   void BadCopies(int count, SegmentNumber segment) {
     metrics_.bad_copies.Add(count);
     world_->experiments().Probe("storage.log_twin_used");
@@ -152,7 +152,7 @@ class LogStore::Core {
     committer_.CleanThrough(segment);
   }
 
-  // What memory has of `placed` goes to `entries`; the rest is returned.
+  // Fills `entries` from the cache, and returns the entries of `placed` that were not cached.
   std::vector<PlacedEntry> ReadCache(const std::vector<PlacedEntry>& placed,
                                      std::vector<LogEntry>* entries) const {
     std::vector<PlacedEntry> missing;
@@ -215,7 +215,7 @@ runtime::Task<absl::StatusOr<std::vector<LogEntry>>> LogStore::Core::Read(GroupI
                 [](const LogEntry& a, const LogEntry& b) { return a.slot < b.slot; });
       co_return entries;
     }
-    // Meanwhile it may have been moved, or have died; otherwise the failure stands.
+    // Retry only if the entries were moved or deleted during the read.
     const std::vector<PlacedEntry> now = index_.Find(group, from, to, bytes_max);
     const bool moved = !std::equal(placed.begin(), placed.end(), now.begin(), now.end(),
                                    [](const PlacedEntry& a, const PlacedEntry& b) {

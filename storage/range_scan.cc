@@ -10,10 +10,10 @@
 namespace storage {
 namespace {
 
-// So many versions are passed one by one; past more of them a seek is cheaper.
+// After skipping this number of versions with Next(), a seek is cheaper.
 constexpr int kStepsBeforeSeek = 8;
 constexpr size_t kTimestampBytes = 8;
-// Half a millisecond, about.
+// Scanning this number of rows takes about half a millisecond.
 constexpr int kRowsAtAStretch = 256;
 
 }  // namespace
@@ -35,7 +35,7 @@ bool RangeScan::AtPrefix() const {
 }
 
 std::string RangeScan::SeekOfTimestamp() const {
-  // A data key with an empty key ends with the same timestamp.
+  // Take the encoded timestamp from the end of an arbitrary data key.
   const std::string any = DataKey("", request_.at);
   return prefix_ + any.substr(any.size() - kTimestampBytes);
 }
@@ -49,7 +49,7 @@ absl::Status RangeScan::RunForward() {
   while (it_.Valid() && StoredKey() < stored_.end && !stopped_) {
     ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(StoredKey()));
     prefix_.assign(parts.prefix.data(), parts.prefix.size());
-    // To the newest version that may be seen.
+    // Advance to the newest visible version.
     for (int step = 0; AtPrefix() && SplitDataKey(StoredKey())->timestamp > request_.at; ++step) {
       if (step < kStepsBeforeSeek) {
         it_.Next();
@@ -59,7 +59,7 @@ absl::Status RangeScan::RunForward() {
     }
     if (!AtPrefix()) continue;
     RETURN_IF_ERROR(Take(StoredKey(), {it_.value().data(), it_.value().size()}));
-    // Past the older ones.
+    // Skip the key's older versions.
     for (int step = 0; AtPrefix(); ++step) {
       if (step < kStepsBeforeSeek) {
         it_.Next();
@@ -103,7 +103,7 @@ absl::Status RangeScan::TakeKeyInReverse() {
     it_.Prev();
   }
   if (!key.empty()) RETURN_IF_ERROR(Take(key, value));
-  // Past the newer ones.
+  // Skip the key's newer versions.
   if (AtPrefix()) {
     it_.Seek(prefix_);
     if (it_.Valid()) it_.Prev();
@@ -123,7 +123,7 @@ absl::Status RangeScan::Take(absl::string_view stored_key, absl::string_view sea
     KeyRange rest = request_.order == ScanOrder::kForward
                         ? KeyRange{KeyAfter(key), request_.range.end}
                         : KeyRange{request_.range.start, key};
-    // Nothing is before the empty key, which as the end of a range would be infinity.
+    // A reverse scan ends at the empty key: as the end of `rest`, it would mean infinity.
     const bool is_first = request_.order == ScanOrder::kReverse && key.empty();
     if (!rest.empty() && !is_first) result_.rest = std::move(rest);
   }

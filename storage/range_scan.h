@@ -1,5 +1,5 @@
-// RangeScan: the rows of a range at a timestamp, found among their versions by a LevelDB iterator.
-// The iterator's status is its user's to ask, before the result is believed.
+// RangeScan: reads the rows of a range as of a timestamp, using a LevelDB iterator. The caller must
+// check the iterator's status before trusting the result.
 #ifndef STORAGE_RANGE_SCAN_H_
 #define STORAGE_RANGE_SCAN_H_
 
@@ -18,19 +18,19 @@ namespace storage {
 
 class RangeScan {
  public:
-  // Both outlive it. Used once.
+  // `iterator` and `request` must outlive the scan, which can run only once.
   RangeScan(leveldb::Iterator* iterator, const ScanRequest& request);
   absl::StatusOr<ScanResult> Run();
 
  private:
   absl::Status RunForward();
   absl::Status RunReverse();
-  // Deals with the key whose oldest version the iterator stands on; leaves it before that key.
+  // Processes one key, starting at its oldest version, and leaves the iterator before that key.
   absl::Status TakeKeyInReverse();
   absl::Status Take(absl::string_view stored_key, absl::string_view sealed);
-  // Whether the iterator stands on a version of the key that begins with prefix_.
+  // Whether the iterator is at a version of the current key, prefix_.
   bool AtPrefix() const;
-  // Where the versions of prefix_ at or below the request's timestamp begin, and where all end.
+  // Seek targets: the current key's newest visible version, and the end of its versions.
   std::string SeekOfTimestamp() const;
   std::string EndOfVersions() const;
   absl::string_view StoredKey() const;
@@ -38,11 +38,11 @@ class RangeScan {
   leveldb::Iterator& it_;
   const ScanRequest& request_;
   const KeyRange stored_;
-  std::string prefix_;  // Of the key under way.
+  std::string prefix_;  // The stored prefix of the current key.
   ScanResult result_;
   size_t bytes_ = 0;
   int taken_ = 0;
-  bool stopped_ = false;  // It has given as much as was asked for.
+  bool stopped_ = false;  // The request's row or byte limit was reached.
 };
 
 }  // namespace storage

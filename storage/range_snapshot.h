@@ -10,10 +10,10 @@
 //   }
 //   co_await SnapshotInstaller::Open(store, group)
 //
-// A snapshot is the rows of the range, all versions of them that are still kept, the group's own
-// state, its horizon and its applied state, as one View saw them. It comes in chunks, each from a
-// resume token (at first "") to the next; any of them can be read again, also by another
-// connection. A chunk carries its checksum and the running one of all before it; each row its own.
+// A snapshot holds all retained row versions of the range, and the group's own state, horizon and
+// applied state, all from one View. It is sent in chunks, each identified by a resume token
+// (initially ""). Any chunk can be read again, even over another connection. A chunk has its own
+// checksum and a running checksum of all earlier chunks; each row has a checksum too.
 #ifndef STORAGE_RANGE_SNAPSHOT_H_
 #define STORAGE_RANGE_SNAPSHOT_H_
 
@@ -42,9 +42,8 @@ struct SnapshotOptions {
   size_t chunk_bytes_max = 1 << 20;
 };
 
-// Reads a snapshot. It keeps a View, which pins disk space: whoever owns it drops it when it has
-// not been used for long. One thread at a time; ReadChunk() waits for the disk, so it is called
-// through runtime::RunBlocking.
+// Reads a snapshot. Its View pins disk space, so the owner should drop an idle reader. One thread
+// at a time. ReadChunk() blocks on the disk: call it through runtime::RunBlocking.
 class SnapshotReader {
  public:
   // FAILED_PRECONDITION if the group has applied nothing. The id is drawn at random by the caller,
@@ -54,22 +53,21 @@ class SnapshotReader {
 
   uint64_t id() const { return id_; }
   const KeyRange& range() const { return range_; }
-  // The applied state that the snapshot stands for.
+  // The applied state at which the snapshot was taken.
   const std::string& applied() const { return applied_; }
 
-  // The encoded chunk that follows a resume token. INVALID_ARGUMENT for a token of something else.
+  // Returns the encoded chunk at `resume_token`, or INVALID_ARGUMENT for an invalid token.
   absl::StatusOr<std::string> ReadChunk(absl::string_view resume_token);
-  // The token of what follows the chunk that was read last. Empty: nothing does.
+  // The token of the chunk after the one read last; empty at the end of the snapshot.
   const std::string& next_token() const { return next_token_; }
 
-  // When its owner last heard of it.
+  // The time of the last use, for the owner's idle timeout.
   void Used(runtime::MonotonicTime now) { last_used_ = now; }
   runtime::MonotonicTime last_used() const { return last_used_; }
 
  private:
   SnapshotReader(View view, KeyRange range, uint64_t id, SnapshotOptions options);
-  // Fills in what the view has between the chunk's beginning and its end, which moves to where it
-  // is full.
+  // Fills `chunk` with the view's entries from its start until it is full, and sets its end.
   absl::StatusOr<std::string> CollectEntries(const std::vector<KeyRange>& ranges,
                                              SnapshotChunk* chunk);
 
@@ -82,34 +80,34 @@ class SnapshotReader {
   runtime::MonotonicTime last_used_;
 };
 
-// Installs a snapshot, straight into its final place, under a durable mark that the group is not
-// installed. The last chunk sets the applied state, and syncs; Open() takes the mark away. In between
-// all is there and nobody reads it yet, also after a crash: the group has an applied state and the
-// mark, and whoever has something to do before it is read does it then. What was in the range before
-// and is not in the snapshot is gone. After an earlier crash, Begin() with the same id goes on where
-// the last chunk that survived ended; with another id from the start. Used on the store's loop; one
-// per group at a time.
+// Installs a snapshot in place, replacing the range's old contents. A durable mark keeps the group
+// unreadable meanwhile. The last chunk sets the applied state and syncs, and Open() removes the
+// mark. Between those two steps, even across a crash, the caller can do work that must precede the
+// first read.
+//
+// After a crash, Begin() with the same id resumes after the last surviving chunk; another id starts
+// over. Used on the store's loop, one installer per group at a time.
 class SnapshotInstaller {
  public:
-  // Ends when the mark is durable. FAILED_PRECONDITION if an install of another range has begun,
-  // which the new one does not cover: Store::RemoveGroup() it first.
+  // Returns when the mark is durable. Fails with FAILED_PRECONDITION if `range` does not cover an
+  // unfinished install; call Store::RemoveGroup() first in that case.
   static runtime::Task<absl::StatusOr<std::unique_ptr<SnapshotInstaller>>> Begin(Store* store,
                                                                                  GroupId group,
                                                                                  KeyRange range,
                                                                                  uint64_t id);
-  // The group, of which all is there, may be read from now on.
+  // Makes a completely installed group readable.
   static runtime::Task<absl::Status> Open(Store* store, GroupId group);
 
-  // What to ask the peer for.
+  // The token of the next chunk to request.
   const std::string& resume_token() const { return resume_token_; }
-  // All of it is there, and durable.
+  // Whether the whole snapshot is written and durable.
   bool done() const { return done_; }
   // The applied state of the snapshot, once done.
   const std::string& applied() const { return applied_; }
 
-  // Takes the chunk that follows resume_token(). INVALID_ARGUMENT if it is another one, or is not
-  // as it was read: then nothing has changed, ask again. What else fails is the store's trouble:
-  // begin again when it is open.
+  // Writes the chunk at resume_token(). A wrong or corrupt chunk returns INVALID_ARGUMENT and
+  // changes nothing; fetch it again. Any other error is a store failure; call Begin() after the
+  // store reopens.
   runtime::Task<absl::Status> Add(std::string chunk);
 
  private:
@@ -122,7 +120,7 @@ class SnapshotInstaller {
   const KeyRange range_;
   const uint64_t id_;
   std::string resume_token_;
-  // Nothing that was there before is left below this stored key. Only the installer writes into the range.
+  // No old data remains below this stored key. Only the installer writes to the range.
   std::string empty_until_;
   std::string applied_;
   bool done_ = false;

@@ -57,7 +57,7 @@ absl::Status RangeSurvey::Count(absl::string_view stored_key, absl::string_view 
 void RangeSurvey::TakeSample(Key key) {
   samples_.push_back({counts_.total_bytes, std::move(key)});
   if (samples_.size() == kSamplesMax) {
-    // Every second one goes, and from now on they are twice as far apart.
+    // Drop every second sample and double the sampling distance.
     for (size_t i = 0; i < kSamplesMax / 2; ++i) samples_[i] = std::move(samples_[2 * i]);
     samples_.resize(kSamplesMax / 2);
     sample_bytes_ = std::max(2 * sample_bytes_, 2 * counts_.total_bytes / kSamplesMax);
@@ -81,7 +81,7 @@ RangeStatistics RangeSurvey::Result() const {
 }
 
 absl::StatusOr<uint64_t> EstimateRows(View view, const KeyRange& range) {
-  // What was written lately is in no table yet, and LevelDB leaves it out.
+  // LevelDB's size estimate omits recent writes, which are still in the memtable.
   constexpr uint64_t kBytesEnough = 64 << 10;
   constexpr int kStepsMax = 16;
   leveldb::DB& leveldb = view.database().leveldb();

@@ -1,12 +1,12 @@
-// RangeSurvey: how much there is in a range, and where its middle is: what a split is decided by.
+// RangeSurvey: measures a range and finds its middle key, for deciding on a split.
 //
 //   RangeSurvey survey(*store->NewView(group), range);
 //   while (!survey.done()) RETURN_IF_ERROR(survey.Step());
 //
-// Walks over all versions of the range. The counts are exact for its view, which is of one moment;
-// the middle is off by at most 1/256 of the bytes. Each step looks at a bounded number of versions,
-// blocks on the disk, and so is called through runtime::RunBlocking. It pins its view: whoever
-// makes one ends it, or drops it. One thread at a time.
+// It scans all versions in the range. The counts are exact for its view, and the middle is off by
+// at most 1/256 of the bytes. Each step examines a bounded number of versions and blocks on the
+// disk, so call it through runtime::RunBlocking. The view pins disk space, so finish or drop the
+// survey promptly. One thread at a time.
 #ifndef STORAGE_RANGE_SURVEY_H_
 #define STORAGE_RANGE_SURVEY_H_
 
@@ -25,11 +25,11 @@
 namespace storage {
 
 struct RangeStatistics {
-  uint64_t rows = 0;        // Keys whose newest version is no deletion.
-  uint64_t live_bytes = 0;  // Of those versions, with their keys.
+  uint64_t rows = 0;        // Keys whose newest version is not a tombstone.
+  uint64_t live_bytes = 0;  // The size of those rows' newest versions, including keys.
   uint64_t versions = 0;
-  uint64_t total_bytes = 0;  // Of all versions, each with its key.
-  // About half of the total bytes stand before it. None unless there are two keys.
+  uint64_t total_bytes = 0;  // The size of all versions, including keys.
+  // The key that halves total_bytes; nullopt if there are fewer than two keys.
   std::optional<Key> middle;
 };
 
@@ -39,13 +39,13 @@ class RangeSurvey {
 
   absl::Status Step();
   bool done() const { return done_; }
-  // Once done; before, of what it has seen.
+  // Returns the statistics so far. They are complete once done() is true.
   RangeStatistics Result() const;
 
  private:
   friend absl::StatusOr<uint64_t> EstimateRows(View view, const KeyRange& range);
 
-  // The middle is looked for among so many keys, spread evenly over the bytes.
+  // The limit on candidate middle keys, which are sampled at even byte intervals.
   static constexpr size_t kSamplesMax = 1024;
   struct Sample {
     uint64_t bytes_before;
@@ -56,18 +56,19 @@ class RangeSurvey {
   void TakeSample(Key key);
 
   View view_;
-  std::string position_;  // The next stored key is at or after it.
+  std::string position_;  // The stored key at which the next step starts.
   const std::string end_;
   bool done_ = false;
   RangeStatistics counts_;
-  std::string prefix_;  // Of the key last counted.
+  std::string prefix_;  // The stored prefix of the last key counted.
   std::vector<Sample> samples_;
-  uint64_t sample_bytes_ = 1;  // Between two samples.
-  uint64_t next_sample_ = 0;   // At so many bytes.
+  uint64_t sample_bytes_ = 1;  // The distance between samples.
+  uint64_t next_sample_ = 0;   // The byte count at which to take the next sample.
 };
 
-// About how many rows a range has. Of a few thousand it is exact; of more, a look at the first of them and LevelDB's own
-// idea of the bytes have to do, so it takes milliseconds whatever the size. Blocks on the disk.
+// Estimates the number of rows in a range, within milliseconds. It is exact up to a few thousand
+// rows, and otherwise extrapolates from the first rows and LevelDB's size estimate. Blocks on the
+// disk.
 absl::StatusOr<uint64_t> EstimateRows(View view, const KeyRange& range);
 
 }  // namespace storage

@@ -31,16 +31,16 @@ class GarbageWalk {
   }
 
  private:
-  // From the version on which the iterator stands, to the next key or to the end of the step.
+  // Collects from the iterator's position until the next key or the step's limit.
   absl::Status CollectKey() {
     ASSIGN_OR_RETURN(const DataKeyParts first, SplitDataKey(KeyOf(it_)));
     const std::string prefix(first.prefix);
-    // Where a step that ends within this key goes on: all before is looked at, or is looked at once
-    // more.
+    // A step that ends within this key resumes at the horizon, and may examine some versions again.
     ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix));
     const std::string at_horizon = DataKey(key, horizon_);
-    std::optional<std::string> deletion;  // The newest at or below the horizon, if it is one.
-    bool seen = false;                    // That newest one.
+    // The version visible at the horizon, if it is a tombstone.
+    std::optional<std::string> deletion;
+    bool seen = false;  // Whether the version visible at the horizon was found.
     for (; it_.Valid() && absl::StartsWith(KeyOf(it_), prefix); it_.Next()) {
       if (++work_.step.examined > kEntriesPerStep) {
         work_.step.resume = at_horizon;

@@ -1,7 +1,7 @@
-// The work that walks over stored keys and deletes: garbage collection and the removal of ranges.
+// Incremental deletion of stored keys, for garbage collection and the removal of ranges.
 //
-// Each call looks at a bounded number of entries of a view, adds the deletions to a batch, and says
-// where to go on. The batch is the caller's to write. Blocks on the disk.
+// Each call examines a bounded number of a view's entries, adds deletions to a batch, and returns a
+// resume position. The caller writes the batch. Blocks on the disk.
 #ifndef STORAGE_RANGE_WORK_H_
 #define STORAGE_RANGE_WORK_H_
 
@@ -18,7 +18,7 @@
 
 namespace storage {
 
-// So many entries are looked at in a step.
+// The number of entries that one step examines.
 constexpr size_t kEntriesPerStep = 4096;
 
 struct RangeWork {
@@ -28,13 +28,13 @@ struct RangeWork {
   WorkStep step;
 };
 
-// Deletes what no read at or above `horizon` sees: of each key the versions below the newest one at
-// or below the horizon, and that one too if it is a deletion. A deletion goes only together with
-// the last version below it, lest that one comes to light.
+// Deletes the versions that no read at or above `horizon` needs. Each key keeps only its newest
+// version at or below the horizon, unless that is a tombstone. A tombstone is deleted only with the
+// last older version, which would otherwise reappear.
 absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp horizon,
                          const std::string& resume, RangeWork* work);
 
-// Deletes all entries of ranges of stored keys, which are in order.
+// Deletes all entries in `stored`, a sorted list of ranges of stored keys.
 absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std::string& resume,
                      RangeWork* work);
 

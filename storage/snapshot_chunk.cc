@@ -15,7 +15,7 @@ absl::Status Refused(absl::string_view why) {
   return absl::DataLossError(std::string("a chunk of a snapshot ") + std::string(why));
 }
 
-// Whether the entries are in order, within the chunk and the snapshot, and each of them whole.
+// Checks that the entries are ordered, intact, and within the chunk's and the snapshot's bounds.
 absl::Status CheckEntries(const SnapshotChunk& chunk) {
   const KeyRange state = StoredState(chunk.group);
   const KeyRange data = StoredData(chunk.range);

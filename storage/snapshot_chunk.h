@@ -1,6 +1,6 @@
-// SnapshotChunk: a piece of a range snapshot as it travels (see range_snapshot.h).
+// SnapshotChunk: the wire format of one piece of a range snapshot (see range_snapshot.h).
 //
-// Encoded it ends with its checksum. Decoding any bytes gives a chunk that was encoded, or an
+// An encoded chunk ends with its checksum. Decoding arbitrary bytes returns a valid chunk or an
 // error.
 //
 // Format: docs/formats.md, "Snapshot chunks".
@@ -22,20 +22,20 @@ namespace storage {
 
 // Where in a snapshot one chunk ends and the next begins.
 struct SnapshotPosition {
-  // The next stored key is at or after it; "" is the beginning.
+  // The stored key at which the next chunk starts; "" for the first chunk.
   std::string stored_key;
-  // Of all chunks before.
+  // Totals over all earlier chunks.
   uint64_t chunks = 0;
   uint64_t entries = 0;
   uint32_t checksum = 0;
 
   friend bool operator==(const SnapshotPosition&, const SnapshotPosition&) = default;
 };
-// As a resume token; the beginning is "".
+// Encodes a position as a resume token. The start of the snapshot is "".
 std::string EncodeSnapshotPosition(const SnapshotPosition& position);
 absl::StatusOr<SnapshotPosition> DecodeSnapshotPosition(absl::string_view token);
 
-// Points into whatever the bytes belong to.
+// A stored key and its checksummed value. It does not own the bytes.
 struct SnapshotEntry {
   absl::string_view stored_key;
   absl::string_view sealed;
@@ -44,7 +44,7 @@ struct SnapshotEntry {
 };
 
 struct SnapshotChunk {
-  // What the last chunk says of the group.
+  // The group's applied state and horizon, which the last chunk carries.
   struct End {
     std::string applied;
     runtime::Timestamp horizon;
@@ -69,8 +69,8 @@ std::vector<KeyRange> SnapshotRanges(GroupId group, const KeyRange& range);
 uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry>& entries);
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk);
-// Entries point into `bytes`. Checks all that can be seen from the chunk alone: its checksums, the
-// order and place of the entries, and the checksum of each.
+// Decodes a chunk, whose entries point into `bytes`. Verifies the chunk's checksums, and the order,
+// range and checksum of each entry.
 absl::StatusOr<SnapshotChunk> DecodeSnapshotChunk(absl::string_view bytes);
 
 }  // namespace storage

@@ -67,7 +67,7 @@ std::string StateKey(GroupId group, absl::string_view key) {
 void AppendDataKey(absl::string_view key, runtime::Timestamp timestamp, std::string* out) {
   out->push_back(kData);
   AppendEscaped(key, out);
-  // The sign bit turned makes the order of the bits that of the times, and all turned the reverse.
+  // Flipping the sign bit makes timestamps sort as bytes; the complement puts the newest first.
   const auto bits = static_cast<uint64_t>(timestamp.nanoseconds());
   AppendBigEndian64(~(bits ^ (uint64_t{1} << 63)), out);
 }

@@ -1,15 +1,14 @@
-// The layout of a store inside LevelDB: which keys there are, and the checksum in every value.
+// The layout of a store inside LevelDB: its keys, and the checksum in every value.
 //
-//   meta | name                       the store's own: its format
+//   meta | name                       store metadata: the format version
 //   chain | position                  see WriteChain
 //   applied | group                   ApplyBatch::SetApplied
 //   group | group                     GroupRecord
 //   state | group | key               ApplyBatch::PutState
-//   data | escaped key | ~timestamp   rows: the versions of a key stand together, newest first
+//   data | escaped key | ~timestamp   rows: a key's versions are adjacent, newest first
 //
-// The order of stored keys is the order of keys, then of timestamps from new to old. A value ends
-// with the CRC-32C of the stored key and of what stands before it, so that bytes under a wrong key
-// are found out too.
+// Rows sort by key, then by descending timestamp. Each value ends with a CRC-32C of the stored key
+// and the value, so that a value under the wrong key is detected too.
 //
 // Format: docs/formats.md, "Store".
 #ifndef STORAGE_STORED_KEY_H_
@@ -36,10 +35,10 @@ std::string StateKey(GroupId group, absl::string_view key);
 
 void AppendDataKey(absl::string_view key, runtime::Timestamp timestamp, std::string* out);
 std::string DataKey(absl::string_view key, runtime::Timestamp timestamp);
-// What all versions of a key begin with.
+// The common prefix of all stored versions of `key`.
 std::string DataPrefix(absl::string_view key);
 
-// Stored ranges: of all chain entries, of the records of all groups, of a group's state, of rows.
+// The ranges of stored keys that hold each kind of record.
 KeyRange StoredChain();
 KeyRange StoredApplied();
 KeyRange StoredGroups();
@@ -47,7 +46,7 @@ KeyRange StoredState(GroupId group);
 KeyRange StoredState(GroupId group, const KeyRange& range);
 KeyRange StoredData(const KeyRange& range);
 
-// A data key taken apart. `prefix` points into the stored key: all but the timestamp.
+// A parsed data key. `prefix` points into the stored key and excludes the timestamp.
 struct DataKeyParts {
   absl::string_view prefix;
   runtime::Timestamp timestamp;
@@ -64,7 +63,7 @@ void Seal(absl::string_view stored_key, std::string* value);
 // The value without its checksum; DATA_LOSS if that is wrong.
 absl::StatusOr<absl::string_view> Unseal(absl::string_view stored_key, absl::string_view sealed);
 
-// The value of a data key: one byte that says what it is, then the row.
+// The first byte of a data key's value. The row follows it.
 enum class VersionKind : uint8_t { kDeletion = 0, kRow = 1 };
 struct StoredVersion {
   VersionKind kind;
@@ -72,14 +71,14 @@ struct StoredVersion {
 };
 absl::StatusOr<StoredVersion> UnsealVersion(absl::string_view stored_key, absl::string_view sealed);
 
-// An install, or a removal, of a group that has not ended.
+// Marks an unfinished snapshot install or group removal.
 struct InstallMark {
-  uint64_t snapshot = 0;  // Its id; 0 is a removal.
+  uint64_t snapshot = 0;  // The snapshot's id; 0 for a removal.
   KeyRange range;
   std::string resume_token;
 };
 
-// What the store keeps for a group besides its applied state.
+// The store's metadata for a group, besides its applied state.
 struct GroupRecord {
   runtime::Timestamp horizon = runtime::Timestamp::Min();
   std::optional<InstallMark> install;

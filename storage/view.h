@@ -1,16 +1,16 @@
-// View: what the store held for one group at one moment.
+// View: a consistent, read-only snapshot of one group's data in the store.
 //
 //   ASSIGN_OR_RETURN(View view, store->NewView(group));
 //   ASSIGN_OR_RETURN(std::optional<Cell> cell, view.Get(key, timestamp));
 //
-// Guarantees:  consistent: nothing that is written later is seen. Every byte that it gives was
-//              verified against its own checksum, bound to key and timestamp (PX-CHECKSUM);
-//              DATA_LOSS otherwise, and the store is damaged from then on.
+// Guarantees:  later writes are invisible. Every value is verified against a checksum that covers
+//              its key and timestamp (PX-CHECKSUM). A mismatch returns DATA_LOSS and marks the
+//              store as damaged.
 // Horizon:     reads at a timestamp below the group's horizon are refused as OUT_OF_RANGE: versions
 //              that they need may have been collected. The newest version can always be read.
-// Cost:        cheap to make, movable, released when dropped. It pins what it sees on disk, so it
-//              is not kept for long. It outlives the store's closing and reopening harmlessly: then
-//              its reads give UNAVAILABLE, and it should be dropped, since it holds up the opening.
+// Cost:        cheap to create, and movable. It pins disk space, so do not keep it long. After the
+//              store closes, reads return UNAVAILABLE; drop the view then, because it blocks
+//              reopening.
 // Concurrency: synchronous, and may wait for the disk: long reads are called through
 //              runtime::RunBlocking. One thread at a time; any number of views side by side.
 #ifndef STORAGE_VIEW_H_
@@ -40,7 +40,7 @@ namespace storage {
 
 class Database;
 
-// A row's value and the timestamp of the write that left it.
+// A row's value and the timestamp at which it was written.
 struct Cell {
   runtime::Timestamp timestamp;
   std::string value;
@@ -70,14 +70,14 @@ struct ScanRequest {
   KeyRange range;
   runtime::Timestamp at;
   ScanOrder order = ScanOrder::kForward;
-  // It stops after so many rows, or once they have so many bytes (at least one row is given).
+  // Limits on the result. The row that reaches `bytes_max` is still returned.
   size_t rows_max = 1000;
   size_t bytes_max = 1 << 20;
 };
 
 struct ScanResult {
   std::vector<Row> rows;
-  // What is left to scan; none when all of the range was.
+  // The range that remains to be scanned; nullopt if the scan is complete.
   std::optional<KeyRange> rest;
 };
 
@@ -95,44 +95,44 @@ class View {
   ~View();
 
   GroupId group() const { return group_; }
-  // Reads at or above it are answered.
+  // The oldest timestamp that can be read.
   runtime::Timestamp horizon() const { return horizon_; }
 
-  // The row of `key` at a timestamp; none if it was not there.
+  // Returns the row of `key` as of `at`, or nullopt if it did not exist then.
   absl::StatusOr<std::optional<Cell>> Get(absl::string_view key, runtime::Timestamp at);
-  // The newest version of a key, be it a deletion.
+  // Returns the newest version of a key, which may be a tombstone.
   absl::StatusOr<std::optional<Version>> Newest(absl::string_view key);
-  // The versions of a key at or below `from`, newest first. With fewer than `count_max` there are
-  // no more; otherwise go on below the last. Below the horizon some may be missing.
+  // Returns up to `count_max` versions at or below `from`, newest first. After a full result,
+  // continue below its last timestamp. Versions below the horizon may be missing.
   absl::StatusOr<std::vector<Version>> Versions(absl::string_view key, runtime::Timestamp from,
                                                 size_t count_max);
   absl::StatusOr<ScanResult> Scan(const ScanRequest& request);
 
-  // The group's own state.
+  // Reads an entry of the group's unversioned state.
   absl::StatusOr<std::optional<std::string>> State(absl::string_view key);
-  // The entries of a range of its keys. With fewer than `count_max` there are no more; otherwise go
-  // on at KeyAfter() the last.
+  // Returns up to `count_max` state entries in `range`. After a full result, continue at KeyAfter()
+  // of its last key.
   absl::StatusOr<std::vector<StateEntry>> ScanState(const KeyRange& range, size_t count_max);
-  // What ApplyBatch::SetApplied left; none for a group that has applied nothing.
+  // Returns the bytes of ApplyBatch::SetApplied(), or nullopt if the group has applied nothing.
   absl::StatusOr<std::optional<std::string>> Applied();
 
   // OK, or OUT_OF_RANGE below the horizon.
   absl::Status CheckHorizon(runtime::Timestamp at) const;
 
-  // For what is inside storage/: the pinned state itself. The iterator lives as long as the view,
-  // and is shared with the reads above. Who walks over a whole range leaves the cache to them.
+  // Internal to storage/. The iterator lives as long as the view and is shared with the reads
+  // above. Scans of whole ranges use Caching::kLeave, so as not to evict cached blocks.
   Database& database() { return *database_; }
   const leveldb::Snapshot* snapshot() const { return snapshot_; }
   enum class Caching { kFill, kLeave };
   absl::StatusOr<leveldb::Iterator*> iterator(Caching caching);
-  // OK, or what went wrong below the iterator. Asked before anything is made of what was read:
-  // LevelDB's iterators skip a bad block and go on, and only their status tells.
+  // Returns the iterator's error, if any. Check it before using any result: LevelDB's iterators
+  // silently skip a corrupt block.
   absl::Status IteratorStatus();
 
  private:
   friend class Database;
   View(std::shared_ptr<Database> database, const leveldb::Snapshot* snapshot, GroupId group);
-  // Moves the iterator to the newest version of a key at or below `at`. The stored key, or none.
+  // Seeks to the newest version of `key` at or below `at`, and returns it if there is one.
   absl::StatusOr<std::optional<Version>> VersionAt(absl::string_view key, runtime::Timestamp at);
   void Release();
 

@@ -1,4 +1,4 @@
-// Small files that are read and written whole: what a node must know before it can open its stores.
+// Reads and writes small whole files, such as those that a node needs before it opens its stores.
 //
 // All block on the disk. Errors are those of FromLevelDb(), with the path.
 #ifndef STORAGE_WHOLE_FILE_H_
@@ -18,25 +18,24 @@ class FileLock;
 
 namespace storage {
 
-// A file or a directory.
+// Whether `path` is an existing file or directory.
 bool FileExists(leveldb::Env* files, const std::string& path);
-// None: there is no such file.
+// Returns nullopt if the file does not exist.
 absl::StatusOr<std::optional<std::string>> ReadWholeFile(leveldb::Env* files,
                                                          const std::string& path);
-// Replaces `directory`/`name`. When it ends well the file is durable; a crash leaves the old one or the
-// new one.
+// Replaces `directory`/`name` atomically. On success the new file is durable.
 absl::Status WriteWholeFile(leveldb::Env* files, const std::string& directory,
                             const std::string& name, const std::string& bytes);
 
-// Makes what was created, renamed or removed in a directory durable.
+// Makes the creations, renames and removals in a directory durable.
 absl::Status SyncDirectory(leveldb::Env* files, const std::string& directory);
-// Makes a directory, and those above it that are not there.
+// Creates a directory and any missing parents.
 absl::Status MakeDirectory(leveldb::Env* files, const std::string& path);
 
-// A directory that one opener has for itself, over all processes of the machine.
+// An exclusive lock on a directory, across all processes of the machine.
 class DirectoryLock {
  public:
-  // FAILED_PRECONDITION: somebody has it. `files` outlives it.
+  // Returns FAILED_PRECONDITION if the directory is already locked. `files` must outlive the lock.
   static absl::StatusOr<std::unique_ptr<DirectoryLock>> Take(leveldb::Env* files,
                                                              const std::string& directory);
   ~DirectoryLock();

@@ -1,4 +1,4 @@
-// WorkStep: how far a long piece of work over stored keys has come.
+// WorkStep: the result of one step of a long scan over stored keys.
 #ifndef STORAGE_WORK_STEP_H_
 #define STORAGE_WORK_STEP_H_
 
@@ -9,9 +9,9 @@
 namespace storage {
 
 struct WorkStep {
-  // Where to go on; none at the end.
+  // The position of the next step; nullopt when the scan is complete.
   std::optional<std::string> resume;
-  uint64_t examined = 0;  // Entries.
+  uint64_t examined = 0;  // The number of entries examined.
   uint64_t deleted = 0;
 };
 

@@ -1,13 +1,13 @@
-// WriteChain: how a hole among the batches that a store was given is found.
+// WriteChain: detects a gap in the sequence of batches written to a store.
 //
-// LevelDB loses a whole table when the end of its MANIFEST is lost, and goes on with the logs that
-// came after: what it recovers is then no prefix. So batches are numbered, and grouped into links;
-// every batch writes the record of its link, {link, first batch, last batch so far}, into a ring of
-// keys. Links that follow each other must also do so in their batches. What can be lost is a whole
-// memtable; a new link begins with every opening and after a small part of a memtable's worth of
-// batches, so a loss always shows as a missing link or a gap between two.
+// If the end of its MANIFEST is lost, LevelDB drops a whole table but still replays later logs, so
+// the recovered state is not a prefix of the writes. To detect this, batches are numbered and
+// grouped into links. Each batch writes its link's record, {link, first batch, last batch so far},
+// into a ring of keys. Consecutive links must have consecutive batch numbers.
 //
-// The ring spans many times the two memtables that may not be in tables yet.
+// The unit of loss is a memtable. A new link starts at every opening and after a small fraction of
+// a memtable, so a loss always shows as a missing link or a gap between links. The ring covers far
+// more than the two memtables that may be unflushed.
 #ifndef STORAGE_WRITE_CHAIN_H_
 #define STORAGE_WRITE_CHAIN_H_
 
@@ -24,8 +24,8 @@
 namespace storage {
 
 struct ChainLink {
-  uint64_t number = 0;  // From 1. Stands at position number % kLinks.
-  uint64_t first = 0;   // Batches.
+  uint64_t number = 0;  // Starts at 1. The link's ring position is number % kLinks.
+  uint64_t first = 0;   // The numbers of the link's first and last batches.
   uint64_t last = 0;
 
   friend bool operator==(const ChainLink&, const ChainLink&) = default;
@@ -37,14 +37,14 @@ class WriteChain {
  public:
   static constexpr uint32_t kLinks = 1024;
 
-  // A link takes `link_bytes` of batches.
+  // A new link starts after `link_bytes` of batches.
   explicit WriteChain(size_t link_bytes) : link_bytes_(link_bytes) {}
 
-  // Goes on after the links that were found, in any order. DATA_LOSS if there is a hole, or none:
-  // making a store writes a first batch.
+  // Resumes after the recovered links, given in any order. Returns DATA_LOSS if they have a gap, or
+  // if there are none, since creating a store writes a first batch.
   absl::Status Continue(std::vector<ChainLink> found);
 
-  // Adds its record to the next batch. A batch that is not written ends the chain's use.
+  // Adds the link's record to `batch`. If that batch is not written, the chain must not be reused.
   void Append(leveldb::WriteBatch* batch);
 
   uint64_t last_batch() const { return link_.last; }
@@ -52,7 +52,7 @@ class WriteChain {
  private:
   const size_t link_bytes_;
   ChainLink link_;
-  size_t bytes_ = 0;  // Of the batches in link_.
+  size_t bytes_ = 0;  // The total size of the batches in link_.
   bool begun_ = false;
 };
 
