@@ -1,5 +1,5 @@
-// Seeded chaos, short: nodes crash while registers are written. What was acknowledged stays, the
-// replicas are equal, and in the end all goes on.
+// A short seeded chaos test: nodes crash while clients write registers. Acknowledged writes must
+// survive, replicas must agree, and the group must recover.
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
@@ -15,14 +15,13 @@ using runtime::operator""ms;
 using runtime::operator""s;
 
 struct Written {
-  // By register: the number that was acknowledged last.
+  // The last acknowledged value of each register.
   std::map<std::string, int> acknowledged;
   int next = 1;
   bool stop = false;
 };
 
-// Each writer has a register of its own, so that what it reads at the end is at least what was
-// acknowledged last.
+// Each writer owns one register, whose final value must be at least the last acknowledged one.
 Task<void> Write(Cluster* cluster, int writer, Written* written) {
   const std::string key = absl::StrCat("w", writer);
   while (!written->stop) {
@@ -64,7 +63,7 @@ void Story(uint64_t seed) {
       world.disk().faults().fail_next_sync = true;
     }
   }
-  // A disk whose write-ahead log could not be closed takes nothing before a restart.
+  // Restart all nodes: a disk that failed to close a write-ahead log refuses writes until then.
   for (const int node : {1, 2, 3}) cluster.world(node).Restart();
   cluster.RunFor(1s);
   cluster.Put("healed", "1");

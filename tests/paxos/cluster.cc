@@ -18,7 +18,7 @@ using runtime::operator""s;
 
 namespace {
 
-// A clock that is right within a millisecond, while it answers.
+// A time source that is accurate to a millisecond, and can be silenced.
 class GoodSource final : public truetime::TimeSource {
  public:
   GoodSource(simulated::Universe* universe, simulated::NodeWorld* world, const bool* answers)

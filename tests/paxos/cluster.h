@@ -20,12 +20,12 @@ namespace paxos {
 
 inline constexpr storage::GroupId kGroup{1};
 
-// Registers: a command is "key=value". The value "late" is never due.
+// A state machine of registers. Commands are "key=value"; Due() is false for the value "late".
 class RegisterMachine final : public StateMachine {
  public:
   explicit RegisterMachine(storage::GroupId group);
 
-  // The key of a register in the store; "" is the first of all.
+  // Returns a register's key in the store. "" gives the start of the group's range.
   std::string StoreKey(const std::string& key) const;
 
   storage::KeyRange range() const override;
@@ -46,7 +46,7 @@ class RegisterMachine final : public StateMachine {
 
   Slot applied;
   Timestamp applied_at = Timestamp::Min();
-  std::vector<size_t> batches;  // How many commands each had.
+  std::vector<size_t> batches;  // The number of commands in each applied batch.
   int states_lost = 0;
   std::optional<Ballot> leading;
   int leads = 0;
@@ -61,10 +61,10 @@ class PaxosNode final : public simulated::NodeProgram {
             const bool* time_is_known);
   ~PaxosNode() override;
 
-  // Null while it is not open.
+  // Returns null until the host is open.
   Host* host() { return host_.get(); }
   std::shared_ptr<Group> group(storage::GroupId id = kGroup);
-  // The registers, of any group, as the store has them.
+  // Reads a group's registers directly from the store.
   std::map<std::string, std::string> Registers(storage::GroupId id = kGroup);
   runtime::TaskScope& scope() { return scope_; }
 
@@ -78,8 +78,8 @@ class PaxosNode final : public simulated::NodeProgram {
   runtime::TaskScope scope_;
 };
 
-// A proposal, and a linearizable read, at `node`; to be run there, so that what they hold goes with
-// it.
+// A proposal and a linearizable read at `node`. Run them on that node, so that its crash destroys
+// them.
 runtime::Task<absl::StatusOr<Proposed>> ProposeAt(PaxosNode* node, std::string command,
                                                   storage::GroupId id = kGroup);
 runtime::Task<absl::StatusOr<std::string>> ReadAt(PaxosNode* node, std::string key,
@@ -87,7 +87,7 @@ runtime::Task<absl::StatusOr<std::string>> ReadAt(PaxosNode* node, std::string k
 
 class Cluster {
  public:
-  // Nodes 1 to `count`, open and synchronised.
+  // Starts nodes 1 to `count`, with open hosts and synchronised clocks.
   explicit Cluster(int count, uint64_t seed = 1, HostOptions options = {});
 
   // Makes the group on the first `voters` nodes.
@@ -99,7 +99,7 @@ class Cluster {
   }
   PaxosNode* program(int node) { return static_cast<PaxosNode*>(world(node).program()); }
   std::shared_ptr<Group> group(int node, storage::GroupId id = kGroup);
-  // Whether the nodes' time sources answer. A clock that never had an answer knows nothing.
+  // Sets whether the time sources answer. A clock without any reading has an unbounded interval.
   void SetTimeIsKnown(bool known) { time_is_known_ = known; }
   void RunFor(runtime::Duration length) { universe_.RunFor(length); }
   bool RunUntil(const std::function<bool()>& condition,
@@ -109,24 +109,24 @@ class Cluster {
 
   // The node that leads and serves; 0 if none does.
   int Leader(storage::GroupId id = kGroup);
-  // Runs until one leads. CHECKs that it comes to that.
+  // Runs until the group has a leader, and returns its node. CHECK-fails on timeout.
   int AwaitLeader(storage::GroupId id = kGroup);
-  // Runs until all of these nodes have applied what the leader has chosen, and hold equal registers.
+  // Runs until `nodes` have applied all of the leader's chosen entries and hold equal registers.
   bool AwaitEqual(std::vector<int> nodes, storage::GroupId id = kGroup);
 
-  // The replicas, for a failed test to print.
+  // Describes the replicas, for a failure message.
   std::string Describe(storage::GroupId id = kGroup);
 
-  // The result of `task`, run on `node`; none if the node went down, or after 30 s.
+  // Runs `task` on `node`. Returns nullopt if the node crashes or 30 s pass.
   template <typename T>
   std::optional<T> Await(int node, runtime::Task<T> task);
-  // The same, for tasks of the universe's executor.
+  // Like Await(), for callers that are tasks on the universe's executor.
   template <typename T>
   runtime::Task<std::optional<T>> Ask(int node, runtime::Task<T> task);
   // A proposal at `node`.
   absl::StatusOr<Proposed> Propose(int node, const std::string& command,
                                    storage::GroupId id = kGroup);
-  // Writes register `key`, wherever the leader is, until it is acknowledged.
+  // Writes register `key` at the current leader, retrying until the write is acknowledged.
   void Put(const std::string& key, const std::string& value, storage::GroupId id = kGroup);
   // A linearizable read at `node`.
   absl::StatusOr<std::string> Read(int node, const std::string& key, storage::GroupId id = kGroup);
@@ -142,7 +142,7 @@ runtime::Task<void> StoreResult(runtime::Task<T> task, std::shared_ptr<std::opti
   result->emplace(co_await std::move(task));
 }
 
-// WithTimeout() as a task of its own, which can be made anywhere.
+// Wraps WithTimeout() in a task, which can be created outside an executor.
 template <typename T>
 runtime::Task<T> Within(runtime::Duration timeout, runtime::Task<T> task) {
   co_return co_await runtime::WithTimeout(timeout, std::move(task));

@@ -1,4 +1,4 @@
-// What is encoded is decoded as it was; what nobody would encode is refused.
+// Tests that messages and records survive a round trip, and that invalid input is refused.
 #include "paxos/codec.h"
 
 #include <gmock/gmock.h>
@@ -107,7 +107,7 @@ TEST(CodecTest, RecordsAreDecodedAsTheyWere) {
   EXPECT_EQ(*decoded, applied);
 }
 
-// Each change makes a message that no kernel should meet.
+// Each case builds an invalid message that must never reach the kernel.
 TEST(CodecTest, WhatMakesNoSenseIsRefused) {
   const auto refused = [](void (*change)(wire::GroupMessage*)) {
     wire::GroupMessage message;

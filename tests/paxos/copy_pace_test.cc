@@ -15,7 +15,7 @@ TEST(CopyPaceTest, AllTogetherComeAtTheRate) {
   MonotonicTime now(1'000'000'000);
   const MonotonicTime begin = now;
   for (int i = 0; i < 50; ++i) now = std::max(now, pace.Took(kMegabyte, now));
-  // The first quarter of a second comes at once.
+  // The first 250 ms of allowance are available immediately.
   EXPECT_EQ(now - begin, 5000ms - 250ms);
 }
 

@@ -1,4 +1,4 @@
-// Versions of rows that nobody can read any more are thrown away, when there are enough of them to look for.
+// Tests that unreadable row versions are collected once there are enough to justify a scan.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -20,7 +20,7 @@ class GarbageTest : public testing::Test {
   void Write(int rows) {
     for (int row = 0; row < rows; ++row) cluster_.Put(absl::StrCat("k", row), "value");
   }
-  // Time passes, and the group hears of it: another version of one row.
+  // Lets time pass, and then writes one row so that the group's horizon advances.
   void Pass(runtime::Duration length) {
     cluster_.RunFor(length);
     cluster_.Put("clock", "later");

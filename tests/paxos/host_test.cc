@@ -1,4 +1,4 @@
-// Groups on simulated nodes: what their users rely on.
+// Tests the guarantees of Host and Group on simulated nodes.
 #include "paxos/host.h"
 
 #include <gmock/gmock.h>
@@ -22,7 +22,7 @@ using testing::SizeIs;
 const Duration kLease = ReplicaOptions{}.lease;
 
 int Other(int leader) { return leader == 1 ? 2 : 1; }
-// The third one of three.
+// Returns the node among 1 to 3 that is neither `a` nor `b`.
 int Third(int a, int b) { return 6 - a - b; }
 
 // --- One group ---
@@ -97,8 +97,8 @@ Task<void> ProposeUntilChosen(std::shared_ptr<Group> group, std::string command)
   (co_await group->Propose(std::move(command), Timestamp::Min(), Until::kChosen)).IgnoreError();
 }
 
-// A gap is filled with a no-op just below what follows it, which can be the very timestamp that the lost
-// proposal had.
+// A gap's no-op gets a timestamp just below the next entry's, which may equal the timestamp of the
+// lost proposal.
 TEST(HostTest, ANoOpInTheSlotOfAProposalIsNotTheProposal) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
@@ -115,7 +115,7 @@ TEST(HostTest, ANoOpInTheSlotOfAProposalIsNotTheProposal) {
   cluster.universe().Heal();
   cluster.program(leader)->scope().Spawn(ProposeUntilChosen(cluster.group(leader), "b=1"));
   cluster.RunFor(1ms);
-  // Before the first is sent again.
+  // Partition before the first proposal is retransmitted.
   cluster.universe().Partition(apart);
   ASSERT_TRUE(
       cluster.RunUntil([&] { return cluster.Leader() != leader && cluster.Leader() != 0; }));
@@ -126,7 +126,7 @@ TEST(HostTest, ANoOpInTheSlotOfAProposalIsNotTheProposal) {
   EXPECT_EQ(*cluster.Read(cluster.AwaitLeader(), "b"), "1");
 }
 
-// Nobody waits for them to be applied, so they gather.
+// No caller waits for these commands to be applied, so they are batched.
 TEST(HostTest, WhatIsNotDueDoesNotHoldUpWhatComesBeforeIt) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
@@ -138,7 +138,7 @@ TEST(HostTest, WhatIsNotDueDoesNotHoldUpWhatComesBeforeIt) {
     cluster.program(leader)->scope().Spawn(ProposeUntilChosen(cluster.group(leader), command));
   }
   EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
-  // What is not due is applied alone: what came after it would be seen later than it has to.
+  // A command that is not due is applied alone, so that it delays no other command.
   EXPECT_THAT(machine.batches, testing::ElementsAre(2, 1, 1, 1));
 }
 
@@ -172,7 +172,7 @@ struct WriterReport {
   std::vector<absl::Status> errors;
 };
 
-// Writes all the time, wherever it is sent.
+// Writes continuously, following redirects to the leader.
 Task<void> WriteOn(Cluster* cluster, int node, const bool* stop, WriterReport* report) {
   while (!*stop) {
     const runtime::MonotonicTime begin = runtime::Executor::Current().Now();
@@ -228,7 +228,7 @@ TEST_F(HandOverTest, APlannedOneIsQuickAndNoClientSeesAnError) {
   EXPECT_GT(report.done, 100);
 }
 
-// One that has just begun to start, say: the shard master gives it leads again as soon as it hears of it.
+// The shard master may hand over to a node that is still starting and cannot lead yet.
 TEST_F(HandOverTest, WhoCannotTakeTheLeadKeepsNobodyWaiting) {
   cluster.world(successor).Crash();
   cluster.RunFor(10ms);

@@ -8,10 +8,11 @@ namespace {
 TEST(LogMeterTest, WhatIsCutLeavesWhatIsToBeRetained) {
   LogMeter meter(10'000, Slot(0));
   EXPECT_FALSE(meter.CutPoint(Slot(0)));
-  for (uint64_t slot = 1; slot <= 300; ++slot) meter.Wrote(Slot(slot), 136);  // 200 with overhead.
+  // Each entry counts as 200 bytes, including overhead.
+  for (uint64_t slot = 1; slot <= 300; ++slot) meter.Wrote(Slot(slot), 136);
   const auto point = meter.CutPoint(Slot(300));
   ASSERT_TRUE(point);
-  // 50 slots are to stay, and up to an eighth of that more.
+  // The meter keeps 50 slots, and a few more because its marks are coarse.
   EXPECT_LE(point->value(), 251u);
   EXPECT_GE(point->value(), 235u);
   meter.Cut(*point);
@@ -31,10 +32,10 @@ TEST(LogMeterTest, WhatSomebodyNeedsStaysUpToASize) {
   for (uint64_t slot = 1; slot <= 300; ++slot) meter.Wrote(Slot(slot), 136);
   EXPECT_GT(meter.CutPoint(Slot(300))->value(), 280u);
   EXPECT_LE(meter.CutPoint(Slot(300), Slot(100), 100'000)->value(), 101u);
-  const auto past = meter.CutPoint(Slot(300), Slot(100), 10'000);  // Of 50 slots.
+  const auto past = meter.CutPoint(Slot(300), Slot(100), 10'000);  // The limit equals 50 slots.
   EXPECT_GT(past->value(), 230u);
   EXPECT_LE(past->value(), 251u);
-  // It is not the more that goes.
+  // A small limit for needed entries never causes extra truncation.
   EXPECT_EQ(meter.CutPoint(Slot(300), Slot(300), 0), meter.CutPoint(Slot(300)));
 }
 

@@ -1,4 +1,4 @@
-// Thousands of groups on a node: what the quiet ones cost, that their votes are still votes, and how all of them get leaders.
+// Tests many groups per node: the cost of idle groups, the safety of joint renewals, and elections.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ void CreateGroups(Cluster* cluster) {
   for (uint64_t id = 1; id <= kGroups; ++id) cluster->AwaitLeader(storage::GroupId(id));
 }
 
-// What the groups of all nodes have had saved, each by itself.
+// Returns the number of per-group saves on all nodes.
 double Saves(Cluster* cluster) {
   double saves = 0;
   for (const int node : {1, 2, 3}) {
@@ -62,7 +62,7 @@ TEST(RenewalsTest, AGroupThatWasQuietTakesWrites) {
   EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
 }
 
-// PX-LEASE, PX-DURABLE: the groups' own metadata says nothing of votes that were renewed for all of them.
+// PX-LEASE, PX-DURABLE: joint renewals must survive although no group's metadata records them.
 TEST(RenewalsTest, VotesThatWereRenewedTogetherOutliveARestart) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
@@ -88,7 +88,7 @@ TEST(RenewalsTest, VotesThatWereRenewedTogetherOutliveARestart) {
   EXPECT_GE(cluster.universe().true_time(), lease_end) << "two led at the same time";
 }
 
-// PX-LEASE: a clock that knows nothing gives no votes, and holds none back for ever.
+// PX-LEASE: a clock without a reading must neither renew a vote nor hold one forever.
 TEST(RenewalsTest, AClockWithoutAReadingRenewsNothing) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
@@ -110,7 +110,7 @@ TEST(RenewalsTest, AClockWithoutAReadingRenewsNothing) {
   EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Leader() != 0; })) << cluster.Describe();
 }
 
-// PX-DURABLE: whatever the moment at which a voter crashes, it comes back with each vote that its leader counts.
+// PX-DURABLE: whenever a voter crashes, it must recover every vote that its leader relies on.
 std::string WalkCrashes(uint64_t seed) {
   Cluster cluster(3, seed);
   cluster.CreateGroup(3);
@@ -119,7 +119,7 @@ std::string WalkCrashes(uint64_t seed) {
   const int voter = leader % 3 + 1;
   const int away = 6 - leader - voter;
   cluster.RunFor(3s);
-  // So that the lease is as long as this one's vote.
+  // Isolate the third node, so that the lease depends on this voter.
   const auto node = [](int number) { return NodeId(static_cast<uint32_t>(number)); };
   cluster.universe().Partition({{node(leader), node(voter)}, {node(away)}});
   const auto voted_until = [&] { return cluster.group(voter)->replica().hard_state().vote.expiry; };

@@ -1,4 +1,4 @@
-// Replicas that lag, come, go, and lose what they had.
+// Tests replicas that lag, join, leave or lose their data.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@ using runtime::operator""ms;
 using runtime::operator""s;
 using testing::SizeIs;
 
-// Logs are cut early.
+// Options that truncate logs early.
 HostOptions ShortLogs() {
   HostOptions options;
   options.log_retained_bytes = 4 << 10;
@@ -65,15 +65,15 @@ TEST(RepairTest, AFollowerThatWasAwayTooLongInstallsASnapshot) {
   cluster.world(away).Restart();
   EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
   EXPECT_EQ(Counted(cluster, away, "isochron_paxos_snapshots_installed_total"), 1);
-  // It is a full member again.
+  // The returned replica counts towards a majority again.
   const int leader = cluster.AwaitLeader();
   const int other = 6 - away - leader;
   if (other != away && other != leader) cluster.world(other).Crash();
   cluster.Put("after", "1");
 }
 
-// How many a replica takes that was away too long, while more is written than it can accept
-// meanwhile, or than a log retains.
+// Returns how many snapshots a long-absent replica needs, while writes exceed both its window and
+// the retained log.
 double SnapshotsTakenUnderWrites(size_t log_given_bytes_max) {
   HostOptions options = ShortLogs();
   options.snapshot_chunk_bytes_max = 1;
@@ -121,7 +121,7 @@ TEST(RepairTest, ASnapshotThatACrashInterruptedIsFinished) {
   }
 }
 
-// PX-DURABLE: what it has accepted may be needed until all of the snapshot is there.
+// PX-DURABLE: a replica must keep its accepted entries until its snapshot is complete.
 TEST(RepairTest, WhoInstallsASnapshotForgetsNothingThatItAccepted) {
   HostOptions options = ShortLogs();
   options.snapshot_chunk_bytes_max = 1;
@@ -134,7 +134,7 @@ TEST(RepairTest, WhoInstallsASnapshotForgetsNothingThatItAccepted) {
     cluster.world(away).Crash();
     PutMany(cluster, 300);
     cluster.RunFor(1s);
-    // The leader and the one that was away are the majority that chooses it.
+    // Only the leader and the returning replica accept this proposal.
     cluster.world(other).Crash();
     cluster.world(away).Restart();
     ASSERT_TRUE(cluster.Propose(leader, "last=1").ok()) << "seed " << seed;
@@ -142,7 +142,7 @@ TEST(RepairTest, WhoInstallsASnapshotForgetsNothingThatItAccepted) {
         [&] { return cluster.group(away) && cluster.group(away)->begun_snapshot() != 0; }));
     cluster.RunFor(10ms);
     ASSERT_FALSE(cluster.group(away)->installed());
-    // The only whole copy is gone for good.
+    // The only complete copy of the state is lost permanently.
     cluster.world(leader).Crash();
     cluster.world(away).Crash();
     cluster.world(away).Restart();
@@ -153,7 +153,7 @@ TEST(RepairTest, WhoInstallsASnapshotForgetsNothingThatItAccepted) {
   }
 }
 
-// Begins a snapshot at node `giver`, and does not go on with it.
+// Starts a snapshot at node `giver` and abandons it.
 absl::Status BeginSnapshot(Cluster& cluster, int asker, int giver) {
   isochron::paxos::FetchSnapshotRequest request;
   request.set_group(kGroup.value());
@@ -182,7 +182,7 @@ TEST(RepairTest, ASnapshotThatNobodyAsksForGivesItsPlaceToAnother) {
   const int second = first % 3 + 1;
   EXPECT_TRUE(BeginSnapshot(cluster, first, giver).ok());
   EXPECT_TRUE(absl::IsResourceExhausted(BeginSnapshot(cluster, second, giver)));
-  // It is not idle for so long that it would be dropped for its own sake.
+  // Stay below the idle timeout, so that only the new request can evict the snapshot.
   cluster.RunFor(options.snapshot_idle_max / 2);
   EXPECT_TRUE(BeginSnapshot(cluster, second, giver).ok());
 }
@@ -203,7 +203,7 @@ TEST(RepairTest, ALearnerJoinsCatchesUpAndBecomesAVoter) {
   EXPECT_EQ(cluster.group(leader)->replica().configuration().voters(), 4u);
 }
 
-// Whom it knows is gone, and the new leader is no member that it has heard of.
+// All members that the replica knows have left, and it does not know the new leader.
 TEST(RepairTest, AReplicaThatWasAwayWhileAllOthersWereReplacedCatchesUp) {
   Cluster cluster(5, 1, ShortLogs());
   cluster.CreateGroup(3);
@@ -241,7 +241,7 @@ TEST(RepairTest, AReplicaThatIsRemovedErasesItself) {
   EXPECT_TRUE(cluster.RunUntil([&] { return cluster.group(leaving) == nullptr; }, 5s));
   EXPECT_TRUE(cluster.RunUntil([&] { return cluster.program(leaving)->Registers().empty(); }));
   cluster.Put("after", "1");
-  // It does not come back either.
+  // A restart does not bring the removed replica back.
   cluster.world(leaving).Restart();
   cluster.RunFor(2s);
   EXPECT_EQ(cluster.group(leaving), nullptr);
@@ -262,7 +262,7 @@ TEST(RepairTest, ARemovedReplicaThatWasAwayFindsOut) {
       [&] { return cluster.program(leaving)->host() && cluster.group(leaving) == nullptr; }, 10s));
 }
 
-// Nobody whom it knows is a member any more, and nobody who is one knows of it.
+// The removed replica knows no current member, and no current member knows it.
 TEST(RepairTest, ARemovedReplicaWhoseFellowsWereRemovedTooFindsOutFromWhoIsSaidToBeMember) {
   Cluster cluster(4);
   cluster.CreateGroup(2);
@@ -327,7 +327,7 @@ TEST(RepairTest, ANodeThatLostItsDiskNeverVotesAsItselfAndReturnsAsANewMember) {
   EXPECT_TRUE(promoted && promoted->ok()) << *promoted;
 }
 
-// Something of the store's own files is wrong.
+// Flips a bit in the store's MANIFEST files.
 void DamageStore(simulated::SimulatedDisk& disk) {
   int flipped = 0;
   for (const std::string& path : disk.Paths()) {
@@ -372,7 +372,7 @@ TEST(RepairTest, AStoreThatIsFoundDamagedWhileItRunsIsReplacedWhileVotesGoOn) {
   cluster.RunFor(1s);
   const int damaged = cluster.AwaitLeader() % 3 + 1;
   const int other = 6 - damaged - cluster.AwaitLeader();
-  // As any read would say that meets a bad block.
+  // Report damage as a read of a corrupt block would.
   const auto database = cluster.program(damaged)->host()->store()->database();
   EXPECT_FALSE((*database)->Judge(absl::DataLossError("a bad block")).ok());
   cluster.world(other).Crash();
@@ -392,10 +392,10 @@ TEST(RepairTest, ANodeWhoseLogLostVotesStopsAndItsReplicaIsReplaced) {
   simulated::SimulatedDisk& disk = cluster.world(damaged).disk();
   for (const std::string& path : disk.Paths()) {
     if (!absl::EndsWith(path, ".segment")) continue;
-    // Something in each page of the first ones: both copies of what stands there.
+    // Corrupt each of the first pages, which destroys both copies of their data.
     for (uint64_t byte = 100; byte < 40'000; byte += 512) disk.FlipBit(path, byte * 8);
   }
-  // Its program wipes what Host::Open() calls damaged.
+  // The test node wipes its data when Host::Open() reports damage.
   cluster.world(damaged).Restart();
   ASSERT_TRUE(cluster.RunUntil([&] {
     return cluster.program(damaged) != nullptr && cluster.program(damaged)->host() != nullptr;

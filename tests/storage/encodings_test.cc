@@ -1,4 +1,4 @@
-// The small encodings under the store, and its chain of batches.
+// Tests the store's primitive encodings and WriteChain.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -17,7 +17,7 @@ namespace {
 
 using runtime::Timestamp;
 
-// RFC 3720, B.4.
+// Test vectors from RFC 3720, B.4.
 TEST(Crc32cTest, IsCastagnolisByInstructionAndByTable) {
   EXPECT_EQ(Crc32c(std::string(32, '\0')), 0x8a9136aau);
   EXPECT_EQ(Crc32c(std::string(32, '\xff')), 0x62a8ab43u);

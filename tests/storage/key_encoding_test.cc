@@ -1,5 +1,5 @@
-// Keys: the order of the bytes is the order of the values, for each type and for tuples of them, in
-// both directions; what was appended is read back, and garbage is refused.
+// Tests that encoded keys sort like their values, for each type, tuples and both directions; that
+// values survive a round trip; and that invalid bytes are refused.
 #include "storage/key_encoding.h"
 
 #include <gmock/gmock.h>
@@ -42,7 +42,7 @@ Numeric Number(absl::string_view text) {
   return number;
 }
 
-// How each type compares, said in another way than the encoding does it.
+// Reference comparisons, independent of the encoding.
 std::weak_ordering Compare(double a, double b) {
   if (std::isnan(a) || std::isnan(b)) return std::isnan(a) <=> std::isnan(b);
   return a < b   ? std::weak_ordering::less
@@ -57,7 +57,7 @@ int Sign(const Numeric& number) {
   const bool zero = number.digits.find_first_not_of('0') == std::string::npos;
   return zero ? 0 : number.negative ? -1 : 1;
 }
-// By writing both out to the same number of digits before and after the point.
+// Compares by padding both numbers to the same digits before and after the point.
 std::weak_ordering Compare(const Numeric& a, const Numeric& b) {
   if (a.kind != b.kind || a.kind != Numeric::Kind::kNumber) return a.kind <=> b.kind;
   if (Sign(a) != Sign(b) || Sign(a) == 0) return Sign(a) <=> Sign(b);
@@ -73,7 +73,7 @@ std::weak_ordering Compare(const Numeric& a, const Numeric& b) {
 using Null = std::monostate;
 using Value = std::variant<Null, bool, int64_t, double, Numeric, std::string, Uuid>;
 
-// Index of the type in Value; the alternative Null stands for a null of it.
+// `type` is an index into Value's alternatives. A Null `value` appends a null of that type.
 void Append(const Value& value, size_t type, Ordering ordering, KeyBuilder* builder) {
   const auto get = [&value]<typename T>(T*) {
     return std::holds_alternative<Null>(value) ? std::nullopt
@@ -219,7 +219,7 @@ TEST(KeyEncodingTest, TheOrderOfTheBytesIsTheOrderOfTheTuples) {
         }
         ASSERT_EQ(order, std::weak_ordering(a_key <=> b_key)) << "round " << round;
       }
-      // Read back, it is an equal tuple.
+      // Decoding must yield an equal tuple.
       KeyReader reader(a_key);
       for (size_t c = 0; c < types.size(); ++c) {
         const Value read = Read(&reader, types[c], orderings[c]);
@@ -277,13 +277,13 @@ TEST(KeyEncodingTest, WhatNoBuilderMadeIsRefused) {
   EXPECT_TRUE(refused(KeyReader("\x02"
                                 "1234567")
                           .ReadInt64(any)));
-  // -0, and a NaN that is not the one.
+  // -0 and a non-canonical NaN.
   EXPECT_TRUE(refused(KeyReader("\x02\x7f\xff\xff\xff\xff\xff\xff\xff").ReadDouble(any)));
   EXPECT_TRUE(refused(KeyReader("\x02\xff\xff\xff\xff\xff\xff\xff\xfe").ReadDouble(any)));
   EXPECT_TRUE(refused(KeyReader("\x02text").ReadText(any)));
   EXPECT_TRUE(refused(KeyReader(absl::string_view("\x02t\0\x02", 4)).ReadText(any)));
   EXPECT_TRUE(refused(KeyReader("\x02\x07").ReadNumeric(any)));
-  // Without digits, with a first digit 0, with a last pair 00, with a pair past 99.
+  // Invalid numerics: no digits, a leading 0, a trailing pair 00, and a pair above 99.
   for (const absl::string_view digits :
        {absl::string_view("\0", 1), absl::string_view("\x01\0", 2),
         absl::string_view("\x0b\x01\0", 3), absl::string_view("\x65\0", 2)}) {

@@ -1,5 +1,4 @@
-// The bytes of the log: they mean after decoding what they meant before, and nothing else is taken
-// for them. docs/formats.md tells the same.
+// Tests the log format of docs/formats.md: round trips, and the rejection of invalid bytes.
 #include "storage/log_format.h"
 
 #include <gmock/gmock.h>
@@ -113,7 +112,7 @@ TEST(LogFormat, OfRecords) {
   }
 }
 
-// A segment with batches of these payloads, and where each copy of each begins.
+// Builds a segment, and records the offsets of both copies of each batch.
 struct Built {
   std::string bytes =
       EncodeSegmentHead({.segment = 1, .first_segment = 1, .salt = kSalt, .first_sequence = 1});
@@ -178,7 +177,7 @@ TEST(LogScan, BothCopiesBadIsLostUnlessNothingCameAfter) {
     Built built = ThreeBatches();
     built.Break(built.copies[batch].first + 20);
     built.Break(built.copies[batch].second + 8);
-    // With a successor nothing may be missing; as the last one it may lack its last batch.
+    // A segment with a successor must be complete. The last segment may lack its last batch.
     EXPECT_EQ(ScanSegment(built.bytes, 4).status().code(), absl::StatusCode::kDataLoss);
     const auto last = ScanSegment(built.bytes, std::nullopt);
     if (batch < 2) {
@@ -196,7 +195,7 @@ TEST(LogScan, ATornTailIsNotThere) {
   for (size_t size = kSegmentHeadBytes; size < built.copies[2].first; size += 97) {
     const size_t first_first_end = built.copies[0].first + kBatchHeaderBytes + 100;
     const size_t whole = (size >= first_first_end ? 1 : 0) + (size >= second_first_end ? 1 : 0);
-    // A real file may have zeros behind what was written.
+    // A real file may have zeros after the written data.
     for (const size_t zeros : {0, 20'000}) {
       const std::string torn = built.bytes.substr(0, size) + std::string(zeros, '\0');
       const auto scan = ScanSegment(torn, std::nullopt);
@@ -208,7 +207,7 @@ TEST(LogScan, ATornTailIsNotThere) {
 }
 
 TEST(LogScan, NothingIsMistakenForABatch) {
-  // A user stored what looks like a later batch; only the salt of the segment is unknown to him.
+  // User data imitates a later batch in everything but the segment's salt.
   Built forged;
   forged.Add("");
   forged.Add("");

@@ -1,4 +1,4 @@
-// What the log store knows of its files without reading them.
+// Tests LogIndex, the in-memory index of the log's files.
 #include "storage/log_index.h"
 
 #include <gtest/gtest.h>
@@ -22,8 +22,8 @@ void Apply(LogIndex* index, uint64_t from, uint64_t to) {
   ASSERT_TRUE(index->Apply(payload, {.segment = 1}, /*metas=*/nullptr).ok());
 }
 
-// When a node starts again, entries that were moved out of old segments come behind all that was written before that. To
-// make room in front for each of them took 20 s with 85 MB of log.
+// At recovery, relocated entries arrive after entries of higher slots. Inserting them must not take
+// quadratic time.
 TEST(LogIndex, EntriesThatWereMovedComeBehindLaterOnes) {
   LogIndex index;
   index.AddSegment(1, /*first_sequence=*/1);

@@ -1,6 +1,5 @@
-// The log store against a model: random writes, harm, crashes anywhere. After each crash the store
-// holds all that was acknowledged and perhaps, whole and in order, some of what was under way;
-// never anything else.
+// Tests the log store against a model, with random writes, faults and crashes. After a crash it
+// must hold all acknowledged writes, possibly a prefix of the pending writes, and nothing else.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +25,7 @@ using runtime::operator""us;
 using runtime::operator""ms;
 using runtime::operator""s;
 
-// Every write also says its number here, so that what came back tells how far it goes.
+// Each write also stores its number in this group, which identifies the recovered prefix.
 constexpr GroupId kCounter{1'000'000};
 
 struct ModelGroup {
@@ -50,7 +49,7 @@ void Apply(const LogWrite& write, ModelState* state) {
   group.entries.erase(group.entries.begin(), group.entries.lower_bound(group.truncated_before));
 }
 
-// What was written, and how much of it was acknowledged.
+// Records the issued writes, and which of them were acknowledged.
 class Model {
  public:
   explicit Model(uint64_t seed) : random_(seed) {}
@@ -66,10 +65,10 @@ class Model {
   }
   void Acknowledge(uint64_t number) { acknowledged_ = std::max(acknowledged_, number); }
 
-  // It was not taken, and must never be seen.
+  // Records that the write was refused, so it must never appear.
   void Refuse(uint64_t number) { under_way_.erase(number); }
 
-  // What is wrong with what came back, or "". From here on that is all that was ever written.
+  // Checks the recovered state and adopts it as the new baseline. Returns the mismatch, or "".
   std::string Settle(const ModelState& found) {
     uint64_t last = 0;
     if (const auto counter = found.find(kCounter); counter != found.end()) {
@@ -96,7 +95,7 @@ class Model {
     LogWrite write = {.group = group, .erase = random_.Chance(0.01)};
     if (random_.Chance(0.5)) write.meta = Bytes(200);
     for (int64_t i = random_.Uniform(0, 3); i > 0; --i) {
-      // Mostly the next slot; some out of order, some again.
+      // Usually write the next slot, but sometimes skip or overwrite one.
       const uint64_t slot =
           random_.Chance(0.7)
               ? last + 1
@@ -130,7 +129,7 @@ class Model {
 
   Random random_;
   ModelState state_;
-  std::map<uint64_t, std::vector<LogWrite>> under_way_;  // Not refused, by number.
+  std::map<uint64_t, std::vector<LogWrite>> under_way_;  // Pending writes, by number.
   uint64_t acknowledged_ = 0;
   uint64_t issued_ = 0;
   std::map<GroupId, uint64_t> last_slot_;
@@ -152,7 +151,7 @@ runtime::Task<void> WriteAndRest(LogStore* log, Model* model, Random random, con
   }
 }
 
-// Everything that is in the store, by its public face.
+// Reads the whole log store through its public interface.
 std::string ReadAll(LogRig* rig, ModelState* found) {
   for (RecoveredGroup& group : rig->log().TakeRecovered()) {
     ModelGroup& to = (*found)[group.group];
@@ -168,13 +167,13 @@ std::string ReadAll(LogRig* rig, ModelState* found) {
   return "";
 }
 
-// A machine that is used and harmed again and again.
+// A simulated machine that goes through repeated rounds of writes and faults.
 class Loop {
  public:
   explicit Loop(uint64_t seed)
       : random_(seed), model_(seed), rig_(seed, Options(), /*buggify=*/true) {}
 
-  // Opens the store, however long it takes, and compares it with the model.
+  // Opens the store, with retries, and compares it with the model.
   std::string OpenAndCheck() {
     absl::Status opened = rig_.Open();
     for (int i = 0; i < 50 && absl::IsUnavailable(opened); ++i) {
@@ -195,7 +194,7 @@ class Loop {
     rig_.RunFor(random_.Uniform(0us, length));
   }
 
-  // No further writes; those under way have time to end.
+  // Stops issuing writes, and gives the pending ones time to finish.
   void Rest(Duration length) {
     quiet_ = true;
     rig_.RunFor(length);
@@ -222,7 +221,7 @@ TEST(LogModel, ACrashAnywhereTakesNothingThatWasAcknowledged) {
     Loop loop(seed);
     for (int crash = 0; crash < 25; ++crash) {
       SCOPED_TRACE(crash);
-      // Recovery may be crashed too.
+      // Sometimes crash during recovery too.
       if (loop.random().Chance(0.2)) {
         loop.rig().SpawnOpen();
         loop.rig().RunFor(loop.random().Uniform(0us, 2ms));
@@ -262,7 +261,7 @@ TEST(LogModel, NeitherDoCrashesOfAFailingDisk) {
   }
 }
 
-// Every operation of a run fails once, in its turn.
+// Each trial fails a different disk operation of the same run.
 TEST(LogModel, AnyOperationMayFail) {
   for (uint64_t operation = 1; operation <= tests::Trials(400); ++operation) {
     SCOPED_TRACE(operation);
@@ -289,7 +288,7 @@ TEST(LogModel, OneBadBitAnywhereIsDetectedOrHarmlessAndRepaired) {
       loop.rig().Crash();
       ASSERT_TRUE(loop.rig().disk().FlipRandomBit());
       ASSERT_EQ(loop.OpenAndCheck(), "");
-      // The next one comes when this one has been repaired.
+      // Let the store repair this corruption before injecting the next.
       loop.rig().RunFor(1s);
       bad_copies += loop.rig().Metric("isochron_log_bad_copies_total");
     }

@@ -52,7 +52,7 @@ class LogRig {
     return *std::move(result);
   }
 
-  // Begins `task` on the node's loop. A crash ends it where it stands.
+  // Starts `task` on the node's loop. A crash destroys it.
   void Spawn(runtime::Task<void> task) { program_->scope.Spawn(std::move(task)); }
 
   absl::Status Open() {
@@ -62,7 +62,7 @@ class LogRig {
     program_->log = *std::move(opened);
     return absl::OkStatus();
   }
-  // Begins to open it, for a crash to come in between.
+  // Starts opening the store without waiting, so that a test can crash it midway.
   void SpawnOpen() { Spawn(OpenTask(this)); }
   absl::Status Write(LogWrite write) { return Run(log().Write(std::move(write))); }
   absl::StatusOr<std::vector<LogEntry>> Read(GroupId group, uint64_t from = 1,
@@ -75,13 +75,13 @@ class LogRig {
     program_->log = nullptr;
   }
 
-  // The machine goes down at once and comes up again, with nothing open.
+  // Crashes and restarts the machine, without reopening the store.
   void Crash() {
     program_ = nullptr;
     node_->Restart();
     AwaitProgram();
   }
-  // The same, after a clean end.
+  // Like Crash(), but closes the store first.
   void Reboot() {
     Close();
     Crash();

@@ -1,4 +1,4 @@
-// What the log store promises, one story each, on a simulated machine.
+// Tests each guarantee of the log store on a simulated machine.
 #include "storage/log_store.h"
 
 #include <gmock/gmock.h>
@@ -154,7 +154,7 @@ TEST(LogStore, ClosesTidilyAndRefusesWhatComesLater) {
   EXPECT_THAT(rig.Read(GroupId(1)).value(), SizeIs(10));
 }
 
-// ---- The disk in trouble.
+// ---- Disk failures.
 
 TEST(LogStore, GoesOnInANewSegmentAfterASyncThatFailed) {
   LogRig rig(8);
@@ -241,7 +241,7 @@ TEST(LogStore, SaysThatItCannotBeOpenedOnAFullDisk) {
   EXPECT_THAT(rig.Read(GroupId(1)).value(), ElementsAre(At(1, "value")));
 }
 
-// What a failed start has written is there for the next one, but not after a crash.
+// The writes of a failed Open() are visible to the next Open(), but vanish in a crash.
 TEST(LogStore, ForgetsStartsThatFailedHoweverFarTheyCame) {
   for (uint64_t trial = 0; trial < 300; ++trial) {
     LogRig rig(trial);
@@ -259,7 +259,7 @@ TEST(LogStore, ForgetsStartsThatFailedHoweverFarTheyCame) {
   }
 }
 
-// ---- What is refused at the door.
+// ---- Logs that Open() refuses.
 
 // The head of a segment, as a program of that format version would write it.
 std::string WithFormatVersion(std::string head, uint32_t version) {
@@ -295,7 +295,7 @@ TEST(LogStore, RefusesAFormatVersionThatItDoesNotKnow) {
 }
 
 TEST(LogStore, NoticesThatASegmentIsMissing) {
-  // The first, one in the middle, the last; and all of them.
+  // Remove the first, a middle, the last, or all segments.
   for (const int missing : {0, 1, -1, -2}) {
     SCOPED_TRACE(missing);
     LogRig rig(13, {.segment_bytes = kSmallSegment});
@@ -322,14 +322,14 @@ void FlipByte(LogRig* rig, const std::string& path, uint64_t offset) {
 }
 
 TEST(LogStore, SaysSoIfBothCopiesOfWhatWasAcknowledgedAreBad) {
-  // Three batches: that of the start, one with the value, and that of the end.
+  // The segment has three batches: from Open(), from the write, and from Close().
   const uint64_t value_at = BatchEndOffset(kSegmentHeadBytes, 0);
   std::string payload;
   AppendRecord({RecordKind::kEntry, GroupId(1), Slot(1), "value"}, &payload);
   const uint64_t end_at = BatchEndOffset(value_at, payload.size());
   struct Case {
     uint64_t first, twin;
-    bool newer_segment;  // It was made, and the program ended before anything was in it.
+    bool newer_segment;  // A newer segment exists but holds no batch.
     absl::StatusCode opened;
   };
   const Case cases[] = {

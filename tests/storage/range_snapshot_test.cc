@@ -1,5 +1,5 @@
-// Range snapshots from one simulated machine to another: what arrives is what was there, whatever
-// crashes, is repeated, garbled or taken over from another snapshot on the way (PX-SNAPSHOT).
+// Tests that a snapshot copies a range exactly between simulated machines, despite crashes and
+// repeated, corrupt or foreign chunks (PX-SNAPSHOT).
 #include "storage/range_snapshot.h"
 
 #include <gmock/gmock.h>
@@ -50,7 +50,7 @@ class Source {
                     })
                     .ok());
   }
-  // Opens a snapshot of now.
+  // Takes a snapshot of the current state.
   void Snapshot(uint64_t id, size_t chunk_bytes) {
     absl::StatusOr<SnapshotReader> reader =
         SnapshotReader::Create(rig_.NewView(), {}, id, {.chunk_bytes_max = chunk_bytes});
@@ -111,14 +111,14 @@ TEST(RangeSnapshotTest, ItIsWhatTheGroupHeldAtItsAppliedState) {
   source.Apply(200);
   source.CollectGarbage(Timestamp(900));
   source.Snapshot(5, 2000);
-  source.Apply(50);  // Not in it.
+  source.Apply(50);  // These batches are not in the snapshot.
   source.CollectGarbage(Timestamp(2400));
   StoreRig target(2);
   ASSERT_TRUE(target.Open().ok());
   ASSERT_TRUE(Install(&source, &target, 5).ok());
   ExpectHolds(&target, source.snapshot_model(), 1);
   EXPECT_EQ(target.NewView().horizon(), Timestamp(900));
-  // Durable, and no trace of the install is left.
+  // The installed state survives a crash, and the install mark is gone.
   target.Crash();
   ASSERT_TRUE(target.Open().ok());
   EXPECT_FALSE(OnlyGroup(&target).install.has_value());
@@ -142,7 +142,8 @@ TEST(RangeSnapshotTest, WhatWasThereBeforeDoesNotComeBack) {
   target.Close();
 }
 
-// LevelDB looks for a key through all that was deleted before it: here through a whole copy that has gone, and once is enough.
+// A LevelDB seek walks over tombstones, here those of a whole deleted copy. An install must pay
+// that cost only once.
 TEST(RangeSnapshotTest, WhatWasDeletedBeforeIsNotLookedThroughForEachChunk) {
   Source source(14);
   source.Apply(600, 2000);
@@ -197,8 +198,8 @@ TEST(RangeSnapshotTest, OnlyTheRangeIsCopiedAndReplaced) {
   EXPECT_EQ(*to.NewView(GroupId(8)).State("other"), "kept");
 }
 
-// Crashes at any moment; each time the group is either not installed, and the install goes on where
-// it stood or begins anew with another snapshot, or it is there whole.
+// After a crash at any moment, the group is either complete or marked as not installed. In the
+// second case the install resumes, or restarts with another snapshot.
 TEST(RangeSnapshotTest, CrashesLeaveItNotInstalledOrWhole) {
   for (uint64_t seed = 0; seed < tests::Trials(60); ++seed) {
     SCOPED_TRACE(seed);
@@ -206,7 +207,7 @@ TEST(RangeSnapshotTest, CrashesLeaveItNotInstalledOrWhole) {
     Source source(seed);
     StoreRig target(seed + 1000);
     ASSERT_TRUE(target.Open().ok());
-    if (random.Chance(0.5)) {  // It holds something old.
+    if (random.Chance(0.5)) {  // The target starts with an older copy.
       Source old_source(seed + 2000);
       old_source.Apply(60);
       old_source.Snapshot(1, 3000);
@@ -229,7 +230,7 @@ TEST(RangeSnapshotTest, CrashesLeaveItNotInstalledOrWhole) {
                        ? SnapshotInstaller::Open(&target.store(), kSnapshotGroup)
                        : (*installer)->Add(source.ReadChunk((*installer)->resume_token())));
       target.RunFor(random.Uniform(0ns, 300us));
-      // The tasks of a crash end first, with what they point to.
+      // Crash first, so that the tasks end before the installer that they use.
       target.Crash();
       installer = absl::CancelledError();
       ASSERT_TRUE(target.Open().ok());
@@ -238,12 +239,12 @@ TEST(RangeSnapshotTest, CrashesLeaveItNotInstalledOrWhole) {
       if (done) EXPECT_EQ(group.applied, source.reader().applied());
       if (group.install) {
         EXPECT_TRUE(absl::IsFailedPrecondition(target.store().NewView(kSnapshotGroup).status()));
-        // All of it was there, and nobody had said that it may be read.
+        // The snapshot may be complete but not yet opened for reading.
         if (done) {
           ASSERT_TRUE(target.Run(SnapshotInstaller::Open(&target.store(), kSnapshotGroup)).ok());
         }
       }
-      if (!done && random.Chance(0.15)) {  // Its source is gone, and another gives one of its own.
+      if (!done && random.Chance(0.15)) {  // Switch to a new snapshot, as after losing the source.
         source.Apply(5);
         source.Snapshot(++id, 1000);
       }

@@ -10,7 +10,7 @@ namespace {
 
 using runtime::Timestamp;
 
-// Few keys, so that they meet often; with the bytes that are special to an encoding.
+// Draws from a small set, so that keys collide often, using bytes that are special in the encoding.
 Key RandomKey(runtime::Random* random) {
   static constexpr char kBytes[] = {'\0', '\x01', 'a', '\xfe', '\xff'};
   Key key;
@@ -148,8 +148,7 @@ absl::StatusOr<std::string> DifferenceOfScan(View* view, const RowModel& model,
   return absl::StrCat("a scan at ", request.at.nanoseconds(), " gave ", rows.size(), " rows");
 }
 
-// Of the model's versions those that a read at or above the horizon sees must be there, and none
-// that the model has not.
+// The view must have every version visible at or above the horizon, and none that the model lacks.
 absl::StatusOr<std::string> DifferenceOfVersions(View* view, const RowModel& model,
                                                  const Key& key) {
   ASSIGN_OR_RETURN(const std::vector<Version> found,

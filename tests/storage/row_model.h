@@ -1,4 +1,4 @@
-// RowModel: what a store should hold, in a map; and the random batches that fill both.
+// RowModel: the expected contents of a store, and random batches to apply to both.
 #ifndef TESTS_STORAGE_ROW_MODEL_H_
 #define TESTS_STORAGE_ROW_MODEL_H_
 
@@ -39,16 +39,16 @@ class RowModel {
 
  private:
   uint64_t applied_ = 0;
-  // Versions by time.
+  // Each key's versions, by timestamp.
   std::map<Key, std::map<int64_t, std::optional<std::string>>> rows_;
   std::map<Key, std::string> state_;
 };
 
-// What differs between the view and the model at or above the view's horizon: "" if nothing does.
-// An error of the view is given as its status.
+// Describes any difference between view and model at or above the view's horizon; "" if there is
+// none. Returns the view's error if a read fails.
 absl::StatusOr<std::string> Difference(View* view, const RowModel& model, runtime::Random* random);
 
-// Everything that the view has in a range, in as many scans as it takes.
+// Reads a whole range, continuing the scan as often as needed.
 absl::StatusOr<std::vector<Row>> ScanAll(View* view, ScanRequest request);
 
 }  // namespace storage

@@ -1,5 +1,5 @@
-// A store of which one byte is wrong: it is found damaged, or gives what it should; never a wrong
-// row, never a hole (PX-CHECKSUM).
+// Corrupts one byte of a store. The store must report damage or return correct data, and never a
+// wrong or missing row (PX-CHECKSUM).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -80,7 +80,7 @@ class Machine {
   std::shared_ptr<Database> database_;
 };
 
-// A store that was written to, as its files were at some moment.
+// A store's files at one moment, and the batches written to it.
 struct Written {
   Image image;
   std::vector<ModelBatch> batches;
@@ -101,7 +101,7 @@ Written WriteStore(uint64_t seed, int openings) {
                       .ok());
     }
     EXPECT_TRUE(machine.database()->Sync(machine.database()->TakeUnsynced()).ok());
-    // As a process leaves them that is killed then.
+    // Copy the files while the store is open, as a killed process would leave them.
     written.image = machine.ReadFiles();
     machine.Close();
   }
@@ -110,7 +110,7 @@ Written WriteStore(uint64_t seed, int openings) {
 
 enum class Outcome { kHarmless, kOlderPrefix, kDamaged, kWrong };
 
-// What became of a store: opened, read whole, opened and read again.
+// Opens and fully reads the store twice, and classifies the outcome.
 Outcome Judge(const Image& image, const std::vector<ModelBatch>& batches, std::string* why) {
   Machine machine(image);
   Outcome outcome = Outcome::kHarmless;
@@ -134,7 +134,7 @@ Outcome Judge(const Image& image, const std::vector<ModelBatch>& batches, std::s
     const absl::StatusOr<std::string> different = Difference(&*view, model, &random);
     *why = different.ok() ? *different : different.status().ToString();
     if (!different.ok()) {
-      // Damage that is found is remembered, and nothing is served any more.
+      // After detecting damage, the store must refuse further reads.
       const bool remembered = machine.database()->damaged() && !view->Newest("a").ok();
       return absl::IsDataLoss(different.status()) && remembered ? Outcome::kDamaged
                                                                 : Outcome::kWrong;
@@ -168,7 +168,7 @@ TEST_P(WrongByteTest, IsFoundOrHarmless) {
       do {
         file = std::next(image.begin(), random.Uniform(0, static_cast<int64_t>(image.size()) - 1));
       } while (file->second.empty());
-      // Small files hold more that matters; the end and the beginning of a file too.
+      // Favour small files and the ends of files, where the critical metadata is.
       const auto size = static_cast<int64_t>(file->second.size());
       int64_t at = random.Uniform(0, size - 1);
       if (random.Chance(0.3)) at = std::max<int64_t>(0, size - 1 - random.Uniform(0, 60));
@@ -182,7 +182,7 @@ TEST_P(WrongByteTest, IsFoundOrHarmless) {
       ++outcomes[outcome];
     }
   }
-  // Each kind must have been met, or the trials say nothing.
+  // The trials are meaningful only if each outcome occurred.
   EXPECT_GT(outcomes[Outcome::kHarmless], 0);
   EXPECT_GT(outcomes[Outcome::kDamaged], 30);
   EXPECT_GT(outcomes[Outcome::kOlderPrefix], 0);
@@ -253,7 +253,8 @@ TEST(StoreDamageTest, ARowUnderAWrongKeyIsFound) {
 // ---- The write-ahead log.
 
 TEST(WriteAheadLogTest, EveryCutOfALogIsCutBackToWholeRecords) {
-  // Batches of all sizes, so that records are whole, in fragments, and end beside a block's end.
+  // Vary the batch sizes, to get whole records, fragments, and records that end near a block
+  // boundary.
   runtime::Random random(3);
   Machine machine;
   ASSERT_TRUE(machine.Open().ok());

@@ -1,6 +1,5 @@
-// The store against a model in memory: through random batches, garbage collection, views of the
-// past, crashes at any moment and failing disks, what it gives is what a prefix of the batches
-// left, and its applied state says which.
+// Tests the store against a model, with random batches, garbage collection, old views, crashes and
+// disk failures. It must always hold the prefix of the batches that its applied state names.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +25,7 @@ class ModelRun {
 
   std::string Run(int crashes) {
     for (int crash = 0; crash < crashes; ++crash) {
-      if (random_.Chance(0.2)) {  // Crashes while it is opened.
+      if (random_.Chance(0.2)) {  // Crash during Open().
         rig_.BeginOpen();
         rig_.RunFor(random_.Uniform(0ns, 2ms));
         rig_.Crash();
@@ -85,7 +84,7 @@ class ModelRun {
     if (what < 0.9) return CollectGarbage();
     View view = rig_.NewView();
     if (what < 0.95) return Compare(&view, model_);
-    // A view of the past, while the store goes on and collects garbage.
+    // An old view must stay unchanged through later writes and garbage collection.
     const RowModel past = model_;
     for (int i = 0; i < 10; ++i) {
       if (std::string wrong = random_.Chance(0.2) ? CollectGarbage() : Step(); !wrong.empty()) {
@@ -105,7 +104,7 @@ class ModelRun {
     return collected.ok() ? "" : collected.ToString();
   }
 
-  // Some more is on its way when the machine crashes.
+  // Ends a round by crashing the machine with writes in flight.
   void End() {
     if (random_.Chance(0.1)) rig_.Close();
     const int64_t writes = random_.Uniform(0, 20);
@@ -119,8 +118,8 @@ class ModelRun {
 
   StoreRig rig_;
   runtime::Random random_;
-  std::vector<ModelBatch> batches_;  // All that may have been written.
-  RowModel model_;                   // Of all that was.
+  std::vector<ModelBatch> batches_;  // All batches that may have been written.
+  RowModel model_;                   // The result of the batches known to be written.
   uint64_t synced_ = 0;
   Timestamp horizon_ = Timestamp::Min();
 };

@@ -26,7 +26,7 @@ constexpr GroupId kRealGroup{1};
 constexpr int kBatches = 300;
 constexpr int kRows = 40;
 
-// Each batch writes all rows, so that any view sees as many of one timestamp.
+// Each batch writes all rows, so every view must see all rows with one timestamp.
 Task<absl::Status> WriteBatches(Store* store) {
   for (int batch = 1; batch <= kBatches; ++batch) {
     ApplyBatch changes(store->epoch());

@@ -22,7 +22,7 @@ class StoreRig {
  public:
   static constexpr GroupId kGroup{7};
 
-  // With small buffers, so that a test sees flushes and compactions.
+  // Uses small buffers, so that tests cause flushes and compactions.
   explicit StoreRig(uint64_t seed, simulated::DiskOptions disk = {}) : universe_(seed, {}) {
     options_.write_buffer_bytes = 64 << 10;
     node_ = &universe_.AddNode(runtime::NodeId(1), {.program =
@@ -54,14 +54,14 @@ class StoreRig {
     return *std::move(result);
   }
 
-  // Begins `task` on the node's loop. A crash ends it where it stands.
+  // Starts `task` on the node's loop. A crash destroys it.
   void Spawn(runtime::Task<void> task) { program_->scope.Spawn(std::move(task)); }
   template <typename T>
   void Begin(runtime::Task<T> task) {
     Spawn(Drop(std::move(task)));
   }
 
-  // Opens it some time; for a crash to come between.
+  // Starts opening the store without waiting, so that a test can crash it midway.
   void BeginOpen() { Spawn(OpenInto(node_, options_, &program_->store)); }
   absl::Status Open() {
     absl::StatusOr<std::unique_ptr<Store>> opened = Run(Store::Open(node_, options_));
@@ -75,7 +75,7 @@ class StoreRig {
   }
   absl::Status Wipe() { return Run(Store::Wipe(node_, options_.directory)); }
 
-  // The machine goes down at once and comes up again, with nothing open.
+  // Crashes and restarts the machine, without reopening the store.
   void Crash() {
     program_ = nullptr;
     node_->Restart();
@@ -89,7 +89,7 @@ class StoreRig {
     CHECK(view.ok()) << view.status();
     return *std::move(view);
   }
-  // All steps of a piece of work that begins with "".
+  // Calls `step` with each resume position, starting from "", until the work is done.
   template <typename Step>
   absl::Status RunSteps(Step step) {
     std::optional<std::string> resume = "";
@@ -135,7 +135,7 @@ class StoreRig {
   StoreOptions options_;
   simulated::Universe universe_;
   simulated::NodeWorld* node_ = nullptr;
-  Program* program_ = nullptr;  // Of the present incarnation; null until it is made.
+  Program* program_ = nullptr;  // The node's running program; null until it starts.
 };
 
 }  // namespace storage

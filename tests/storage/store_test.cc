@@ -1,5 +1,5 @@
-// The store's life: what happens when its disk is full or fails, when it is damaged and wiped, when
-// it is opened again under those who use it.
+// Tests the store's life cycle: full and failing disks, damage and wiping, and reopening while in
+// use.
 #include "storage/store.h"
 
 #include <gmock/gmock.h>
@@ -54,7 +54,7 @@ TEST(StoreTest, ReadsBelowTheHorizonAreRefused) {
   EXPECT_THAT(std::string(refused.message()), HasSubstr("a read at 7ns is below the horizon"));
   EXPECT_TRUE(absl::IsOutOfRange(view.Scan({.range = {}, .at = Timestamp(7)}).status()));
   EXPECT_TRUE(view.Get("row10", Timestamp(8)).ok());
-  // The horizon of another group is its own, and one that was raised is not lowered.
+  // Each group has its own horizon, and a horizon never decreases.
   EXPECT_TRUE(rig.NewView(GroupId(1)).Get("row10", Timestamp(7)).ok());
   ASSERT_TRUE(rig.Run(rig.store().CollectGarbage(kGroup, {}, Timestamp(3), "")).ok());
   EXPECT_EQ(rig.NewView().horizon(), Timestamp(8));
@@ -72,7 +72,7 @@ TEST(StoreTest, ABigBatchWaitsUntilThereIsRoomForItAndForOthers) {
   const size_t buffer = rig.options().write_buffer_bytes;
   const std::shared_ptr<Database> database = *rig.store().database();
   int rows = 0;
-  // Faster than LevelDB can write it into a table, which it does between the store's own writes.
+  // Fill the memtable directly, so that LevelDB has no chance to flush it between writes.
   while (database->HasRoomFor(buffer)) {
     ApplyBatch batch = Applying(&rig, ++rows, 1000);
     ASSERT_TRUE(database->Write(&batch.changes()).ok());
@@ -87,7 +87,7 @@ TEST(StoreTest, ABigBatchWaitsUntilThereIsRoomForItAndForOthers) {
   EXPECT_THAT(ended, ElementsAre("small", "big"));
 }
 
-// A key with more versions than a step looks at, deleted: the deletion goes last.
+// A deleted key has more versions than one step examines. Its tombstone must be collected last.
 TEST(StoreTest, ADeletionIsCollectedOnlyWithAllThatItHides) {
   StoreRig rig(2);
   ASSERT_TRUE(rig.Open().ok());
@@ -134,7 +134,7 @@ TEST(StoreTest, AFullDiskRefusesWritesUntilThereIsRoom) {
   EXPECT_TRUE(absl::IsResourceExhausted(rig.store().NewView(kGroup).status()));
   rig.disk().SetCapacity(1 << 30);
   ASSERT_TRUE(AwaitState(&rig, StoreState::kOpen));
-  // All that was written before is there, and what was prepared for the store before is refused.
+  // Acknowledged writes survive the reopening, and batches of the old epoch are refused.
   EXPECT_GT(rig.store().epoch(), epoch);
   EXPECT_EQ(Applied(&rig), absl::StrCat(acknowledged));
   EXPECT_TRUE(absl::IsAborted(rig.Write(ApplyBatch(epoch))));
@@ -186,7 +186,7 @@ TEST(StoreTest, AViewOfBeforeHoldsUpTheOpeningAndIsTold) {
   EXPECT_EQ(Applied(&rig), "1");
 }
 
-// Damage under an open store: it is found by a read, said so, and a wiped store begins anew.
+// A read detects and reports damage in an open store. After a wipe the store is empty and usable.
 TEST(StoreTest, ADamagedStoreIsWipedAndFilledAgain) {
   StoreRig rig(6);
   std::vector<std::string> states;
@@ -197,7 +197,7 @@ TEST(StoreTest, ADamagedStoreIsWipedAndFilledAgain) {
     if (!absl::EndsWith(path, ".ldb")) continue;
     for (uint64_t byte = 0; byte < 60'000; byte += 500) rig.disk().FlipBit(path, byte * 8);
   }
-  // Already a look for the group's record may meet a bad block.
+  // Even NewView() may hit a corrupt block, when it reads the group's record.
   absl::StatusOr<View> view = rig.store().NewView(kGroup);
   EXPECT_TRUE(absl::IsDataLoss(
       view.ok() ? view->Scan({.range = {}, .at = Timestamp::Max()}).status() : view.status()));
@@ -209,7 +209,7 @@ TEST(StoreTest, ADamagedStoreIsWipedAndFilledAgain) {
   rig.Close();
   EXPECT_TRUE(absl::IsDataLoss(rig.Open())) << "damage does not heal by itself";
   ASSERT_TRUE(rig.Wipe().ok());
-  rig.Crash();  // It does not come back.
+  rig.Crash();  // The wiped data must not reappear.
   ASSERT_TRUE(rig.Open().ok());
   EXPECT_TRUE(rig.Run(rig.store().Groups())->empty());
   EXPECT_TRUE(rig.Write(Applying(&rig, 1)).ok());

@@ -21,7 +21,7 @@ inline Entry Command(const std::string& text, int64_t timestamp) {
           .configuration = nullptr};
 }
 
-// At true time `now`, by a clock that is right to 5.
+// Returns the Moment at true time `now`, with an epsilon of 5.
 inline Moment At(int64_t now) {
   return {.now = truetime::Interval::Around(Timestamp(now), Duration(5)),
           .time_safe = true,
@@ -33,7 +33,7 @@ class AcceptorFixture {
   explicit AcceptorFixture(HardState state = {})
       : acceptor_(&options_, std::move(state), &window_, &outbox_, &counts_) {}
 
-  // What it answers, once all is on the disk.
+  // Sends the request, completes all saves, and returns the acceptor's reply.
   std::optional<Body> Prepare(Ballot ballot, const Moment& moment) {
     const VoteRequest vote{moment.now.earliest + kLease, kLease};
     acceptor_.Handle(

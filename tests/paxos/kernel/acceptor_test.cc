@@ -1,5 +1,5 @@
-// An acceptor whose clock has no reading yet, as after a restart: its interval is all of time. And one
-// that applies less than it accepts.
+// Tests an acceptor whose clock has no reading yet, as after a restart, and an acceptor whose log
+// window is full.
 #include "paxos/kernel/acceptor.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ HardState VotedFor2() {
   return before.acceptor().hard_state();
 }
 
-// Replica 1 of three, with so many slots that the first leader has left open.
+// Returns the state of replica 1 of three, with `count` slots left open by the first leader.
 Recovered WithOpenSlots(uint64_t count) {
   Recovered recovered;
   recovered.hard_state.self = ReplicaId(1);
@@ -73,12 +73,12 @@ TEST(AcceptorThatAppliesNothing, KeepsNoMoreThanItsBound) {
   uint64_t slot = 1;
   while (slot < 1000 && takes(slot)) ++slot;
   EXPECT_LE(replica.window().open_bytes(), 2 * options.open_bytes_max + 2000);
-  // It goes on when it has applied something.
+  // The acceptor takes entries again once some slots are applied.
   replica.Applied(replica.chosen_through());
   EXPECT_TRUE(takes(slot));
 }
 
-// What an earlier leader left fills the window; the next one can go on only if what it has chosen is applied.
+// An earlier leader's entries fill the window. Only learning and applying chosen slots frees room.
 TEST(AcceptorWithoutRoom, HearsWhatIsChosenAllTheSame) {
   ReplicaOptions options;
   options.self = ReplicaId(1);
@@ -95,7 +95,8 @@ TEST(AcceptorWithoutRoom, HearsWhatIsChosenAllTheSame) {
   EXPECT_EQ(replica.window().last(), Slot(3));
 }
 
-// Or each slot that the next leader proposes again would wait until the one before it is applied here, and be sent once more.
+// A full window must accept reproposals, or each would wait for the previous slot to be applied and
+// then need a retransmission.
 TEST(AcceptorWithoutRoom, TakesWhatReplacesAnEarlierLeadersProposals) {
   ReplicaOptions options;
   options.self = ReplicaId(1);
@@ -115,7 +116,8 @@ TEST(AcceptorWithoutRoom, TakesWhatReplacesAnEarlierLeadersProposals) {
   }
 }
 
-// The leader has applied a window of slots and sends the next; the follower hears only now that the first are chosen.
+// The leader has applied a whole window and sends the next slot. The same message first tells the
+// follower that the earlier slots are chosen.
 TEST(AcceptorThatIsAWindowBehind, TakesTheNext) {
   AcceptorFixture fixture;
   Accept next{.ballot = kFirst,

@@ -112,7 +112,7 @@ bool KernelNode::Install(const Machine& snapshot, const Moment& moment) {
   if (machine_.installed && snapshot.applied <= machine_.applied) return false;
   machine_ = snapshot;
   disk_.machine = snapshot;
-  Cut();  // Below it the log may have anything.
+  Cut();  // Entries below the snapshot may differ from the chosen ones.
   chosen_.clear();
   replica_->Installed(snapshot.applied, snapshot.timestamp, snapshot.configuration,
                       snapshot.configuration_slot, moment);

@@ -1,5 +1,5 @@
-// KernelNode: a kernel with a disk and a state machine under it, and no world. What is durable, what
-// is applied and when a crash comes is the test's decision.
+// KernelNode: a Replica with a fake disk and state machine, and no World. The test decides when
+// saves complete, entries are applied and the node crashes.
 #ifndef TESTS_PAXOS_KERNEL_NODE_H_
 #define TESTS_PAXOS_KERNEL_NODE_H_
 
@@ -12,7 +12,7 @@
 
 namespace paxos {
 
-// The state machine, as far as a kernel cares. A copy is a snapshot.
+// The part of a state machine that the kernel depends on. A copy serves as a snapshot.
 struct Machine {
   bool installed = true;
   Slot applied;
@@ -27,7 +27,7 @@ struct Disk {
   Slot truncated_before = Slot(1);
   Machine machine;
 
-  // Of a founder of a group, or of one who joins it and knows nothing yet.
+  // The initial disk of a founding member, and of a member that joins later.
   static Disk Founder(ReplicaId self, const Configuration& configuration);
   static Disk Joiner(ReplicaId self);
 };
@@ -44,30 +44,30 @@ class KernelNode {
   const Machine& machine() const { return machine_; }
   const ReplicaOptions& options() const { return options_; }
 
-  // From what is on the disk.
+  // Starts the replica from the disk's contents.
   void Start(uint64_t seed);
-  // What was not saved is lost.
+  // Stops the replica and discards all unsaved state.
   void Crash();
 
-  // Takes what the kernel wants done; the messages are for the test to carry.
+  // Collects the kernel's effects, and returns the messages for the test to deliver.
   std::vector<Message> Collect(const Moment& moment);
   // Saves that are not durable yet.
   const std::deque<Save>& saves() const { return saves_; }
   std::optional<MonotonicTime> saving_since() const { return saving_since_; }
-  // The oldest save is durable.
+  // Makes the oldest pending save durable.
   Save Persist(const Moment& moment);
   std::optional<Fetch> TakeFetch() { return std::exchange(fetch_, std::nullopt); }
 
-  // Applies at most `count` of what came out; only what is in this replica's own log.
+  // Applies up to `count` chosen entries, as far as they are in this replica's own log.
   std::vector<Chosen> Apply(size_t count);
   size_t unapplied() const { return chosen_.size(); }
-  // What is applied is durable.
+  // Makes the applied state durable.
   void PersistMachine() { disk_.machine = machine_; }
-  // Cuts the log below what is durably applied.
+  // Truncates the log through the last durably applied slot.
   void Cut();
   // Chosen entries from slot `from` on, if the log still has them.
   std::optional<std::vector<AcceptedEntry>> Teach(Slot from, size_t count) const;
-  // False if `snapshot` is older than what is here.
+  // Returns false if `snapshot` is older than the local state.
   bool Install(const Machine& snapshot, const Moment& moment);
   void LoseMachine(const Moment& moment);
 
@@ -77,8 +77,8 @@ class KernelNode {
   Machine machine_;
   std::optional<Replica> replica_;
   std::deque<Save> saves_;
-  std::optional<MonotonicTime> saving_since_;  // Since when the disk has had the oldest.
-  std::deque<Chosen> chosen_;                  // Came out, not applied yet.
+  std::optional<MonotonicTime> saving_since_;  // When the oldest pending save started.
+  std::deque<Chosen> chosen_;                  // Chosen entries that are not applied yet.
   std::optional<Fetch> fetch_;
 };
 

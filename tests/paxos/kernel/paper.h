@@ -1,4 +1,4 @@
-// What the tests of the papers' sentences share.
+// Shared code for the tests that quote papers.
 #ifndef TESTS_PAXOS_KERNEL_PAPER_H_
 #define TESTS_PAXOS_KERNEL_PAPER_H_
 
@@ -15,7 +15,7 @@ namespace paxos {
 
 constexpr Ballot Of(uint64_t round, uint32_t replica) { return {round, ReplicaId(replica)}; }
 
-// Gives what the last one said.
+// Runs `commands` and returns the output of the last one.
 inline std::string Play(Story* story, const std::vector<std::string>& commands) {
   std::string last;
   for (const std::string& command : commands) last = story->Do(command);

@@ -1,5 +1,5 @@
-// Sentences of Lamport's papers, each with a test that the kernel keeps it: Paxos Made Simple (2001),
-// and Reconfiguring a State Machine (Lamport, Malkhi and Zhou, 2010).
+// Tests the kernel against sentences of Lamport's papers: Paxos Made Simple (2001), and
+// Reconfiguring a State Machine (Lamport, Malkhi and Zhou, 2010).
 #include <gtest/gtest.h>
 
 #include "paxos/kernel/candidacy.h"
@@ -54,7 +54,7 @@ TEST(PaxosMadeSimple, AProposerTakesTheValueOfTheHighestReportedBallot) {
 }
 
 // 2.2, on P2c: v "is any value selected by the proposer if the responders reported no proposals."
-// Then the first of a new leader is a no-op of its own.
+// In that case a new leader's first proposal is its own no-op.
 TEST(PaxosMadeSimple, WithoutReportsAProposerIsFree) {
   Story story;
   const std::string told = Play(&story, {"group 3", "elect 2"});
@@ -88,7 +88,7 @@ TEST(PaxosMadeSimple, AProposerUsesABallotOnce) {
   const std::string asked = Play(&story, {"deliver"});
   EXPECT_FALSE(Says(asked, "Prepare")) << asked;
   EXPECT_TRUE(Says(Play(&story, {"save 1"}), "Prepare ballot 1.1"));
-  // Somebody has heard of it: after a restart the next one is higher.
+  // The ballot was sent, so the next ballot after a restart must be higher.
   Play(&story, {"deliver", "disk 1 fast", "crash 1", "restart 1", "stand 1", "deliver"});
   const std::string again = Play(&story, {"deliver"});
   EXPECT_TRUE(Says(again, "Prepare ballot 2.1")) << again;
@@ -100,8 +100,8 @@ TEST(PaxosMadeSimple, BallotsOfTwoReplicasDiffer) {
   EXPECT_LT(Of(1, 2), Of(2, 1));
 }
 
-// 2.2: "if an acceptor ignores a prepare or accept request because it has already received a prepare
-// request with a higher number, then it should probably inform the proposer".
+// 2.2: "if an acceptor ignores a prepare or accept request because it has already received a
+// prepare request with a higher number, then it should probably inform the proposer".
 TEST(PaxosMadeSimple, AnAcceptorTellsWhoIsTooLow) {
   AcceptorFixture acceptor;
   (void)acceptor.Prepare(Of(7, 2), At(1000));
@@ -110,8 +110,9 @@ TEST(PaxosMadeSimple, AnAcceptorTellsWhoIsTooLow) {
   EXPECT_EQ(refuse.promised, Of(7, 2));
 }
 
-// 3: a new leader executes phase 1 for infinitely many instances. "Using the same proposal number for
-// all instances, it can do this by sending a single reasonably short message to the other servers."
+// 3: a new leader executes phase 1 for infinitely many instances. "Using the same proposal number
+// for all instances, it can do this by sending a single reasonably short message to the other
+// servers."
 TEST(PaxosMadeSimple, OnePrepareIsForAllSlots) {
   AcceptorFixture acceptor;
   for (uint64_t slot = 1; slot <= 5; ++slot) {
@@ -134,13 +135,13 @@ TEST(PaxosMadeSimple, GapsAreFilledWithNoOps) {
   EXPECT_EQ(entries[1].kind, EntryKind::kNoOp);
   EXPECT_EQ(entries[2].kind, EntryKind::kNoOp);
   EXPECT_EQ(*entries[3].command, "138");
-  // Ours have timestamps, just below what follows (docs/paxos.md, Recovery).
+  // The no-ops get timestamps just below the next entry's (docs/paxos.md, Recovery).
   EXPECT_EQ(entries[1].timestamp, Timestamp(2008));
   EXPECT_EQ(entries[2].timestamp, Timestamp(2009));
 }
 
-// Reconfiguring a State Machine, on alpha: the configuration of an instance must be known before it
-// is proposed in. Here alpha is 1: nothing is proposed beside a configuration.
+// Reconfiguring a State Machine, on alpha: a slot's configuration must be known before any proposal
+// for it. Here alpha is 1, so a pending configuration blocks all proposals.
 TEST(ReconfiguringAStateMachine, NothingIsProposedBesideAConfiguration) {
   Story story;
   Play(&story, {"group 3", "elect 1", "run 800", "reconfigure 1 add 4"});

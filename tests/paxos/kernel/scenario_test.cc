@@ -1,5 +1,5 @@
-// The scenario files of tests/paxos/scenarios, a test each. With ISOCHRON_REWRITE set they are
-// written anew with what happened; the difference is for people to judge.
+// Runs each file of tests/paxos/scenarios as a test. ISOCHRON_REWRITE replaces the expected output
+// with the actual output, for review as a diff.
 #include "tests/scenario.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-// Sentences of the Spanner paper (Corbett et al., OSDI 2012) about a group's leader, each with a
-// test that the kernel keeps it.
+// Tests the kernel against sentences on leaders in the Spanner paper (Corbett et al., OSDI 2012).
 #include <gtest/gtest.h>
 
 #include "paxos/kernel/lease_count.h"
@@ -27,8 +26,8 @@ TEST(SpannerPaper, AQuorumOfVotesIsALease) {
   EXPECT_FALSE(votes.Valid(five, At(3995)));
 }
 
-// 4.1.1: "the leader requests lease-vote extensions if they are near expiration." Ours renews them
-// by heartbeats, well before.
+// 4.1.1: "the leader requests lease-vote extensions if they are near expiration." Here heartbeats
+// renew them long before that.
 TEST(SpannerPaper, ALeaderExtendsItsLease) {
   Story story;
   Play(&story, {"group 3", "elect 1", "run 20000"});
@@ -37,11 +36,11 @@ TEST(SpannerPaper, ALeaderExtendsItsLease) {
 }
 
 // 4.1.1: "for each Paxos group, each Paxos leader's lease interval is disjoint from every other
-// leader's." The watchers ask after every command.
+// leader's." The watchers check this after every command.
 TEST(SpannerPaper, LeaseIntervalsAreDisjoint) {
   Story story;
   Play(&story, {"group 3", "elect 1", "crash 1"});
-  // One unit before the votes have run out nobody leads, by whatever means.
+  // Just before the votes expire, no other replica can become leader.
   Play(&story, {"advance 2995", "stand 2", "stand 3", "run 10"});
   EXPECT_FALSE(Says(Play(&story, {"state"}), "leading"));
   EXPECT_TRUE(Says(Play(&story, {"run 600"}), "is leading"));
@@ -62,7 +61,7 @@ TEST(SpannerPaper, TimestampsGrowAcrossLeaders) {
   Story story;
   Play(&story, {"group 3", "elect 1", "propose 1 x at 3900", "run 20", "crash 1", "run 3600"});
   const std::string told = Play(&story, {"state", "stand 2", "stand 3"});
-  // The watchers compare all that was assigned, and all that stands in the log.
+  // The watchers check the order of all assigned and logged timestamps.
   EXPECT_FALSE(story.failed()) << told;
 }
 
@@ -75,8 +74,8 @@ TEST(SpannerPaper, AnAbdicationWaitsForSMax) {
   EXPECT_TRUE(Says(Play(&story, {"run 60"}), "1 is follower"));
 }
 
-// Appendix A: the leader counts a vote from TT.now().earliest, computed before it asks; the granter
-// holds it until ten seconds after TT.now().latest, computed after it was asked, and "will not grant
+// Appendix A: the leader counts a vote from TT.now().earliest, computed before it asks. The granter
+// holds it until ten seconds after TT.now().latest, computed after the request, and "will not grant
 // another lease vote until TT.after(t_end) is true."
 TEST(SpannerPaper, AVoteIsHeldLongerThanItIsCounted) {
   AcceptorFixture granter;
@@ -89,12 +88,12 @@ TEST(SpannerPaper, AVoteIsHeldLongerThanItIsCounted) {
   const Vote& given = granter.acceptor().hard_state().vote;
   EXPECT_EQ(given.expiry, Timestamp(3995));
   EXPECT_EQ(given.held_until, Timestamp(4405));
-  EXPECT_FALSE(granter.acceptor().FreeFor(ReplicaId(3), At(4410)));  // Its earliest is 4405.
+  EXPECT_FALSE(granter.acceptor().FreeFor(ReplicaId(3), At(4410)));  // TT.Now().earliest is 4405.
   EXPECT_TRUE(granter.acceptor().FreeFor(ReplicaId(3), At(4411)));
 }
 
-// Appendix A: "To enforce this rule across different incarnations of r, Spanner logs a lease vote at
-// the granting replica before granting the lease".
+// Appendix A: "To enforce this rule across different incarnations of r, Spanner logs a lease vote
+// at the granting replica before granting the lease".
 TEST(SpannerPaper, AVoteOutlivesTheProcess) {
   AcceptorFixture before;
   (void)before.Prepare(Of(1, 2), At(1000));

@@ -20,7 +20,7 @@ std::string When(Timestamp time) {
   return time == Timestamp::Min() ? "never" : std::to_string(time.nanoseconds());
 }
 
-// The defaults, with a nanosecond for a millisecond: numbers that a reader can follow.
+// Options in which a nanosecond represents a millisecond, to keep the numbers readable.
 ReplicaOptions InUnits() {
   ReplicaOptions options;
   options.lease = Duration(3000);
@@ -160,7 +160,7 @@ void Story::Tick(const Words& words) {
   for (Actor* const actor : NamedOrAll(words, 1)) {
     Moment moment = Now(*actor);
     actor->node.replica().Tick(moment);
-    // It waits for a random time first, which is left out here.
+    // Skip the random election delay.
     moment.monotonic = moment.monotonic + options_.election_jitter;
     if (words[0] == "stand") actor->node.replica().Tick(moment);
     Settle(*actor);
@@ -255,7 +255,7 @@ void Story::Learn(const Words& words) {
 }
 
 void Story::Run(const Words& words) {
-  // Messages take 1, the disk nothing; everybody looks every 10.
+  // Messages take 1 time unit and saves none. Every replica ticks every 10 units.
   quiet_ = true;
   for (int64_t i = Number(words.at(1)) / 10; i > 0; --i) {
     for (int turn = 0; turn < 8; ++turn) DeliverAll({});
@@ -296,7 +296,7 @@ void Story::State() {
   }
 }
 
-// --- What happens ---
+// --- Effects and output ---
 
 Story::Actor& Story::Named(const std::string& word) {
   const auto actor = actors_.find(ReplicaId(static_cast<uint32_t>(Number(word))));

@@ -1,5 +1,5 @@
-// Story: replicas of one group as a scenario file drives them, command by command; what happens comes
-// back as text (tests/paxos/scenarios/README.md has the commands).
+// Story: runs a scenario file's commands on the replicas of one group, and reports the events as
+// text. tests/paxos/scenarios/README.md lists the commands.
 #ifndef TESTS_PAXOS_KERNEL_STORY_H_
 #define TESTS_PAXOS_KERNEL_STORY_H_
 
@@ -18,9 +18,9 @@ namespace paxos {
 
 class Story {
  public:
-  // Carries out one line; what happened, in whole lines.
+  // Runs one command and returns its output lines.
   std::string Do(const std::string& line);
-  // A rule was broken, in a story that did not switch one off.
+  // Whether a rule was violated although the story disabled none.
   bool failed() const { return failed_; }
 
  private:
@@ -34,12 +34,13 @@ class Story {
     Duration epsilon{5};
     bool time_safe = true;
     bool slow_disk = false;
-    truetime::Interval last{Timestamp::Min(), Timestamp::Min()};  // TT-MONOTONE.
-    Role role = Role::kFollower;                                  // As it was told last.
+    // The previous interval (TT-MONOTONE).
+    truetime::Interval last{Timestamp::Min(), Timestamp::Min()};
+    Role role = Role::kFollower;  // The role last printed.
     std::optional<Fetch> fetch;
   };
 
-  // Which of the messages under way: "from 1", "to 2", a kind, or several of them.
+  // Selects messages in flight by sender ("from 1"), receiver ("to 2") and kind.
   struct Filter {
     std::optional<ReplicaId> from;
     std::optional<ReplicaId> to;
@@ -69,14 +70,14 @@ class Story {
   void DeliverAll(const Filter& filter);
   void Deliver(const Message& message);
   bool Teach(Actor& actor, Actor& source);
-  // What the kernel wants done, is done, and told.
+  // Executes and prints the kernel's pending effects.
   void Settle(Actor& actor);
   void Persist(Actor& actor);
   void TellSave(const Actor& actor, const paxos::Save& save, const char* how);
   void Look();
   template <typename... Parts>
   void Say(const Parts&... parts);
-  // Left out while time runs by itself.
+  // Prints a detail, except during commands with brief output, such as `run`.
   template <typename... Parts>
   void Whisper(const Parts&... parts);
 

@@ -19,7 +19,7 @@ Configuration Founders(runtime::Random& random) {
   return Configuration::Initial(nodes);
 }
 
-// A tenth of the defaults: a walk of a few seconds sees many leases.
+// Short timeouts, so that a walk of a few seconds spans many leases.
 ReplicaOptions Quick(const Without& without) {
   ReplicaOptions options;
   options.lease = 300ms;
@@ -152,7 +152,7 @@ Walk::Host* Walk::Leader() {
   return nullptr;
 }
 
-// --- What happens to a replica ---
+// --- Replica events ---
 
 void Walk::Start(Host& host) {
   ++host.incarnation;
@@ -175,7 +175,7 @@ void Walk::Crash(Host& host) {
   counts_.no_ops += counts.no_ops;
   counts_.reproposed += counts.reproposed;
   counts_.order_refused += counts.order_refused;
-  // What is under way may have reached the disk, or not.
+  // Pending saves may or may not reach the disk.
   while (!host.node.saves().empty() && random_.Chance(0.4)) {
     Save(host);
   }
@@ -198,7 +198,7 @@ void Walk::Settle(Host& host) {
   for (const Message& message : host.node.Collect(Now(host))) Send(host, message);
   watchers_.Look(host.node);
   if (host.node.replica().role() == Role::kRemoved) {
-    // Its node throws away all it has.
+    // A removed replica's node discards its state.
     ++counts_.removed;
     Say(host.node.id(), " is removed");
     host.gone = true;
@@ -221,7 +221,7 @@ void Walk::Send(Host& host, const Message& message) {
     if (random_.Chance(weather_.loss)) continue;
     Duration delay = random_.Exponential(weather_.delay);
     if (random_.Chance(weather_.slow_messages)) delay += random_.Exponential(100ms);
-    // It may outlive the receiver's process.
+    // A message in flight survives a restart of its receiver.
     events_.emplace(std::pair(now_ + delay, ++sequence_), [this, &receiver, message] {
       if (!receiver.node.up()) return;
       After(0ns, receiver, [this, &receiver, message] {
@@ -286,7 +286,7 @@ void Walk::ScheduleTick(Host& host) {
 void Walk::Catch(Host& host, const Fetch& fetch) {
   const auto named = hosts_.find(fetch.source);
   const bool usable = named != hosts_.end() && named->second->node.up();
-  // Who cannot be helped by that one asks others too.
+  // Sometimes ask a random member, since the named source may lack the entries.
   Host& source = usable && random_.Chance(0.7) ? *named->second : Any();
   Say(host.node.id(), " asks ", source.node.id(), " for slot ", fetch.from, " and on");
   After(random_.Exponential(weather_.delay * 4), host, [this, &host, &source, fetch] {
@@ -323,7 +323,7 @@ void Walk::Look() {
   watchers_.LeadAtOnce(leaders, now_);
 }
 
-// --- What is asked of the group, and done to it ---
+// --- Requests and faults ---
 
 bool Walk::Propose(Host& host) {
   const Moment moment = Now(host);
@@ -340,11 +340,11 @@ void Walk::Reconfigure(Host& host) {
   Replica& replica = host.node.replica();
   Configuration next = replica.configuration();
   const auto& members = next.members();
-  if (members.empty()) return;  // It has just joined.
+  if (members.empty()) return;  // The replica has just joined and knows no members.
   const Member member =
       members[static_cast<size_t>(random_.Uniform(0, static_cast<int64_t>(members.size()) - 1))];
   if (members.size() < 3 || (members.size() < 6 && random_.Chance(0.4))) {
-    // Each replica on a node of its own, with a number that was never used.
+    // Each new replica gets its own node, with a fresh number.
     (void)next.AddLearner(runtime::NodeId(next.next_replica().value()));
   } else if (!member.voter) {
     (void)next.Promote(member.replica);
@@ -377,7 +377,7 @@ void Walk::Client() {
       if (replica.Guard(guarded, moment).ok()) watchers_.Guarded(replica, guarded);
     }
     if (replica.leads(Now(*leader))) watchers_.TakesForSafe(replica);
-    // Members change only when nothing else goes on.
+    // A membership change succeeds only while no proposal is open.
     if (reconfiguring_ || random_.Chance(weather_.members)) Reconfigure(*leader);
     if (random_.Chance(weather_.hand_overs)) {
       counts_.hand_overs += replica.Abdicate(Any().node.id(), Now(*leader)).ok();
@@ -410,7 +410,7 @@ void Walk::Fault() {
     const bool heal = random_.Chance(0.4);
     for (auto& [id, other] : hosts_) other->side = heal ? 0 : random_.Next() % 2;
   }
-  // One at a time, and somebody has to have what is cut from the log here.
+  // Lose one state at a time, and only if another replica has the entries truncated here.
   bool others_have_it = false;
   bool others_whole = true;
   for (const auto& [id, other] : hosts_) {
@@ -443,7 +443,7 @@ void Walk::Heal() {
 
 std::string Walk::CheckAlive() {
   std::ostringstream text;
-  // A hand-over to who is preferred may be under way.
+  // Retry, because a hand-over to the preferred leader may be in progress.
   Host* leader = Leader();
   for (int i = 0; i < 10 && (leader == nullptr || !Propose(*leader)); ++i) {
     if (leader != nullptr) RunUntil(now_ + 10ms);
@@ -487,7 +487,7 @@ std::string Walk::Run() {
   RunUntil(now_ + options_.chaos);
   std::string wrong;
   if (watchers_.violation().empty()) {
-    events_.clear();  // The clients', and messages that are under way.
+    events_.clear();  // Drop client events and messages in flight.
     for (auto& [id, host] : hosts_) {
       host->saving = false;
       host->applying = 0;

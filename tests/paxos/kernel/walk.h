@@ -1,7 +1,7 @@
-// Walk: a group of kernels driven at random, with no world under them: messages late, lost, doubled
-// and out of order, disks that are slow or stand still, crashes that lose what was not saved,
-// pauses, clocks that are off, changed members, hand-overs, cut logs. One seed, one walk. The
-// watchers look after every step; in the end all is healed and must go on.
+// Walk: a seeded random test of a group of kernels, without a World. It delays, drops, duplicates
+// and reorders messages, and injects slow disks, crashes, pauses, clock offsets, membership
+// changes, hand-overs and log truncation. The watchers check invariants after each step. Finally
+// all faults are healed, and the group must make progress.
 #ifndef TESTS_PAXOS_KERNEL_WALK_H_
 #define TESTS_PAXOS_KERNEL_WALK_H_
 
@@ -20,7 +20,7 @@
 namespace paxos {
 
 struct WalkOptions {
-  bool clocks_lie = false;  // Some are off by more than they say.
+  bool clocks_lie = false;  // Some clocks exceed their error bounds.
   Without without;
   Duration chaos = std::chrono::seconds(6);
 };
@@ -46,17 +46,17 @@ class Walk {
  public:
   Walk(uint64_t seed, WalkOptions options);
 
-  // What went wrong, with its place in true time; empty if nothing did.
+  // Returns the first failure with its true time, or "" on success.
   std::string Run();
   const WalkCounts& counts() const { return counts_; }
-  // Tells everything that happens, from `from` on.
+  // Prints all events from time `from` on.
   void Trace(std::ostream* out, Timestamp from) {
     trace_ = out;
     trace_from_ = from;
   }
 
  private:
-  // How bad this walk is: drawn from the seed, and some of it not at all in most walks.
+  // The walk's fault rates, drawn from the seed. Most walks disable some faults.
   struct Weather {
     double loss = 0;
     double duplicates = 0;
@@ -83,19 +83,19 @@ class Walk {
     Duration offset{};
     Duration epsilon{};
     bool time_safe = true;
-    truetime::Interval last;  // TT-MONOTONE.
+    truetime::Interval last;  // The previous interval (TT-MONOTONE).
     Timestamp paused_until;
     Timestamp tick_at = Timestamp::Max();
     bool saving = false;
     uint64_t applying = 0;
-    bool gone = false;  // Removed.
-    uint64_t side = 0;  // Of a partition.
+    bool gone = false;  // The replica was removed from the group.
+    uint64_t side = 0;  // The host's side of a network partition.
   };
 
   void DrawWeather();
   void Heal();
   Moment Now(Host& host);
-  // `event` happens to `host` after `delay`, unless it crashed until then; a pause puts it off.
+  // Runs `event` after `delay`. A crash of `host` cancels it, and a pause postpones it.
   void After(Duration delay, Host& host, std::function<void()> event);
   void RunUntil(Timestamp end);
   Host& Any();
@@ -105,7 +105,7 @@ class Walk {
   void Start(Host& host);
   void Crash(Host& host);
   void Join(ReplicaId replica);
-  // Carries out what the kernel of `host` wants, and looks.
+  // Executes the pending effects of the kernel of `host`, and runs the watchers.
   void Settle(Host& host);
   void Send(Host& host, const Message& message);
   void Save(Host& host);

@@ -1,5 +1,5 @@
-// Random walks of a group of kernels (walk.h). ISOCHRON_WALK_SEEDS=FROM-TO walks more of
-// them; ISOCHRON_WALK_TRACE=MICROSECONDS tells what happens from then on.
+// Random walks of a group of kernels (walk.h). ISOCHRON_WALK_SEEDS=FROM-TO selects the seeds;
+// ISOCHRON_WALK_TRACE=MICROSECONDS prints all events from that time on.
 #include "tests/paxos/kernel/walk.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ constexpr uint64_t kSeeds = 200;
 
 uint64_t current_seed = 0;
 
-// A CHECK of the kernel ends the process: say in which walk.
+// Prints the seed when a failed CHECK aborts the process.
 void SayTheSeed(int) { std::fprintf(stderr, "in the walk of seed %lu\n", current_seed); }
 
 void WalkAll(const WalkOptions& options) {

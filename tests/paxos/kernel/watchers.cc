@@ -18,7 +18,7 @@ const Entry* KernelWatchers::ChosenIn(Slot slot) const {
   return &chosen_[slot.value() - 1];
 }
 
-// --- What is chosen ---
+// --- Chosen entries ---
 
 void KernelWatchers::Saved(ReplicaId replica, const Save& save) {
   for (const AcceptedEntry& accepted : save.entries) Accepted(replica, accepted);
@@ -48,7 +48,7 @@ const Configuration& KernelWatchers::CountedBy(Ballot ballot, Slot slot) const {
     const auto next = counted->second.upper_bound(slot);
     if (next != counted->second.begin()) return std::prev(next)->second;
   }
-  // It has sent nothing: it is alone.
+  // A leader that has sent no message is the only member.
   return std::prev(configurations_.lower_bound(slot))->second;
 }
 
@@ -202,7 +202,7 @@ void KernelWatchers::LeadAtOnce(const std::set<ReplicaId>& leaders, Timestamp no
            " lead at ", now);
 }
 
-// --- What is said ---
+// --- Messages ---
 
 void KernelWatchers::Sent(const KernelNode& sender, const Message& message, Timestamp now) {
   CheckDurable(sender, message);

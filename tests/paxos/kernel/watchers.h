@@ -1,5 +1,5 @@
-// KernelWatchers: what must never happen among the replicas of a group, told to somebody who knows
-// the true time and every disk (protocol.md, section 2).
+// KernelWatchers: checks a group's safety rules, with knowledge of true time and of every disk
+// (docs/protocol.md).
 #ifndef TESTS_PAXOS_KERNEL_WATCHERS_H_
 #define TESTS_PAXOS_KERNEL_WATCHERS_H_
 
@@ -15,7 +15,7 @@ namespace paxos {
 
 class KernelWatchers {
  public:
-  // `honest`: all clocks keep their bounds. What needs that is watched only then.
+  // `honest` means that all clocks keep their bounds. Only then are time-dependent rules checked.
   KernelWatchers(const Configuration& initial, bool honest) : honest_(honest) {
     configurations_.emplace(Slot(), initial);
   }
@@ -29,19 +29,19 @@ class KernelWatchers {
   // A leader assigned or pinned a timestamp.
   void Assigned(const Replica& leader, const Proposed& proposed, Timestamp now);
   void Pinned(const Replica& leader, Timestamp timestamp, Timestamp now);
-  // No other ballot is to assign anything at or below it.
+  // `leader` promised that no other ballot assigns a timestamp at or below `timestamp`.
   void Guarded(const Replica& leader, Timestamp timestamp);
-  // The leader takes all up to here for safe to read.
+  // Checks the safe time up to which `leader` would serve reads.
   void TakesForSafe(const Replica& leader);
-  // After each step: what `node` believes to be chosen.
+  // Checks the slots that `node` believes to be chosen. Called after each step.
   void Look(const KernelNode& node);
-  // Who leads by the own count, all asked at one true time.
+  // Checks that at most one replica believes that it leads at true time `now`.
   void LeadAtOnce(const std::set<ReplicaId>& leaders, Timestamp now);
   void Restarted(ReplicaId replica) { believed_.erase(replica); }
 
   // The first violation; empty if there is none.
   const std::string& violation() const { return violation_; }
-  // What is chosen, from slot 1 on, as far as there is no gap.
+  // The chosen prefix of the log, from slot 1.
   const std::vector<Entry>& chosen() const { return chosen_; }
   const Configuration& configuration() const { return configurations_.rbegin()->second; }
 
@@ -52,8 +52,8 @@ class KernelWatchers {
   };
   struct Stamps {
     Timestamp lowest_assigned = Timestamp::Max();
-    Timestamp highest = Timestamp::Min();  // Assigned or promised.
-    Timestamp guarded = Timestamp::Min();  // Against others.
+    Timestamp highest = Timestamp::Min();  // The highest timestamp assigned or promised.
+    Timestamp guarded = Timestamp::Min();  // Other ballots must assign above this bound.
     Slot next_after;                       // The last slot assigned, or known to be taken.
   };
 
@@ -61,16 +61,16 @@ class KernelWatchers {
   void Violated(const Parts&... parts);
   const Entry* ChosenIn(Slot slot) const;
   void Accepted(ReplicaId replica, const AcceptedEntry& accepted);
-  // Takes down what has become chosen.
+  // The configuration in which the leader of `ballot` counts a majority for `slot`.
   const Configuration& CountedBy(Ballot ballot, Slot slot) const;
   void NoteCounted(Ballot ballot, const Replica& leader);
   void FindChosen();
   void Append(const Entry& entry);
   void CheckDurable(const KernelNode& sender, const Message& message);
   void CheckStall(const KernelNode& sender, const Accept& accept, Timestamp now);
-  // The leader has promised it: see NothingBelow().
+  // Records a leader's safe-time promise; see NothingBelow().
   void Promised(Ballot ballot, Slot slot, Timestamp timestamp);
-  // Nothing after `slot` has a timestamp at or below `timestamp`.
+  // Requires that all entries after `slot` have timestamps above `timestamp`.
   void NothingBelow(Ballot ballot, Slot slot, Timestamp timestamp);
   void CheckStamps(Ballot ballot);
 
@@ -79,12 +79,13 @@ class KernelWatchers {
   std::map<Slot, Configuration> configurations_;  // By the slot that it was chosen in.
   std::vector<Entry> chosen_;                     // chosen_[i] is in slot i + 1.
   std::map<std::pair<Slot, Ballot>, Accepts> accepts_;
-  // The members whose answers the leader of a ballot counts, from that slot on. It may not know of those that another
-  // one has made members meanwhile, and takes no majority of them for one.
+  // The configuration that each ballot's leader uses, by starting slot. A stale leader may not know
+  // a newer configuration, and does not count majorities in it.
   std::map<Ballot, std::map<Slot, Configuration>> counted_;
-  std::map<ReplicaId, Slot> believed_;  // What it said is chosen, and was looked at.
+  std::map<ReplicaId, Slot> believed_;  // Each replica's chosen prefix, as far as it was checked.
   std::map<Ballot, Stamps> stamps_;
-  std::map<Slot, Timestamp> promises_;  // By slot; those before the end of chosen_ are in floor_.
+  // Safe-time promises by slot. Those within chosen_ are folded into floor_.
+  std::map<Slot, Timestamp> promises_;
   Timestamp floor_ = Timestamp::Min();
 };
 
