@@ -35,7 +35,7 @@ std::string ToString(const grpc::ByteBuffer& buffer);
 absl::Status NotServed(runtime::NodeId self, const std::string& method);
 
 // Returns FAILED_PRECONDITION, worded for the caller, if the caller's cluster (`its`) differs from
-// this node's (`own`). Cluster 0 means that a node has not joined one yet.
+// this node's (`own`). Cluster 0, for a node that has not joined one yet, matches any cluster.
 absl::Status CheckCluster(runtime::NodeId self, uint64_t own, runtime::NodeId caller, uint64_t its);
 
 // Convert between gRPC and Abseil statuses, which use the same codes.

@@ -1,5 +1,5 @@
-// Fuzzes the decoder of chronyd's replies. Any input must yield an error or a plausible reply to
-// the request, never a crash.
+// Fuzzes the decoders of chronyd's replies. No input may crash them, and a decoded clock correction
+// must be finite.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
