@@ -36,6 +36,7 @@ add_floor(
     truetime_run.cc
     truetime_view.cc
     truetime_wait.cc
+    repair_command.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT})

@@ -35,6 +35,9 @@ add_floor(
     records.cc
     save_queue.cc
     snapshot_shelf.cc
+    host_damage.cc
+    host_space.cc
+    store_rescue.cc
   PROTOS paxos.proto
   FLOORS runtime truetime storage
   PACKAGES absl::status absl::statusor absl::strings leveldb::leveldb)

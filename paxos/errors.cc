@@ -53,7 +53,7 @@ absl::Status NoSuchGroup(storage::GroupId group) {
 
 absl::Status Overloaded(storage::GroupId group) {
   return WithRetry(absl::ResourceExhaustedError(
-                       absl::StrCat(Named(group), " has as many open proposals as may be")),
+                       absl::StrCat(Named(group), " has reached its limit of open proposals")),
                    Retry::kHere);
 }
 

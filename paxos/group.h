@@ -114,6 +114,10 @@ class Group final : private Applier::Listener {
                                                   std::optional<Ballot> under = std::nullopt,
                                                   ProposalTimes* times = nullptr);
 
+  // OK, or RESOURCE_EXHAUSTED if every majority includes a full disk (PX-DISK-FULL). It is asked
+  // before new rows are proposed. Commands that finish earlier work are proposed regardless.
+  absl::Status CheckSpace() const;
+
   // Waits until all that was chosen before the call is applied here; then gives the ballot under
   // which this replica leads. What is read from the state machine from then on holds every write
   // that was acknowledged before the call, if CheckLease() still says OK when the answer leaves.
@@ -172,6 +176,8 @@ class Group final : private Applier::Listener {
   // The node of the leader, as far as is known here.
   std::optional<runtime::NodeId> leader_node() const;
   GroupStatus status() const;
+  // OK, or DATA_LOSS if this replica has lost its state and has no peer (PX-LAST-COPY).
+  absl::Status CheckOnlyCopy() const;
   // At the leader: nodes that have said that they do not have the replica that votes there, and are right so far.
   std::vector<runtime::NodeId> absent() const;
 
@@ -235,6 +241,7 @@ class Group final : private Applier::Listener {
   void WasCut(Slot before);
   // Nothing below it is in the log.
   Slot truncated_before() const override { return truncated_before_; }
+  const std::shared_ptr<const Founding>& founding() const { return founding_; }
   GroupPlace& place() { return place_; }
 
   // --- For who catches up, here and elsewhere ---

@@ -3,13 +3,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
 #include "paxos/instruments.h"
+#include "paxos/store_rescue.h"
 #include "runtime/event.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "storage/database.h"
+#include "storage/faults.h"
 #include "storage/log_store.h"
 #include "storage/store.h"
 
@@ -98,6 +102,30 @@ absl::Status Group::CheckWritable() const {
   if (store == nullptr) return DiskTrouble(absl::UnavailableError("the store is being replaced"));
   if (const absl::Status stored = store->status(); !stored.ok()) return DiskTrouble(stored);
   return absl::OkStatus();
+}
+
+absl::Status Group::CheckSpace() const {
+  if (ended_) return absl::OkStatus();  // Propose() says so.
+  const Configuration& configuration = replica_.configuration();
+  std::vector<uint32_t> full;
+  for (const Member& member : configuration.members()) {
+    if (member.voter && home_.HasFullDisk(member.node)) full.push_back(member.node.value());
+  }
+  if (configuration.voters() - full.size() >= configuration.majority()) return absl::OkStatus();
+  std::ranges::sort(full);
+  return DiskTrouble(absl::ResourceExhaustedError(
+      absl::StrCat(storage::kDiskFullPhrase, " on node ", absl::StrJoin(full, " and node "))));
+}
+
+absl::Status Group::CheckOnlyCopy() const {
+  if (ended_ || installed() || !IsLone(replica_.hard_state())) return absl::OkStatus();
+  std::string file = home_.options().store.directory;
+  if (storage::Store* const store = home_.store(); store != nullptr && store->status().ok()) {
+    const storage::Damage damage =
+        storage::DamageIn((*store->database())->recorded_damage(), storage::StoredState(id_));
+    if (!damage.empty()) file = damage.front().file;
+  }
+  return storage::OnlyCopyDamaged(file, absl::StrCat("shard ", id_.value()));
 }
 
 absl::Status Group::NotLeading() const {

@@ -104,6 +104,9 @@ class GroupHome {
   // The replica is no member any more: the host ends the group and erases it, soon.
   virtual void Erase(storage::GroupId group) = 0;
 
+  // Whether that node, which may be this one, is known to have a full disk.
+  virtual bool HasFullDisk(runtime::NodeId node) const = 0;
+
  protected:
   ~GroupHome() = default;
 };

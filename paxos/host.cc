@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "paxos/host_core.h"
 #include "runtime/blocking.h"
 #include "runtime/check.h"
@@ -138,8 +139,15 @@ std::vector<std::shared_ptr<Group>> Host::Core::groups() const {
 
 absl::Status Host::Core::status() const {
   RETURN_IF_ERROR(log_->Check());
-  if (!store_usable_) return absl::UnavailableError("the store is being replaced");
-  return store_->status();
+  if (!store_usable_) {
+    return absl::UnavailableError(
+        absl::StrCat("the store is being replaced: ", replacing_.message()));
+  }
+  if (disk_full_) return absl::ResourceExhaustedError("the disk is full");
+  RETURN_IF_ERROR(store_->status());
+  const absl::Status lone = CheckLoneReplicas();
+  if (lone.ok()) return lone;
+  return absl::UnavailableError(absl::StrCat(lone.message(), "; see isochron repair"));
 }
 
 // --- Turns ---

@@ -17,7 +17,7 @@
 //              that replica is a learner on this node. So who lost its disk never votes as itself
 //              again (PX-DURABLE): its old replica is a voter, and nobody says yes.
 // Removal:     a replica that learns that it is no member any more is ended and erased.
-// Damage:      a damaged store is wiped, and every group asks its peers for snapshots; votes go on
+// Damage:      a damaged store is set aside and replaced (store_rescue.h), while votes go on
 //              (PX-CHECKSUM). A damaged log cannot be repaired, since votes are lost: Open() gives
 //              DATA_LOSS, or status() does from then on, and no replica here says anything any more.
 //              Then Wipe() the node; its replicas are to be removed and added anew.
@@ -85,7 +85,8 @@ class Host {
   // Whether the whole group has ended, and its replica here with it (StateMachine::IsOver()).
   bool IsOver(storage::GroupId group) const;
 
-  // OK, or why log or store take nothing now. DATA_LOSS: the log is damaged, for good.
+  // OK, or what is wrong with the disk, the log or the store. Reads may still be served.
+  // DATA_LOSS: the log is damaged, for good.
   absl::Status status() const;
 
   storage::LogStore& log();

@@ -6,7 +6,9 @@
 //   host_births.cc    groups that begin with a part of another one's keys, and whose keys are whose
 //   host_merges.cc   groups that take over another one's keys
 //   host_renewals.cc  leases that are renewed for many groups at once
-//   host_upkeep.cc    a store that fails or is damaged; cutting logs
+//   host_upkeep.cc    a store that fails; cutting logs
+//   host_damage.cc    a damaged store
+//   host_space.cc     a full disk
 #ifndef PAXOS_HOST_CORE_H_
 #define PAXOS_HOST_CORE_H_
 
@@ -29,6 +31,7 @@
 #include "paxos/records.h"
 #include "paxos/save_queue.h"
 #include "paxos/snapshot_shelf.h"
+#include "paxos/store_rescue.h"
 #include "runtime/executor.h"
 #include "runtime/network.h"
 #include "runtime/task_scope.h"
@@ -37,6 +40,9 @@
 #include "truetime/truetime.h"
 
 namespace paxos {
+
+// Has no content. The sender's disk is full.
+inline constexpr runtime::MessageKind kDiskFullMessages{0x5f};
 
 class Host::Core final : public GroupHome {
  public:
@@ -75,6 +81,7 @@ class Host::Core final : public GroupHome {
   bool StateMayCome(const Founding& founding) const override;
   bool HaveBegun(const std::vector<Child>& children) const override;
   absl::StatusOr<Held> Hold(const Takeover& takeover) override;
+  bool HasFullDisk(runtime::NodeId node) const override;
 
  private:
   // Runs when others have had their turn: what a busy node saves and sends then, it does for more of them at once.
@@ -116,7 +123,9 @@ class Host::Core final : public GroupHome {
   using StoredGroups = std::map<storage::GroupId, storage::StoredGroup>;
   runtime::Task<absl::Status> OpenLog();
   runtime::Task<absl::Status> OpenStore();
-  runtime::Task<absl::StatusOr<StoredGroups>> OpenStoreAndRead();
+  runtime::Task<absl::StatusOr<StoredGroups>> OpenStoreAndRead(bool has_lone);
+  runtime::Task<absl::StatusOr<StoredGroups>> RecoverStore(ReplicaCensus census);
+  runtime::Task<absl::Status> RecoverLog();
   runtime::Task<absl::Status> RecoverGroup(storage::RecoveredGroup found,
                                            const storage::StoredGroup* stored);
   runtime::Task<absl::Status> ReadAccepted(storage::RecoveredGroup found, Recovered* recovered);
@@ -178,9 +187,31 @@ class Host::Core final : public GroupHome {
   void NoteGiven(const VoteRequest& vote, const Moment& moment);
   runtime::Task<absl::Status> SaveGiven();
 
+  // --- Damage (host_damage.cc) ---
+  ReplicaCensus TakeCensus() const;
+  runtime::Task<absl::Status> SetStoreAside(ReplicaCensus census, absl::Status damage);
+  runtime::Task<void> ReplaceStore();
+  // DATA_LOSS if a lone replica has lost something. The store must be usable.
+  absl::Status CheckLoneReplicas() const;
+  // Whether every replica has all of its state.
+  bool IsRestored() const;
+  // Removes the generations that were set aside, once the store in use is restored.
+  runtime::Task<void> WatchSetAside();
+
+  // --- Space (host_space.cc) ---
+  bool RanOutOfSpace() const;
+  storage::Store::Medium StoreMedium() const;
+  void SetDiskFull(bool full);
+  runtime::Task<absl::Status> TakeReserve();
+  runtime::Task<void> ReleaseReserve();
+  // Tells the peers, and waits until the next announcement is due.
+  runtime::Task<absl::Status> AnnounceFullDisk();
+  // Ends when the disk has room again.
+  runtime::Task<absl::Status> OutlastFullDisk();
+  runtime::Task<void> WatchSpace();
+
   // --- Upkeep (host_upkeep.cc) ---
   void StoreStateChanged();
-  runtime::Task<void> ReplaceStore();
   runtime::Task<void> CutLogs();
   // Up to where which logs may go.
   std::vector<std::pair<std::shared_ptr<Group>, Slot>> FindCuts() const;
@@ -198,6 +229,9 @@ class Host::Core final : public GroupHome {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::Store> store_;
   bool store_usable_ = false;
+  absl::Status replacing_;  // While it is not usable: the damage, or why the last attempt failed.
+  bool disk_full_ = false;
+  std::map<runtime::NodeId, MonotonicTime> full_peers_;  // When each last announced a full disk.
   // Those that were damaged: closed, but perhaps still looked at by who has not noticed yet.
   std::vector<std::unique_ptr<storage::Store>> retired_stores_;
 

@@ -45,15 +45,28 @@ Task<absl::Status> Host::Core::OpenLog() {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> Host::Core::RecoverLog() {
+  absl::Status opened = co_await OpenLog();
+  if (absl::IsResourceExhausted(opened)) {
+    co_await ReleaseReserve();
+    opened = co_await OpenLog();
+  }
+  if (opened.ok()) SetDiskFull(absl::IsResourceExhausted(co_await TakeReserve()));
+  co_return opened;
+}
+
 Task<absl::Status> Host::Core::Open() {
-  CO_RETURN_IF_ERROR(co_await OpenLog());
+  CO_RETURN_IF_ERROR(co_await RecoverLog());
   requests_ = world_.random().Next();
   saves_ = std::make_unique<SaveQueue>(
       log_.get(), &instruments_, &scope_,
       [this](storage::GroupId group, SaveId save) { SaveIsDurable(group, save); });
-  CO_ASSIGN_OR_RETURN(const StoredGroups stored, co_await OpenStoreAndRead());
+  std::vector<storage::RecoveredGroup> in_log = log_->TakeRecovered();
+  ReplicaCensus census;
+  for (const storage::RecoveredGroup& found : in_log) CO_RETURN_IF_ERROR(census.Add(found));
+  CO_ASSIGN_OR_RETURN(const StoredGroups stored, co_await RecoverStore(std::move(census)));
   // Ascending: what counts for all groups comes first.
-  for (storage::RecoveredGroup& found : log_->TakeRecovered()) {
+  for (storage::RecoveredGroup& found : in_log) {
     if (found.group == kGivenVotes) {
       CO_ASSIGN_OR_RETURN(given_, DecodeGivenVotes(found.meta));
       continue;
@@ -88,6 +101,9 @@ void Host::Core::StartServing() {
   registrations_.push_back(network.Receive(
       kPaxosMessages, &executor_,
       [this](runtime::NodeId sender, const std::string& payload) { Receive(sender, payload); }));
+  registrations_.push_back(network.Receive(
+      kDiskFullMessages, &executor_,
+      [this](runtime::NodeId peer, const std::string&) { full_peers_[peer] = executor_.Now(); }));
   registrations_.push_back(runtime::Serve<wire::JoinRequest, wire::JoinReply>(
       &network, kJoin, &executor_, [this](runtime::NodeId caller, wire::JoinRequest request) {
         return ServeJoin(caller, std::move(request));
@@ -106,6 +122,8 @@ void Host::Core::StartServing() {
   scope_.Spawn(RenewQuietGroups());
   scope_.Spawn(CutLogs());
   scope_.Spawn(CollectGarbage());
+  scope_.Spawn(WatchSpace());
+  scope_.Spawn(WatchSetAside());
 }
 
 // --- The store ---
@@ -113,33 +131,45 @@ void Host::Core::StartServing() {
 Task<absl::Status> Host::Core::OpenStore() {
   storage::StoreOptions options = options_.store;
   options.state_changed = [this] { StoreStateChanged(); };
-  absl::StatusOr<std::unique_ptr<storage::Store>> store =
-      co_await storage::Store::Open(&world_, options);
-  if (absl::IsDataLoss(store.status())) {
-    world_.log().Write(runtime::Severity::kWarning, "paxos.store_damaged",
-                       {{"what", store.status().message()}, {"remedy", "snapshots from peers"}});
-    CO_RETURN_IF_ERROR(co_await storage::Store::Wipe(&world_, options.directory));
-    store = co_await storage::Store::Open(&world_, options);
-  }
-  CO_RETURN_IF_ERROR(store.status());
-  store_ = *std::move(store);
+  CO_ASSIGN_OR_RETURN(store_, co_await storage::Store::Open(&world_, options, StoreMedium()));
+  store_->SetMedium(StoreMedium());  // It may have changed meanwhile.
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::OpenStoreAndRead() {
+Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::OpenStoreAndRead(bool has_lone) {
+  if (has_lone) {
+    CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
+        &world_.blocking(),
+        [files = &world_.files(), directory = options_.store.directory]() -> absl::Status {
+          ASSIGN_OR_RETURN(const std::string newest, storage::NewestGeneration(files, directory));
+          return storage::CheckWriteAheadLogs(files, newest);
+        }));
+  }
   CO_RETURN_IF_ERROR(co_await OpenStore());
   absl::StatusOr<std::vector<storage::StoredGroup>> found = co_await store_->Groups();
-  // Not usable yet, so that damage found here is answered here and not by ReplaceStore() as well.
-  if (absl::IsDataLoss(found.status())) {
+  if (!found.ok()) {
     co_await store_->Close();
-    CO_RETURN_IF_ERROR(co_await storage::Store::Wipe(&world_, options_.store.directory));
-    CO_RETURN_IF_ERROR(co_await OpenStore());
-    found = co_await store_->Groups();
+    co_return found.status();
   }
-  CO_RETURN_IF_ERROR(found.status());
-  store_usable_ = true;
   StoredGroups stored;
   for (storage::StoredGroup& group : *found) stored.emplace(group.group, std::move(group));
+  co_return stored;
+}
+
+// The store is not usable before the end, so ReplaceStore() does not handle the same damage.
+Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::RecoverStore(ReplicaCensus census) {
+  absl::StatusOr<StoredGroups> stored = co_await OpenStoreAndRead(census.HasLone());
+  if (absl::IsResourceExhausted(stored.status())) {
+    SetDiskFull(true);
+    stored = co_await OpenStoreAndRead(census.HasLone());
+  }
+  if (absl::IsDataLoss(stored.status())) {
+    CO_RETURN_IF_ERROR(co_await SetStoreAside(census, stored.status()));
+    stored = co_await OpenStoreAndRead(census.HasLone());
+  }
+  if (absl::IsDataLoss(stored.status()))
+    co_return absl::UnavailableError(stored.status().message());
+  store_usable_ = stored.ok();
   co_return stored;
 }
 

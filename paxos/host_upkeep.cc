@@ -1,4 +1,4 @@
-// What a host does by itself: it replaces a damaged store, cuts logs, and collects garbage.
+// What a host does by itself: it watches the store, cuts logs, and collects garbage.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -14,9 +14,6 @@ namespace paxos {
 namespace {
 
 using runtime::Task;
-
-// Between two attempts to open an empty store.
-constexpr Duration kUpkeepPause = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -37,22 +34,6 @@ void Host::Core::StoreStateChanged() {
   } else if (state == storage::StoreState::kOpen) {
     for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
   }
-}
-
-// PX-CHECKSUM: nothing of a damaged store is served any more; the replicas are repaired from their
-// peers, or from the log where it reaches back to the beginning.
-Task<void> Host::Core::ReplaceStore() {
-  for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
-  co_await store_->Close();
-  retired_stores_.push_back(std::move(store_));
-  while (!(co_await storage::Store::Wipe(&world_, options_.store.directory)).ok() ||
-         !(co_await OpenStore()).ok()) {
-    if (!(co_await runtime::SleepFor(kUpkeepPause)).ok()) co_return;
-  }
-  store_usable_ = true;
-  for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
-  // What happened to the store before it was usable was not heard.
-  if (store_->state() != storage::StoreState::kOpen) StoreStateChanged();
 }
 
 // --- The log's length ---

@@ -68,7 +68,8 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
     runtime::NodeId asker, const wire::FetchSnapshotRequest& request) {
   const storage::GroupId group(request.group());
   if (!MakeRoom(group, asker)) {
-    return absl::ResourceExhaustedError("as many snapshots as may be are being given");
+    return absl::ResourceExhaustedError(
+        "this node is already sending its maximum number of snapshots");
   }
   storage::Store* const store = home_.store();
   if (store == nullptr) return absl::UnavailableError("the store is being replaced");

@@ -46,5 +46,6 @@ add_floor(
     truetime_scenario.cc
     cluster_frame.cc
     broken_link_scenario.cc
+    last_copy_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/session server workload
   PACKAGES leveldb::leveldb)

@@ -10,6 +10,7 @@ void RunTrueTimeScenario(simulated::Universe* universe);
 void RunTrueTimeLiarScenario(simulated::Universe* universe);
 void RunRuntimeScenario(simulated::Universe* universe);
 void RunStorageScenario(simulated::Universe* universe);
+void RunLastCopyScenario(simulated::Universe* universe);
 void RunPaxosScenario(simulated::Universe* universe);
 void RunPaxosReconfigScenario(simulated::Universe* universe);
 void RunPaxosLiarScenario(simulated::Universe* universe);

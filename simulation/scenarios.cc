@@ -17,6 +17,8 @@ const std::vector<Scenario>& Scenarios() {
        RunTrueTimeLiarScenario},
       {"storage", "stored bits flip: the damage is harmless, or is detected and repaired",
        RunStorageScenario},
+      {"last-copy", "damaged files of lone replicas: rows are read correctly or refused",
+       RunLastCopyScenario},
       {"paxos", "linearizable registers under crashes, partitions, bad disks and hand-overs",
        RunPaxosScenario},
       {"paxos-reconfig",

@@ -28,5 +28,12 @@ add_floor(
     whole_file.cc
     write_ahead_log.cc
     write_chain.cc
+    damage.cc
+    disk_reserve.cc
+    generation_writer.cc
+    manifest.cc
+    memory_overlay.cc
+    salvage.cc
+    table_walk.cc
   FLOORS runtime
   PACKAGES absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

@@ -14,12 +14,16 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
+#include "storage/manifest.h"
+#include "storage/memory_overlay.h"
 #include "storage/write_ahead_log.h"
 
 namespace storage {
 namespace {
 
 constexpr uint32_t kFormat = 2;
+// A store with damaged ranges. Versions that would serve their rows refuse this format.
+constexpr uint32_t kFormatWithDamage = 0x102;
 constexpr char kFormatName[] = "format";
 // So many links of the chain to a memtable.
 constexpr size_t kLinksPerBuffer = 64;
@@ -60,6 +64,14 @@ absl::Status CheckCurrent(leveldb::Env* files, const std::string& directory) {
   return absl::OkStatus();
 }
 
+// LevelDB takes the damaged end of a MANIFEST for a torn write, and deletes the tables named there.
+absl::Status CheckManifest(leveldb::Env* files, const std::string& directory) {
+  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(files, directory));
+  if (!manifest.MissesFlush()) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("the store is damaged: records are missing in ", manifest.path));
+}
+
 }  // namespace
 
 absl::Status FromLevelDb(const leveldb::Status& status) {
@@ -74,7 +86,8 @@ absl::Status FromLevelDb(const leveldb::Status& status) {
 }
 
 Database::Database(leveldb::Env* files, DatabaseOptions options)
-    : files_(*files),
+    : overlay_(options.in_memory ? NewMemoryOverlay(files) : nullptr),
+      files_(options.in_memory ? *overlay_ : *files),
       options_(std::move(options)),
       cache_(leveldb::NewLRUCache(options_.block_cache_bytes)),
       chain_(options_.write_buffer_bytes / kLinksPerBuffer) {}
@@ -101,6 +114,7 @@ absl::Status Database::OpenLevelDb() {
   if (!files_.FileExists(options_.directory)) {
     RETURN_IF_ERROR(FromLevelDb(files_.CreateDir(options_.directory)));
   }
+  RETURN_IF_ERROR(CheckManifest(&files_, options_.directory));
   RETURN_IF_ERROR(CheckCurrent(&files_, options_.directory));
   RETURN_IF_ERROR(FromLevelDb(CutWriteAheadLogs(&files_, options_.directory, &log_bytes_dropped_)));
   leveldb::Options options;
@@ -123,6 +137,7 @@ absl::Status Database::CheckFormat() {
     Decoder decoder(*found);
     const uint32_t format = decoder.TakeFixed32();
     if (format == kFormat) return absl::OkStatus();
+    if (format == kFormatWithDamage) return ReadDamage();
     return absl::FailedPreconditionError(
         absl::StrCat("the store in ", options_.directory, " has format ", format,
                      ", and this program knows only format ", kFormat));
@@ -138,6 +153,21 @@ absl::Status Database::CheckFormat() {
   batch.Put(key, value);
   RETURN_IF_ERROR(Write(&batch));
   return Sync(TakeUnsynced());
+}
+
+absl::Status Database::ReadDamage() {
+  ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
+                   ReadRecord(nullptr, MetaKey(kDamageRecord)));
+  if (!bytes) return absl::DataLossError("the store has lost its list of damaged ranges");
+  ASSIGN_OR_RETURN(recorded_damage_, DecodeDamage(*bytes));
+  return absl::OkStatus();
+}
+
+void Database::RecordDamage(const Damage& damage, ApplyBatch* batch) {
+  std::string format;
+  AppendFixed32(damage.empty() ? kFormat : kFormatWithDamage, &format);
+  batch->PutStored(MetaKey(kFormatName), format);
+  batch->PutStored(MetaKey(kDamageRecord), EncodeDamage(damage));
 }
 
 absl::Status Database::CheckChain() {

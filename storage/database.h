@@ -20,6 +20,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/unsynced_logs.h"
+#include "storage/apply_batch.h"
+#include "storage/damage.h"
 #include "storage/ids.h"
 #include "storage/stored_key.h"
 #include "storage/view.h"
@@ -38,6 +40,8 @@ struct DatabaseOptions {
   size_t block_cache_bytes = 0;
   // Called once, from any thread, when damage is first found.
   std::function<void(const absl::Status&)> damage_found = {};
+  // The files are only read, and all changes stay in memory.
+  bool in_memory = false;
 };
 
 // DATA_LOSS for what is corrupt or missing, RESOURCE_EXHAUSTED for a full disk, UNAVAILABLE for
@@ -87,6 +91,12 @@ class Database {
   // OK while it may be read.
   absl::Status Readable() const;
 
+  // The ranges that a salvage could not read. Refusing them does not make this database damaged.
+  const Damage& recorded_damage() const { return recorded_damage_; }
+  // Adds to `batch` what replaces that list at the next opening.
+  static void RecordDamage(const Damage& damage, ApplyBatch* batch);
+  bool in_memory() const { return options_.in_memory; }
+
   leveldb::DB& leveldb() { return *leveldb_; }
   // Bytes that were cut off the log when it was opened.
   uint64_t log_bytes_dropped() const { return log_bytes_dropped_; }
@@ -96,13 +106,16 @@ class Database {
   absl::Status OpenLevelDb();
   absl::Status CheckFormat();
   absl::Status CheckChain();
+  absl::Status ReadDamage();
 
+  const std::unique_ptr<leveldb::Env> overlay_;  // Null unless in_memory().
   leveldb::Env& files_;
   runtime::UnsyncedLogs leveldb_files_{&files_};
   const DatabaseOptions options_;
   std::unique_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::DB> leveldb_;
   WriteChain chain_;
+  Damage recorded_damage_;
   uint64_t log_bytes_dropped_ = 0;
   std::atomic<bool> damaged_{false};
   std::atomic<bool> retired_{false};

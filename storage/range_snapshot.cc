@@ -101,6 +101,8 @@ absl::StatusOr<Prepared> Prepare(const std::shared_ptr<Database>& database,
 
 absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeyRange range, uint64_t id,
                                                       SnapshotOptions options) {
+  // PX-LAST-COPY: the receiver would serve the damaged rows as sound.
+  RETURN_IF_ERROR(CheckRows(view.database().recorded_damage(), range));
   SnapshotReader reader(std::move(view), std::move(range), id, options);
   ASSIGN_OR_RETURN(std::optional<std::string> applied, reader.view_.Applied());
   if (!applied.has_value()) {

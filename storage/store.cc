@@ -37,6 +37,9 @@ absl::StatusOr<std::shared_ptr<Database>> OpenNewest(leveldb::Env* files,
                                                      const std::string& directory,
                                                      DatabaseOptions options) {
   ASSIGN_OR_RETURN(options.directory, NewestGeneration(files, directory));
+  if (IsSetAside(files, options.directory)) {
+    return absl::DataLossError(absl::StrCat(options.directory, " is set aside as damaged"));
+  }
   return Database::Open(files, std::move(options));
 }
 
@@ -116,10 +119,16 @@ struct Store::Link {
 
 Task<absl::StatusOr<std::unique_ptr<Store>>> Store::Open(runtime::World* world,
                                                          StoreOptions options) {
+  return Open(world, std::move(options), Medium::kDisk);
+}
+
+Task<absl::StatusOr<std::unique_ptr<Store>>> Store::Open(runtime::World* world,
+                                                         StoreOptions options, Medium medium) {
   if (world->experiments().Buggify("storage.tiny_write_buffer")) {
     options.write_buffer_bytes = kTinyWriteBuffer;
   }
   std::unique_ptr<Store> store(new Store(world, std::move(options)));
+  store->medium_ = medium;
   absl::Status opened = co_await store->OpenDatabase();
   if (!opened.ok()) {
     store->state_ = StoreState::kClosed;
@@ -145,6 +154,7 @@ Task<absl::Status> Store::OpenDatabase() {
   DatabaseOptions options;
   options.write_buffer_bytes = options_.write_buffer_bytes;
   options.block_cache_bytes = options_.block_cache_bytes;
+  options.in_memory = medium_ == Medium::kMemory;
   options.damage_found = [loop = &runtime::Executor::Current(),
                           weak = std::weak_ptr<Link>(link_)](const absl::Status& damage) {
     loop->Post([weak, damage] {
@@ -215,6 +225,11 @@ void Store::Failed(const absl::Status& why) {
   SetState(StateAfter(why), why);
 }
 
+void Store::SetMedium(Medium medium) {
+  if (std::exchange(medium_, medium) == medium) return;
+  Failed(absl::UnavailableError("the store is being opened again"));
+}
+
 void Store::End(const PendingWrites& writes, const absl::Status& status) {
   for (const std::shared_ptr<PendingWrite>& write : writes) {
     write->status = status;
@@ -239,6 +254,7 @@ Task<void> Store::RunWrites() {
       if (!(co_await runtime::SleepFor(pause)).ok()) co_return;
       pause = std::min(2 * pause, options_.retry_pause_max);
       co_await Reopen();
+      if (state_ == StoreState::kOpen && database_->in_memory()) pause = options_.retry_pause_min;
     } else if (queue_.empty()) {
       queued_.Reset();
       if (!(co_await queued_.Wait()).ok()) co_return;
@@ -318,7 +334,9 @@ Task<void> Store::RunSyncs() {
 Task<void> Store::Reopen() {
   co_await CloseDatabase();
   if (!retired_.expired()) co_return;  // A view still holds it.
+  const Medium medium = medium_;
   const absl::Status opened = co_await OpenDatabase();
+  if (medium != medium_) co_return;
   if (opened.ok()) {
     epoch_ = StoreEpoch(epoch_.value() + 1);
     SetState(StoreState::kOpen, absl::OkStatus());
@@ -338,8 +356,11 @@ Task<absl::Status> Store::WriteAs(ApplyBatch batch, Durability durability) {
   if (batch.epoch() != epoch_) {
     co_return absl::AbortedError("the store was opened again: read the applied state and replay");
   }
+  if (durability == Durability::kSynced && database_->in_memory()) {
+    co_return absl::ResourceExhaustedError("the disk of the store is full");
+  }
   if (queued_bytes_ + batch.bytes() > options_.queue_bytes_max && !queue_.empty()) {
-    co_return absl::ResourceExhaustedError("too much waits to be written to the store");
+    co_return absl::ResourceExhaustedError("the store's write queue is full");
   }
   auto write = std::make_shared<PendingWrite>(std::move(batch), durability);
   queued_bytes_ += write->batch.bytes();
@@ -405,10 +426,6 @@ Task<absl::StatusOr<WorkStep>> Store::CollectGarbage(GroupId group, KeyRange ran
       },
       runtime::Blocks::kLong);
   co_return co_await FinishStep(std::move(done), /*must_write=*/raised);
-}
-
-Task<absl::StatusOr<WorkStep>> Store::DeleteRange(KeyRange range, std::string resume) {
-  co_return co_await DeleteStored(GroupId(), {StoredData(range)}, std::move(resume));
 }
 
 Task<absl::StatusOr<WorkStep>> Store::RemoveGroup(GroupId group, KeyRange range,

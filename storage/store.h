@@ -12,8 +12,8 @@
 //              prefix durable: it comes before the log is cut.
 // Damage:      what is read is verified (PX-CHECKSUM). A store in which anything was found corrupt
 //              or missing, on opening or later, is damaged: it serves nothing any more. Its owner
-//              closes it, calls Wipe(), opens an empty one, and every group asks a peer for a
-//              snapshot. The votes are safe in the log store meanwhile.
+//              closes it, sets it aside and opens the next generation (paxos/store_rescue.h).
+//              The votes are safe in the log store meanwhile.
 //              A corrupt tail of LevelDB's own log cannot be told from one torn by a crash: then
 //              the store comes back with an older prefix, which its owner sees as an applied state
 //              below the beginning of the group's log, and answers in the same way.
@@ -95,6 +95,13 @@ class Store {
   // program does not know. RESOURCE_EXHAUSTED, UNAVAILABLE: the disk; try again later.
   static runtime::Task<absl::StatusOr<std::unique_ptr<Store>>> Open(runtime::World* world,
                                                                     StoreOptions options);
+  // Where changes go. With kMemory the store works on a full disk, but refuses to sync.
+  enum class Medium : uint8_t { kDisk, kMemory };
+  static runtime::Task<absl::StatusOr<std::unique_ptr<Store>>> Open(runtime::World* world,
+                                                                    StoreOptions options,
+                                                                    Medium medium);
+  // If the medium changes, the store opens again soon, in a new epoch.
+  void SetMedium(Medium medium);
   ~Store();  // Close() comes first, unless the loop crashes.
 
   // Throws away what is in the directory of a store that is closed, for ever: once it has ended
@@ -133,8 +140,6 @@ class Store {
   // step on, and after a crash too, it counts as not installed. Repeat until resume is none.
   runtime::Task<absl::StatusOr<WorkStep>> RemoveGroup(GroupId group, KeyRange range,
                                                       std::string resume);
-  // The same for rows only.
-  runtime::Task<absl::StatusOr<WorkStep>> DeleteRange(KeyRange range, std::string resume);
 
   // By LevelDB's own estimate: what was written in the last moments is missing, and what was
   // collected since the last compaction is still in it. For exact figures see RangeSurvey.
@@ -187,6 +192,7 @@ class Store {
   std::deque<PendingSync> syncs_;  // Written, and still to be synced.
   runtime::Event to_sync_;
   bool syncing_ = false;
+  Medium medium_ = Medium::kDisk;
   size_t unsynced_bytes_ = 0;  // About.
   runtime::TaskScope scope_;
 };

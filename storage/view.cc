@@ -24,6 +24,20 @@ absl::StatusOr<Version> CurrentVersion(const leveldb::Iterator& it) {
   return version;
 }
 
+absl::Status CheckRow(const Damage& damage, absl::string_view key) {
+  return damage.empty() ? absl::OkStatus() : CheckRows(damage, {Key(key), KeyAfter(key)});
+}
+
+// Checks the part of the requested range that `result` answers for.
+absl::Status CheckScanned(const Damage& damage, const ScanRequest& request,
+                          const ScanResult& result) {
+  if (damage.empty()) return absl::OkStatus();
+  KeyRange scanned = request.range;
+  if (result.rest && request.order == ScanOrder::kForward) scanned.end = result.rest->start;
+  if (result.rest && request.order == ScanOrder::kReverse) scanned.start = result.rest->end;
+  return CheckRows(damage, scanned);
+}
+
 }  // namespace
 
 View::View(std::shared_ptr<Database> database, const leveldb::Snapshot* snapshot, GroupId group)
@@ -85,6 +99,7 @@ absl::Status View::IteratorStatus() {
 absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
                                                        runtime::Timestamp at) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
   const std::string sought = DataKey(key, at);
   it->Seek(sought);
   RETURN_IF_ERROR(IteratorStatus());
@@ -112,6 +127,7 @@ absl::StatusOr<std::optional<Version>> View::Newest(absl::string_view key) {
 absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runtime::Timestamp from,
                                                     size_t count_max) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
   const std::string prefix = DataPrefix(key);
   std::vector<Version> versions;
   for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
@@ -129,6 +145,7 @@ absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
   absl::StatusOr<ScanResult> result = RangeScan(it, request).Run();
   // First, since a block that could not be read explains whatever else went wrong.
   RETURN_IF_ERROR(IteratorStatus());
+  if (result.ok()) RETURN_IF_ERROR(CheckScanned(database_->recorded_damage(), request, *result));
   return database_->Judge(std::move(result));
 }
 

@@ -67,6 +67,35 @@ size_t CleanLogPrefix(absl::string_view log) {
   return log.size() - clean < kHeaderBytes && !in_fragments ? log.size() : clean;
 }
 
+IntactRecords ReadIntactRecords(absl::string_view log) {
+  const size_t clean = CleanLogPrefix(log);
+  IntactRecords found{.records = {}, .clean = clean == log.size()};
+  std::string record;
+  bool in_record = false;
+  for (size_t at = 0; at < log.size();) {
+    const size_t room = kBlockBytes - at % kBlockBytes;
+    uint8_t type = 0;
+    const size_t size = TakeRecord(log.substr(at, room), &type);
+    if (size == 0) {
+      // Padding at the end of a block, or damage. The next record can begin at any byte.
+      if (room >= kHeaderBytes) in_record = false;
+      ++at;
+      continue;
+    }
+    if (type == kFull || type == kFirst) {
+      record.clear();
+      in_record = true;
+    }
+    record.append(log.data() + at + kHeaderBytes, size - kHeaderBytes);
+    at += size;
+    if (!in_record || type == kFirst || type == kMiddle) continue;
+    in_record = false;
+    found.records.push_back(record);
+    if (at <= clean) ++found.prefix;
+  }
+  return found;
+}
+
 leveldb::Status ReadWholeFile(leveldb::Env* files, const std::string& path, std::string* content) {
   content->clear();
   leveldb::SequentialFile* opened = nullptr;

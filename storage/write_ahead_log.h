@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -20,6 +21,14 @@ namespace storage {
 
 // How much of a log file is whole records, one after the other from its beginning.
 size_t CleanLogPrefix(absl::string_view log);
+
+// The intact records of a write-ahead log or a MANIFEST, which have the same framing.
+struct IntactRecords {
+  std::vector<std::string> records;
+  size_t prefix = 0;  // So many of them come before the first damage.
+  bool clean = true;  // The file holds nothing else.
+};
+IntactRecords ReadIntactRecords(absl::string_view log);
 
 // Cuts the log files in a LevelDB directory that no one has open. `*dropped` counts the bytes that
 // went. A crash in the middle leaves work for the next call, never a hole.

@@ -1,11 +1,22 @@
 #include "runtime/real/host_files.h"
 
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <memory>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "runtime/real/file_descriptor.h"
 #include "runtime/real/segment_file.h"
 
 namespace real {
@@ -42,10 +53,93 @@ class TableFile final : public leveldb::WritableFile {
   size_t unsynced_ = 0;
 };
 
+leveldb::Status ReadFailure(const std::string& path, int error) {
+  if (error == ENOENT) return leveldb::Status::NotFound(path, strerror(error));
+  // A bad sector, or a checksum of the file system that does not match.
+  const bool damage = error == EIO || error == EBADMSG || error == EUCLEAN;
+  return damage ? leveldb::Status::Corruption(path, strerror(error))
+                : leveldb::Status::IOError(path, strerror(error));
+}
+
+FileDescriptor OpenToRead(const std::string& path) {
+  return FileDescriptor(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+}
+
+// Tables keep at most a fifth of the process's descriptors. The others are opened for each read.
+class TableReader final : public leveldb::RandomAccessFile {
+ public:
+  TableReader(std::string path, FileDescriptor file) : path_(std::move(path)) {
+    rlimit limit{};
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || Kept() >= limit.rlim_cur / 5) return;
+    ++Kept();
+    file_ = std::move(file);
+  }
+  ~TableReader() override {
+    if (file_.open()) --Kept();
+  }
+
+  leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result,
+                       char* scratch) const override {
+    *result = {};
+    const FileDescriptor borrowed = file_.open() ? FileDescriptor() : OpenToRead(path_);
+    const FileDescriptor& file = file_.open() ? file_ : borrowed;
+    if (!file.open()) return ReadFailure(path_, errno);
+    for (size_t done = 0; done < size;) {
+      const ssize_t more =
+          pread(file.number(), scratch + done, size - done, static_cast<off_t>(offset + done));
+      if (more < 0 && errno == EINTR) continue;
+      if (more < 0) return ReadFailure(path_, errno);
+      if (more == 0) return leveldb::Status::Corruption(path_, "the file is too short");
+      done += static_cast<size_t>(more);
+    }
+    *result = {scratch, size};
+    return leveldb::Status::OK();
+  }
+
+ private:
+  static std::atomic<rlim_t>& Kept() {
+    static std::atomic<rlim_t> kept{0};
+    return kept;
+  }
+
+  const std::string path_;
+  FileDescriptor file_;
+};
+
+leveldb::Status AllocateReserve(const std::string& path) {
+  constexpr uint64_t kReserveBytes = 32 << 20;
+  const FileDescriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  struct statvfs disk = {};
+  if (!file.open() || fstatvfs(file.number(), &disk) != 0) {
+    return leveldb::Status::IOError(path, strerror(errno));
+  }
+  const uint64_t size = std::min<uint64_t>(kReserveBytes, disk.f_blocks * disk.f_frsize / 8);
+  if (size == 0) return leveldb::Status::OK();  // The file system reports no size.
+  const bool has_room = disk.f_bavail * disk.f_frsize >= 2 * size;
+  const int error = has_room ? posix_fallocate(file.number(), 0, static_cast<off_t>(size)) : ENOSPC;
+  if (error == 0) return leveldb::Status::OK();
+  unlink(path.c_str());
+  return leveldb::Status::IOError(path, strerror(error));
+}
+
 }  // namespace
+
+leveldb::Status HostFiles::NewRandomAccessFile(const std::string& path,
+                                               leveldb::RandomAccessFile** file) {
+  *file = nullptr;
+  FileDescriptor opened = OpenToRead(path);
+  if (!opened.open()) return ReadFailure(path, errno);
+  *file = new TableReader(path, std::move(opened));
+  return leveldb::Status::OK();
+}
 
 leveldb::Status HostFiles::NewWritableFile(const std::string& path, leveldb::WritableFile** file) {
   if (absl::EndsWith(path, ".segment")) return SegmentFile::Make(path, file);
+  if (absl::EndsWith(path, ".reserve")) {
+    *file = nullptr;
+    const leveldb::Status allocated = AllocateReserve(path);
+    return allocated.ok() ? target()->NewAppendableFile(path, file) : allocated;
+  }
   leveldb::Status status = target()->NewWritableFile(path, file);
   if (status.ok() && absl::EndsWith(path, ".ldb")) {
     *file = new TableFile(std::unique_ptr<leveldb::WritableFile>(*file));

@@ -1,5 +1,8 @@
 // HostFiles: the host's files, as LevelDB's POSIX Env has them, with another kind of file for the segments of a log
 // ("*.segment", see SegmentFile), and with threads of their own for compactions, which give way to everybody else.
+//
+// Tables are read with pread, so a bad sector or a short file is an error and not SIGBUS. A new
+// "*.reserve" file takes 32 MB, or an eighth of a small disk, if at least as much stays free.
 #ifndef RUNTIME_REAL_HOST_FILES_H_
 #define RUNTIME_REAL_HOST_FILES_H_
 
@@ -18,6 +21,8 @@ class HostFiles final : public leveldb::EnvWrapper {
       : leveldb::EnvWrapper(files), threads_(compactions_max) {}
 
   leveldb::Status NewWritableFile(const std::string& path, leveldb::WritableFile** file) override;
+  leveldb::Status NewRandomAccessFile(const std::string& path,
+                                      leveldb::RandomAccessFile** file) override;
   void Schedule(void (*function)(void*), void* argument) override {
     threads_.Schedule(function, argument);
   }

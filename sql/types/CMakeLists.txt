@@ -27,6 +27,6 @@ add_floor(
     posix_zone.cc
     value_limit.cc
     zone_names.cc
-  FLOORS runtime
+  FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord Boost::headers
            absl::stacktrace absl::symbolize)

@@ -12,6 +12,7 @@
 #include "absl/types/optional.h"
 #include "runtime/check.h"
 #include "sql/types/utf8.h"
+#include "storage/faults.h"
 
 namespace sql {
 namespace {
@@ -130,6 +131,18 @@ ErrorReport ReportOf(const absl::Status& error) {
     return Decode(error.message(), std::string(*payload));
   }
   const std::string sentence(error.message());
+  if (storage::IsDiskFull(error)) {
+    return {.sqlstate = sqlstate::kDiskFull,
+            .message = "disk full",
+            .detail = sentence,
+            .hint = "Free some disk space there. Writes then resume without a restart."};
+  }
+  if (storage::IsOnlyCopyDamaged(error)) {
+    return {.sqlstate = sqlstate::kDataCorrupted,
+            .message = "stored data is damaged",
+            .detail = sentence,
+            .hint = "Stop the node that has this file and run \"isochron repair\" on its data."};
+  }
   for (const Meaning& meaning : kMeanings) {
     if (meaning.code != error.code()) continue;
     if (*meaning.message == '\0') return {.sqlstate = meaning.sqlstate, .message = sentence};

@@ -15,7 +15,7 @@ add_isochron_test(
 # wanted. 250 seeds of `storage` are 2,000 bits that turn. Sanitizers are slow, and have fewer.
 foreach(scenario runtime truetime truetime-liar storage paxos paxos-reconfig paxos-liar bank append register write-skew
         long-fork phantom external rebalance txn-liar sql-bank sql-append
-        sql-schema sql-rebalance sql-broken-link sql-replace sql-recover)
+        sql-schema sql-rebalance last-copy sql-broken-link sql-replace sql-recover)
   set(seeds 1-100)
   if(scenario STREQUAL "storage")
     set(seeds 1-250)

@@ -101,6 +101,7 @@ absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& comm
 // --- One group ---
 
 Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, CommitmentPtr commit) {
+  CO_RETURN_IF_ERROR(group->CheckSpace());
   const MonotonicTime begin = Now();
   CO_RETURN_IF_ERROR((co_await participant_.TakeLocks(group, commit->ballot, commit->attempt,
                                                       commit->locks, commit->wait_max))

@@ -196,6 +196,7 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
 Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot ballot,
                                                         txn::Prepare prepare, Timestamp at_least,
                                                         paxos::ProposalTimes* times) {
+  CO_RETURN_IF_ERROR(group->CheckSpace());
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
   outcomes_.FlushWithNextEntry();
   CO_ASSIGN_OR_RETURN(

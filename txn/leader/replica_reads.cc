@@ -112,6 +112,7 @@ absl::StatusOr<Timestamp> ReplicaReads::ChooseNewest(const GroupPtr& group,
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRead read) {
+  CO_RETURN_IF_ERROR(group->CheckOnlyCopy());
   const std::vector<KeyRange> ranges = read.wanted.ranges();
   for (const KeyRange& range : ranges) MachineOf(group).load().Count(range.start);
   Timestamp at = read.timestamp;

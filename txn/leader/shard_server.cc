@@ -141,6 +141,7 @@ absl::StatusOr<ShardServer::Core::Here> ShardServer::Core::Find(uint64_t id) con
   const auto shard = shards_.find(group);
   GroupPtr here = host_ == nullptr ? nullptr : host_->FindGroup(group);
   if (here == nullptr || shard == shards_.end()) return paxos::NoSuchGroup(group);
+  RETURN_IF_ERROR(here->CheckOnlyCopy());
   return Here{std::move(here), shard->second};
 }
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/cord.h"
 #include "paxos/errors.h"
+#include "storage/faults.h"
 #include "txn/service.pb.h"
 #include "txn/shard/wire.h"
 
@@ -93,6 +94,8 @@ Refusal Translate(const absl::Status& error) {
   if (absl::IsOutOfRange(error)) refusal.kind = Kind::kTooOld;
   // Of what stands in a request.
   if (absl::IsInvalidArgument(error)) refusal.kind = Kind::kInvalid;
+  // No other replica and no later attempt can answer, and callers of all versions stop at kInvalid.
+  if (storage::IsOnlyCopyDamaged(error)) refusal.kind = Kind::kInvalid;
   return refusal;
 }
 

@@ -169,6 +169,8 @@ Task<absl::Status> ShardMachine::Apply(std::vector<paxos::Command> commands,
     CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(shown_at));
   }
   const absl::Status decided = Decide(commands, batch);
+  // Also after an error: the batch's view would keep a failed store from closing.
+  state_.EndBatch();
   // It is tried again, to no avail; said once.
   if (absl::IsDataLoss(decided) && decided != std::exchange(trouble_, decided)) {
     world_.log().Write(runtime::Severity::kError, "txn.shard_stands_still",
@@ -191,7 +193,6 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
     }
     if (const auto takeover = state_.TakeTakeover()) takeovers_.push_back(*takeover);
   }
-  state_.EndBatch();
   return absl::OkStatus();
 }
 

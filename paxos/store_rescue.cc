@@ -1,0 +1,166 @@
+#include "paxos/store_rescue.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "storage/generation.h"
+#include "storage/generation_writer.h"
+
+namespace paxos {
+namespace {
+
+using storage::Damage;
+using storage::GroupId;
+
+bool MayStartEmpty(const ReplicaCensus& census) {
+  // A replayed merge needs the other group's rows, so one whole history is not enough.
+  return !census.HasLone() || std::ranges::all_of(census.replicas, [&](const auto& one) {
+    return !census.has_ended_group && census.HasWholeHistory(one.first);
+  });
+}
+
+// Copies the groups of a damaged generation into the next one.
+class Rescue {
+ public:
+  Rescue(const ReplicaCensus* census, storage::Salvage* from, storage::GenerationWriter* to)
+      : census_(*census), from_(*from), to_(*to) {}
+
+  // `is_first`: no older generation is set aside.
+  absl::Status Run(const std::string& generation, bool is_first) {
+    short_log_ = from_.bad_log().empty() ? generation : from_.bad_log();
+    ASSIGN_OR_RETURN(found_, from_.RecordedDamage());
+    for (const storage::DamagedRange& one : from_.damage()) {
+      // If the list from an earlier salvage is lost, any row may have been on it.
+      const bool hides = !is_first && one.stored.Contains(storage::MetaKey(storage::kDamageRecord));
+      found_.push_back(one);
+      if (hides) found_.push_back({storage::StoredData({}), one.file});
+    }
+    std::vector<storage::StoredGroup> groups;
+    for (const auto& [id, replica] : census_.replicas) {
+      ASSIGN_OR_RETURN(groups.emplace_back(), ReadStoredGroup(&from_, id));
+      ASSIGN_OR_RETURN(const storage::KeyRange rows, RangeOf(groups.back()));
+      has_merge_ = has_merge_ || (!groups.back().applied.empty() && rows.empty());
+    }
+    for (const storage::StoredGroup& group : groups) RETURN_IF_ERROR(RescueGroup(group));
+    return to_.Finish(remaining_);
+  }
+
+ private:
+  static std::vector<storage::KeyRange> StateOf(GroupId id) {
+    return {storage::OneStoredKey(storage::AppliedKey(id)),
+            storage::OneStoredKey(storage::GroupKey(id)), storage::StoredState(id)};
+  }
+
+  absl::Status RescueGroup(const storage::StoredGroup& group) {
+    const GroupId id = group.group;
+    const bool lone = census_.replicas.at(id).lone;
+    ASSIGN_OR_RETURN(const storage::KeyRange rows, RangeOf(group));
+    ASSIGN_OR_RETURN(const std::optional<std::string> bad_state, FindBadState(group));
+    const Damage bad_rows = storage::DamageIn(found_, storage::StoredData(rows));
+    if ((bad_state || !bad_rows.empty()) && MayReplayAlone(id)) return absl::OkStatus();
+    if (bad_state || (!lone && !bad_rows.empty())) {
+      // The group counts as not installed, and keeps its claim on the keys.
+      to_.Put(storage::GroupKey(id),
+              storage::EncodeGroupRecord({.install = storage::InstallMark{0, rows, ""}}));
+      if (lone && bad_state) remaining_.push_back({storage::StoredState(id), *bad_state});
+      return absl::OkStatus();
+    }
+    remaining_.insert(remaining_.end(), bad_rows.begin(), bad_rows.end());
+    for (const storage::KeyRange& stored : StateOf(id)) RETURN_IF_ERROR(to_.Copy(&from_, stored));
+    return to_.Copy(&from_, storage::StoredData(rows));
+  }
+
+  // The file because of which the group cannot go on from its state, if there is one.
+  absl::StatusOr<std::optional<std::string>> FindBadState(const storage::StoredGroup& group) const {
+    for (const storage::KeyRange& stored : StateOf(group.group)) {
+      const Damage damage = storage::DamageIn(found_, stored);
+      if (!damage.empty()) return damage.front().file;
+    }
+    AppliedState applied;
+    if (!group.applied.empty()) {
+      ASSIGN_OR_RETURN(applied, DecodeAppliedState(group.applied));
+    }
+    if (Next(applied.slot) < census_.replicas.at(group.group).truncated_before) return short_log_;
+    return std::nullopt;
+  }
+
+  // A replay must neither need nor write the rows of another group.
+  bool MayReplayAlone(GroupId id) const {
+    const auto is_split = [id](const auto& one) {
+      const GroupId parent = one.second.founding ? one.second.founding->parent : GroupId();
+      return parent == id || (one.first == id && parent != GroupId());
+    };
+    return !has_merge_ && !census_.has_ended_group && census_.HasWholeHistory(id) &&
+           std::ranges::none_of(census_.replicas, is_split);
+  }
+
+  const ReplicaCensus& census_;
+  storage::Salvage& from_;
+  storage::GenerationWriter& to_;
+  std::string short_log_;  // Named if a state is older than the group's log reaches.
+  bool has_merge_ = false;
+  Damage found_;
+  Damage remaining_;  // What nothing can restore.
+};
+
+}  // namespace
+
+bool IsLone(const HardState& state) {
+  return state.configuration.voters() == 1 && state.configuration.IsVoter(state.self);
+}
+
+absl::Status ReplicaCensus::Add(const storage::RecoveredGroup& found) {
+  if (found.group == kGivenVotes) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const GroupMeta meta, DecodeGroupMeta(found.meta));
+  has_ended_group = has_ended_group || meta.over;
+  if (meta.ended) return absl::OkStatus();
+  replicas[found.group] = {IsLone(meta.hard_state), meta.founding, found.truncated_before};
+  return absl::OkStatus();
+}
+
+bool ReplicaCensus::HasWholeHistory(GroupId group) const {
+  while (group != GroupId()) {
+    const auto found = replicas.find(group);
+    if (found == replicas.end()) return false;
+    const Entry& replica = found->second;
+    if (replica.founding == nullptr || replica.truncated_before > Slot(1)) return false;
+    group = replica.founding->parent;
+  }
+  return true;
+}
+
+bool ReplicaCensus::HasLone() const {
+  return std::ranges::any_of(replicas, [](const auto& one) { return one.second.lone; });
+}
+
+absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage, GroupId group) {
+  ASSIGN_OR_RETURN(const auto applied, salvage->Find(storage::AppliedKey(group)));
+  ASSIGN_OR_RETURN(const auto bytes, salvage->Find(storage::GroupKey(group)));
+  storage::GroupRecord record;
+  if (bytes) {
+    ASSIGN_OR_RETURN(record, storage::DecodeGroupRecord(*bytes));
+  }
+  return storage::StoredGroup{group, applied.value_or(""), record.horizon, record.install};
+}
+
+absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,
+                                        const ReplicaCensus& census) {
+  ASSIGN_OR_RETURN(std::string damaged, storage::SetAside(files, options.directory));
+  if (MayStartEmpty(census)) {
+    RETURN_IF_ERROR(storage::StartNextGeneration(files, options.directory));
+    return damaged;
+  }
+  ASSIGN_OR_RETURN(const auto set_aside, storage::SetAsideGenerations(files, options.directory));
+  ASSIGN_OR_RETURN(const std::unique_ptr<storage::Salvage> from,
+                   storage::Salvage::Open(files, damaged, storage::Salvage::Logs::kPrefix));
+  const auto fill = [&](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(auto to, storage::GenerationWriter::Open(files, path, options));
+    return Rescue(&census, from.get(), &to).Run(damaged, set_aside.size() == 1);
+  };
+  RETURN_IF_ERROR(storage::FillNextGeneration(files, options.directory, fill));
+  return damaged;
+}
+
+}  // namespace paxos

@@ -1,0 +1,60 @@
+// Replaces a damaged store without deleting the last copy of anything (PX-LAST-COPY).
+//
+// The damaged generation is set aside. If peers or the log can restore every group, the next
+// generation is empty. Otherwise it gets what is sound, group by group:
+//
+//   not damaged                          copied
+//   damaged, and has another voter       left out; a snapshot restores it
+//   lone, and its log can restore it     left out; the log is replayed
+//   lone, with damaged rows              copied; reads of these rows are refused
+//   lone, with damaged state             left out and refused, until `isochron repair`
+//
+// A replica is lone if its group has no other voter.
+#ifndef PAXOS_STORE_RESCUE_H_
+#define PAXOS_STORE_RESCUE_H_
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "paxos/records.h"
+#include "storage/log_store.h"
+#include "storage/salvage.h"
+#include "storage/store.h"
+
+namespace paxos {
+
+bool IsLone(const HardState& state);
+
+// What the log says about the replicas of a node.
+struct ReplicaCensus {
+  struct Entry {
+    bool lone = false;
+    std::shared_ptr<const Founding> founding;  // Null: the replica began with a snapshot.
+    Slot truncated_before;
+  };
+
+  absl::Status Add(const storage::RecoveredGroup& found);
+  bool HasLone() const;
+  // Whether the logs of the group and of those that it was split from all reach back to slot 1.
+  bool HasWholeHistory(storage::GroupId group) const;
+
+  std::map<storage::GroupId, Entry> replicas;
+  // A group has ended here. Its rows may be another group's now, and are in no log.
+  bool has_ended_group = false;
+};
+
+// What survives of the two records of a group.
+absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage,
+                                                     storage::GroupId group);
+
+// The store must be closed. Returns the generation that was set aside. Blocks on the disk, for as
+// long as it takes to copy the store. After an error or a crash it can be called again.
+absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,
+                                        const ReplicaCensus& census);
+
+}  // namespace paxos
+
+#endif  // PAXOS_STORE_RESCUE_H_

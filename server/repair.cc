@@ -1,0 +1,264 @@
+#include "server/repair.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "cluster/data_directory.h"
+#include "paxos/store_rescue.h"
+#include "runtime/status_macros.h"
+#include "server/shard_repair.h"
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/key_space.h"
+#include "sql/rows/key_names.h"
+#include "storage/generation.h"
+#include "storage/generation_writer.h"
+#include "storage/key_encoding.h"
+#include "txn/shard/shard_records.h"
+
+namespace server {
+namespace {
+
+using runtime::Task;
+using storage::Salvage;
+
+// The tables that are defined in `from`. None if the catalog is on other nodes.
+absl::StatusOr<std::vector<std::shared_ptr<const sql::Table>>> SalvageTables(Salvage* from) {
+  std::vector<std::shared_ptr<const sql::Table>> tables;
+  std::string previous;
+  const auto add = [&](const std::string& key, absl::string_view version) -> absl::Status {
+    ASSIGN_OR_RETURN(const storage::DataKeyParts parts, storage::SplitDataKey(key));
+    const bool is_newest = std::exchange(previous, std::string(parts.prefix)) != parts.prefix;
+    if (!is_newest || version.size() <= 1) return absl::OkStatus();  // One byte is a deletion.
+    ASSIGN_OR_RETURN(sql::Table table, sql::DecodeTable(version.substr(1)));
+    tables.push_back(std::make_shared<const sql::Table>(std::move(table)));
+    return absl::OkStatus();
+  };
+  const storage::KeyRange rows = storage::PrefixRange(sql::SystemPrefix(sql::SystemRows::kTables));
+  RETURN_IF_ERROR(from->ForEach(storage::StoredData(rows), add));
+  return tables;
+}
+
+// Names every table and index that has keys in `rows`.
+std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeyRange& rows) {
+  std::string names;
+  const auto add = [&](const storage::KeyRange& owned) {
+    const storage::KeyRange both{std::max(owned.start, rows.start),
+                                 rows.end.empty() ? owned.end : std::min(owned.end, rows.end)};
+    if (both.empty()) return;
+    absl::StrAppend(&names, names.empty() ? "" : ", ", sql::NameKeys(catalog, both));
+  };
+  add(sql::TableRange(sql::TableId(0)));
+  for (const std::shared_ptr<const sql::Table>& table : catalog.tables()) {
+    for (const sql::Index& index : table->indexes) {
+      add(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
+    }
+  }
+  return names.empty() ? sql::NameKeys(catalog, rows) : names;
+}
+
+class NodeRepair {
+ public:
+  NodeRepair(leveldb::Env* files, const cluster::DataDirectory* data, storage::LogStore* log)
+      : files_(*files), data_(*data), log_(*log), store_{.directory = data->path() + "/store"} {}
+
+  Task<absl::StatusOr<RepairReport>> Run(bool accept_data_loss) {
+    const std::vector<storage::RecoveredGroup> groups = log_.TakeRecovered();
+    for (const storage::RecoveredGroup& found : groups) CO_RETURN_IF_ERROR(census_.Add(found));
+    CO_RETURN_IF_ERROR(CheckStore());
+    CO_ASSIGN_OR_RETURN(report_.set_aside, storage::SetAsideGenerations(&files_, store_.directory));
+    for (const storage::RecoveredGroup& found : groups) {
+      CO_ASSIGN_OR_RETURN(const bool stranded, IsStranded(found.group));
+      if (!stranded) continue;
+      CO_ASSIGN_OR_RETURN(const StrandedReplica replica, co_await ReadReplica(found));
+      CO_RETURN_IF_ERROR(Plan(replica));
+    }
+    CO_RETURN_IF_ERROR(DescribeLosses());
+    if (accept_data_loss && !report_.losses.empty()) CO_RETURN_IF_ERROR(Write());
+    co_return std::move(report_);
+  }
+
+ private:
+  struct Planned {
+    storage::GroupId group;
+    std::string generation;  // Where its state and rows come from.
+    ShardRepair repair;
+  };
+
+  absl::StatusOr<Salvage*> Read(const std::string& generation) {
+    if (!salvages_.contains(generation)) {
+      ASSIGN_OR_RETURN(auto opened, Salvage::Open(&files_, generation, Salvage::Logs::kAllIntact));
+      salvages_[generation] = std::move(opened);
+    }
+    return salvages_[generation].get();
+  }
+
+  // Afterwards the files of the generation in use are sound.
+  absl::Status CheckStore() {
+    ASSIGN_OR_RETURN(newest_, storage::NewestGeneration(&files_, store_.directory));
+    absl::Status sound = storage::CheckWriteAheadLogs(&files_, newest_);
+    if (storage::IsSetAside(&files_, newest_)) sound = absl::DataLossError(newest_);
+    if (sound.ok()) sound = storage::GenerationWriter::Open(&files_, newest_, store_).status();
+    if (sound.ok()) {
+      ASSIGN_OR_RETURN(const Salvage* const salvage, Read(newest_));
+      if (!salvage->damage().empty()) sound = absl::DataLossError(newest_);
+    }
+    if (!absl::IsDataLoss(sound)) return sound;
+    salvages_.clear();
+    RETURN_IF_ERROR(paxos::RescueStore(&files_, store_, census_).status());
+    ASSIGN_OR_RETURN(newest_, storage::NewestGeneration(&files_, store_.directory));
+    return storage::GenerationWriter::Open(&files_, newest_, store_).status();
+  }
+
+  // Whether the replica is lone and has no state that its log continues.
+  absl::StatusOr<bool> IsStranded(storage::GroupId group) {
+    const auto replica = census_.replicas.find(group);
+    if (replica == census_.replicas.end() || !replica->second.lone) return false;
+    ASSIGN_OR_RETURN(Salvage* const newest, Read(newest_));
+    ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(newest, group));
+    if (stored.applied.empty()) return stored.install || !census_.HasWholeHistory(group);
+    ASSIGN_OR_RETURN(const paxos::AppliedState applied, paxos::DecodeAppliedState(stored.applied));
+    return storage::Next(applied.slot) < replica->second.truncated_before;
+  }
+
+  Task<absl::StatusOr<StrandedReplica>> ReadReplica(storage::RecoveredGroup found) {
+    CO_ASSIGN_OR_RETURN(const paxos::GroupMeta meta, paxos::DecodeGroupMeta(found.meta));
+    StrandedReplica replica{found.group, meta.hard_state, found.truncated_before};
+    const auto known = data_.known().shards().find(found.group);
+    if (known != data_.known().shards().end()) replica.known = known->second.descriptor;
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::LogEntry> entries,
+                        co_await log_.Read(found.group, std::max(found.first, paxos::Slot(1)),
+                                           storage::Next(found.last), SIZE_MAX));
+    for (const storage::LogEntry& one : entries) {
+      CO_ASSIGN_OR_RETURN(replica.log.emplace_back(), paxos::DecodeLogEntry(one.slot, one.bytes));
+    }
+    co_return replica;
+  }
+
+  // The newest generation in which the group was installed.
+  absl::StatusOr<std::string> FindSource(storage::GroupId group) {
+    std::vector<std::string> candidates = {newest_};
+    candidates.insert(candidates.end(), report_.set_aside.rbegin(), report_.set_aside.rend());
+    for (const std::string& generation : candidates) {
+      ASSIGN_OR_RETURN(Salvage* const salvage, Read(generation));
+      ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(salvage, group));
+      ASSIGN_OR_RETURN(const auto meta,
+                       salvage->Find(storage::StateKey(group, txn::kShardMetaKey)));
+      if (!stored.applied.empty() || (meta && !stored.install)) return generation;
+    }
+    return candidates.back();
+  }
+
+  absl::Status Plan(const StrandedReplica& replica) {
+    ASSIGN_OR_RETURN(const std::string generation, FindSource(replica.group));
+    ASSIGN_OR_RETURN(Salvage* const from, Read(generation));
+    ASSIGN_OR_RETURN(ShardRepair repair, PlanShardRepair(replica, from));
+    ASSIGN_OR_RETURN(Salvage* const newest, Read(newest_));
+    // The state of an unfinished snapshot must not mix with the one that is brought back.
+    RETURN_IF_ERROR(newest->ForEach(storage::StoredState(replica.group),
+                                    [&](const std::string& key, absl::string_view) {
+                                      if (from != newest) leftovers_.push_back(key);
+                                      return absl::OkStatus();
+                                    }));
+    planned_.push_back({replica.group, generation, std::move(repair)});
+    return absl::OkStatus();
+  }
+
+  absl::Status DescribeLosses() {
+    ASSIGN_OR_RETURN(Salvage* const newest, Read(newest_));
+    ASSIGN_OR_RETURN(auto tables, SalvageTables(newest));
+    if (tables.empty() && !report_.set_aside.empty()) {
+      ASSIGN_OR_RETURN(Salvage* const older, Read(report_.set_aside.back()));
+      ASSIGN_OR_RETURN(tables, SalvageTables(older));
+    }
+    const sql::Catalog catalog(0, std::move(tables));
+    ASSIGN_OR_RETURN(const storage::Damage recorded, newest->RecordedDamage());
+    DescribeRows(catalog, recorded, {});
+    for (const Planned& one : planned_) {
+      ASSIGN_OR_RETURN(Salvage* const from, Read(one.generation));
+      ASSIGN_OR_RETURN(storage::Damage damage, from->RecordedDamage());
+      damage.insert(damage.end(), from->damage().begin(), from->damage().end());
+      if (!from->bad_log().empty()) damage.push_back({storage::AllStoredKeys(), from->bad_log()});
+      report_.losses.push_back(absl::StrCat(
+          "shard ", one.group.value(), " (", NameDamagedRows(catalog, one.repair.rows),
+          "): its state is rebuilt from ", one.generation, ", without the writes of ",
+          one.repair.lost_entries, " log entries and ", one.repair.lost_transactions,
+          " prepared transactions; the outcomes of recent transactions may be forgotten"));
+      if (from != newest) DescribeRows(catalog, damage, one.repair.rows);
+    }
+    return absl::OkStatus();
+  }
+
+  void DescribeRows(const sql::Catalog& catalog, const storage::Damage& damage,
+                    const storage::KeyRange& rows) {
+    for (const storage::DamagedRange& one : storage::DamageIn(damage, storage::StoredData(rows))) {
+      report_.losses.push_back(absl::StrCat(NameDamagedRows(catalog, storage::RowsIn(one.stored)),
+                                            ": rows may be missing or out of date (", one.file,
+                                            ")"));
+      if (paxos::Overlap(storage::RowsIn(one.stored), sql::TableRange(sql::TableId(0)))) {
+        report_.losses.emplace_back(
+            "the system's rows define tables and roles: a table whose definition is missing is "
+            "lost with ALL of its rows, and is not listed here");
+      }
+    }
+  }
+
+  absl::Status Write() {
+    salvages_.erase(newest_);
+    ASSIGN_OR_RETURN(auto to, storage::GenerationWriter::Open(&files_, newest_, store_));
+    for (const std::string& key : leftovers_) to.Delete(key);
+    for (const Planned& one : planned_) {
+      if (one.generation == newest_) continue;
+      ASSIGN_OR_RETURN(Salvage* const from, Read(one.generation));
+      to.Put(storage::GroupKey(one.group),
+             storage::EncodeGroupRecord({.install = storage::InstallMark{0, one.repair.rows, ""}}));
+      RETURN_IF_ERROR(to.Copy(from, storage::StoredState(one.group)));
+      RETURN_IF_ERROR(to.Copy(from, storage::StoredData(one.repair.rows)));
+    }
+    // The repair takes effect with this last batch.
+    for (const Planned& one : planned_) {
+      for (const auto& [key, value] : one.repair.changes)
+        value ? to.Put(key, *value) : to.Delete(key);
+    }
+    RETURN_IF_ERROR(to.Finish({}));
+    for (const std::string& generation : report_.set_aside) {
+      RETURN_IF_ERROR(storage::KeepForOperator(&files_, generation));
+    }
+    return storage::SyncDirectory(&files_, store_.directory);
+  }
+
+  leveldb::Env& files_;
+  const cluster::DataDirectory& data_;
+  storage::LogStore& log_;
+  const storage::StoreOptions store_;
+  paxos::ReplicaCensus census_;
+  std::string newest_;
+  std::map<std::string, std::unique_ptr<Salvage>> salvages_;  // By generation.
+  std::vector<Planned> planned_;
+  std::vector<std::string> leftovers_;
+  RepairReport report_;
+};
+
+}  // namespace
+
+Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions options) {
+  leveldb::Env* const files = &world->files();
+  if (!storage::FileExists(files, options.data + "/log")) {
+    co_return absl::NotFoundError(absl::StrCat(options.data, " is not a node's data directory"));
+  }
+  CO_ASSIGN_OR_RETURN(const auto data, cluster::DataDirectory::Open(files, options.data));
+  CO_ASSIGN_OR_RETURN(const std::string path,
+                      storage::NewestGeneration(files, options.data + "/log"));
+  CO_ASSIGN_OR_RETURN(const auto log, co_await storage::LogStore::Open(world, path, {}));
+  NodeRepair repair(files, data.get(), log.get());
+  absl::StatusOr<RepairReport> report = co_await repair.Run(options.accept_data_loss);
+  co_await log->Close();
+  co_return report;
+}
+
+}  // namespace server

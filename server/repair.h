@@ -1,0 +1,32 @@
+// Repair: gives up what is damaged in the lone replicas of a stopped node (PX-LAST-COPY).
+//
+// It checks every file of the store, and sets a damaged generation aside as the node would. With the
+// operator's consent it then makes the node serve what survives. It deletes no damaged file, and can
+// be run again after a crash. It blocks its loop, so it needs a world of its own.
+#ifndef SERVER_REPAIR_H_
+#define SERVER_REPAIR_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/world.h"
+
+namespace server {
+
+struct RepairOptions {
+  std::string data;
+  bool accept_data_loss = false;
+};
+
+struct RepairReport {
+  std::vector<std::string> losses;     // One sentence each. Empty: there is nothing to give up.
+  std::vector<std::string> set_aside;  // The directories with damaged files.
+};
+
+runtime::Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions options);
+
+}  // namespace server
+
+#endif  // SERVER_REPAIR_H_

@@ -1,0 +1,204 @@
+#include "server/shard_repair.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "paxos/store_rescue.h"
+#include "runtime/status_macros.h"
+#include "storage/stored_key.h"
+#include "txn/shard/shard_records.h"
+
+namespace server {
+namespace {
+
+// What the log entries that will be replayed do.
+struct ReplayedCommands {
+  void Add(const txn::Commit& commit) { AddWrites(commit.writes); }
+  void Add(const txn::Prepare& prepare) {
+    prepared.insert(prepare.id);
+    AddWrites(prepare.writes);
+  }
+  void Add(const txn::Offer& offer) {
+    prepared.insert(offer.id);
+    reshapes = true;
+  }
+  void Add(const txn::Split&) { reshapes = true; }
+  void Add(const txn::Merge&) { reshapes = true; }
+  void Add(const txn::Decide& decide) { outcomes.emplace(decide.id, decide.outcome); }
+  void Add(const txn::Resolve& resolve) { outcomes.emplace(resolve.id, resolve.outcome); }
+  void Add(const txn::OutcomeBatch& batch) {
+    for (const txn::Decide& one : batch.decides) Add(one);
+    for (const txn::Resolve& one : batch.resolves) Add(one);
+  }
+  // The other commands are valid in any state.
+  template <typename Command>
+  void Add(const Command&) {}
+  void AddWrites(const std::vector<txn::Write>& writes) {
+    for (const txn::Write& write : writes) written.insert(write.key);
+  }
+
+  std::set<txn::TransactionId> prepared;
+  std::map<txn::TransactionId, txn::Outcome> outcomes;
+  std::set<storage::Key> written;
+  bool reshapes = false;
+};
+
+class ShardRepairPlanner {
+ public:
+  ShardRepairPlanner(const StrandedReplica* replica, storage::Salvage* from)
+      : replica_(*replica), group_(replica->group), from_(*from) {}
+
+  absl::StatusOr<ShardRepair> Run() {
+    ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(&from_, group_));
+    RETURN_IF_ERROR(PlaceInLog(stored));
+    RETURN_IF_ERROR(ChooseRange());
+    RETURN_IF_ERROR(from_.ForEach(
+        storage::StoredState(group_, txn::PreparedKeys()),
+        [this](const std::string& key, absl::string_view value) { return Review(key, value); }));
+    RETURN_IF_ERROR(RestorePrepared());
+    RETURN_IF_ERROR(AddMissingOutcomes());
+    plan_.rows = applied_.range;
+    plan_.changes[storage::StateKey(group_, txn::kShardMetaKey)] = txn::EncodeShardMeta(meta_);
+    plan_.changes[storage::AppliedKey(group_)] = paxos::EncodeAppliedState(applied_);
+    plan_.changes[storage::GroupKey(group_)] =
+        storage::EncodeGroupRecord({stored.horizon, std::nullopt});
+    return std::move(plan_);
+  }
+
+ private:
+  // Chooses the slot from which the replica goes on.
+  absl::Status PlaceInLog(const storage::StoredGroup& stored) {
+    if (!stored.applied.empty()) {
+      ASSIGN_OR_RETURN(applied_, paxos::DecodeAppliedState(stored.applied));
+    }
+    const paxos::Slot before_log(std::max<uint64_t>(replica_.truncated_before.value(), 1) - 1);
+    if (stored.applied.empty() || applied_.slot < before_log) {
+      // If the record itself is lost, the rows may well be up to date.
+      const storage::KeyRange record = storage::OneStoredKey(storage::AppliedKey(group_));
+      if (storage::DamageIn(from_.damage(), record).empty()) {
+        plan_.lost_entries = before_log.value() - applied_.slot.value();
+      }
+      applied_.slot = before_log;
+      applied_.configuration = replica_.hard_state.configuration;
+      applied_.configuration_slot = std::min(replica_.hard_state.configuration_slot, before_log);
+      applied_.timestamp = replica_.log.empty()
+                               ? std::max(applied_.timestamp, replica_.hard_state.vote.expiry)
+                               : replica_.log.front().entry.timestamp - runtime::Duration(1);
+    }
+    for (const paxos::AcceptedEntry& one : replica_.log) {
+      if (one.slot <= applied_.slot || one.entry.kind != paxos::EntryKind::kCommand) continue;
+      ASSIGN_OR_RETURN(const txn::ShardCommand command, txn::DecodeCommand(*one.entry.command));
+      std::visit([this](const auto& each) { replayed_.Add(each); }, command);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ChooseRange() {
+    ASSIGN_OR_RETURN(const auto bytes, from_.Find(storage::StateKey(group_, txn::kShardMetaKey)));
+    if (bytes) {
+      ASSIGN_OR_RETURN(meta_, txn::DecodeShardMeta(*bytes));
+    }
+    const bool missed_change =
+        replica_.known.generation > meta_.descriptor.generation && !replayed_.reshapes;
+    if (!bytes || missed_change) meta_.descriptor = replica_.known;
+    if (meta_.descriptor.generation == 0) {
+      return absl::DataLossError(
+          absl::StrCat("no file says which keys belong to shard ", group_.value()));
+    }
+    applied_.range = meta_.descriptor.range;
+    return absl::OkStatus();
+  }
+
+  // Keeps a prepared transaction unless it has ended, or the log prepares it again.
+  absl::Status Review(const std::string& key, absl::string_view value) {
+    ASSIGN_OR_RETURN(const txn::PreparedTransaction prepared, txn::DecodePrepared(value));
+    ASSIGN_OR_RETURN(const auto outcome, from_.Find(StoredOutcomeKey(prepared.id)));
+    const bool overwritten = std::ranges::any_of(prepared.writes, [&](const txn::Write& one) {
+      return replayed_.written.contains(one.key);
+    });
+    if (outcome || replayed_.prepared.contains(prepared.id)) {
+      plan_.changes[key] = std::nullopt;
+    } else if (overwritten && !replayed_.outcomes.contains(prepared.id)) {
+      plan_.changes[key] = std::nullopt;
+      ++plan_.lost_transactions;
+    } else {
+      replayed_.prepared.insert(prepared.id);
+    }
+    return absl::OkStatus();
+  }
+
+  // Takes lost prepare records from the applied part of the log: their outcomes may still arrive.
+  absl::Status RestorePrepared() {
+    ReplayedCommands later;
+    for (size_t i = replica_.log.size(); i-- > 0;) {
+      const paxos::AcceptedEntry& one = replica_.log[i];
+      if (one.slot > applied_.slot || one.entry.kind != paxos::EntryKind::kCommand) continue;
+      ASSIGN_OR_RETURN(const txn::ShardCommand command, txn::DecodeCommand(*one.entry.command));
+      const auto* const prepare = std::get_if<txn::Prepare>(&command);
+      if (prepare != nullptr && !later.outcomes.contains(prepare->id)) {
+        RETURN_IF_ERROR(Restore(*prepare, one.entry.timestamp));
+      }
+      std::visit([&later](const auto& each) { later.Add(each); }, command);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Restore(const txn::Prepare& prepare, runtime::Timestamp at) {
+    const std::string key = storage::StateKey(group_, txn::PreparedKey(prepare.id));
+    const bool lost = !replayed_.prepared.contains(prepare.id) && !plan_.changes.contains(key) &&
+                      !storage::DamageIn(from_.damage(), storage::OneStoredKey(key)).empty();
+    if (!lost || at > prepare.valid_through) return absl::OkStatus();
+    txn::PreparedTransaction prepared;
+    prepared.id = prepare.id;
+    prepared.age = prepare.age;
+    prepared.coordinator = prepare.coordinator;
+    prepared.participants = prepare.participants;
+    prepared.timestamp = at;
+    prepared.valid_through = prepare.valid_through;
+    for (const txn::Write& write : prepare.writes) {
+      if (applied_.range.Contains(write.key)) prepared.writes.push_back(write);
+    }
+    const std::string value = txn::EncodePrepared(prepared);
+    plan_.changes[key] = value;
+    return Review(key, value);
+  }
+
+  // A shard must never be told to commit a transaction that it does not know (TX-2PC).
+  absl::Status AddMissingOutcomes() {
+    for (const auto& [id, outcome] : replayed_.outcomes) {
+      if (!outcome.committed || replayed_.prepared.contains(id)) continue;
+      meta_.marks.newest = std::max(meta_.marks.newest, id);
+      ASSIGN_OR_RETURN(const auto known, from_.Find(StoredOutcomeKey(id)));
+      if (known) continue;
+      plan_.changes[StoredOutcomeKey(id)] = txn::EncodeOutcome(outcome);
+      ++plan_.lost_transactions;
+    }
+    return absl::OkStatus();
+  }
+
+  std::string StoredOutcomeKey(const txn::TransactionId& id) const {
+    return storage::StateKey(group_, txn::OutcomeKey(id));
+  }
+
+  const StrandedReplica& replica_;
+  const storage::GroupId group_;
+  storage::Salvage& from_;
+  paxos::AppliedState applied_;
+  txn::ShardMeta meta_;
+  ReplayedCommands replayed_;
+  ShardRepair plan_;
+};
+
+}  // namespace
+
+absl::StatusOr<ShardRepair> PlanShardRepair(const StrandedReplica& replica,
+                                            storage::Salvage* from) {
+  return ShardRepairPlanner(&replica, from).Run();
+}
+
+}  // namespace server

@@ -1,0 +1,42 @@
+// Plans how a lone replica goes on from what survives of its state.
+//
+// Records may be missing or out of date, and the log may not reach back to the state. The plan makes
+// the state consistent with the log entries that the replica will replay. It blocks on the disk.
+#ifndef SERVER_SHARD_REPAIR_H_
+#define SERVER_SHARD_REPAIR_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "paxos/records.h"
+#include "storage/salvage.h"
+#include "txn/shard/commands.h"
+
+namespace server {
+
+// What is known of a replica outside the store.
+struct StrandedReplica {
+  storage::GroupId group;
+  paxos::HardState hard_state;
+  paxos::Slot truncated_before;
+  std::vector<paxos::AcceptedEntry> log = {};
+  txn::ShardDescriptor known = {};  // From the node's directory. Generation 0: not known.
+};
+
+struct ShardRepair {
+  storage::KeyRange rows;
+  // Stored keys to write over what survives. No value: the key is deleted.
+  std::map<std::string, std::optional<std::string>> changes;
+  uint64_t lost_entries = 0;       // Between the state and the start of the log.
+  uint64_t lost_transactions = 0;  // Their prepared writes in this shard are gone.
+};
+
+absl::StatusOr<ShardRepair> PlanShardRepair(const StrandedReplica& replica, storage::Salvage* from);
+
+}  // namespace server
+
+#endif  // SERVER_SHARD_REPAIR_H_

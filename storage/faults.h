@@ -1,0 +1,28 @@
+// The two storage faults that clients are told about by name.
+//
+// On its way to a client an error crosses nodes and may be logged as the reason of an abort. Only
+// its text survives that, so each fault is recognized by a fixed phrase. A commit with an unknown
+// outcome is neither fault, whatever its cause.
+#ifndef STORAGE_FAULTS_H_
+#define STORAGE_FAULTS_H_
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+
+namespace storage {
+
+inline constexpr char kDiskFullPhrase[] = "writes are refused because the disk is full";
+inline constexpr char kOnlyCopyPhrase[] = "the only copy is damaged";
+
+inline bool IsDiskFull(const absl::Status& error) {
+  return !absl::IsUnknown(error) && absl::StrContains(error.message(), kDiskFullPhrase);
+}
+
+// The rows cannot be read until an operator acts. A retry does not help.
+inline bool IsOnlyCopyDamaged(const absl::Status& error) {
+  return !absl::IsUnknown(error) && absl::StrContains(error.message(), kOnlyCopyPhrase);
+}
+
+}  // namespace storage
+
+#endif  // STORAGE_FAULTS_H_

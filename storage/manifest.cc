@@ -1,0 +1,102 @@
+#include "storage/manifest.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
+#include "storage/coding.h"
+#include "storage/database.h"
+#include "storage/write_ahead_log.h"
+
+namespace storage {
+namespace {
+
+// The fields of a MANIFEST's record.
+enum ManifestField : uint8_t {
+  kComparatorName = 1,
+  kFirstLog = 2,
+  kCompactionPointer = 5,
+  kRemovedTable = 6,
+  kAddedTable = 7,
+};
+
+std::string TakeUserKey(Decoder* decoder) {
+  const absl::string_view key = decoder->TakeBytes();
+  return std::string(key.substr(0, key.size() - std::min(key.size(), kKeyTagBytes)));
+}
+
+void ApplyEdit(absl::string_view record, Manifest* manifest) {
+  Decoder decoder(record);
+  while (!decoder.at_end() && !decoder.failed()) {
+    const uint64_t field = decoder.TakeVarint();
+    // All other fields begin with a number. In those that go on, it is a level.
+    const uint64_t number = field == kComparatorName ? 0 : decoder.TakeVarint();
+    if (field == kComparatorName || field == kCompactionPointer) decoder.TakeBytes();
+    if (field == kFirstLog) manifest->first_log = number;
+    if (field == kRemovedTable) manifest->tables.erase(decoder.TakeVarint());
+    if (field != kAddedTable) continue;
+    KeyRange& keys = manifest->tables[decoder.TakeVarint()];
+    decoder.TakeVarint();  // The size of the file.
+    keys.start = TakeUserKey(&decoder);
+    keys.end = KeyAfter(TakeUserKey(&decoder));
+  }
+}
+
+std::map<uint64_t, std::string> NumberedFiles(const std::string& directory,
+                                              const std::vector<std::string>& names,
+                                              absl::string_view prefix, absl::string_view suffix) {
+  std::map<uint64_t, std::string> found;
+  for (const std::string& name : names) {
+    absl::string_view digits = name;
+    uint64_t number = 0;
+    if (absl::ConsumePrefix(&digits, prefix) && absl::ConsumeSuffix(&digits, suffix) &&
+        absl::SimpleAtoi(digits, &number)) {
+      found[number] = absl::StrCat(directory, "/", name);
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+bool Manifest::MissesFlush() const {
+  if (first_log == 0 || log_files.contains(first_log)) return false;
+  return std::ranges::any_of(table_files, [this](const auto& file) {
+    return file.first > first_log && !tables.contains(file.first);
+  });
+}
+
+bool Manifest::IsUsable() const {
+  if (first_log == 0 || MissesFlush()) return false;
+  return clean || std::ranges::all_of(
+                      tables, [this](const auto& one) { return table_files.contains(one.first); });
+}
+
+absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory) {
+  std::vector<std::string> names;
+  RETURN_IF_ERROR(FromLevelDb(files->GetChildren(directory, &names)));
+  Manifest manifest{.path = directory + "/MANIFEST",
+                    .table_files = NumberedFiles(directory, names, "", ".ldb"),
+                    .log_files = NumberedFiles(directory, names, "", ".log")};
+  std::string current;
+  if (files->FileExists(directory + "/CURRENT")) {
+    RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, directory + "/CURRENT", &current)));
+  }
+  for (const auto& [number, path] : NumberedFiles(directory, names, "MANIFEST-", "")) {
+    manifest.path = path;
+    if (path + "\n" == absl::StrCat(directory, "/", current)) break;
+  }
+  if (!files->FileExists(manifest.path)) return manifest;
+  std::string content;
+  RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, manifest.path, &content)));
+  const IntactRecords edits = ReadIntactRecords(content);
+  manifest.clean = edits.clean;
+  for (size_t i = 0; i < edits.prefix; ++i) ApplyEdit(edits.records[i], &manifest);
+  return manifest;
+}
+
+}  // namespace storage

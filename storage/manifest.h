@@ -1,0 +1,45 @@
+// The files of a LevelDB directory and what its MANIFEST says about them.
+//
+// LevelDB has no call that reads a MANIFEST without also changing the directory. These functions
+// change nothing. They block on the disk.
+#ifndef STORAGE_MANIFEST_H_
+#define STORAGE_MANIFEST_H_
+
+#include <leveldb/env.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "storage/key_range.h"
+
+namespace storage {
+
+// A key in a table ends with 8 bytes: its sequence number times 256, plus 1 unless it is a deletion.
+inline constexpr size_t kKeyTagBytes = 8;
+
+struct Manifest {
+  std::string path;
+  // The paths of the files that are in the directory, by their numbers.
+  std::map<uint64_t, std::string> table_files = {};
+  std::map<uint64_t, std::string> log_files = {};
+  // What the records before the first damage say: the live tables with their keys, and the oldest
+  // log that is not in a table yet. 0: they name no log.
+  std::map<uint64_t, KeyRange> tables = {};
+  uint64_t first_log = 0;
+  bool clean = false;
+
+  // Whether the record is lost that replaced the first log by a table.
+  bool MissesFlush() const;
+  // Whether `tables` and `first_log` describe the directory.
+  bool IsUsable() const;
+};
+
+// Reads the MANIFEST that CURRENT names, or else the newest one. Fails only if the disk does.
+absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory);
+
+}  // namespace storage
+
+#endif  // STORAGE_MANIFEST_H_

@@ -1,0 +1,209 @@
+"""Damaged files and full disks, handled as docs/operations.md says.
+
+Usage: disks_test.py ISOCHRON
+"""
+
+import contextlib
+import glob
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+
+from node_process import LIMIT, Node, start_cluster, until
+
+ISOCHRON = sys.argv.pop(1)
+# 24 MB, of which a shard's log keeps 16. So the log cannot restore the table.
+ROWS = 2400
+
+
+def readyz(node):
+    return get(node, "readyz")
+
+
+def get(node, path):
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with direct.open(f"http://{node.host}:{node.ports[2]}/{path}", timeout=LIMIT) as page:
+            return page.status, page.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+
+
+def psql(node, statement, rows=None):
+    """The result, or the error with its SQLSTATE."""
+    command = ["psql", "-XqAt", "-h", node.host, "-p", str(node.sql_port), "-U", "isochron"]
+    command += ["-v", "VERBOSITY=verbose", "-c", statement]
+    done = subprocess.run(
+        command, input=rows, capture_output=True, text=True, timeout=LIMIT, check=False
+    )
+    return (done.stdout + done.stderr).strip()
+
+
+def repair(node, *flags):
+    command = [ISOCHRON, "repair", "--data", node.data, *flags]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def load(node):
+    node.sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
+    node.sql("CREATE TABLE small (id int PRIMARY KEY)")
+    node.sql("INSERT INTO small VALUES (1)")
+    draw = random.Random(1)
+    rows = "".join(f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS))
+    said = psql(node, "COPY wide FROM STDIN", rows)
+    assert said == "", said
+    until("a log cut", lambda: re.search(r"log_cuts_total [1-9]", get(node, "metrics")[1]))
+
+
+def store_files(node, pattern):
+    return sorted(glob.glob(f"{node.data}/store/{pattern}"), key=os.path.getsize)
+
+
+def flip_bit(path):
+    with open(path, "r+b") as file:
+        file.seek(os.path.getsize(path) // 2)
+        byte = file.read(1)[0]
+        file.seek(-1, os.SEEK_CUR)
+        file.write(bytes([byte ^ 1]))
+
+
+class NodeAlone(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.sound = Node(ISOCHRON, cls.enterClassContext(tempfile.TemporaryDirectory()), 1)
+        cls.addClassCleanup(cls.sound.end)
+        cls.sound.start("--shards", "2")
+        load(cls.sound)
+        cls.sound.stop()
+        # This also finishes a flush that the stop cut off, so every table file is in use.
+        assert repair(cls.sound) == (0, "Nothing has to be given up. Start the node.\n")
+
+    def setUp(self):
+        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(self.node.end)
+        shutil.copytree(self.sound.data, self.node.data)
+        self.file = store_files(self.node, "000001/*.ldb")[-1]
+
+    def expect_refusal(self):
+        until("the refusal", lambda: "XX001" in psql(self.node, "SELECT count(pad) FROM wide"))
+        said = psql(self.node, "SELECT count(pad) FROM wide")
+        self.assertIn(self.file, said)
+        status, why = readyz(self.node)
+        self.assertEqual(503, status)
+        self.assertIn(self.file, why)
+        return said
+
+    def repair_and_start(self):
+        self.assertIn("another process uses", repair(self.node)[1])
+        self.assertEqual(0, self.node.stop())
+        status, plan = repair(self.node)
+        self.assertEqual(1, status, plan)
+        self.assertIn("wide", plan)
+        self.assertEqual((1, plan), repair(self.node))
+        self.assertEqual(0, repair(self.node, "--accept-data-loss")[0])
+        self.node.start()
+        until("ready", lambda: readyz(self.node)[0] == 200)
+        self.node.sql("INSERT INTO wide VALUES (-1, '')")
+        self.assertTrue(os.path.exists(self.file))
+        return plan
+
+    def test_a_flipped_bit_costs_only_the_rows_that_are_named(self):
+        flip_bit(self.file)
+        self.node.start()
+        said = self.expect_refusal()
+        first, last = map(int, re.search(r"wide from \((\d+)\) to .*?\((\d+)\)", said).groups())
+        self.assertLess(last - first, 4)
+        self.assertEqual(str(first), psql(self.node, f"SELECT count(*) FROM wide WHERE id < {first}"))
+        self.node.sql("INSERT INTO small VALUES (2)")
+        self.assertIn(f"wide from ({first})", self.repair_and_start())
+        left = set(map(int, self.node.sql("SELECT id FROM wide")))
+        self.assertEqual({first + 1}, set(range(ROWS)) - left)
+        self.assertEqual(["1", "2"], self.node.sql("SELECT id FROM small ORDER BY id"))
+
+    def test_a_table_cut_short_under_the_node(self):
+        self.node.start()
+        os.truncate(self.file, os.path.getsize(self.file) // 2)
+        self.assertIn("cannot read wide from", self.expect_refusal())
+        self.assertEqual("100", psql(self.node, "SELECT count(*) FROM wide WHERE id < 100"))
+
+    def test_a_shard_whose_state_is_in_doubt_is_refused_until_the_repair(self):
+        # As in the midst of a compaction: only the MANIFEST says which table is in use.
+        shutil.copy(self.file, f"{self.node.data}/store/000001/000999.ldb")
+        self.file = store_files(self.node, "000001/MANIFEST-0*")[-1]
+        flip_bit(self.file)
+        self.node.start()
+        self.assertIn("cannot read shard", self.expect_refusal())
+        self.assertIn("its state is rebuilt", self.repair_and_start())
+        self.assertEqual(str(ROWS + 1), psql(self.node, "SELECT count(pad) FROM wide"))
+
+    def test_damage_that_touches_no_row_costs_none(self):
+        os.truncate(self.file, os.path.getsize(self.file) - 100)  # Its footer and index.
+        flip_bit(store_files(self.node, "000001/MANIFEST-0*")[-1])
+        os.remove(f"{self.node.data}/store/000001/CURRENT")
+        self.node.start()
+        self.assertEqual(str(ROWS), psql(self.node, "SELECT count(pad) FROM wide"))
+        until("the damaged files are removed", lambda: not store_files(self.node, "000001*"))
+
+
+@unittest.skipUnless(os.geteuid() == 0 and shutil.which("mount"), "only root can mount")
+class SmallDisks(unittest.TestCase):
+    def node_on_small_disk(self, number):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "isochron-test", folder], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=True)
+        node = Node(ISOCHRON, folder, number)
+        node.log = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "log")
+        self.addCleanup(node.end)
+        return node
+
+    @staticmethod
+    def fill(node):
+        with open(f"{node.data}.ballast", "ab", buffering=0) as file, contextlib.suppress(OSError):
+            while True:
+                file.write(bytes(1 << 20))
+
+    def test_two_full_disks_of_three(self):
+        nodes = [self.node_on_small_disk(number) for number in (1, 2, 3)]
+        start_cluster(nodes, "--shards", "1")
+        nodes[0].sql("CREATE TABLE t (id int PRIMARY KEY, v text)")
+        nodes[0].sql("INSERT INTO t VALUES (1, '')")
+        # One disk fills up under its node, and the other while its node is down.
+        self.fill(nodes[1])
+        nodes[2].stop()
+        self.fill(nodes[2])
+        nodes[2].start()
+        write = "UPDATE t SET v = repeat('x', 200000)"
+        until("disk full", lambda: "53100: disk full" in psql(nodes[0], write))
+        self.assertIn("node 2 and node 3", psql(nodes[0], write))
+        # Reads outlast the leases, since the full nodes still vote.
+        nodes[0].stop(signal.SIGKILL)
+        nodes[1].sql("SELECT pg_sleep(3)")
+        for node in nodes[1:]:
+            self.assertEqual("1", psql(node, "SELECT count(*) FROM t"))
+            self.assertEqual(503, readyz(node)[0])
+            self.assertIn("is full", readyz(node)[1])
+        for node in nodes[1:]:
+            os.remove(f"{node.data}.ballast")
+        until("writes resume", lambda: psql(nodes[1], write) == "")
+
+    def test_a_read_only_disk_is_named(self):
+        node = self.node_on_small_disk(1)
+        node.start("--shards", "1")
+        node.stop()
+        subprocess.run(["mount", "-o", "remount,ro", os.path.dirname(node.data)], check=True)
+        done = subprocess.run(node.command(), capture_output=True, text=True, timeout=LIMIT, check=False)
+        self.assertIn("Read-only file system", done.stderr)
+        self.assertNotIn("another process", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
