@@ -22,20 +22,19 @@
 namespace real {
 namespace {
 
-// A table, which a compaction writes block by block, and which gives way to whoever is in more of a hurry.
+// A table file that a compaction writes. It yields the CPU and the disk to more urgent work.
 class TableFile final : public leveldb::WritableFile {
  public:
   explicit TableFile(std::unique_ptr<leveldb::WritableFile> file) : file_(std::move(file)) {}
 
-  // The disk gets it bit by bit. If all came at the end, a log that is synced then would wait for all of it.
+  // Syncs in small steps. One large sync at the end would delay concurrent log syncs.
   leveldb::Status Append(const leveldb::Slice& data) override {
     const leveldb::Status status = file_->Append(data);
     unsynced_ += data.size();
     return status.ok() && unsynced_ >= kStepBytes ? Sync() : status;
   }
-  // After each block. A loop, or who writes the log, would otherwise wait for the processor until the system looks who has had
-  // enough of it, which takes milliseconds. The file gathers blocks before it calls the system: nobody reads a table that is
-  // not whole.
+  // LevelDB calls this after each block. Yield, or an event loop or log writer could wait
+  // milliseconds for the next time slice. No flush is needed, as only complete tables are read.
   leveldb::Status Flush() override {
     std::this_thread::yield();
     return leveldb::Status::OK();

@@ -1,5 +1,5 @@
-// HostFiles: the host's files, as LevelDB's POSIX Env has them, with another kind of file for the segments of a log
-// ("*.segment", see SegmentFile), and with threads of their own for compactions, which give way to everybody else.
+// HostFiles: LevelDB's POSIX Env, extended with SegmentFile for log segments ("*.segment") and with
+// its own compaction threads. Compactions yield to other work.
 //
 // Tables are read with pread, so a bad sector or a short file is an error and not SIGBUS. A new
 // "*.reserve" file takes 32 MB, or an eighth of a small disk, if at least as much stays free.
@@ -16,7 +16,7 @@ namespace real {
 
 class HostFiles final : public leveldb::EnvWrapper {
  public:
-  // So many stores may compact at the same time. `files` outlives this.
+  // Up to `compactions_max` stores may compact at the same time. `files` must outlive this object.
   explicit HostFiles(int compactions_max, leveldb::Env* files = leveldb::Env::Default())
       : leveldb::EnvWrapper(files), threads_(compactions_max) {}
 
