@@ -26,10 +26,10 @@ namespace {
 
 using runtime::Now;
 
-// Between two looks at a replica of which nothing is heard.
+// How often a waiting read rechecks the safe time if the replica signals no change.
 constexpr Duration kLook = std::chrono::milliseconds(5);
 
-// Up to where all of the ranges are safe.
+// Returns the lowest safe time of the ranges.
 Timestamp SafeTime(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
   const Timestamp paxos_safe = group->PaxosSafeTime();
   Timestamp safe = paxos_safe;
@@ -39,7 +39,7 @@ Timestamp SafeTime(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
   return safe;
 }
 
-// The timestamp of the last commit in any of the ranges (LastTS); none if something is prepared.
+// Returns the ranges' last commit timestamp (LastTS), or nullopt if a write is prepared there.
 std::optional<Timestamp> LastCommit(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
   Timestamp last = Timestamp::Min();
   for (const KeyRange& range : ranges) {
@@ -50,8 +50,8 @@ std::optional<Timestamp> LastCommit(const GroupPtr& group, const std::vector<Key
   return last;
 }
 
-// Whether another node may have taken `at` for its Now().latest. What is later is not promised yet:
-// all commits would have to wait for it.
+// Whether `at` could be another node's Now().latest. The leader does not make later timestamps
+// safe, because every commit would have to wait for them.
 bool MayBeNow(const truetime::TrueTime& truetime, Timestamp at) {
   const truetime::Interval now = truetime.Now();
   return at <= now.latest + (now.latest - now.earliest);
@@ -62,7 +62,7 @@ Task<void> WaitUntilSafe(truetime::TrueTime* truetime, GroupPtr group, std::vect
                          Timestamp at, Duration wait_max) {
   const MonotonicTime end = Now() + wait_max;
   while (SafeTime(group, ranges) < at && Now() < end && !group->ended()) {
-    // Whoever leads can promise it at once.
+    // The leader makes `at` safe by promising to assign only later timestamps.
     if (group->leading() && MayBeNow(*truetime, at)) group->Pin(at).IgnoreError();
     if (SafeTime(group, ranges) >= at) co_return;
     if (!(co_await group->WaitForChange(std::min(end, Now() + kLook))).ok()) co_return;
@@ -96,8 +96,8 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::Read(ReplicaRead read) {
 
 absl::StatusOr<Timestamp> ReplicaReads::ChooseNewest(const GroupPtr& group,
                                                      const std::vector<KeyRange>& ranges) {
-  // A commit under way may have its timestamp by now, and another one that has a higher one may be
-  // acknowledged already: so a read that misses the first must not be placed before the second.
+  // A commit in progress may have a lower timestamp than one that is already acknowledged. The read
+  // must be ordered after both, so it cannot use the last applied commit's timestamp.
   const bool under_way = commits_under_way_ != nullptr &&
                          std::any_of(ranges.begin(), ranges.end(), [&](const KeyRange& range) {
                            return commits_under_way_(group->id(), range);
@@ -128,7 +128,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
   const Timestamp safe = SafeTime(group, ranges);
   CO_ASSIGN_OR_RETURN(RowsFound found, co_await ReadRows(&world_.blocking(), std::move(rows),
                                                          std::move(read.wanted)));
-  // PX-STALL: the newest is only what a leader has.
+  // PX-STALL: the rows are certain to be the newest only if the lease still holds after the read.
   if (ballot) CO_RETURN_IF_ERROR(group->CheckLease(*ballot));
   co_return ReplicaRows{.timestamp = at, .found = std::move(found), .safe_time = safe};
 }

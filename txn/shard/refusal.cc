@@ -36,7 +36,7 @@ constexpr KindForms kForms[] = {
 
 const KindForms& FormsOf(Kind kind) { return kForms[static_cast<size_t>(kind)]; }
 
-// One that a newer version gives may mean anything.
+// An unrecognized kind from a newer version could mean anything, so it becomes kUnknown.
 Kind KindOf(isochron::txn::Refusal::Kind wire) {
   for (const KindForms& forms : kForms) {
     if (forms.wire == wire) return forms.kind;
@@ -90,9 +90,9 @@ Refusal Translate(const absl::Status& error) {
     return FromPaxos(error, retry);
   }
   Refusal refusal{.kind = Kind::kNotNow, .why = std::string(error.message())};
-  // Below the horizon of a view.
+  // The store returns OUT_OF_RANGE for a read of versions that it no longer keeps.
   if (absl::IsOutOfRange(error)) refusal.kind = Kind::kTooOld;
-  // Of what stands in a request.
+  // INVALID_ARGUMENT means that the request was malformed.
   if (absl::IsInvalidArgument(error)) refusal.kind = Kind::kInvalid;
   // No other replica and no later attempt can answer, and callers of all versions stop at kInvalid.
   if (storage::IsOnlyCopyDamaged(error)) refusal.kind = Kind::kInvalid;

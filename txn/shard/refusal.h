@@ -32,7 +32,7 @@ struct Refusal {
     kAborted,     // The transaction lost its locks here, or can never commit (TX-WHY).
     kNotSafeYet,  // This replica cannot answer yet: it is safe up to `safe_time`.
     kTooOld,      // The requested versions or outcome are no longer kept.
-    kInvalid,     // The request violates the protocol.
+    kInvalid,     // The request violates the protocol, or the only copy is damaged.
     kUnknown,     // The request may have taken effect, or may still do so.
   };
   Kind kind = Kind::kNotNow;
@@ -53,8 +53,8 @@ inline absl::Status Refuse(Refusal::Kind kind, absl::string_view why) {
 std::optional<Refusal> RefusalOf(const absl::Status& status);
 
 // Converts any error to a refusal. Refusals are unchanged, and the errors of paxos/errors.h keep
-// their meaning. OUT_OF_RANGE becomes kTooOld and INVALID_ARGUMENT becomes kInvalid. All others,
-// including cancellation, become kNotNow.
+// their meaning. OUT_OF_RANGE becomes kTooOld. INVALID_ARGUMENT and damage to the data's only copy
+// become kInvalid. All others, including cancellation, become kNotNow.
 Refusal Translate(const absl::Status& error);
 
 // Convert a refusal to and from its wire form.

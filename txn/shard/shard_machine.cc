@@ -17,10 +17,10 @@ using runtime::Task;
 
 namespace {
 
-// Of no key at all: a group whose keys are not known yet.
+// Returns an empty range, for a replica that does not know its keys yet.
 KeyRange NoKeys() { return {Key(1, '\0'), Key(1, '\0')}; }
 
-// A mark is moved when it can go on by so much of the retention.
+// The Trim mark advances in steps of at least 1 / kTrimSteps of the outcome retention.
 constexpr int kTrimSteps = 16;
 
 }  // namespace
@@ -38,7 +38,7 @@ ShardMachine::ShardMachine(runtime::World* world, truetime::TrueTime* truetime,
       descriptor_(std::move(founding)),
       recent_rows_(options.recent_rows_bytes_max) {}
 
-// --- What came of commands ---
+// --- Command results and outcomes ---
 
 std::optional<CommandResult> ShardMachine::ResultOf(storage::Slot slot) const {
   const auto found =
@@ -63,7 +63,7 @@ std::optional<Trim> ShardMachine::TrimDue() const {
   return std::nullopt;
 }
 
-// --- What may be read ---
+// --- Reads ---
 
 Timestamp ShardMachine::SafeTime(const KeyRange& range, Timestamp paxos_safe) const {
   if (store_ == nullptr) return Timestamp::Min();
@@ -126,13 +126,13 @@ bool ShardMachine::HasRowsOfOthers() const {
   return descriptor_.range.empty() && !state_.rows().empty();
 }
 
-// SH-MERGE: whoever takes the keys finds their rows where they were offered.
+// SH-MERGE: replicas must stay on the nodes where the neighbour expects the offered rows.
 bool ShardMachine::MembersMayChange() const {
   return !prepared_.offers_keys() && !descriptor_.range.empty();
 }
 
 Timestamp ShardMachine::horizon() const {
-  // A Resolve writes at or above the prepare timestamp, and never at the horizon.
+  // Stay below every prepare timestamp, because a Resolve must write above the horizon.
   return std::min(applied_ - options_.version_retention, prepared_.SafeTime());
 }
 
@@ -164,14 +164,14 @@ Task<absl::Status> ShardMachine::Apply(std::vector<paxos::Command> commands,
   for (const paxos::Command& command : commands) {
     shown_at = std::max(shown_at, ShownAt(*command.bytes, command.timestamp));
   }
-  // It looks again after every wait (PX-STALL). Once it is true, true time only goes on.
+  // The wait rereads the clock after each sleep (PX-STALL). A later stall cannot undo commit wait.
   if (commit_waits_ && shown_at != Timestamp::Min()) {
     CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(shown_at));
   }
   const absl::Status decided = Decide(commands, batch);
   // Also after an error: the batch's view would keep a failed store from closing.
   state_.EndBatch();
-  // It is tried again, to no avail; said once.
+  // Every retry fails the same way, so log the error only once.
   if (absl::IsDataLoss(decided) && decided != std::exchange(trouble_, decided)) {
     world_.log().Write(runtime::Severity::kError, "txn.shard_stands_still",
                        {{"group", group_.value()}, {"why", decided.ToString()}});
@@ -198,10 +198,10 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
 
 void ShardMachine::Applied(storage::Slot, Timestamp timestamp) {
   applied_ = timestamp;
-  // Who waits for these looks before the next batch comes.
+  // Evict only results of earlier batches, which their proposers have had a chance to read.
   while (!decided_.empty() && results_.size() > options_.results_max) results_.pop_front();
   for (auto& one : decided_) {
-    // Those of an earlier time, when the log is replayed.
+    // During a replay, drop the old results for this slot and later ones.
     while (!results_.empty() && results_.back().first >= one.first) results_.pop_back();
     results_.push_back(std::move(one));
   }
@@ -246,7 +246,7 @@ void ShardMachine::ShowDescriptor() {
   descriptor_ = state_.descriptor();
   load_.Restart();
   recent_rows_.Clear();
-  // Of keys that have come here nothing is known: they count as written now.
+  // The commit times of newly gained keys are unknown, so treat the keys as just written.
   last_commit_ = std::max(last_commit_, applied_);
   if (listener_ != nullptr) listener_->RangeChanged(descriptor_);
 }
