@@ -4,7 +4,7 @@ find_library(LIBEDIT edit REQUIRED)
 
 add_floor(
   cli EXCEPTIONS
-  SOURCES  # The commands first: CLI11 takes long to compile, so what uses it is together.
+  SOURCES  # The commands come first, so that the slow CLI11 code is in few unity files.
     bank_command.cc
     check_command.cc
     commit_wait_command.cc
@@ -37,20 +37,22 @@ add_floor(
     truetime_view.cc
     truetime_wait.cc
     repair_command.cc
-  FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload simulation
+  FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
+         simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
 
-# What `isochron bench` measures stands in bench, which knows this floor and not the other way round.
+# bench/ depends on the cli library, so the `isochron bench` command is linked here instead.
 add_executable(isochron main.cc bench_command.cc)
 target_link_libraries(isochron PRIVATE cli paxos_bench transactions_bench isochron_warnings)
 use_exceptions(isochron)
 
-# Memory goes from one thread to another all the time here: glibc's malloc spreads over its arenas and never comes back
-# (twice the memory after a million proposals), and takes a quarter more of the processor. Sanitizers bring their own.
+# Use jemalloc, because memory is often freed by another thread. glibc's malloc then fragments
+# across its arenas (twice the memory after a million proposals) and uses a quarter more CPU time.
+# Sanitizers have their own allocator.
 if(NOT ISOCHRON_SANITIZE)
   find_library(JEMALLOC jemalloc REQUIRED)
-  # --no-as-needed: nothing names it, it stands in for malloc.
+  # --no-as-needed keeps jemalloc linked although no code refers to it by name.
   target_link_options(isochron PRIVATE -Wl,--push-state,--no-as-needed ${JEMALLOC} -Wl,--pop-state)
 endif()

@@ -1,34 +1,11 @@
 add_floor(
   sql/session
-  SOURCES
-    copy_reader.cc
-    copy_writer.cc
-    counted_tables.cc
-    database.cc
-    exact_time.cc
-    held_results.cc
-    query_run.cc
-    session_copy.cc
-    session_cursor.cc
-    session_explain.cc
-    session_portal.cc
-    session_query.cc
-    session_roles.cc
-    session_schema.cc
-    session_statement.cc
-    session_text.cc
-    session_views.cc
-    setting_table.cc
-    settings.cc
-    sql_transaction.cc
-    statement_cache.cc
-    transaction_block.cc
-    copy_options.cc
-    portal.cc
-    search_path.cc
-    session_fetch.cc
-    session_tables.cc
-    table_lock.cc
-  FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec sql/schema sql/roles
-         sql/views
+  SOURCES copy_reader.cc copy_writer.cc counted_tables.cc database.cc exact_time.cc held_results.cc
+          query_run.cc session_copy.cc session_cursor.cc session_explain.cc session_portal.cc
+          session_query.cc session_roles.cc session_schema.cc session_statement.cc session_text.cc
+          session_views.cc setting_table.cc settings.cc sql_transaction.cc statement_cache.cc
+          transaction_block.cc copy_options.cc portal.cc search_path.cc session_fetch.cc
+          session_tables.cc table_lock.cc
+  FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
+         sql/plan sql/exec sql/schema sql/roles sql/views
   PACKAGES absl::span absl::status absl::statusor absl::strings)

@@ -8,10 +8,7 @@ add_isochron_test(
 
 # add_cluster_test(<name> <script> [ARGUMENT ...]): a script that runs nodes as processes.
 function(add_cluster_test name script)
-  add_test(NAME cluster.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script}
-                                        $<TARGET_FILE:isochron> ${ARGN})
-  set_tests_properties(cluster.${name} PROPERTIES LABELS cluster TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT
-                                                  "${ISOCHRON_TEST_ENVIRONMENT}")
+  add_node_test(cluster.${name} ${script} ${ARGN})
 endfunction()
 
 add_cluster_test(nodes nodes_test.py)
@@ -19,7 +16,7 @@ add_cluster_test(access access_test.py)
 add_cluster_test(admission admission_test.py)
 add_cluster_test(connections connections_test.py)
 if(NOT ISOCHRON_SANITIZE)
-  # pgbench begins with 100,000 rows.
+  # pgbench first loads 100,000 rows, which is too slow under a sanitizer.
   add_cluster_test(clients clients_test.py)
 endif()
 add_cluster_test(lost_disks lost_disks_test.py)

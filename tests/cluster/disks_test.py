@@ -20,7 +20,7 @@ import urllib.request
 from node_process import LIMIT, Node, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
-# 24 MB, of which a shard's log keeps 16. So the log cannot restore the table.
+# The rows take 24 MB and a shard's log keeps 16 MB, so the log cannot restore the table.
 ROWS = 2400
 
 
@@ -38,7 +38,7 @@ def get(node, path):
 
 
 def psql(node, statement, rows=None):
-    """The result, or the error with its SQLSTATE."""
+    """Runs a statement and returns its result, or its error with the SQLSTATE."""
     command = ["psql", "-XqAt", "-h", node.host, "-p", str(node.sql_port), "-U", "isochron"]
     command += ["-v", "VERBOSITY=verbose", "-c", statement]
     done = subprocess.run(
@@ -122,7 +122,9 @@ class NodeAlone(unittest.TestCase):
         said = self.expect_refusal()
         first, last = map(int, re.search(r"wide from \((\d+)\) to .*?\((\d+)\)", said).groups())
         self.assertLess(last - first, 4)
-        self.assertEqual(str(first), psql(self.node, f"SELECT count(*) FROM wide WHERE id < {first}"))
+        self.assertEqual(
+            str(first), psql(self.node, f"SELECT count(*) FROM wide WHERE id < {first}")
+        )
         self.node.sql("INSERT INTO small VALUES (2)")
         self.assertIn(f"wide from ({first})", self.repair_and_start())
         left = set(map(int, self.node.sql("SELECT id FROM wide")))
@@ -136,7 +138,7 @@ class NodeAlone(unittest.TestCase):
         self.assertEqual("100", psql(self.node, "SELECT count(*) FROM wide WHERE id < 100"))
 
     def test_a_shard_whose_state_is_in_doubt_is_refused_until_the_repair(self):
-        # As in the midst of a compaction: only the MANIFEST says which table is in use.
+        # Imitate a compaction in progress: only the MANIFEST says which table is in use.
         shutil.copy(self.file, f"{self.node.data}/store/000001/000999.ldb")
         self.file = store_files(self.node, "000001/MANIFEST-0*")[-1]
         flip_bit(self.file)
@@ -146,7 +148,7 @@ class NodeAlone(unittest.TestCase):
         self.assertEqual(str(ROWS + 1), psql(self.node, "SELECT count(pad) FROM wide"))
 
     def test_damage_that_touches_no_row_costs_none(self):
-        os.truncate(self.file, os.path.getsize(self.file) - 100)  # Its footer and index.
+        os.truncate(self.file, os.path.getsize(self.file) - 100)  # Remove the footer and index.
         flip_bit(store_files(self.node, "000001/MANIFEST-0*")[-1])
         os.remove(f"{self.node.data}/store/000001/CURRENT")
         self.node.start()
@@ -158,7 +160,9 @@ class NodeAlone(unittest.TestCase):
 class SmallDisks(unittest.TestCase):
     def node_on_small_disk(self, number):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "isochron-test", folder], check=True)
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", "size=64m", "isochron-test", folder], check=True
+        )
         self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=True)
         node = Node(ISOCHRON, folder, number)
         node.log = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "log")
@@ -200,7 +204,9 @@ class SmallDisks(unittest.TestCase):
         node.start("--shards", "1")
         node.stop()
         subprocess.run(["mount", "-o", "remount,ro", os.path.dirname(node.data)], check=True)
-        done = subprocess.run(node.command(), capture_output=True, text=True, timeout=LIMIT, check=False)
+        done = subprocess.run(
+            node.command(), capture_output=True, text=True, timeout=LIMIT, check=False
+        )
         self.assertIn("Read-only file system", done.stderr)
         self.assertNotIn("another process", done.stderr)
 

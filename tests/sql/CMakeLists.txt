@@ -1,5 +1,7 @@
 add_library(sql_no_internal_errors OBJECT no_internal_errors.cc)
-target_link_libraries(sql_no_internal_errors PRIVATE isochron_compile isochron_warnings sql_types GTest::gtest)
+target_link_libraries(
+  sql_no_internal_errors
+  PRIVATE isochron_compile isochron_warnings sql_types GTest::gtest)
 
 foreach(folder types syntax catalog rows expression plan exec schema roles session wire)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

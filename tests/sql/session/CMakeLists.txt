@@ -21,4 +21,6 @@ add_isochron_test(
     table_lock_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
-  sql_session_test PRIVATE "ISOCHRON_LOGIC=\"${logic}\";ISOCHRON_LOGIC_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../logic\"")
+  sql_session_test
+  PRIVATE "ISOCHRON_LOGIC=\"${logic}\""
+          "ISOCHRON_LOGIC_FOLDER=\"${CMAKE_CURRENT_SOURCE_DIR}/../logic\"")
