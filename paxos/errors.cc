@@ -9,8 +9,8 @@
 namespace paxos {
 namespace {
 
-// The one payload: a byte of Retry, then the leader's node if it is known. One, since Abseil prints
-// several in an order that depends on where they lie in memory.
+// The status payload: a Retry byte, then the leader's node if known. There is only one payload,
+// because Abseil prints several in an order that depends on their addresses.
 constexpr char kAdvice[] = "isochron.paxos/advice";
 
 absl::Status WithRetry(absl::Status status, Retry retry,

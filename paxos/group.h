@@ -1,22 +1,22 @@
-// Group: one replica of a Paxos group with its driver. The kernel (kernel/replica.h) decides; this
-// class waits: it saves, sends, applies and catches up as the kernel says.
+// Group: one replica of a Paxos group with its driver. The kernel (kernel/replica.h) makes the
+// decisions; this class does the I/O: saving, sending, applying and catching up.
 //
 //   CO_ASSIGN_OR_RETURN(Proposed put, co_await group->Propose(EncodePut(key, value), at_least));
 //   CO_ASSIGN_OR_RETURN(Ballot ballot, co_await group->ReadBarrier());
 //   ... read the state machine ...
 //   CO_RETURN_IF_ERROR(group->CheckLease(ballot));   // and then answer
 //
-// Place:       made and ended by its Host, on the host's loop. Who asks it something holds it by
-//              shared_ptr; once it has ended, all calls give NoSuchGroup().
-// Order:       save before send (PX-DURABLE): a message that says what is on the disk leaves when
-//              it is there. A slot is applied only when it is in this replica's own log, durably:
-//              so below applied() the log here holds what was chosen and nothing else, replays
-//              need no other replica, and others can be taught from it.
-// Waiting:     calls run under the caller's deadline and cancellation. Proposals during a planned
-//              hand-over wait until it is over, and then end with NotLeader(the successor).
-// Bounded:     by the kernel's window (ReplicaOptions): past it Propose() gives Overloaded().
-// Trouble:     while the disk takes nothing, proposals are refused with DiskTrouble(), what has
-//              been proposed waits, and it all goes on when there is room. Errors: errors.h.
+// Place:       created and ended by its Host, on the host's loop. Callers hold it by shared_ptr.
+//              After it has ended, all calls return NoSuchGroup().
+// Order:       a message that reports saved state is sent only when that state is durable
+//              (PX-DURABLE). A slot is applied only when it is durable in the local log. Through
+//              applied(), that log therefore holds only chosen entries, and can be replayed locally
+//              or served to other replicas.
+// Waiting:     calls obey the caller's deadline and cancellation. Proposals made during a hand-over
+//              wait for its end, and then fail with NotLeader(the successor).
+// Bounded:     Propose() returns Overloaded() when the kernel's window (ReplicaOptions) is full.
+// Errors:      see errors.h. While the disk refuses writes, new proposals fail with DiskTrouble(),
+//              and pending ones wait until it recovers.
 // Concurrency: one loop.
 #ifndef PAXOS_GROUP_H_
 #define PAXOS_GROUP_H_
@@ -48,45 +48,47 @@
 
 namespace paxos {
 
-// A group as views show it.
+// A replica's status, as shown in system views.
 struct GroupStatus {
   storage::GroupId group;
   ReplicaId self;
   Role role = Role::kFollower;
   bool installed = true;
   Ballot promised;
-  ReplicaId leader;                        // 0: none known.
-  Timestamp lease_end = Timestamp::Min();  // By the leader's own count; Min() elsewhere.
+  ReplicaId leader;                        // 0 if no leader is known.
+  Timestamp lease_end = Timestamp::Min();  // Min() unless this replica leads.
   Slot chosen_through;
   Slot applied;
   Timestamp applied_timestamp = Timestamp::Min();
   Timestamp safe_time = Timestamp::Min();
   size_t open_slots = 0;
   size_t open_bytes = 0;
-  uint64_t log_bytes = 0;  // Roughly, since the log was last cut.
+  uint64_t log_bytes = 0;  // The approximate size of the retained log.
   Configuration configuration;
 };
 
-// How far a proposal is waited for.
+// The stage of a proposal at which Propose() returns.
 enum class Until : uint8_t {
-  kChosen,   // It and all before it are chosen: nothing undoes it, and what it does follows.
-  kApplied,  // The state machine here has it as well.
+  // This slot and all earlier ones are chosen. The command will take effect, but may not be applied
+  // here yet.
+  kChosen,
+  kApplied,  // The local state machine has also applied the command.
 };
 
-// When what became of a proposal, by this node's monotonic clock; Min(): that was not seen here.
+// When a proposal reached each stage, by the local monotonic clock; Min() if not observed here.
 struct ProposalTimes {
-  MonotonicTime assigned = MonotonicTime::Min();  // It got its slot and its timestamp.
-  MonotonicTime saved = MonotonicTime::Min();     // It was in this node's log.
-  MonotonicTime chosen = MonotonicTime::Min();    // With all before it.
+  MonotonicTime assigned = MonotonicTime::Min();  // Slot and timestamp were assigned.
+  MonotonicTime saved = MonotonicTime::Min();     // The entry was durable in the local log.
+  MonotonicTime chosen = MonotonicTime::Min();    // All slots through this one were chosen.
 };
 
 class Group final : private Applier::Listener {
  public:
-  // What it begins with.
+  // A group's initial state.
   struct Start {
     storage::GroupId group;
     Recovered recovered;
-    // If recovered.installed.
+    // Valid only if recovered.installed is true.
     AppliedState applied;
     std::shared_ptr<const Founding> founding;  // See GroupMeta.
     // The snapshot whose installation was cut off by a crash; 0 if there is none.
@@ -94,82 +96,85 @@ class Group final : private Applier::Listener {
     uint64_t seed = 0;
   };
 
-  // For its Host. `home` outlives it.
+  // Called by the Host. `home` must outlive the group.
   Group(GroupHome* home, Start start, std::unique_ptr<StateMachine> machine);
-  ~Group();  // End() has ended, or the node has crashed.
+  ~Group();  // Requires that End() has finished or the node has crashed.
 
   storage::GroupId id() const { return id_; }
 
-  // --- Asked of the leader ---
+  // --- Requests to the leader ---
 
-  // Ends when the command is chosen, or applied here. Its timestamp is at least `at_least` and above
-  // all that were assigned or promised before. A command whose leader lost the lead is still
-  // waited for: it ends with OK if it came to be chosen after all, with NotLeader() if another
-  // value was. OutcomeUnknown() only if the caller's time ran out, the group ended here, or a
-  // snapshot jumped over the slot. `under`: only while it leads under this ballot, NotLeader()
-  // otherwise; what the command rests on was granted in it. `times`, if somebody wants to know, outlives
+  // Proposes a command and waits for the stage `until`. Its timestamp is at least `at_least`, and
+  // above all that were assigned or promised before. The wait outlasts a loss of leadership: the
+  // result is OK if the command is chosen, and NotLeader() if another value is. It is
+  // OutcomeUnknown() only if the deadline passes, the replica ends, or a snapshot skips the slot.
+  //
+  // If `under` is set, fails with NotLeader() unless the replica leads under that ballot. Use it
+  // when the command depends on state granted in that ballot. `times` is optional and must outlive
   // the task.
   runtime::Task<absl::StatusOr<Proposed>> Propose(std::string command, Timestamp at_least,
                                                   Until until = Until::kApplied,
                                                   std::optional<Ballot> under = std::nullopt,
                                                   ProposalTimes* times = nullptr);
 
-  // OK, or RESOURCE_EXHAUSTED if every majority includes a full disk (PX-DISK-FULL). It is asked
-  // before new rows are proposed. Commands that finish earlier work are proposed regardless.
+  // Returns RESOURCE_EXHAUSTED if every majority includes a full disk (PX-DISK-FULL). Call it
+  // before proposing new rows. Commands that finish earlier work are proposed regardless.
   absl::Status CheckSpace() const;
 
-  // Waits until all that was chosen before the call is applied here; then gives the ballot under
-  // which this replica leads. What is read from the state machine from then on holds every write
-  // that was acknowledged before the call, if CheckLease() still says OK when the answer leaves.
+  // Waits until all entries chosen before the call are applied here, and returns the leader's
+  // ballot. A following read sees every write acknowledged before the call, provided that
+  // CheckLease() succeeds just before the reply is sent.
   runtime::Task<absl::StatusOr<Ballot>> ReadBarrier();
 
-  // OK if this replica leads now under `ballot`. A pause is not seen from inside: ask after the
-  // last wait, just before the answer leaves (PX-STALL).
+  // Returns OK if this replica now leads under `ballot`. A process cannot notice that it was
+  // paused, so call this after the last wait, just before replying (PX-STALL).
   absl::Status CheckLease(Ballot ballot) const;
 
-  // The ballot under which it leads and serves: everything chosen before is applied.
+  // Returns the ballot if this replica leads and has applied all entries of earlier leaders.
   std::optional<Ballot> leading() const;
 
   // Promises that nothing at or below `timestamp` will be assigned any more.
   absl::Status Pin(Timestamp timestamp);
 
-  // Promises that no other leadership assigns anything at or below `timestamp`, which is before
-  // lease_end(). What this one assigns is its caller's affair.
+  // Promises that no other ballot assigns a timestamp at or below `timestamp`, which must be before
+  // lease_end(). It does not restrict the current leader.
   absl::Status Guard(Timestamp timestamp);
-  // The end of the lease, by the leader's own count; Min() elsewhere.
+  // The end of the leader's lease; Min() on other replicas.
   Timestamp lease_end() const { return replica_.lease_end(); }
   // The highest timestamp that was assigned or promised, at the leader.
   Timestamp last_timestamp() const { return replica_.last_timestamp(); }
 
-  // The members change one at a time (PX-RECONFIG); each of these ends when the change is chosen
-  // and in force here, or with BadChange(), NotLeader() or OutcomeUnknown(). They wait for their
-  // turn: bound them with a deadline. `since`: only while the members are those that were chosen in that
-  // slot, BadChange() otherwise (SH-FENCE).
-  // Adds a replica on `node`, which has none, as a learner. Its node makes the replica by itself.
+  // Membership changes run one at a time (PX-RECONFIG), so give these calls a deadline. Each
+  // returns when the change is in force here, or fails with BadChange(), NotLeader() or
+  // OutcomeUnknown(). If `since` is set, the current configuration must be the one chosen in that
+  // slot, or the call fails with BadChange() (SH-FENCE).
+  //
+  // Adds a learner on `node`, which must have no replica yet. That node creates the replica itself.
   runtime::Task<absl::StatusOr<ReplicaId>> AddLearner(runtime::NodeId node,
                                                       std::optional<Slot> since = std::nullopt);
   // Makes a learner a voter, once it has caught up.
   runtime::Task<absl::Status> Promote(ReplicaId learner, std::optional<Slot> since = std::nullopt);
-  // A leader that removes itself hands over first: it ends with NotLeader(the successor).
+  // A leader asked to remove itself hands over instead, and returns NotLeader(the successor).
   runtime::Task<absl::Status> Remove(ReplicaId replica, std::optional<Slot> since = std::nullopt);
 
-  // The other members hear at once what is chosen, and say what they have of it.
+  // Announces the chosen slots to all members now. They reply with their progress.
   void AnnounceChosen();
 
-  // Hands the lead to `successor` (PX-ABDICATE). Ends when that one leads as far as is known here. UNAVAILABLE if
-  // it does not answer, or lacks a part of the log.
+  // Hands over to `successor` (PX-ABDICATE), and waits until it is the known leader. Returns
+  // UNAVAILABLE if the successor does not answer or lacks part of the log.
   runtime::Task<absl::Status> Abdicate(ReplicaId successor);
-  // The lead is given to this member whenever it is healthy. 0: whoever has it keeps it.
+  // The leader hands over to `replica` whenever that is healthy. 0 means no preference.
   void SetPreferredLeader(ReplicaId replica);
-  // Somebody says that these are the members since that slot. What is news of this replica's end is looked into.
+  // Handles a report of the members as of slot `since`. If this replica is not among them, it asks
+  // them whether it was removed.
   void OnReportedMembers(const Configuration& said, Slot since);
-  // Who leads it first, if it can. Called once, after Begin().
+  // Names the replica that should run the first election. Called once, after Begin().
   void SetFirstCandidate(ReplicaId first);
 
-  // --- Asked of any replica ---
+  // --- Requests to any replica ---
 
-  // Everything at or below it that will ever be written is applied here (t_safe of the group's
-  // log: Corbett et al. 2012, section 4.1.3).
+  // All log entries at or below this timestamp are applied here, and no more will follow (the Paxos
+  // t_safe of Corbett et al. 2012, section 4.1.3).
   Timestamp PaxosSafeTime() const;
   // Waits until `slot` is applied here.
   runtime::Task<absl::Status> WaitUntilApplied(Slot slot);
@@ -178,7 +183,8 @@ class Group final : private Applier::Listener {
   GroupStatus status() const;
   // OK, or DATA_LOSS if this replica has lost its state and has no peer (PX-LAST-COPY).
   absl::Status CheckOnlyCopy() const;
-  // At the leader: nodes that have said that they do not have the replica that votes there, and are right so far.
+  // At the leader: the nodes that reported their voting replica missing, and have sent nothing from
+  // it since.
   std::vector<runtime::NodeId> absent() const;
 
   const Replica& replica() const { return replica_; }
@@ -187,11 +193,11 @@ class Group final : private Applier::Listener {
 
   // --- For the host ---
 
-  // Begins to take part.
+  // Starts the replica.
   void Begin();
   // A message came from a replica on the node `sender`.
   void Receive(runtime::NodeId sender, const Message& message, const Moment& moment);
-  // Stands for election if it still wants to.
+  // Starts an election if one is still due.
   void Stand(const Moment& moment) {
     if (ended_) return;
     replica_.Stand(moment);
@@ -207,10 +213,10 @@ class Group final : private Applier::Listener {
   void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const Moment& moment) {
     if (!ended_) replica_.Extended(voter, ballot, expiry, moment);
   }
-  // The node says that it does not have this replica.
+  // Records that `node` reported that it does not have `replica`.
   void NoteAbsent(ReplicaId replica, runtime::NodeId node);
-  // Time has passed, or something has happened to the kernel: all effects of it. Called once in a
-  // turn in which the group asked for it (GroupHome::WorkFor), and at wake().
+  // Ticks the kernel and executes its effects. Called at wake(), and once in each turn in which the
+  // group called GroupHome::WorkFor().
   void Drive(const Moment& moment);
   MonotonicTime wake() const { return replica_.wake(); }
   // `save` and all before it are durable.
@@ -224,60 +230,59 @@ class Group final : private Applier::Listener {
   void WroteVersions(size_t versions, Timestamp timestamp) override {
     garbage_collector_.Wrote(versions, timestamp);
   }
-  // Between the two it throws no versions away.
+  // Pause and resume the garbage collection of row versions.
   runtime::Task<absl::Status> StopCollecting() override { return garbage_collector_.Stop(); }
   void CollectAgain() override;
-  // Throws away the versions that nobody can read any more (StateMachine::horizon()), or those of
-  // them that can be thrown away now.
+  // Deletes the row versions that StateMachine::horizon() makes unreadable, as far as is safe now.
   runtime::Task<absl::Status> CollectGarbage();
-  // Whether there can be any, and enough to look for it.
+  // Whether there may be enough garbage to justify a scan.
   bool MayHaveGarbage() const;
-  // Ends all that waits. The group is then only a shell.
+  // Stops the replica and fails all waiting calls. The object stays valid for its holders.
   runtime::Task<void> End();
 
-  // See LogMeter; `given` is the oldest snapshot that is being given to others. What is applied now
-  // is to be made durable before the log is cut there.
+  // Returns where to truncate the log (see LogMeter). `given` is the slot of the oldest snapshot
+  // being sent. The caller must sync the store before truncating.
   std::optional<Slot> CutPoint(std::optional<Slot> given) const;
   void WasCut(Slot before);
-  // Nothing below it is in the log.
+  // The first slot that the log still keeps.
   Slot truncated_before() const override { return truncated_before_; }
   const std::shared_ptr<const Founding>& founding() const { return founding_; }
   GroupPlace& place() { return place_; }
 
-  // --- For who catches up, here and elsewhere ---
+  // --- For catch-up, as receiver or source ---
 
   GroupHome& home() { return home_; }
-  // Whether the log here is right up to applied(): there it holds what was chosen, unless cut.
+  // Whether the replica has its state. If so, its retained log through applied() is all chosen.
   bool installed() const { return !ended_ && applier_.installed(); }
   Slot applied() const { return applier_.applied(); }
-  // Up to where the store has all of it: see Applier.
+  // The slot of the last checkpoint; see Applier.
   Slot checkpoint() const { return applier_.checkpoint(); }
-  // Whether its state machine has all that was ever applied here.
+  // Whether the state machine is restored and has finished any replay.
   bool current() const { return !ended_ && applier_.current(); }
-  // The keys whose rows here are its own; none without a state.
+  // The keys that the group owns in the local store; nullopt if it has no state.
   std::optional<storage::KeyRange> range() const;
-  // Whether the kernel has room for more to learn.
+  // Whether the kernel's window has room for more fetched entries.
   bool HasRoom() const;
   void Learn(std::vector<AcceptedEntry> chosen);
   // The nodes of the other members: first that of `first`, then voters, then learners.
   std::vector<runtime::NodeId> Teachers(ReplicaId first) const;
-  // Stands still for a snapshot, and stays so until it is installed.
+  // Stops applying entries until the snapshot is installed.
   runtime::Task<absl::Status> BeginInstall(uint64_t snapshot);
   void Installed(const AppliedState& state);
-  // The one whose installation was begun and has not ended; 0 if there is none.
+  // The id of the partly installed snapshot; 0 if there is none.
   uint64_t begun_snapshot() const { return begun_snapshot_; }
-  // Waits until something has changed, or until then.
+  // Waits until the group's state changes, or at most until `until`.
   Signal::Awaiter WaitForChange(MonotonicTime until) {
     applier_.Hurry();
     return changed_.Wait(until);
   }
 
  private:
-  class SlotWaiter;  // One who waits for a slot.
-  class Timing;      // The same for its times.
+  class SlotWaiter;  // A caller that waits for a proposal's outcome.
+  class Timing;      // A registration that records a proposal's ProposalTimes.
   struct SaveUnderWay {
     SaveId id;
-    std::optional<Slot> first;  // The lowest slot in it.
+    std::optional<Slot> first;  // The lowest slot in the save.
     Slot last = {};
   };
   using Step = std::function<absl::Status(Configuration*)>;
@@ -287,41 +292,41 @@ class Group final : private Applier::Listener {
   void CameNearer() override;
   void StateLost() override;
 
-  // The kernel was changed: its effects are due.
+  // Schedules Drive() after a call into the kernel.
   void Changed() { home_.WorkFor(this); }
   MonotonicTime In(Duration length) const;
 
   // --- Calls (group_calls.cc) ---
-  // OK, or why nothing can be proposed here now, whoever leads.
+  // Returns an error if the group has ended or the local disk refuses writes.
   absl::Status CheckWritable() const;
   absl::Status NotLeading() const;
-  // Nobody leads as far as is known here, or this replica is about to.
+  // Whether no leader is known, or this replica is about to become the leader.
   bool NobodyLeads() const;
-  // What the kernel's refusal means; OK if it is to be tried again soon.
+  // Converts a kernel error to one of errors.h. Returns OK if the caller should retry soon.
   absl::Status Judge(const absl::Status& refusal) const;
-  // The same for a promise that was asked for.
+  // Converts the result of Replica::Pin() or Guard() to an error of errors.h.
   absl::Status ToPromiseError(const absl::Status& promised) const;
   runtime::Task<absl::StatusOr<Proposed>> WaitForOutcome(Proposed proposed, Until until);
-  // For those whose slot is at or below `slot`.
+  // Records the current time in field `what` of all timed proposals through `slot`.
   void NoteTime(Slot slot, MonotonicTime ProposalTimes::* what);
-  // Those who wait for slots up to `slot`, the last of `chosen`.
+  // Reports the outcome to the waiters of all slots through `slot`, the last slot of `chosen`.
   void SettleOutcomes(Until until, Slot slot, const std::vector<Chosen>& chosen);
   // Ends the waits for slots up to `slot`.
   void AbandonOutcomes(Slot slot, absl::string_view why);
   runtime::Task<absl::Status> ChangeMembers(std::optional<Slot> since, Step step);
   absl::Status CheckMembersSince(std::optional<Slot> since) const;
   bool NearlyHaveLog(const Configuration& next) const;
-  // Ends when `successor` has answered, and has what is chosen now, or cannot be waited for.
+  // Waits until `successor` has replied and has all chosen entries, or until a timeout.
   runtime::Task<absl::Status> AwaitSuccessor(ReplicaId successor);
   bool ChildrenHaveBegun() const;
 
-  // Below it nobody reads any more.
+  // The oldest timestamp that may still be read.
   Timestamp Horizon() const { return std::min(machine_->horizon(), PaxosSafeTime()); }
 
   // --- The parts of Drive() ---
   void HandOut(Ready ready);
   void GiveToApply();
-  // Somebody waits for what is given to apply, or it is much.
+  // Whether to skip the batching delay, because a caller is waiting or the backlog is large.
   bool ApplyAtOnce();
   runtime::Task<void> RunCatchUp(Fetch fetch);
   void WatchLead();
@@ -341,21 +346,21 @@ class Group final : private Applier::Listener {
   GroupPlace place_;
 
   std::deque<SaveUnderWay> saves_;
-  // Handed out by the kernel, and waiting for a save: see Order.
+  // Chosen entries that cannot be applied until they are durable in the local log.
   std::deque<Chosen> chosen_;
   std::map<Until, std::multimap<Slot, SlotWaiter*>> slot_waiters_;
   std::multimap<Slot, ProposalTimes*> timed_;
-  // Where replicas live, former members and those not known yet to be one included; a replica never
-  // moves. The newest few.
+  // The nodes of the most recent replicas, including former and not yet known members. A replica
+  // never changes its node.
   std::map<ReplicaId, runtime::NodeId> nodes_;
-  Slot nodes_noted_;  // The configuration whose members are in it.
+  Slot nodes_noted_;  // The slot of the last configuration added to nodes_.
   std::set<ReplicaId> absent_;
 
-  // Under which ballot it leads, up to where it must have applied to serve, and whether it does.
+  // The leader's ballot, the slot that it must apply before serving, and whether it serves.
   std::optional<Ballot> lead_;
   Slot lead_after_;
   bool serving_ = false;
-  // New proposals wait until then, so that the members can change.
+  // New proposals wait until this time, so that the pipeline drains for a membership change.
   MonotonicTime hold_until_ = MonotonicTime::Min();
 
   uint64_t begun_snapshot_;

@@ -1,4 +1,4 @@
-// What is asked of a group: proposals, reads, changes of the members, hand-overs, and its state.
+// The public calls of Group: proposals, reads, membership changes, hand-overs and status.
 #include <algorithm>
 #include <utility>
 
@@ -20,18 +20,18 @@
 namespace paxos {
 namespace {
 
-// Between two looks at what does not announce itself.
+// The polling interval for conditions that raise no signal.
 constexpr Duration kLook = std::chrono::milliseconds(5);
-// Proposals are held back so long for a change of the members, and then let go for as long.
+// A membership change alternately blocks and admits proposals for this period.
 constexpr Duration kHold = std::chrono::milliseconds(250);
-// A successor that had what was chosen so long ago keeps up.
+// A successor counts as caught up if it lags by at most this time.
 constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
-// A new voter that lacks fewer slots will have them in a moment.
+// A new voter counts as nearly caught up if it lacks fewer slots than this.
 constexpr uint64_t kNearlySlots = 256;
 
 }  // namespace
 
-// One who waits for what becomes of a slot that it proposed in. Lives in the waiter's frame.
+// Waits for the outcome of a proposal. It lives in the proposer's coroutine frame.
 class Group::SlotWaiter {
  public:
   SlotWaiter(Group* group, Proposed proposed, Until until)
@@ -49,7 +49,7 @@ class Group::SlotWaiter {
   }
 
   const Proposed& proposed() const { return proposed_; }
-  // Takes it out of the group's list.
+  // Unregisters the waiter and wakes it with `result`.
   void Settle(absl::Status result) {
     Unlink();
     result_ = std::move(result);
@@ -70,7 +70,7 @@ class Group::SlotWaiter {
   runtime::Event settled_;
 };
 
-// Lives in the proposer's frame, as long as its proposal is waited for.
+// Registers a proposal's ProposalTimes with the group while the proposer waits.
 class Group::Timing {
  public:
   Timing(Group* group, Slot slot, ProposalTimes* times)
@@ -105,7 +105,7 @@ absl::Status Group::CheckWritable() const {
 }
 
 absl::Status Group::CheckSpace() const {
-  if (ended_) return absl::OkStatus();  // Propose() says so.
+  if (ended_) return absl::OkStatus();  // Propose() reports that the group has ended.
   const Configuration& configuration = replica_.configuration();
   std::vector<uint32_t> full;
   for (const Member& member : configuration.members()) {
@@ -159,7 +159,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
     co_return absl::InvalidArgumentError(
         absl::StrCat("a command has at most ", kCommandBytesMax, " bytes"));
   }
-  // Who holds a group that has ended may hold it for longer than its host is there.
+  // Check before using home_: an ended group may outlive its host.
   if (ended_) co_return NoSuchGroup(id_);
   const MonotonicTime begin = In(Duration(0));
   const MonotonicTime end = In(home_.options().hand_over_max);
@@ -186,7 +186,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
     }
     absl::Status judged = Judge(refusal);
     const bool late = In(Duration(0)) >= end;
-    // Who is to lead after a hand-over is known in a moment.
+    // After a hand-over, wait briefly so that the error can name the new leader.
     if (absl::IsFailedPrecondition(refusal) && NobodyLeads() && !late) judged = absl::OkStatus();
     if (judged.ok() && late) judged = NotNow(id_, refusal.message());
     if (!judged.ok()) {
@@ -214,8 +214,8 @@ void Group::SettleOutcomes(Until until, Slot slot, const std::vector<Chosen>& ch
       waiter.Settle(OutcomeUnknown(id_, proposed.slot, "it was applied unseen"));
       continue;
     }
-    // PX-MONOTONE, PX-CEILING: a timestamp is assigned once. But the no-op that fills the gap where a
-    // proposal was lost takes one from below what follows it, and that may be the lost one's.
+    // PX-MONOTONE, PX-CEILING: a timestamp identifies a proposal. The exception is a no-op that
+    // fills a lost proposal's slot, which may get the same timestamp.
     const Entry& entry = chosen[proposed.slot.value() - chosen.front().slot.value()].entry;
     const bool same = entry.kind != EntryKind::kNoOp && entry.timestamp == proposed.timestamp;
     waiter.Settle(same ? absl::OkStatus() : NotLeading());
@@ -310,8 +310,9 @@ bool Group::NearlyHaveLog(const Configuration& next) const {
   return true;
 }
 
-// SH-SPLIT: a member that goes before it has applied a split never makes its replica of the new group. So that group
-// has a majority before anybody may go, and the leader is one of those it began with until then.
+// SH-SPLIT: a member removed before it applies a split never creates its child replica. So
+// membership is frozen until the child has a majority, which also keeps the leader among the
+// child's founders.
 bool Group::ChildrenHaveBegun() const {
   return applier_.applied() >= replica_.chosen_through() && home_.HaveBegun(applier_.children());
 }
@@ -345,7 +346,7 @@ runtime::Task<absl::Status> Group::ChangeMembers(std::optional<Slot> since, Step
       if (!absl::IsResourceExhausted(proposed.status())) {
         CO_RETURN_IF_ERROR(Judge(proposed.status()));
       }
-      // Under load the pipeline drains only if nothing new comes for a moment.
+      // Under load, the pipeline drains only if new proposals are held back briefly.
       const MonotonicTime now = In(Duration(0));
       if (now >= hold_again && NearlyHaveLog(next)) {
         hold_until_ = now + kHold;
@@ -409,7 +410,7 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
     const bool answers = peer != nullptr && peer->heard_at >= asked;
     if (answers && peer->durable_through >= chosen) {
       if (now - asked <= kKeepsUp) break;
-      // It still learns what it has missed, and is as far behind.
+      // The successor is still catching up. Measure its lag again from the current slot.
       asked = now;
       chosen = replica_.chosen_through();
       AnnounceChosen();
@@ -424,7 +425,7 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
 }
 
 runtime::Task<absl::Status> Group::Abdicate(ReplicaId successor) {
-  // From then on nobody is served until there is another leader.
+  // Wait for the successor first, because the group serves no requests during the hand-over.
   CO_RETURN_IF_ERROR(co_await AwaitSuccessor(successor));
   while (true) {
     if (ended_) co_return NoSuchGroup(id_);
@@ -472,12 +473,12 @@ void Group::SetFirstCandidate(ReplicaId first) {
   Changed();
 }
 
-// --- What is known ---
+// --- Accessors ---
 
 std::optional<runtime::NodeId> Group::leader_node() const {
   const Member* const leader = replica_.configuration().Find(replica_.leader_hint());
   if (leader != nullptr) return leader->node;
-  // It may have become a member since.
+  // The leader may have joined in a configuration that this replica has not seen.
   const auto heard = nodes_.find(replica_.leader_hint());
   return heard == nodes_.end() ? std::nullopt : std::optional(heard->second);
 }

@@ -1,5 +1,5 @@
-// GroupHome: what a group has from its host: the node's clock, log and store, and a place in what
-// is done for all groups together. One loop.
+// GroupHome: the host's interface to its groups. It provides the node's clock, log and store, and
+// the batching shared by all groups. Used on one loop.
 #ifndef PAXOS_GROUP_HOME_H_
 #define PAXOS_GROUP_HOME_H_
 
@@ -33,15 +33,15 @@ namespace paxos {
 class Group;
 struct Instruments;
 
-// The host's notes about a group.
+// The host's scheduling state for a group.
 struct GroupPlace {
   bool due = false;                             // Drive() will be called.
-  std::optional<runtime::MonotonicTime> alarm;  // When Drive() is due for the time's sake.
-  bool asked_to_stand = false;  // It is in the line of those who want to stand for election.
-  bool standing = false;        // It is one of those who do.
+  std::optional<runtime::MonotonicTime> alarm;  // When the group's timer next calls Drive().
+  bool asked_to_stand = false;                  // The group is queued for an election.
+  bool standing = false;                        // The group counts towards candidacies_max.
 };
 
-// What a group wants on the disk.
+// A group's request to write to the log.
 struct GroupSave {
   storage::GroupId group;
   std::shared_ptr<const Founding> founding;  // See GroupMeta.
@@ -62,46 +62,46 @@ class GroupHome {
   virtual Moment Now() const = 0;
 
   virtual storage::LogStore& log() = 0;
-  // Null while it is being replaced. Good until the next wait.
+  // Null while the store is being replaced. The pointer is valid until the caller suspends.
   virtual storage::Store* store() = 0;
 
   // Group::Drive() is called later in this turn of the loop.
   virtual void WorkFor(Group* group) = 0;
-  // Goes with all else for `node` at the end of the turn. It may be lost.
+  // Adds the message to this turn's batch for `node`. Delivery is not guaranteed.
   virtual void Send(runtime::NodeId node, storage::GroupId group, const Message& message) = 0;
-  // Group::Saved() is called when it is durable. Saves of a group become so in their order.
+  // Queues a save, and calls Group::Saved() when it is durable. A group's saves finish in order.
   virtual void Save(GroupSave save) = 0;
 
-  // Held by who installs a snapshot.
+  // Limits concurrent snapshot installs.
   virtual Permits& installs() = 0;
   virtual CopyPace& copy_pace() = 0;
-  // Nobody else begins to install anything while the permit is held. UNAVAILABLE: some of these keys are still
-  // another group's here, which gives them up when it has caught up.
+  // Claims `range` for `group`. No other install starts while the permit is held. Returns
+  // UNAVAILABLE if another local group owns some of the keys; it releases them once it catches up.
   virtual runtime::Task<absl::StatusOr<Permits::Permit>> Claim(storage::GroupId group,
                                                                storage::KeyRange range) = 0;
 
-  // --- Groups that begin with a part of another one's keys (SH-SPLIT); see host_births.cc ---
+  // --- Splits (SH-SPLIT); see host_births.cc ---
 
-  // Makes this node's replica of `child`, if it is to have one and never had: durable in the end. It takes no
-  // part before its parent has applied the slot at which it begins. `self`: the parent's replica here.
+  // Durably creates this node's replica of `child`, if the node is a founder and never had one. The
+  // replica starts once the parent has applied the split. `self` is the local parent replica.
   virtual runtime::Task<absl::Status> Expect(storage::GroupId parent, ReplicaId self,
                                              Child child) = 0;
-  // `group` has applied all up to `slot`, and that is in the store.
+  // Reports that `group` has written all slots through `slot` to the store.
   virtual void HasApplied(storage::GroupId group, Slot slot) = 0;
-  // The store has the state of a group that begins, of which no replica is here: it is to go.
+  // Removes the stored state of a child group that has no replica on this node.
   virtual void Discard(storage::GroupId child) = 0;
   // Whether the state at slot 0 may still come from the parent.
   virtual bool StateMayCome(const Founding& founding) const = 0;
-  // Whether a majority has its replica of each of them, as far as is known here.
+  // Whether each child is known to have a majority of its replicas.
   virtual bool HaveBegun(const std::vector<Child>& children) const = 0;
 
-  // --- Groups that take over another one's keys (SH-MERGE); see host_merges.cc ---
+  // --- Merges (SH-MERGE); see host_merges.cc ---
 
-  // The replica here of a group whose rows another one takes: it applies nothing until Release(), and nobody installs
-  // anything. UNAVAILABLE: it has not come to `slot` yet; NOT_FOUND: its rows are not here.
+  // Pauses the local replica whose rows are being taken over, and blocks snapshot installs. Returns
+  // UNAVAILABLE if it has not applied `takeover.slot`, or NOT_FOUND if its rows are not here.
   virtual absl::StatusOr<Held> Hold(const Takeover& takeover) = 0;
 
-  // The replica is no member any more: the host ends the group and erases it, soon.
+  // Ends and erases a removed replica, in the background.
   virtual void Erase(storage::GroupId group) = 0;
 
   // Whether that node, which may be this one, is known to have a full disk.

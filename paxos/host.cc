@@ -16,10 +16,10 @@
 namespace paxos {
 namespace {
 
-// No configuration is chosen there: who is removed by it has outlived its group.
+// A slot beyond all real configurations, used to dismiss the replicas of a group that has ended.
 constexpr Slot kAfterAll(kSlotMax);
 
-// A kernel that wants the time at once, turn after turn, gets it so often.
+// The minimum timer delay, so that a kernel that always wants a tick cannot spin.
 constexpr Duration kAlarmMin = std::chrono::milliseconds(1);
 
 // The rules that can be switched off are read once, here.
@@ -40,7 +40,7 @@ Duration TickPeriod(const HostOptions& options) {
 
 }  // namespace
 
-// --- The public face ---
+// --- The public interface ---
 
 Host::Host(std::unique_ptr<Core> core) : core_(std::move(core)) {}
 Host::~Host() = default;
@@ -58,7 +58,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<Host>>> Host::Open(runtime::World* 
 }
 
 runtime::Task<absl::Status> Host::Wipe(runtime::World* world, HostOptions options) {
-  // The log first: a node that has its log and no store is whole, the other way round it is not.
+  // Wipe the log first: after a crash in between, a log without a store would still be a valid
+  // node.
   CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
       &world->blocking(), [files = &world->files(), path = options.log_directory] {
         return storage::StartNextGeneration(files, path);
@@ -119,7 +120,7 @@ runtime::Task<void> Host::Core::Close() {
 
 Moment Host::Core::Now() const {
   Moment moment;
-  // A suspension is seen by what comes after the reading (see TrueTime).
+  // Check TimeSafe() after reading the clock, so that a suspension is detected (see TrueTime).
   moment.now = truetime_.Now();
   moment.time_safe = truetime_.TimeSafe();
   moment.monotonic = executor_.Now();
@@ -158,7 +159,7 @@ void Host::Core::TurnSoon() {
 
 void Host::Core::WorkFor(Group* group) {
   if (closed_ || group->place().due) return;
-  // A group that was not added yet, or has left, is nobody's work.
+  // Ignore a group that is not registered yet, or was removed.
   std::shared_ptr<Group> found = FindGroup(group->id());
   if (found.get() != group) return;
   group->place().due = true;
@@ -188,8 +189,8 @@ void Host::Core::EndTurn() {
     }
     LetStand(moment);
   }
-  // Messages first: what the others are asked to save then reaches their disks while ours is busy.
-  // None of them tells of what is only being saved now (PX-DURABLE): those are sent once it is.
+  // Send first, so that the peers' disk writes overlap with the local one. Messages that depend on
+  // these saves are still held in the outboxes (PX-DURABLE).
   batcher_.Flush();
   saves_->Flush();
 }
@@ -208,7 +209,7 @@ void Host::Core::WatchCandidacy(const std::shared_ptr<Group>& group) {
 
 void Host::Core::LetStand(const Moment& moment) {
   while (standing_ < options_.candidacies_max && !want_to_stand_.empty()) {
-    // Any of them: the other nodes would take the same ones first.
+    // Pick at random, or all nodes would compete for the same groups first.
     const auto last = static_cast<int64_t>(want_to_stand_.size()) - 1;
     const int64_t drawn = last == 0 ? 0 : world_.random().Uniform(int64_t{0}, last);
     std::swap(want_to_stand_[static_cast<size_t>(drawn)], want_to_stand_.back());
@@ -265,7 +266,7 @@ void Host::Core::RingAlarms() {
     alarms_.erase(alarms_.begin());
     if (const std::shared_ptr<Group> group = FindGroup(id)) {
       group->place().alarm.reset();
-      // It was put off without its being driven.
+      // The group's wake time may have moved since the alarm was set.
       if (group->wake() > now) {
         SetAlarm(group.get());
       } else {

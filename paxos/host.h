@@ -9,18 +9,18 @@
 //   co_await host->Close();
 //
 // Place:       one per node; made, used and closed on one loop, where all of its groups live.
-// Coalesced:   the messages of all groups to one node that one turn of the loop brings forth go as
-//              one, and the saves of all groups as one write. One timer serves all groups.
-// Joining:     a replica is made here in three ways only. By CreateGroup(), once in the life of a
-//              group. By recovery from the log. Or as a learner: a message for a group that is
-//              unknown here makes this node ask its sender, which answers yes only if it leads and
-//              that replica is a learner on this node. So who lost its disk never votes as itself
-//              again (PX-DURABLE): its old replica is a voter, and nobody says yes.
-// Removal:     a replica that learns that it is no member any more is ended and erased.
-// Damage:      a damaged store is set aside and replaced (store_rescue.h), while votes go on
-//              (PX-CHECKSUM). A damaged log cannot be repaired, since votes are lost: Open() gives
-//              DATA_LOSS, or status() does from then on, and no replica here says anything any more.
-//              Then Wipe() the node; its replicas are to be removed and added anew.
+// Batching:    in each turn of the loop, all groups share one message per destination and one log
+//              write. One timer serves all groups.
+// Joining:     a replica is created by CreateGroup() or a split, once per group; by recovery from
+//              the log; or as a learner. On a message for an unknown group, the node asks the
+//              sender whether to join. The sender agrees only if it leads and that replica is a
+//              learner on this node. A voter that lost its disk is therefore never recreated under
+//              its old id (PX-DURABLE).
+// Removal:     a replica that learns of its removal is ended and erased.
+// Damage:      a damaged store is set aside and replaced (store_rescue.h), while the replicas keep
+//              voting (PX-CHECKSUM). A damaged log cannot be repaired, because votes are lost:
+//              Open() or status() returns DATA_LOSS, and all replicas fall silent. Wipe() the node,
+//              remove its replicas from their groups, and add new ones.
 // Concurrency: one loop.
 #ifndef PAXOS_HOST_H_
 #define PAXOS_HOST_H_
@@ -53,44 +53,42 @@ namespace paxos {
 
 class Host {
  public:
-  // Opens both stores, recovers every group and takes part. `world` and `truetime` outlive it.
+  // Opens both stores and starts all recovered groups. `world` and `truetime` must outlive it.
   // Errors: DATA_LOSS (the log is damaged: see above), FAILED_PRECONDITION (written by an unknown
   // version), UNAVAILABLE and RESOURCE_EXHAUSTED (the disk; try again later).
   static runtime::Task<absl::StatusOr<std::unique_ptr<Host>>> Open(runtime::World* world,
                                                                    truetime::TrueTime* truetime,
                                                                    StateMachineFactory factory,
                                                                    HostOptions options);
-  // Throws away the log and the store of a host that is closed. Whatever the node's replicas
-  // promised is forgotten, so they must never vote again: remove them from their groups.
+  // Deletes the log and the store of a closed host. Its replicas lose their promises, so they must
+  // never vote again: remove them from their groups.
   static runtime::Task<absl::Status> Wipe(runtime::World* world, HostOptions options);
 
-  ~Host();  // Close() has ended, or the node has crashed.
+  ~Host();  // Requires that Close() has finished or the node has crashed.
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // Ends all groups, and all work. What was acknowledged is durable.
+  // Stops all groups and background work. All acknowledged writes are durable.
   runtime::Task<void> Close();
 
-  // A new group, of which this node has a voter. It is durable when this ends, and takes part. To
-  // be called with the same `configuration` at each of its members, once: never for a group whose
-  // replica here was lost.
+  // Durably creates and starts this node's voter of a new group. Call it once at each member, with
+  // the same `configuration`. Never call it to replace a lost replica.
   runtime::Task<absl::StatusOr<std::shared_ptr<Group>>> CreateGroup(storage::GroupId group,
                                                                     Configuration configuration);
 
-  // Null if there is none here. Tasks of this loop may hold it, and let go of it before the loop
-  // ends.
+  // Returns null if the group has no replica here. Holders must release it before the loop ends.
   std::shared_ptr<Group> FindGroup(storage::GroupId group) const;
   // Ascending by id.
   std::vector<std::shared_ptr<Group>> groups() const;
   // Whether the whole group has ended, and its replica here with it (StateMachine::IsOver()).
   bool IsOver(storage::GroupId group) const;
 
-  // OK, or what is wrong with the disk, the log or the store. Reads may still be served.
-  // DATA_LOSS: the log is damaged, for good.
+  // Returns the current failure of the disk, log or store, if any. Reads may still work. DATA_LOSS
+  // means that the log is permanently damaged.
   absl::Status status() const;
 
   storage::LogStore& log();
-  // Null while it is being replaced. Good until the next wait.
+  // Null while the store is being replaced. The pointer is valid until the caller suspends.
   storage::Store* store();
   const HostOptions& options() const;
 

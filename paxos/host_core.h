@@ -1,12 +1,12 @@
-// Host::Core: what a Host is made of. Only host*.cc include this.
+// Host:        Core: the implementation of Host. Only host*.cc include this header.
 //
-//   host.cc           the public face; turns, ticks, messages
-//   host_recovery.cc  opening, and what a crash left
-//   host_members.cc   how replicas come and go: CreateGroup, Join, removal; and the calls of others
-//   host_births.cc    groups that begin with a part of another one's keys, and whose keys are whose
-//   host_merges.cc   groups that take over another one's keys
-//   host_renewals.cc  leases that are renewed for many groups at once
-//   host_upkeep.cc    a store that fails; cutting logs
+//   host.cc           the public interface; turns, ticks, messages
+//   host_recovery.cc  opening and crash recovery
+//   host_members.cc   creating, joining and removing replicas; calls from other members
+//   host_births.cc    splits, and the ownership of keys
+//   host_merges.cc    merges
+//   host_renewals.cc  joint lease renewal
+//   host_upkeep.cc    store failures, log truncation, garbage collection
 //   host_damage.cc    a damaged store
 //   host_space.cc     a full disk
 #ifndef PAXOS_HOST_CORE_H_
@@ -41,7 +41,7 @@
 
 namespace paxos {
 
-// Has no content. The sender's disk is full.
+// An empty message that announces that the sender's disk is full.
 inline constexpr runtime::MessageKind kDiskFullMessages{0x5f};
 
 class Host::Core final : public GroupHome {
@@ -84,7 +84,7 @@ class Host::Core final : public GroupHome {
   bool HasFullDisk(runtime::NodeId node) const override;
 
  private:
-  // Runs when others have had their turn: what a busy node saves and sends then, it does for more of them at once.
+  // Runs after the loop's other ready tasks, so that a busy node saves and sends larger batches.
   class Turn final : public runtime::Runnable {
    public:
     explicit Turn(Core* core) : core_(*core) {}
@@ -110,12 +110,12 @@ class Host::Core final : public GroupHome {
   void SetAlarm(Group* group);
   void ClearAlarm(Group* group);
   void RingAlarms();
-  // Lets groups stand for election, in turns.
+  // Queue and start elections, within the limit of candidacies_max.
   void WatchCandidacy(const std::shared_ptr<Group>& group);
   void LetStand(const Moment& moment);
   void StartTicker();
   void Receive(runtime::NodeId sender, const std::string& payload);
-  // Tells a replica whose group is over.
+  // Sends Removed to a replica whose group has ended.
   void Dismiss(runtime::NodeId node, storage::GroupId group, const Message& asked);
   void SaveIsDurable(storage::GroupId group, SaveId save);
 
@@ -138,7 +138,7 @@ class Host::Core final : public GroupHome {
   runtime::Task<absl::Status> Join(runtime::NodeId sender, storage::GroupId group,
                                    ReplicaId replica);
   runtime::Task<void> EraseGroup(storage::GroupId group);
-  // Removes what the store still holds of a group that is not here.
+  // Removes the stored data of a group that has no replica here.
   runtime::Task<absl::Status> RemoveStored(storage::GroupId group);
   runtime::Task<void> RemoveStoredInBackground(storage::GroupId group);
   runtime::Task<absl::StatusOr<wire::JoinReply>> ServeJoin(runtime::NodeId caller,
@@ -148,25 +148,25 @@ class Host::Core final : public GroupHome {
   runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> ServeFetchSnapshot(
       runtime::NodeId caller, wire::FetchSnapshotRequest request);
 
-  // --- Births (host_births.cc) ---
-  // A replica that waits for the state of its group, which another group here gives it.
+  // --- Splits (host_births.cc) ---
+  // A child replica that waits for its local parent to write its initial state.
   struct Unborn {
     storage::RecoveredGroup log;
     Founding founding;
     bool begins = false;
   };
-  // Those whose parent is not here any more.
+  // Starts the unborn replicas whose parent has left this node.
   void BeginOrphans();
   void BeginThoseOf(storage::GroupId parent, std::optional<Slot> applied);
   runtime::Task<void> BringToLife(storage::GroupId id);
   runtime::Task<absl::Status> TryBringToLife(storage::GroupId id);
-  // Makes room for who claims these keys: what others have of them that is not theirs any more, they give up.
+  // Makes other local groups give up the rows in `range` that they no longer own.
   runtime::Task<absl::Status> FreeRows(storage::GroupId claimer, storage::KeyRange range);
   // Whether a replica of the group is here, or was.
   bool HasLivedHere(storage::GroupId id) const;
 
   // --- Renewals (host_renewals.cc) ---
-  // What was asked of a node for many groups, until it is asked again.
+  // A joint renewal request to one node, kept until the next round.
   struct Asked {
     struct Voter {
       std::shared_ptr<Group> group;
@@ -180,9 +180,9 @@ class Host::Core final : public GroupHome {
   void RenewTogether();
   void ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals);
   void ReceiveRenewed(const wire::Renewed& renewed);
-  // Makes durable that votes were given again, and tells `leader`.
+  // Saves the renewed votes, and then replies to `leader`.
   runtime::Task<void> AnswerRenewals(runtime::NodeId leader, wire::Renewed answer);
-  // The same for the votes of this node's own leaders.
+  // Saves and then counts the votes that this node's leaders gave themselves.
   runtime::Task<void> CountOwn(Asked own);
   void NoteGiven(const VoteRequest& vote, const Moment& moment);
   runtime::Task<absl::Status> SaveGiven();
@@ -191,7 +191,7 @@ class Host::Core final : public GroupHome {
   ReplicaCensus TakeCensus() const;
   runtime::Task<absl::Status> SetStoreAside(ReplicaCensus census, absl::Status damage);
   runtime::Task<void> ReplaceStore();
-  // DATA_LOSS if a lone replica has lost something. The store must be usable.
+  // Returns DATA_LOSS if a group's only voter has lost data. The store must be usable.
   absl::Status CheckLoneReplicas() const;
   // Whether every replica has all of its state.
   bool IsRestored() const;
@@ -204,16 +204,16 @@ class Host::Core final : public GroupHome {
   void SetDiskFull(bool full);
   runtime::Task<absl::Status> TakeReserve();
   runtime::Task<void> ReleaseReserve();
-  // Tells the peers, and waits until the next announcement is due.
+  // Announces the full disk to the peers, and waits until the next announcement is due.
   runtime::Task<absl::Status> AnnounceFullDisk();
-  // Ends when the disk has room again.
+  // Waits until the disk has room again.
   runtime::Task<absl::Status> OutlastFullDisk();
   runtime::Task<void> WatchSpace();
 
   // --- Upkeep (host_upkeep.cc) ---
   void StoreStateChanged();
   runtime::Task<void> CutLogs();
-  // Up to where which logs may go.
+  // The logs that can be truncated, each with its slot.
   std::vector<std::pair<std::shared_ptr<Group>, Slot>> FindCuts() const;
   runtime::Task<absl::Status> Cut(std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts);
   runtime::Task<void> CollectGarbage();
@@ -229,21 +229,22 @@ class Host::Core final : public GroupHome {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::Store> store_;
   bool store_usable_ = false;
-  absl::Status replacing_;  // While it is not usable: the damage, or why the last attempt failed.
+  // While the store is unusable: its damage, or why the last replacement failed.
+  absl::Status replacing_;
   bool disk_full_ = false;
   std::map<runtime::NodeId, MonotonicTime> full_peers_;  // When each last announced a full disk.
-  // Those that were damaged: closed, but perhaps still looked at by who has not noticed yet.
+  // Damaged stores. They are closed, but kept because tasks may still point to them.
   std::vector<std::unique_ptr<storage::Store>> retired_stores_;
 
   absl::btree_map<storage::GroupId, std::shared_ptr<Group>> groups_;
   std::map<storage::GroupId, Unborn> unborn_;
-  // Of which a replica was here and has gone: it is never made anew as itself (PX-DURABLE).
+  // Groups whose local replica was removed. It is never recreated under its old id (PX-DURABLE).
   std::set<storage::GroupId> ended_;
-  // Those of them that have ended everywhere, as a command of theirs said.
+  // The groups in ended_ that a command has ended on all nodes.
   std::set<storage::GroupId> over_;
-  // Nothing is made of these until all trace of what was there is gone.
+  // Groups being erased or created. No other replica of them may be created meanwhile.
   std::set<storage::GroupId> leaving_;
-  // Groups that are being asked about, or until when not to ask again.
+  // Join requests by group: nullopt while pending, or else the earliest time to retry.
   std::map<storage::GroupId, std::optional<MonotonicTime>> joins_;
   size_t joining_ = 0;
 
@@ -251,7 +252,7 @@ class Host::Core final : public GroupHome {
   size_t standing_ = 0;
 
   GivenVotes given_;
-  // By the number of the request.
+  // Pending joint renewals, by request number.
   std::map<uint64_t, Asked> asked_;
   uint64_t requests_ = 0;
   size_t saving_given_ = 0;
@@ -262,7 +263,7 @@ class Host::Core final : public GroupHome {
   Turn turn_;
   Ticker ticker_;
   MessageBatcher batcher_;
-  wire::MessageBatch received_;  // Kept, to be filled again.
+  wire::MessageBatch received_;  // Reused for each incoming batch.
   Permits installs_;
   CopyPace copy_pace_;
   Permits claims_{1};

@@ -1,4 +1,4 @@
-// What a host does about a damaged store (PX-CHECKSUM, PX-LAST-COPY).
+// The host's handling of a damaged store (PX-CHECKSUM, PX-LAST-COPY).
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -20,9 +20,9 @@ namespace {
 
 using runtime::Task;
 
-// Between two attempts to replace the store.
+// The delay between attempts to replace the store.
 constexpr Duration kRescuePause = std::chrono::milliseconds(500);
-// Between two checks whether a generation that was set aside is still needed.
+// How often to check whether a generation that was set aside is still needed.
 constexpr Duration kSetAsidePause = std::chrono::seconds(1);
 
 }  // namespace
@@ -33,7 +33,7 @@ ReplicaCensus Host::Core::TakeCensus() const {
     census.replicas[id] = {IsLone(group->replica().hard_state()), group->founding(),
                            group->truncated_before()};
   }
-  // Their records were decoded before.
+  // Add() cannot fail: these records were decoded before.
   for (const auto& [id, unborn] : unborn_) census.Add(unborn.log).IgnoreError();
   return census;
 }

@@ -1,4 +1,4 @@
-// Opening a host: what the log and the store hold, and the groups that come of it.
+// Opens a host, and recovers its groups from the log and the store.
 #include <algorithm>
 #include <utility>
 
@@ -65,7 +65,7 @@ Task<absl::Status> Host::Core::Open() {
   ReplicaCensus census;
   for (const storage::RecoveredGroup& found : in_log) CO_RETURN_IF_ERROR(census.Add(found));
   CO_ASSIGN_OR_RETURN(const StoredGroups stored, co_await RecoverStore(std::move(census)));
-  // Ascending: what counts for all groups comes first.
+  // Groups are sorted by id, so kGivenVotes, which applies to all groups, comes first.
   for (storage::RecoveredGroup& found : in_log) {
     if (found.group == kGivenVotes) {
       CO_ASSIGN_OR_RETURN(given_, DecodeGivenVotes(found.meta));
@@ -132,7 +132,7 @@ Task<absl::Status> Host::Core::OpenStore() {
   storage::StoreOptions options = options_.store;
   options.state_changed = [this] { StoreStateChanged(); };
   CO_ASSIGN_OR_RETURN(store_, co_await storage::Store::Open(&world_, options, StoreMedium()));
-  store_->SetMedium(StoreMedium());  // It may have changed meanwhile.
+  store_->SetMedium(StoreMedium());  // The disk may have filled or emptied during Open().
   co_return absl::OkStatus();
 }
 
@@ -184,14 +184,14 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
   Recovered& recovered = start.recovered;
   recovered.hard_state = std::move(meta.hard_state);
   if (Vote& vote = recovered.hard_state.vote; vote.holder != ReplicaId()) {
-    // PX-LEASE: it may have been renewed, for all groups at once.
+    // PX-LEASE: a joint renewal may have extended this vote.
     vote.held_until = std::max(vote.held_until, given_.held_until);
     vote.expiry = std::max(vote.expiry, given_.expiry);
   }
   recovered.truncated_before = std::max(found.truncated_before, Slot(1));
   if (stored != nullptr && !stored->applied.empty()) {
     CO_ASSIGN_OR_RETURN(start.applied, DecodeAppliedState(stored->applied));
-    if (stored->install) {  // All of it was there when the crash came.
+    if (stored->install) {  // The crash came after the snapshot's last chunk.
       const Slot slot = start.applied.slot;
       CO_RETURN_IF_ERROR(co_await OpenInstalled(log_.get(), store_.get(), found.group, slot));
       recovered.truncated_before = std::max(recovered.truncated_before, Next(slot));
@@ -204,7 +204,7 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
   } else {
     recovered.installed = false;
   }
-  // The store came back with less than the log was cut for: it lost what it had synced.
+  // A state older than the start of the log means that the store lost synced data.
   if (Next(start.applied.slot) < recovered.truncated_before) recovered.installed = false;
   if (!recovered.installed) start.applied = {};
   recovered.applied = start.applied.slot;

@@ -1,8 +1,8 @@
-// What a host does about a full disk (PX-DISK-FULL).
+// The host's handling of a full disk (PX-DISK-FULL).
 //
 // Reads need a leader, and a leader needs lease votes, which are written to the log. So the store
-// stops writing to the disk, the log gets the reserve, and the peers are told. They refuse the
-// writes that would use up the reserve of a node that their majority needs.
+// stops writing to the disk, the log gets the reserved space, and the host notifies its peers. They
+// refuse writes that would use up the reserve of a node that their majority needs.
 #include <set>
 #include <utility>
 
@@ -23,7 +23,7 @@ using runtime::Task;
 
 // How often the disk's state is checked, and a full disk announced.
 constexpr Duration kSpacePeriod = std::chrono::milliseconds(250);
-// A peer's disk counts as full for so long after its last announcement.
+// How long a peer's disk counts as full after its last announcement.
 constexpr Duration kAnnouncementLife = std::chrono::milliseconds(1500);
 // How long the reserve is kept from a store that is still closing its files.
 constexpr Duration kStoreSwitchMax = std::chrono::seconds(2);

@@ -1,4 +1,4 @@
-// What a host does by itself: it watches the store, cuts logs, and collects garbage.
+// The host's background work: it watches the store, truncates logs and collects garbage.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -26,7 +26,7 @@ void Host::Core::StoreStateChanged() {
       state == storage::StoreState::kOpen ? runtime::Severity::kInfo : runtime::Severity::kWarning,
       "paxos.store_state",
       {{"state", storage::StoreStateName(state)}, {"why", store_->status().message()}});
-  // What they pin would hold up the opening.
+  // Outgoing snapshots hold views, which would block the store from reopening.
   if (state != storage::StoreState::kOpen) shelf_.DropAll();
   if (state == storage::StoreState::kDamaged) {
     store_usable_ = false;
@@ -45,7 +45,7 @@ Task<void> Host::Core::CutLogs() {
     shelf_.DropIdle();
     std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts = FindCuts();
     rest = runtime::RestAfter(begin, options_.cut_period);
-    // What could not be cut now is cut later.
+    // The next round retries a failed truncation.
     (co_await Cut(std::move(cuts))).IgnoreError();
   }
 }
@@ -61,11 +61,11 @@ std::vector<std::pair<std::shared_ptr<Group>, Slot>> Host::Core::FindCuts() cons
 
 Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts) {
   if (cuts.empty() || !store_usable_) co_return absl::OkStatus();
-  // PX-SNAPSHOT: the log is cut only below what is durably applied.
+  // PX-SNAPSHOT: truncate only entries whose effects are durable in the store.
   CO_RETURN_IF_ERROR(co_await store_->SyncApplied());
   std::vector<storage::LogWrite> writes;
   for (const auto& [group, before] : cuts) {
-    // One that is being erased, or was told meanwhile to begin anew, is left alone.
+    // Skip a group whose truncation point moved back during the sync, or that is being erased.
     if (group->CutPoint(shelf_.OldestGiven(group->id())) < before) continue;
     if (leaving_.contains(group->id())) continue;
     writes.push_back({.group = group->id(), .truncate_before = before});
@@ -87,9 +87,9 @@ Task<void> Host::Core::CollectGarbage() {
     }
     rest = runtime::RestAfter(begin, options_.collect_period);
     for (const std::shared_ptr<Group>& group : written) {
-      // Nothing goes that a snapshot for another node may still want: it would only make work.
+      // Skip a group that is sending a snapshot: the snapshot pins the old versions anyway.
       if (shelf_.OldestGiven(group->id())) continue;
-      // What could not be collected now is collected later.
+      // The next round retries a failed collection.
       (co_await group->CollectGarbage()).IgnoreError();
     }
     rest = std::max(rest, options_.collect_rest * (executor_.Now() - begin));

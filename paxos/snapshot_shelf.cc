@@ -46,7 +46,7 @@ runtime::Task<absl::StatusOr<wire::FetchSnapshotReply>> SnapshotShelf::Serve(
   if (given == nullptr || given->group != storage::GroupId(request.group())) {
     co_return absl::NotFoundError(absl::StrCat("there is no snapshot ", request.snapshot()));
   }
-  // A repeated call has come before the first one ended.
+  // Refuse a retry that arrives while the first call is still reading.
   if (std::exchange(given->reading, true)) co_return absl::UnavailableError("it is being read");
   given->reader.Used(runtime::Executor::Current().Now());
   absl::StatusOr<std::string> chunk = co_await runtime::RunBlocking(
@@ -80,7 +80,7 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
   if (state.slot.value() < request.not_before()) {
     return absl::FailedPreconditionError("what is applied here is too old");
   }
-  // 0 asks for a new one.
+  // The id must be nonzero: in a request, 0 asks for a new snapshot.
   const uint64_t id = home_.world().random().Next() | 1;
   ASSIGN_OR_RETURN(storage::SnapshotReader reader,
                    storage::SnapshotReader::Create(
@@ -98,7 +98,7 @@ bool SnapshotShelf::MakeRoom(storage::GroupId group, runtime::NodeId asker) {
   });
   const HostOptions& options = home_.options();
   if (given_.size() < options.snapshots_out_max) return true;
-  // Who still wants one has asked again by then, even if an answer was lost.
+  // An active receiver asks again within this time, even if a reply was lost.
   DropUnused(options.chunk_timeout() + options.call_timeout);
   return given_.size() < options.snapshots_out_max;
 }

@@ -72,7 +72,7 @@ class Rescue {
     return to_.Copy(&from_, storage::StoredData(rows));
   }
 
-  // The file because of which the group cannot go on from its state, if there is one.
+  // Returns the damaged file that makes the group's state unusable, if there is one.
   absl::StatusOr<std::optional<std::string>> FindBadState(const storage::StoredGroup& group) const {
     for (const storage::KeyRange& stored : StateOf(group.group)) {
       const Damage damage = storage::DamageIn(found_, stored);
@@ -99,10 +99,10 @@ class Rescue {
   const ReplicaCensus& census_;
   storage::Salvage& from_;
   storage::GenerationWriter& to_;
-  std::string short_log_;  // Named if a state is older than the group's log reaches.
+  std::string short_log_;  // The file to blame if a state is older than the start of its log.
   bool has_merge_ = false;
   Damage found_;
-  Damage remaining_;  // What nothing can restore.
+  Damage remaining_;  // Damage that neither peers nor the log can repair.
 };
 
 }  // namespace

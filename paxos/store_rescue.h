@@ -1,7 +1,7 @@
 // Replaces a damaged store without deleting the last copy of anything (PX-LAST-COPY).
 //
 // The damaged generation is set aside. If peers or the log can restore every group, the next
-// generation is empty. Otherwise it gets what is sound, group by group:
+// generation is empty. Otherwise it gets the intact data, group by group:
 //
 //   not damaged                          copied
 //   damaged, and has another voter       left out; a snapshot restores it
@@ -28,11 +28,11 @@ namespace paxos {
 
 bool IsLone(const HardState& state);
 
-// What the log says about the replicas of a node.
+// A node's replicas, as recorded in its log.
 struct ReplicaCensus {
   struct Entry {
     bool lone = false;
-    std::shared_ptr<const Founding> founding;  // Null: the replica began with a snapshot.
+    std::shared_ptr<const Founding> founding;  // Null if the replica began with a snapshot.
     Slot truncated_before;
   };
 
@@ -46,7 +46,7 @@ struct ReplicaCensus {
   bool has_ended_group = false;
 };
 
-// What survives of the two records of a group.
+// Reads a group's applied state and GroupRecord, as far as they survive.
 absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage,
                                                      storage::GroupId group);
 

@@ -14,7 +14,7 @@
 namespace storage {
 namespace {
 
-// In the form in which SQL sessions find keys in an error and replace them by a table's name.
+// Quotes keys in the form that SQL sessions recognize in errors and replace with a table's name.
 std::string QuoteRows(const KeyRange& rows) {
   std::string text = absl::StrCat("the keys from \"", absl::CHexEscape(rows.start), "\"");
   if (!rows.end.empty()) absl::StrAppend(&text, " to before \"", absl::CHexEscape(rows.end), "\"");

@@ -34,7 +34,8 @@ Damage DamageIn(const Damage& damage, const KeyRange& stored);
 KeyRange RowsIn(const KeyRange& stored);
 // OK, or DATA_LOSS that names the file and the damaged keys among `rows`.
 absl::Status CheckRows(const Damage& damage, const KeyRange& rows);
-// DATA_LOSS for which IsOnlyCopyDamaged() holds. `what` cannot be read because of `file`.
+// Returns a DATA_LOSS error saying that `what` is unreadable because of `file`. IsOnlyCopyDamaged()
+// recognizes it.
 absl::Status OnlyCopyDamaged(absl::string_view file, absl::string_view what);
 
 std::string EncodeDamage(const Damage& damage);

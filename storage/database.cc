@@ -22,15 +22,16 @@ namespace storage {
 namespace {
 
 constexpr uint32_t kFormat = 2;
-// A store with damaged ranges. Versions that would serve their rows refuse this format.
+// The format of a store with damaged ranges. Releases that would serve those rows refuse it.
 constexpr uint32_t kFormatWithDamage = 0x102;
 constexpr char kFormatName[] = "format";
-// So many links of the chain to a memtable.
+// The number of WriteChain links per memtable.
 constexpr size_t kLinksPerBuffer = 64;
-// Each buffer has links of the chain, which stand before all rows. LevelDB sends a buffer that spans fewer than ten tables past
-// level 0, and merges it there with all of them: the larger these are, the more often a copy that comes in is written anew.
+// Every memtable holds WriteChain keys, which sort before all rows. LevelDB pushes a memtable that
+// spans fewer than ten tables past level 0, and compacts it with all of them. Larger tables would
+// therefore rewrite an incoming snapshot more often.
 constexpr size_t kTableBytesMax = 2 << 20;
-// LevelDB makes writers wait, at first a millisecond, when so many of its tables are not merged yet.
+// At this number of level-0 tables, LevelDB starts to delay each write by a millisecond.
 constexpr uint64_t kUnmergedTablesMax = 8;
 
 leveldb::ReadOptions Checked(const leveldb::Snapshot* snapshot) {
@@ -40,7 +41,7 @@ leveldb::ReadOptions Checked(const leveldb::Snapshot* snapshot) {
   return options;
 }
 
-// A property of LevelDB that is a number.
+// Reads a numeric LevelDB property.
 uint64_t Figure(leveldb::DB* leveldb, absl::string_view property) {
   std::string text;
   uint64_t figure = 0;
@@ -50,7 +51,7 @@ uint64_t Figure(leveldb::DB* leveldb, absl::string_view property) {
   return figure;
 }
 
-// LevelDB makes a new database where CURRENT is missing. One that had anything in it has lost it.
+// Detects a lost CURRENT file, for which LevelDB would silently create an empty database.
 absl::Status CheckCurrent(leveldb::Env* files, const std::string& directory) {
   if (files->FileExists(directory + "/CURRENT")) return absl::OkStatus();
   std::vector<std::string> children;
@@ -97,7 +98,7 @@ Database::~Database() {
   // simulated world, sleeping gives it its turn.
   files_.SleepForMicroseconds(1);
   leveldb_.reset();
-  // What is lost here is had again from the Paxos log.
+  // Ignore errors: lost writes are replayed from the Paxos log.
   (void)leveldb_files_.Write(leveldb_files_.Take());
 }
 
@@ -171,7 +172,7 @@ void Database::RecordDamage(const Damage& damage, ApplyBatch* batch) {
 }
 
 absl::Status Database::CheckChain() {
-  if (chain_.last_batch() > 0) return absl::OkStatus();  // It is new.
+  if (chain_.last_batch() > 0) return absl::OkStatus();  // The database was just created.
   const KeyRange ring = StoredChain();
   std::vector<ChainLink> links;
   const std::unique_ptr<leveldb::Iterator> it(leveldb_->NewIterator(Checked(nullptr)));
@@ -199,7 +200,7 @@ absl::Status Database::Sync(runtime::UnsyncedLogs::Backlog unsynced) {
 bool Database::HasRoomFor(size_t bytes) const {
   leveldb::DB* const leveldb = leveldb_.get();
   if (Figure(leveldb, "leveldb.num-files-at-level0") >= kUnmergedTablesMax) return false;
-  // It counts its two buffers and its cache together.
+  // This property includes both memtables and the block cache.
   const uint64_t in_memory = Figure(leveldb, "leveldb.approximate-memory-usage");
   const uint64_t cached = std::min<uint64_t>(in_memory, cache_->TotalCharge());
   return in_memory - cached + bytes < 2 * options_.write_buffer_bytes;
@@ -209,7 +210,7 @@ absl::StatusOr<std::optional<std::string>> Database::ReadRecord(const leveldb::S
                                                                 const std::string& stored_key) {
   std::string sealed;
   const leveldb::Status status = leveldb_->Get(Checked(snapshot), stored_key, &sealed);
-  // LevelDB says NotFound also of a table file that is missing; then there is more to its text.
+  // LevelDB also returns NotFound for a missing table file, but then with a longer message.
   if (status.IsNotFound() && status.ToString() == leveldb::Status::NotFound("").ToString()) {
     return std::optional<std::string>();
   }

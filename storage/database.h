@@ -1,9 +1,8 @@
 // Database: one opening of a store's LevelDB, checked when it is opened and at every read.
 //
-// Place:       inside storage/. Shared by the Store and the Views made while it was the store's;
-//              closed when the last of them lets go.
-// Concurrency: everything may be called from any thread, but Write() by one at a time. Blocks on
-//              the disk.
+// Place:       internal to storage/. The Store and its Views share it, and it closes when the last
+//              owner releases it.
+// Concurrency: thread-safe, except that Write() calls must not overlap. Blocks on the disk.
 #ifndef STORAGE_DATABASE_H_
 #define STORAGE_DATABASE_H_
 
@@ -44,30 +43,30 @@ struct DatabaseOptions {
   bool in_memory = false;
 };
 
-// DATA_LOSS for what is corrupt or missing, RESOURCE_EXHAUSTED for a full disk, UNAVAILABLE for
-// other troubles of the disk.
+// Converts a LevelDB status: DATA_LOSS for corrupt or missing data, RESOURCE_EXHAUSTED for a full
+// disk, and UNAVAILABLE for other disk errors.
 absl::Status FromLevelDb(const leveldb::Status& status);
 
 class Database {
  public:
-  // Errors as Store::Open(). `files` outlives it.
+  // Fails like Store: Open(). `files` must outlive the database.
   static absl::StatusOr<std::shared_ptr<Database>> Open(leveldb::Env* files,
                                                         DatabaseOptions options);
   ~Database();
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
 
-  // Adds the chain's record to `changes` and writes them. After an error nothing else may be written.
+  // Adds the WriteChain record to `changes` and writes them. No write may follow an error.
   absl::Status Write(leveldb::WriteBatch* changes);
-  // All that is written now is durable when Sync() has ended with what this gave. It is called between two writes, and they go
-  // on during Sync(), which takes one backlog after the other.
+  // Call TakeUnsynced() between writes and pass its result to Sync(), to make all earlier writes
+  // durable. Writes may continue during Sync(). Backlogs must be synced one at a time, in order.
   runtime::UnsyncedLogs::Backlog TakeUnsynced() { return leveldb_files_.Take(); }
   absl::Status Sync(runtime::UnsyncedLogs::Backlog unsynced);
-  // Whether LevelDB has room in memory for so many more bytes. If not, Write() may wait until it has written a
-  // table, or even merged some, which takes a tenth of a second and more.
+  // Whether the memtables have room for `bytes` more. If not, Write() may block for a flush or
+  // compaction, which takes 0.1 s or more.
   bool HasRoomFor(size_t bytes) const;
 
-  // A view of what there is now. AllowInstalling: even while the group is not installed.
+  // Returns a view of the current state. kAllowed permits it even during a snapshot install.
   enum class Installing { kRefused, kAllowed };
   static absl::StatusOr<View> NewView(std::shared_ptr<Database> database, GroupId group,
                                       Installing installing);
@@ -77,7 +76,7 @@ class Database {
                                                         const std::string& stored_key);
   absl::StatusOr<GroupRecord> ReadGroupRecord(const leveldb::Snapshot* snapshot, GroupId group);
 
-  // Passes on what a read gave; DATA_LOSS makes the database damaged.
+  // Returns a read's result unchanged, and marks the database as damaged on DATA_LOSS.
   absl::Status Judge(absl::Status status);
   template <typename T>
   absl::StatusOr<T> Judge(absl::StatusOr<T> result) {
@@ -86,14 +85,14 @@ class Database {
   }
 
   bool damaged() const { return damaged_.load(std::memory_order_acquire); }
-  // The store has let go of it: views are refused, so that it can be closed and opened again.
+  // Makes reads through views fail, so that the store can close this database and reopen.
   void Retire() { retired_.store(true, std::memory_order_release); }
-  // OK while it may be read.
+  // Returns OK unless the database is retired or damaged.
   absl::Status Readable() const;
 
   // The ranges that a salvage could not read. Refusing them does not make this database damaged.
   const Damage& recorded_damage() const { return recorded_damage_; }
-  // Adds to `batch` what replaces that list at the next opening.
+  // Adds a record to `batch` that replaces recorded_damage() at the next opening.
   static void RecordDamage(const Damage& damage, ApplyBatch* batch);
   bool in_memory() const { return options_.in_memory; }
 

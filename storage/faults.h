@@ -1,4 +1,4 @@
-// The two storage faults that clients are told about by name.
+// The two storage faults that have their own error for clients.
 //
 // On its way to a client an error crosses nodes and may be logged as the reason of an abort. Only
 // its text survives that, so each fault is recognized by a fixed phrase. A commit with an unknown

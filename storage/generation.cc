@@ -23,7 +23,7 @@ std::string GenerationPath(const std::string& directory, uint64_t generation) {
   return absl::StrFormat("%s/%06d", directory, generation);
 }
 
-// The complete ones, oldest first. Makes `directory` if it does not exist.
+// Lists the complete generations, oldest first. Creates `directory` if it does not exist.
 absl::StatusOr<std::vector<uint64_t>> Generations(leveldb::Env* files,
                                                   const std::string& directory) {
   if (!files->FileExists(directory)) RETURN_IF_ERROR(FromLevelDb(files->CreateDir(directory)));
@@ -39,7 +39,7 @@ absl::StatusOr<std::vector<uint64_t>> Generations(leveldb::Env* files,
   return generations;
 }
 
-// What cannot be removed now is removed by a later opening.
+// Ignores errors: a later opening removes any leftover files.
 void RemoveGeneration(leveldb::Env* files, const std::string& path) {
   std::vector<std::string> children;
   files->GetChildren(path, &children);

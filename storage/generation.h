@@ -23,7 +23,7 @@ absl::StatusOr<std::string> NewestGeneration(leveldb::Env* files, const std::str
 
 // Makes an empty generation, durably, and removes the older ones that are not set aside.
 absl::Status StartNextGeneration(leveldb::Env* files, const std::string& directory);
-// The same for a generation that `fill` makes at the given path. It counts only if `fill` succeeds.
+// Like StartNextGeneration(), but `fill` builds the generation, which is used only on success.
 absl::Status FillNextGeneration(leveldb::Env* files, const std::string& directory,
                                 const std::function<absl::Status(const std::string&)>& fill);
 
@@ -35,7 +35,7 @@ absl::StatusOr<std::vector<std::string>> SetAsideGenerations(leveldb::Env* files
                                                              const std::string& directory);
 // Removes a generation that was set aside and is not needed any more.
 absl::Status RemoveSetAside(leveldb::Env* files, const std::string& generation);
-// Leaves such a generation to the operator: the node neither reads nor removes it.
+// Leaves a set-aside generation to the operator: the node neither reads nor removes it.
 absl::Status KeepForOperator(leveldb::Env* files, const std::string& generation);
 
 }  // namespace storage

@@ -33,7 +33,7 @@ void ApplyEdit(absl::string_view record, Manifest* manifest) {
   Decoder decoder(record);
   while (!decoder.at_end() && !decoder.failed()) {
     const uint64_t field = decoder.TakeVarint();
-    // All other fields begin with a number. In those that go on, it is a level.
+    // All other fields begin with a number. In fields with several parts, it is the level.
     const uint64_t number = field == kComparatorName ? 0 : decoder.TakeVarint();
     if (field == kComparatorName || field == kCompactionPointer) decoder.TakeBytes();
     if (field == kFirstLog) manifest->first_log = number;

@@ -17,7 +17,7 @@
 
 namespace storage {
 
-// A key in a table ends with 8 bytes: its sequence number times 256, plus 1 unless it is a deletion.
+// A table's keys end with an 8-byte tag: sequence number * 256, plus 1 unless it is a deletion.
 inline constexpr size_t kKeyTagBytes = 8;
 
 struct Manifest {
@@ -25,13 +25,13 @@ struct Manifest {
   // The paths of the files that are in the directory, by their numbers.
   std::map<uint64_t, std::string> table_files = {};
   std::map<uint64_t, std::string> log_files = {};
-  // What the records before the first damage say: the live tables with their keys, and the oldest
-  // log that is not in a table yet. 0: they name no log.
+  // From the records before the first damage: the live tables with their key ranges, and the oldest
+  // unflushed log (0 if they name none).
   std::map<uint64_t, KeyRange> tables = {};
   uint64_t first_log = 0;
   bool clean = false;
 
-  // Whether the record is lost that replaced the first log by a table.
+  // Whether the MANIFEST has lost the record of the flush of `first_log`.
   bool MissesFlush() const;
   // Whether `tables` and `first_log` describe the directory.
   bool IsUsable() const;

@@ -43,7 +43,7 @@ class OverlayFile final : public leveldb::WritableFile {
   leveldb::Env* const yield_to_;
 };
 
-// It covers what LevelDB does: only files that were made here are renamed or appended to.
+// Supports only LevelDB's usage, which renames or appends to files created in the overlay.
 class MemoryOverlay final : public leveldb::EnvWrapper {
  public:
   using Status = leveldb::Status;
@@ -100,7 +100,7 @@ class MemoryOverlay final : public leveldb::EnvWrapper {
   }
 
   const std::unique_ptr<leveldb::Env> made_;
-  const std::unique_ptr<leveldb::Env> removed_;  // An empty file for each that was removed.
+  const std::unique_ptr<leveldb::Env> removed_;  // An empty marker for each removed file.
   std::atomic<uint64_t> used_{0};
 };
 

@@ -19,14 +19,14 @@ namespace {
 
 using runtime::Task;
 
-// A tenth of a millisecond, about.
+// Processing this number of entries takes about 0.1 ms.
 constexpr size_t kEntriesAtAStretch = 256;
 
 absl::string_view KeyOf(const leveldb::Iterator& it) { return {it.key().data(), it.key().size()}; }
 
-// Adds to `batch` what makes the span of a chunk hold the chunk's entries and nothing else. Below `*empty_until` there was
-// nothing when the install began, or it has been replaced; it moves up to the next key that is there. To find that key LevelDB
-// goes through all that was deleted before it, which may be the whole range: so once, and not for each chunk.
+// Adds changes to `batch` that replace the chunk's key span with its entries. No old data remains
+// below `*empty_until`, which advances to the next existing key. That avoids a seek for each chunk:
+// one seek may walk over the tombstones of the whole range.
 absl::Status ReplaceSpan(View* view, const SnapshotChunk& chunk, std::string* empty_until,
                          ApplyBatch* batch) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
@@ -58,7 +58,7 @@ struct Expected {
   std::string empty_until;  // See ReplaceSpan().
 };
 
-// A chunk on its way into the store.
+// A decoded chunk, ready to be written.
 struct Prepared {
   ApplyBatch batch;
   std::string resume_token;
@@ -125,15 +125,14 @@ absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_t
   if (!begin.ok()) return absl::InvalidArgumentError(begin.status().message());
   chunk.begin = *std::move(begin);
   const std::vector<KeyRange> ranges = SnapshotRanges(chunk.group, range_);
-  // Where all ranges end, unless the chunk is full before.
+  // The chunk extends to the end of the snapshot, unless it fills up earlier.
   chunk.end.stored_key = ranges.back().end;
   ASSIGN_OR_RETURN(std::string bytes, CollectEntries(ranges, &chunk));
   next_token_ = chunk.last ? "" : EncodeSnapshotPosition(chunk.end);
   return bytes;
 }
 
-// The entries of a chunk point into LevelDB's blocks only while its iterator stands still, so they
-// are copied first.
+// Copies the entries, because an iterator's keys and values are invalid once it moves.
 absl::StatusOr<std::string> SnapshotReader::CollectEntries(const std::vector<KeyRange>& ranges,
                                                            SnapshotChunk* chunk) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view_.iterator(View::Caching::kLeave));
@@ -220,7 +219,7 @@ Task<absl::Status> SnapshotInstaller::Open(Store* store, GroupId group) {
         return database->ReadGroupRecord(nullptr, group);
       });
   CO_RETURN_IF_ERROR(record.status());
-  if (!record->install) {  // The store was made anew meanwhile.
+  if (!record->install) {  // The store was replaced in the meantime.
     co_return absl::FailedPreconditionError(
         absl::StrCat("group ", group.value(), " has no install to end"));
   }
@@ -230,7 +229,7 @@ Task<absl::Status> SnapshotInstaller::Open(Store* store, GroupId group) {
 
 Task<absl::Status> SnapshotInstaller::Add(std::string chunk) {
   CO_ASSIGN_OR_RETURN(std::shared_ptr<Database> database, store_->database());
-  // Decoded where it is also made into a batch: both take their time.
+  // Decode the chunk and build the batch off the loop, since both are slow.
   Expected expected{epoch_, group_, {id_, range_, resume_token_}, empty_until_};
   absl::StatusOr<Prepared> prepared = co_await runtime::RunBlocking(
       &store_->world().blocking(),

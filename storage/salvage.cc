@@ -17,7 +17,7 @@
 namespace storage {
 namespace {
 
-// A read can be wrong while the file is right, so a gap counts only after so many reads.
+// The number of reads before a gap counts as damage, since a read error may be transient.
 constexpr int kTableReads = 3;
 // Beyond this, a table without an index counts as damaged as a whole.
 constexpr size_t kReindexedBytesMax = 256 << 20;
@@ -173,7 +173,8 @@ absl::Status Salvage::Reindex(const KeyRange& keys, Table* table) {
   if (reindexed_bytes_ > kReindexedBytesMax) return absl::OkStatus();
   if (reindexed_ == nullptr) reindexed_.reset(leveldb::NewMemEnv(&files_));
   std::string content;
-  ReadWholeFile(&files_, table->path, &content);  // After an error it holds what came before.
+  // After an error, `content` holds the bytes read so far.
+  ReadWholeFile(&files_, table->path, &content);
   reindexed_bytes_ += content.size();
   table->files = reindexed_.get();
   ASSIGN_OR_RETURN(const bool whole, ReindexTable(content, table->files, table->path));

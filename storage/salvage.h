@@ -1,8 +1,9 @@
-// Salvage: reads what is sound in a generation that LevelDB cannot open or read (PX-LAST-COPY).
+// Salvage: reads the intact data of a generation that LevelDB cannot open or read (PX-LAST-COPY).
 //
-// Guarantees:  outside damage() it gives exactly what a prefix of the store's batches wrote. Inside,
-//              it gives the entries that survive: others may be missing, and deleted ones back.
-//              It changes no file. leveldb::RepairDB does, and does not say what it drops.
+// Guarantees:  outside damage(), it returns exactly the result of a prefix of the store's batches.
+//              Inside, it returns the surviving entries: some may be missing, and deleted ones may
+//              reappear. It changes no file, unlike leveldb::RepairDB, which also drops data
+//              silently.
 // Memory:      the write-ahead logs, tables that lost their index (up to a bound), and one block
 //              and the index of each table that overlaps the current key.
 // Concurrency: one thread. It blocks on the disk and holds LevelDB's lock on the generation.
@@ -30,8 +31,8 @@ namespace storage {
 
 class Salvage {
  public:
-  // What is taken of write-ahead logs with a bad record: the batches before it, or all intact ones.
-  // Only the first is a prefix.
+  // Which batches to use from write-ahead logs with a bad record: those before it, or all intact
+  // ones. Only kPrefix guarantees a prefix of the writes.
   enum class Logs : uint8_t { kPrefix, kAllIntact };
 
   // Reads every file once. UNAVAILABLE: the disk fails, or LevelDB still has the generation open.
@@ -42,9 +43,9 @@ class Salvage {
   Salvage(const Salvage&) = delete;
   Salvage& operator=(const Salvage&) = delete;
 
-  // What is damaged in these files.
+  // The key ranges that are damaged in this generation's files.
   const Damage& damage() const { return damage_; }
-  // What the store had recorded as damaged, from an earlier salvage.
+  // Returns the damaged ranges that an earlier salvage recorded in the store.
   absl::StatusOr<Damage> RecordedDamage();
   // The first write-ahead log with a bad record. Empty if there is none.
   const std::string& bad_log() const { return bad_log_; }
@@ -74,10 +75,10 @@ class Salvage {
   absl::StatusOr<bool> MissesBatches();
 
   leveldb::Env& files_;
-  std::unique_ptr<leveldb::Env> reindexed_;  // In memory.
+  std::unique_ptr<leveldb::Env> reindexed_;  // Holds rebuilt tables in memory.
   size_t reindexed_bytes_ = 0;
   leveldb::FileLock* lock_ = nullptr;
-  std::vector<Table> tables_;               // By their first keys.
+  std::vector<Table> tables_;               // Sorted by first key.
   std::map<std::string, RawEntry> logged_;  // The last write to each key in the logs.
   Damage damage_;
   std::string bad_log_;

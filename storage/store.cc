@@ -23,13 +23,13 @@ namespace {
 using runtime::Duration;
 using runtime::Task;
 
-// LevelDB's smallest buffer, so that flushes and compactions are among what a crash can hit.
+// LevelDB's smallest memtable, so that simulated crashes also hit flushes and compactions.
 constexpr size_t kTinyWriteBuffer = 64 << 10;
-// What is written without leaving the loop, and is not bulk.
+// Batches up to this size may be written directly on the loop. Larger ones count as bulk.
 constexpr size_t kBriefBytesMax = 64 << 10;
-// More than that is synced though nobody asks for it.
+// Above this amount of unsynced data, the store syncs without a request.
 constexpr size_t kUnsyncedBytesMax = 2 << 20;
-// For how long a big batch waits for room, and how often it looks.
+// The timeout and polling interval of a large batch's wait for memtable room.
 constexpr Duration kRoomWaitMax = std::chrono::seconds(1);
 constexpr Duration kRoomPause = std::chrono::milliseconds(2);
 
@@ -102,7 +102,7 @@ struct Store::PendingWrite {
   absl::Status status;
 };
 
-// What was written, and who waits until it is durable.
+// Written data that is not synced yet, and the callers waiting for the sync.
 struct Store::PendingSync {
   StoreEpoch epoch;
   std::shared_ptr<Database> database;
@@ -110,7 +110,7 @@ struct Store::PendingSync {
   std::vector<std::shared_ptr<PendingWrite>> writes;
 };
 
-// How a Database, on any thread, reaches the store that may be gone.
+// Lets a Database, from any thread, notify a store that may have been destroyed.
 struct Store::Link {
   Store* store = nullptr;
 };
@@ -179,7 +179,7 @@ Task<void> Store::CloseDatabase() {
   if (database_ == nullptr) co_return;
   database_->Retire();
   retired_ = database_;
-  // The last to let go waits for LevelDB's background work.
+  // Release it off the loop: the last owner blocks on LevelDB's background work.
   co_await runtime::RunBlocking(&world_.blocking(),
                                 [database = std::exchange(database_, nullptr)]() mutable {
                                   database.reset();
@@ -219,7 +219,7 @@ void Store::SetState(StoreState state, absl::Status status) {
 
 void Store::Failed(const absl::Status& why) {
   if (state_ == StoreState::kDamaged || state_ == StoreState::kClosed) return;
-  if (epoch_ == StoreEpoch()) return;  // Open() says what it met.
+  if (epoch_ == StoreEpoch()) return;  // During the first opening, Open() returns the error.
   if (database_ != nullptr) database_->Retire();
   RefuseQueued(why);
   SetState(StateAfter(why), why);
@@ -246,7 +246,7 @@ void Store::RefuseQueued(const absl::Status& why) {
 
 // ---- Writing.
 
-// The store's one activity: writes what is queued while it is open, and otherwise tries to open it.
+// The writer task: writes queued batches while the store is open, and otherwise reopens it.
 Task<void> Store::RunWrites() {
   Duration pause = options_.retry_pause_min;
   while (state_ != StoreState::kDamaged && state_ != StoreState::kClosed) {
@@ -278,10 +278,10 @@ Task<void> Store::WriteQueued() {
     (next->durability == Durability::kSynced ? to_sync : written).push_back(std::move(next));
   } while (!queue_.empty() && bytes + queue_.front()->batch.bytes() <= options_.write_bytes_max);
   queued_bytes_ -= bytes;
-  // A small one goes into LevelDB's buffers, which costs less than handing it to another thread.
+  // A small batch only touches memory, which is cheaper than a hand-off to another thread.
   const bool in_memory = bytes <= kBriefBytesMax && database_->HasRoomFor(bytes);
-  // Whoever wants all to be durable is to wait only for the last of it. But what comes in bulk is soon in tables, and its log
-  // has gone before anybody wants that.
+  // Sync early, so that a later SyncApplied() has little to wait for. Bulk writes do not count:
+  // they are soon flushed to tables, and their log is deleted.
   if (bytes <= kBriefBytesMax) unsynced_bytes_ += bytes;
   const bool sync = !to_sync.empty() || (unsynced_bytes_ > kUnsyncedBytesMax && !syncing_);
   if (sync) unsynced_bytes_ = 0;
@@ -308,7 +308,7 @@ Task<void> Store::WriteQueued() {
   to_sync_.Set();
 }
 
-// The store's other activity: syncs what was written, while more is.
+// The sync task: syncs written batches while further writes continue.
 Task<void> Store::RunSyncs() {
   while (true) {
     while (syncs_.empty()) {
@@ -329,11 +329,11 @@ Task<void> Store::RunSyncs() {
   }
 }
 
-// One attempt. A log may end in half a record after a failed write, so only opening LevelDB anew, which cuts that off, makes it
-// good to write to again.
+// Makes one attempt to reopen. A failed write may leave half a record in LevelDB's log, and only
+// reopening cuts that off.
 Task<void> Store::Reopen() {
   co_await CloseDatabase();
-  if (!retired_.expired()) co_return;  // A view still holds it.
+  if (!retired_.expired()) co_return;  // A view still holds the old database.
   const Medium medium = medium_;
   const absl::Status opened = co_await OpenDatabase();
   if (medium != medium_) co_return;

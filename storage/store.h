@@ -4,27 +4,23 @@
 //   ApplyBatch batch(store->epoch()); ... co_await store->Write(std::move(batch)) ...
 //   ASSIGN_OR_RETURN(View view, store->NewView(group)); ... view.Get(key, timestamp) ...
 //
-// Place:       below the groups of one loop: made, used and closed there. Views go anywhere.
-// Disposable:  the Paxos log is the truth. Writes are not synced; what a group has applied stands
-//              in the same batch as its state, and rows may be newer. After a crash the store holds a
-//              prefix of the batches that were written, perhaps without the last of them, and each
-//              group replays its log from what it finds as its applied state. SyncApplied() makes a
-//              prefix durable: it comes before the log is cut.
-// Damage:      what is read is verified (PX-CHECKSUM). A store in which anything was found corrupt
-//              or missing, on opening or later, is damaged: it serves nothing any more. Its owner
-//              closes it, sets it aside and opens the next generation (paxos/store_rescue.h).
-//              The votes are safe in the log store meanwhile.
-//              A corrupt tail of LevelDB's own log cannot be told from one torn by a crash: then
-//              the store comes back with an older prefix, which its owner sees as an applied state
-//              below the beginning of the group's log, and answers in the same way.
-// Trouble:     when the disk is full or fails, the batch at fault and all that follow are refused
-//              (RESOURCE_EXHAUSTED, UNAVAILABLE), and the store tries to open again, with growing
-//              pauses, until it can. That begins a new epoch: what was written without being synced
-//              may be gone, so each group reads its applied state again and replays.
+// Place:       shared by the groups of one loop, and used on that loop. Views work on any thread.
+// Durability:  the Paxos log is authoritative, so writes are not synced. A group's applied slot is
+//              written in the same batch as its state; rows may be newer. After a crash the store
+//              holds a prefix of its batches, and each group replays its log from its stored slot.
+//              Call SyncApplied() before truncating the log.
+// Damage:      all reads are verified (PX-CHECKSUM). Once any data is found corrupt or missing, the
+//              store serves nothing. Its owner closes it, sets it aside and opens the next
+//              generation (paxos/store_rescue.h). Votes are safe in the log store meanwhile. A
+//              corrupt tail of LevelDB's own log looks like a torn write, so the store recovers an
+//              older prefix. The owner treats a state older than the group's log as lost.
+// Errors:      on a full or failing disk, the failed batch and all later ones are refused
+//              (RESOURCE_EXHAUSTED, UNAVAILABLE). The store retries opening, with backoff. Success
+//              starts a new epoch: unsynced writes may be lost, so each group rereads its applied
+//              state and replays.
 // States:      kOpen -> kFull | kFailing -> kOpen (a new epoch) ...; any -> kDamaged; Close() ->
 //              kClosed.
-// Bounded:     batches that wait for their turn have at most queue_bytes_max; beyond that Write()
-//              refuses with RESOURCE_EXHAUSTED.
+// Bounded:     Write() returns RESOURCE_EXHAUSTED if queued batches exceed queue_bytes_max.
 // Crash:       safe at any point. Cancelling a call ends the wait, not the write.
 // Format:      docs/formats.md, "Store".
 #ifndef STORAGE_STORE_H_
@@ -65,34 +61,34 @@ enum class StoreState { kOpen, kFull, kFailing, kDamaged, kClosed };
 absl::string_view StoreStateName(StoreState state);
 
 struct StoreOptions {
-  // Of its own; made if it is not there. Its parent must be there.
+  // The store's own directory. It is created if missing, but its parent must exist.
   std::string directory = "store";
-  // LevelDB's buffer in memory (it has two) and its cache of blocks.
+  // The sizes of each of LevelDB's two memtables, and of its block cache.
   size_t write_buffer_bytes = 16 << 20;
   size_t block_cache_bytes = 64 << 20;
   // Batches that wait are written together up to this size.
   size_t write_bytes_max = 1 << 20;
   size_t queue_bytes_max = 64 << 20;
-  // Between two attempts to open a store whose disk fails.
+  // The initial and maximum delay between attempts to reopen after a disk failure.
   runtime::Duration retry_pause_min = runtime::Duration(100'000'000);
   runtime::Duration retry_pause_max = runtime::Duration(5'000'000'000);
   // Called on the store's loop when state() has changed.
   std::function<void()> state_changed = {};
 };
 
-// What the store knows of a group.
+// The store's records of one group.
 struct StoredGroup {
   GroupId group;
-  std::string applied;  // Empty while it is not installed.
+  std::string applied;  // The applied state; empty while the group is not installed.
   runtime::Timestamp horizon = runtime::Timestamp::Min();
-  // An install that has not ended: nothing of the group may be read.
+  // Set during an unfinished install, in which the group must not be read.
   std::optional<InstallMark> install;
 };
 
 class Store {
  public:
-  // DATA_LOSS: it is damaged; see Wipe(). FAILED_PRECONDITION: it was written in a format that this
-  // program does not know. RESOURCE_EXHAUSTED, UNAVAILABLE: the disk; try again later.
+  // Fails with DATA_LOSS if the store is damaged (see Wipe()), FAILED_PRECONDITION for an unknown
+  // format, and RESOURCE_EXHAUSTED or UNAVAILABLE for disk errors that are worth retrying.
   static runtime::Task<absl::StatusOr<std::unique_ptr<Store>>> Open(runtime::World* world,
                                                                     StoreOptions options);
   // Where changes go. With kMemory the store works on a full disk, but refuses to sync.
@@ -104,15 +100,14 @@ class Store {
   void SetMedium(Medium medium);
   ~Store();  // Close() comes first, unless the loop crashes.
 
-  // Throws away what is in the directory of a store that is closed, for ever: once it has ended
-  // with OK no crash brings anything back. Before that, all or nothing is gone.
+  // Atomically deletes the contents of a closed store. After OK, the deletion is durable.
   static runtime::Task<absl::Status> Wipe(runtime::World* world, std::string directory);
 
-  // Ends when all work of it has ended. What waits is refused.
+  // Fails queued writes and waits for background work to stop.
   runtime::Task<void> Close();
 
   StoreState state() const { return state_; }
-  // OK while open, else why not.
+  // OK while the store is open; otherwise the reason why it is not.
   const absl::Status& status() const { return status_; }
   bool damaged() const { return state_ == StoreState::kDamaged; }
   StoreEpoch epoch() const { return epoch_; }
@@ -120,36 +115,36 @@ class Store {
   // Writes a batch, in the order of the calls, not synced. ABORTED if the batch is of another
   // epoch.
   runtime::Task<absl::Status> Write(ApplyBatch batch);
-  // All that was written before is durable.
+  // Makes all earlier writes durable.
   runtime::Task<absl::Status> SyncApplied();
 
-  // FAILED_PRECONDITION while a snapshot of the group is being installed. Looks up one small record.
+  // Returns FAILED_PRECONDITION while the group installs a snapshot. Costs one small lookup.
   absl::StatusOr<View> NewView(GroupId group);
 
-  // All groups that it knows, by id. Blocks for some milliseconds at most.
+  // Lists all stored groups, sorted by id. Takes at most a few milliseconds.
   runtime::Task<absl::StatusOr<std::vector<StoredGroup>>> Groups();
 
-  // A step of garbage collection; begin with "" and go on with WorkStep::resume. Raises the group's
-  // horizon, and removes from the range what no read at or above it can see: of each key the
-  // versions below the newest one at or below the horizon, and that one too if it is a deletion.
-  // The horizon is not above the timestamp of anything that the group may still write.
+  // Runs one step of garbage collection; start with "" and continue with WorkStep::resume. Raises
+  // the group's horizon. Of the versions at or below it, each key keeps only the newest, unless
+  // that is a tombstone. The horizon must not exceed the timestamp of any future write of the
+  // group.
   runtime::Task<absl::StatusOr<WorkStep>> CollectGarbage(GroupId group, KeyRange range,
                                                          runtime::Timestamp horizon,
                                                          std::string resume);
-  // A step of removing a group: its range, its state, and at last all trace of it. From the first
-  // step on, and after a crash too, it counts as not installed. Repeat until resume is none.
+  // Runs one step of removing a group's rows, state and records. From the first step on, even after
+  // a crash, the group counts as not installed. Repeat until WorkStep::resume is nullopt.
   runtime::Task<absl::StatusOr<WorkStep>> RemoveGroup(GroupId group, KeyRange range,
                                                       std::string resume);
 
-  // By LevelDB's own estimate: what was written in the last moments is missing, and what was
-  // collected since the last compaction is still in it. For exact figures see RangeSurvey.
+  // Returns LevelDB's estimate, which omits recent writes and includes deleted data until it is
+  // compacted. RangeSurvey gives exact figures.
   absl::StatusOr<uint64_t> ApproximateBytes(const KeyRange& range);
 
-  // For what is inside storage/. Like Write(); `sync`: everything so far is durable at the end.
+  // Internal to storage/. Like Write(); with kSynced, this and all earlier writes become durable.
   enum class Durability { kWritten, kSynced };
   runtime::Task<absl::Status> WriteAs(ApplyBatch batch, Durability durability);
-  // The same for a big batch of long work. It waits first, for a second at most, until LevelDB has room for it and for
-  // what others write meanwhile: they would have to wait behind it.
+  // Like WriteAs(), for a large background batch. It first waits up to a second for room in the
+  // memtables, so that it does not stall other writers.
   runtime::Task<absl::Status> WriteBigAs(ApplyBatch batch, Durability durability);
   absl::StatusOr<std::shared_ptr<Database>> database() const;
   runtime::World& world() { return world_; }
@@ -172,7 +167,8 @@ class Store {
   using PendingWrites = std::vector<std::shared_ptr<PendingWrite>>;
   static void End(const PendingWrites& writes, const absl::Status& status);
   void RefuseQueued(const absl::Status& why);
-  // A step of deleting stored ranges, and at their end the record of `group`, if it is one.
+  // Runs one step of deleting `stored`. The last step also deletes the record of `group`, unless
+  // that is 0.
   runtime::Task<absl::StatusOr<WorkStep>> DeleteStored(GroupId group, std::vector<KeyRange> stored,
                                                        std::string resume);
   runtime::Task<absl::StatusOr<WorkStep>> FinishStep(absl::StatusOr<RangeWork> work,
@@ -182,8 +178,8 @@ class Store {
   const StoreOptions options_;
   std::shared_ptr<Link> link_;
   std::shared_ptr<Database> database_;  // Not null while the state is kOpen.
-  std::weak_ptr<Database> retired_;     // The one before, that views may still hold.
-  StoreEpoch epoch_;                    // 0 before it is first open.
+  std::weak_ptr<Database> retired_;     // The previous database, which views may still hold.
+  StoreEpoch epoch_;                    // 0 until the first successful opening.
   StoreState state_ = StoreState::kFailing;
   absl::Status status_ = absl::UnavailableError("the store is being opened");
   std::deque<std::shared_ptr<PendingWrite>> queue_;
@@ -193,7 +189,7 @@ class Store {
   runtime::Event to_sync_;
   bool syncing_ = false;
   Medium medium_ = Medium::kDisk;
-  size_t unsynced_bytes_ = 0;  // About.
+  size_t unsynced_bytes_ = 0;  // An estimate.
   runtime::TaskScope scope_;
 };
 

@@ -26,7 +26,7 @@ namespace storage {
 struct RawEntry {
   std::string key;
   uint64_t sequence = 0;
-  std::optional<std::string> sealed;  // None: the key was deleted.
+  std::optional<std::string> sealed;  // Nullopt if the key was deleted.
 };
 
 class TableWalk {
@@ -35,7 +35,7 @@ class TableWalk {
   TableWalk(leveldb::Env* files, std::string path, KeyRange keys)
       : files_(*files), path_(std::move(path)), rest_(std::move(keys)) {}
 
-  // None at the end, after which it is not called again. Damage is no error; a failing disk is.
+  // Returns nullopt at the end; do not call it again then. Skips damage, and fails on disk errors.
   absl::StatusOr<std::optional<RawEntry>> Next();
   // The gaps so far. Each includes the intact keys on both of its sides.
   const std::vector<KeyRange>& gaps() const { return gaps_; }
@@ -46,7 +46,7 @@ class TableWalk {
 
   leveldb::Env& files_;
   const std::string path_;
-  KeyRange rest_;  // From the last key that was given.
+  KeyRange rest_;  // The remaining range, from the last key returned.
   std::unique_ptr<leveldb::RandomAccessFile> file_;
   std::unique_ptr<leveldb::Table> table_;
   std::unique_ptr<leveldb::Iterator> iterator_;

@@ -15,7 +15,7 @@ namespace {
 
 absl::string_view ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-// The version that an iterator stands on.
+// Decodes the version at the iterator's position.
 absl::StatusOr<Version> CurrentVersion(const leveldb::Iterator& it) {
   ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(ToView(it.key())));
   ASSIGN_OR_RETURN(const StoredVersion stored, UnsealVersion(ToView(it.key()), ToView(it.value())));
@@ -143,7 +143,7 @@ absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
   RETURN_IF_ERROR(CheckHorizon(request.at));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
   absl::StatusOr<ScanResult> result = RangeScan(it, request).Run();
-  // First, since a block that could not be read explains whatever else went wrong.
+  // Check this first: an unreadable block is the likely cause of any other error.
   RETURN_IF_ERROR(IteratorStatus());
   if (result.ok()) RETURN_IF_ERROR(CheckScanned(database_->recorded_damage(), request, *result));
   return database_->Judge(std::move(result));

@@ -13,21 +13,21 @@
 namespace storage {
 namespace {
 
-// LevelDB's documented log format: blocks of 32 KiB, in each records with a header of checksum (4
-// bytes), length (2) and type (1). Where no header fits, a block is filled up.
+// LevelDB's documented log format: 32 KiB blocks of records. A record's header has a checksum (4
+// bytes), length (2) and type (1). A block's tail is padded if no header fits.
 constexpr size_t kBlockBytes = 32 << 10;
 constexpr size_t kHeaderBytes = 7;
 enum RecordType : uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
-// One physical record at the front of `block`, which goes to the end of its block or of the file.
-// Its size, or 0 if it is not whole.
+// Returns the size of the physical record at the start of `block`, or 0 if it is not intact.
+// `block` extends to the end of the block or file.
 size_t TakeRecord(absl::string_view block, uint8_t* type) {
   if (block.size() < kHeaderBytes) return 0;
   const size_t length = static_cast<uint8_t>(block[4]) | size_t{static_cast<uint8_t>(block[5])}
                                                              << 8;
   *type = static_cast<uint8_t>(block[6]);
   if (*type < kFull || *type > kLast || kHeaderBytes + length > block.size()) return 0;
-  // The checksum is of the type and what follows.
+  // The checksum covers the type and the payload.
   if (UnmaskCrc32c(ReadFixed32(block.data())) != Crc32c(block.substr(6, 1 + length))) return 0;
   return kHeaderBytes + length;
 }
@@ -63,7 +63,7 @@ size_t CleanLogPrefix(absl::string_view log) {
     in_fragments = type == kFirst || type == kMiddle;
     if (!in_fragments) clean = at;
   }
-  // The filling after the last record belongs to it.
+  // Padding after the last record counts as clean.
   return log.size() - clean < kHeaderBytes && !in_fragments ? log.size() : clean;
 }
 
@@ -134,7 +134,7 @@ leveldb::Status CutWriteAheadLogs(leveldb::Env* files, const std::string& direct
     if (clean < content.size()) break;
   }
   if (bad == logs.end()) return status;
-  // The bad record goes last: while it is there, the next call would do the same again.
+  // Cut the bad record last, so that the next call repeats the work after a crash.
   for (auto later = logs.rbegin(); later->first != bad->first; ++later) {
     uint64_t size = 0;
     status = files->GetFileSize(later->second, &size);

@@ -1,10 +1,9 @@
-// LevelDB's write-ahead logs, looked at before LevelDB does.
+// Checks and truncates LevelDB's write-ahead logs before LevelDB opens them.
 //
-// After a bad record LevelDB either goes on with later ones, which leaves a hole, or, with paranoid
-// checks, refuses to open at all, though a torn last record is what any crash leaves behind. So the
-// logs are cut here to the longest clean prefix first: up to the first record that is not whole,
-// and without the log files after that. What LevelDB then recovers, with paranoid checks, is a
-// prefix of what was written.
+// After a bad record, LevelDB either continues, which leaves a hole, or with paranoid checks
+// refuses to open, although any crash can tear the last record. So the logs are first truncated at
+// the first bad record, and later log files are removed. LevelDB then recovers a prefix of the
+// writes, with paranoid checks enabled.
 #ifndef STORAGE_WRITE_AHEAD_LOG_H_
 #define STORAGE_WRITE_AHEAD_LOG_H_
 
@@ -19,23 +18,22 @@
 
 namespace storage {
 
-// How much of a log file is whole records, one after the other from its beginning.
+// Returns the length of the longest prefix of `log` that consists of intact records.
 size_t CleanLogPrefix(absl::string_view log);
 
 // The intact records of a write-ahead log or a MANIFEST, which have the same framing.
 struct IntactRecords {
   std::vector<std::string> records;
-  size_t prefix = 0;  // So many of them come before the first damage.
-  bool clean = true;  // The file holds nothing else.
+  size_t prefix = 0;  // The number of records before the first damage.
+  bool clean = true;  // Whether the file has only intact records.
 };
 IntactRecords ReadIntactRecords(absl::string_view log);
 
-// Cuts the log files in a LevelDB directory that no one has open. `*dropped` counts the bytes that
-// went. A crash in the middle leaves work for the next call, never a hole.
+// Truncates the logs of a closed LevelDB directory, and counts the removed bytes in `*dropped`. A
+// crash leaves no hole, and the next call finishes the work.
 leveldb::Status CutWriteAheadLogs(leveldb::Env* files, const std::string& directory,
                                   uint64_t* dropped);
 
-// The content of a file.
 leveldb::Status ReadWholeFile(leveldb::Env* files, const std::string& path, std::string* content);
 
 }  // namespace storage
