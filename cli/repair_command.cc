@@ -1,4 +1,4 @@
-// isochron repair: checks the store of a stopped node, and gives up what has no sound copy.
+// isochron repair: checks the store of a stopped node, and abandons data that has no intact copy.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <memory>

@@ -27,7 +27,7 @@ namespace {
 using runtime::Task;
 using storage::Salvage;
 
-// The tables that are defined in `from`. None if the catalog is on other nodes.
+// Returns the tables defined in `from`. The list is empty if the catalog is on other nodes.
 absl::StatusOr<std::vector<std::shared_ptr<const sql::Table>>> SalvageTables(Salvage* from) {
   std::vector<std::shared_ptr<const sql::Table>> tables;
   std::string previous;
@@ -86,7 +86,7 @@ class NodeRepair {
  private:
   struct Planned {
     storage::GroupId group;
-    std::string generation;  // Where its state and rows come from.
+    std::string generation;  // The source of the replica's state and rows.
     ShardRepair repair;
   };
 
@@ -98,7 +98,7 @@ class NodeRepair {
     return salvages_[generation].get();
   }
 
-  // Afterwards the files of the generation in use are sound.
+  // Verifies the generation in use, and replaces it if it is damaged.
   absl::Status CheckStore() {
     ASSIGN_OR_RETURN(newest_, storage::NewestGeneration(&files_, store_.directory));
     absl::Status sound = storage::CheckWriteAheadLogs(&files_, newest_);
@@ -115,7 +115,7 @@ class NodeRepair {
     return storage::GenerationWriter::Open(&files_, newest_, store_).status();
   }
 
-  // Whether the replica is lone and has no state that its log continues.
+  // Whether the replica is its group's only voter and has no state from which to replay its log.
   absl::StatusOr<bool> IsStranded(storage::GroupId group) {
     const auto replica = census_.replicas.find(group);
     if (replica == census_.replicas.end() || !replica->second.lone) return false;

@@ -1,8 +1,9 @@
-// Repair: gives up what is damaged in the lone replicas of a stopped node (PX-LAST-COPY).
+// Repair: abandons the damaged data of a stopped node's lone replicas, whose groups have no other
+// voter (PX-LAST-COPY).
 //
-// It checks every file of the store, and sets a damaged generation aside as the node would. With the
-// operator's consent it then makes the node serve what survives. It deletes no damaged file, and can
-// be run again after a crash. It blocks its loop, so it needs a world of its own.
+// It checks every file of the store, and sets a damaged generation aside as the node would. With
+// the operator's consent it then makes the surviving data available. It deletes no damaged file,
+// and can be run again after a crash. It blocks its loop, so it needs its own World.
 #ifndef SERVER_REPAIR_H_
 #define SERVER_REPAIR_H_
 
@@ -21,7 +22,7 @@ struct RepairOptions {
 };
 
 struct RepairReport {
-  std::vector<std::string> losses;     // One sentence each. Empty: there is nothing to give up.
+  std::vector<std::string> losses;     // One sentence per loss; empty if no data is lost.
   std::vector<std::string> set_aside;  // The directories with damaged files.
 };
 

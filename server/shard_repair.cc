@@ -16,7 +16,7 @@
 namespace server {
 namespace {
 
-// What the log entries that will be replayed do.
+// A summary of the commands that will be replayed from the log.
 struct ReplayedCommands {
   void Add(const txn::Commit& commit) { AddWrites(commit.writes); }
   void Add(const txn::Prepare& prepare) {
@@ -71,7 +71,7 @@ class ShardRepairPlanner {
   }
 
  private:
-  // Chooses the slot from which the replica goes on.
+  // Chooses the slot from which the replica resumes.
   absl::Status PlaceInLog(const storage::StoredGroup& stored) {
     if (!stored.applied.empty()) {
       ASSIGN_OR_RETURN(applied_, paxos::DecodeAppliedState(stored.applied));

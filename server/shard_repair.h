@@ -1,7 +1,8 @@
-// Plans how a lone replica goes on from what survives of its state.
+// Plans how a group's only replica resumes from the surviving part of its state.
 //
-// Records may be missing or out of date, and the log may not reach back to the state. The plan makes
-// the state consistent with the log entries that the replica will replay. It blocks on the disk.
+// Records may be missing or out of date, and the log may not reach back to the state. The plan
+// makes the state consistent with the log entries that the replica will replay. It blocks on the
+// disk.
 #ifndef SERVER_SHARD_REPAIR_H_
 #define SERVER_SHARD_REPAIR_H_
 
@@ -18,7 +19,7 @@
 
 namespace server {
 
-// What is known of a replica outside the store.
+// The facts about a replica that do not come from the store.
 struct StrandedReplica {
   storage::GroupId group;
   paxos::HardState hard_state;
@@ -29,10 +30,10 @@ struct StrandedReplica {
 
 struct ShardRepair {
   storage::KeyRange rows;
-  // Stored keys to write over what survives. No value: the key is deleted.
+  // Changes to apply to the surviving data, by stored key. Nullopt deletes the key.
   std::map<std::string, std::optional<std::string>> changes;
-  uint64_t lost_entries = 0;       // Between the state and the start of the log.
-  uint64_t lost_transactions = 0;  // Their prepared writes in this shard are gone.
+  uint64_t lost_entries = 0;       // Entries missing between the state and the start of the log.
+  uint64_t lost_transactions = 0;  // Transactions whose prepared writes in this shard are lost.
 };
 
 absl::StatusOr<ShardRepair> PlanShardRepair(const StrandedReplica& replica, storage::Salvage* from);

@@ -1,9 +1,9 @@
-// Scenario last-copy: files of a store are damaged on a node that has the only replica of two groups,
-// and one of three replicas of another.
+// Scenario last-copy: damages store files on a node that has the only replica of two groups, and
+// one of three replicas of another.
 //
-// Invariants (PX-LAST-COPY): an acknowledged row is read correctly or refused. While a row is refused,
-// the node reports damage and keeps the damaged files. The replicated group is restored in full, and
-// a fault that touches no row costs none.
+// Invariants (PX-LAST-COPY): an acknowledged row is read correctly or refused. While a row is
+// refused, the node reports damage and keeps the damaged files. The replicated group is restored in
+// full, and a fault that touches no row loses none.
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -273,10 +273,10 @@ class LastCopyStory {
   simulated::Universe& universe_;
   HostNodeOptions options_;
   Foundings foundings_;
-  std::map<std::string, std::string> rows_;  // As acknowledged.
+  std::map<std::string, std::string> rows_;  // The acknowledged rows.
   std::optional<absl::Status> proposed_;
   std::string damaged_;  // The generation that the last fault hit.
-  size_t refused_ = 0;   // Rows, at the last reading.
+  size_t refused_ = 0;   // The number of rows refused in the last ReadRows().
 };
 
 }  // namespace

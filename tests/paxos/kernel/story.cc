@@ -255,7 +255,7 @@ void Story::Learn(const Words& words) {
 }
 
 void Story::Run(const Words& words) {
-  // Messages take 1 time unit and saves none. Every replica ticks every 10 units.
+  // Messages and saves take no time. Every replica ticks every 10 units.
   quiet_ = true;
   for (int64_t i = Number(words.at(1)) / 10; i > 0; --i) {
     for (int turn = 0; turn < 8; ++turn) DeliverAll({});
