@@ -51,7 +51,7 @@ class BenchCommand final : public Command {
     if (transactions_app_->parsed()) return RunTransactions();
     if (!paxos_app_->parsed()) {
       return Refuse(absl::InvalidArgumentError(
-          "what to measure is missing: isochron bench paxos, commit-wait or transactions"));
+          "name a benchmark: isochron bench paxos, commit-wait or transactions"));
     }
     if (!only_.empty()) {
       absl::StatusOr<std::vector<std::string>> names = ParseNames(only_);

@@ -80,7 +80,7 @@ absl::StatusOr<CheckPlan> Understand(const CheckFlags& flags) {
   }
   if (flags.timestamps && flags.registers != "model") {
     return absl::InvalidArgumentError(
-        "--registers is for histories without timestamps, which tell the order themselves");
+        "--registers is for histories without timestamps, because timestamps define the order");
   }
   plan.options.model = *model;
   plan.options.timestamps = flags.timestamps;

@@ -84,8 +84,7 @@ int CommitWaitCommand::Run() {
   if (!json_) {
     std::printf(
         "Medians of %d commits of one row, in milliseconds. The model is max(2 epsilon, "
-        "replication) and "
-        "the rest.\n\n"
+        "replication) plus overhead.\n\n"
         "    epsilon     total  replication  overlapped   exposed    model   two shards    read\n",
         commits_);
   }

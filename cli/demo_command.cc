@@ -102,7 +102,7 @@ int DemoCommand::Serve(const std::string& address, NodeProcesses* processes) con
   shell.echo = !script_.empty();
   if (!script_.empty()) return RunShell({.address = address, .files = {script_}, .shell = shell});
   if (shell_) return RunShell({.address = address});
-  absl::PrintF("\nCtrl-C stops it; the next start goes on with the same data.\n");
+  absl::PrintF("\nCtrl-C stops it; the next start continues with the same data.\n");
   std::fflush(stdout);
   if (processes != nullptr) LookAfter(processes);
   WaitForInterrupt();

@@ -93,8 +93,8 @@ std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
   for (std::string& line : lines) {
     while (CellsOf(line) > std::max(width, 40)) {
       // A character may have several bytes.
-      do line.pop_back();
-      while (!line.empty() && (line.back() & 0xC0) == 0x80);
+      while (line.size() > 1 && (line.back() & 0xC0) == 0x80) line.pop_back();
+      line.pop_back();
     }
   }
   return lines;

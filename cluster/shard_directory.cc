@@ -244,8 +244,8 @@ Task<absl::Status> ShardDirectory::Ask(NodeId node) {
 
 Task<absl::StatusOr<wire::CompareReply>> ShardDirectory::Answer(wire::CompareRequest request) {
   if (request.cluster() != cluster_) {
-    co_return absl::FailedPreconditionError(
-        absl::StrCat("node ", self_.node.value(), " at ", self_.address, " is of another cluster"));
+    co_return absl::FailedPreconditionError(absl::StrCat(
+        "node ", self_.node.value(), " at ", self_.address, " belongs to another cluster"));
   }
   unreachable_.erase(NodeId(request.self().node()));
   wire::CompareReply reply;

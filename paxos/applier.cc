@@ -322,7 +322,7 @@ runtime::Task<absl::Status> Applier::ApplyBatch(const std::vector<Chosen>* chose
   }
   state.range = machine_.range();
   if (!takeovers.empty()) {
-    CHECK(chosen->size() == 1) << "what takes over the keys of another group is applied alone";
+    CHECK(chosen->size() == 1) << "a merge must be applied in a batch of its own";
     CO_RETURN_IF_ERROR(
         co_await WriteWithTakeover(std::move(batch), std::move(state), takeovers.front()));
   } else if (births.empty()) {

@@ -34,6 +34,7 @@
 
 namespace paxos {
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the fields are grouped by meaning.
 class Applier {
  public:
   class Listener {

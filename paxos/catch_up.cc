@@ -63,9 +63,10 @@ Task<absl::Status> LearnFrom(Group* group, NodeId node) {
     const Slot known = group->replica().chosen_through();
     learned = learned || known >= from;
     if (known.value() >= reply.applied()) {
-      co_return learned ? absl::OkStatus() : absl::NotFoundError("nothing new there");
+      co_return learned ? absl::OkStatus() : absl::NotFoundError("the peer has no newer entries");
     }
-    if (known < from) co_return absl::DataLossError("what came does not follow what is here");
+    if (known < from)
+      co_return absl::DataLossError("the received entries do not continue this log");
   }
 }
 
@@ -161,7 +162,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   if (state.slot < group->replica().applied()) {
     // Release the snapshot: the next attempt asks for a new one.
     co_await ReleaseSnapshot(group, node, reply.snapshot());
-    co_return absl::FailedPreconditionError("the snapshot is older than what is here");
+    co_return absl::FailedPreconditionError("the snapshot is older than this replica's state");
   }
   absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>> begun =
       co_await Begin(group, state.range, reply.snapshot());

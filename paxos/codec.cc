@@ -14,7 +14,7 @@ namespace paxos {
 namespace {
 
 absl::Status Bad(absl::string_view what) {
-  return absl::DataLossError(absl::StrCat("bytes that are no Paxos record: ", what));
+  return absl::DataLossError(absl::StrCat("invalid Paxos record: ", what));
 }
 
 absl::StatusOr<Duration> DecodeLength(int64_t nanoseconds) {

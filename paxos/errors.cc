@@ -66,7 +66,7 @@ absl::Status DiskTrouble(const absl::Status& why) {
 }
 
 absl::Status OutcomeUnknown(storage::GroupId group, Slot slot, absl::string_view why) {
-  return WithRetry(absl::UnknownError(absl::StrCat(Named(group), ": what was proposed in slot ",
+  return WithRetry(absl::UnknownError(absl::StrCat(Named(group), ": the proposal in slot ",
                                                    slot.value(), " may be chosen or not: ", why)),
                    Retry::kUnknown);
 }

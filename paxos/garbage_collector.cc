@@ -90,7 +90,8 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
   if (!IsWorthIt(horizon) || Settles(range)) co_return absl::OkStatus();
   if (!knows_all_) {
     storage::Store* const store = home_.store();
-    if (stopped_ || store == nullptr) co_return absl::UnavailableError("there is no state now");
+    if (stopped_ || store == nullptr)
+      co_return absl::UnavailableError("the replica has not restored its state yet");
     CO_ASSIGN_OR_RETURN(const storage::View view, store->NewView(group_));
     // Garbage from a pass that a crash interrupted is collected after the next write.
     knows_all_ = newest <= view.horizon();

@@ -168,7 +168,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
     if (under && replica_.leading_ballot() != under) co_return NotLeading();
     absl::Status refusal;
     if (lead_ && !serving_) {
-      refusal = absl::UnavailableError("the leader applies what was chosen before it");
+      refusal = absl::UnavailableError("the new leader is still applying earlier entries");
     } else if (hold_until_ > In(Duration(0))) {
       refusal = absl::UnavailableError("the members are to be changed");
     } else {
@@ -244,7 +244,7 @@ runtime::Task<absl::StatusOr<Ballot>> Group::ReadBarrier() {
     if (!leads && (!NobodyLeads() || late)) co_return NotLeading();
     const bool current = applier_.current() && applier_.applied() >= before;
     if (leads && serving_ && current) co_return *lead_;
-    if (late) co_return NotNow(id_, "the leader applies what was chosen");
+    if (late) co_return NotNow(id_, "the leader is still applying chosen entries");
     applier_.Hurry();
     CO_RETURN_IF_ERROR(co_await changed_.Wait(end));
   }
@@ -331,7 +331,7 @@ runtime::Task<absl::Status> Group::ChangeMembers(std::optional<Slot> since, Step
       if (!replica_.leads(home_.Now())) co_return NotLeading();
       CO_RETURN_IF_ERROR(CheckMembersSince(since));
       if (!machine_->MembersMayChange()) {
-        co_return BadChange(id_, "its keys are another group's, or about to be");
+        co_return BadChange(id_, "its keys have moved, or are moving, to another group");
       }
       Configuration next = replica_.configuration();
       if (const absl::Status made = step(&next); !made.ok()) {
@@ -387,7 +387,8 @@ runtime::Task<absl::Status> Group::Remove(ReplicaId replica, std::optional<Slot>
       successor = member.replica;
       most = peer->durable_through;
     }
-    if (successor == ReplicaId()) co_return BadChange(id_, "there is nobody to hand over to");
+    if (successor == ReplicaId())
+      co_return BadChange(id_, "no other voter can take over as leader");
     CO_RETURN_IF_ERROR(co_await Abdicate(successor));
     co_return NotLeading();
   }

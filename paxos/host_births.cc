@@ -39,7 +39,8 @@ Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child chil
   const GroupId id = child.group;
   // A replica that joined the parent after the split is not in the child. Ids are never reused.
   if (!child.configuration.IsVoter(self) || HasLivedHere(id)) co_return absl::OkStatus();
-  if (!leaving_.insert(id).second) co_return absl::UnavailableError("it is being made or removed");
+  if (!leaving_.insert(id).second)
+    co_return absl::UnavailableError("the replica is being created or removed");
   HardState state;
   state.self = self;
   state.configuration = child.configuration;
@@ -136,8 +137,8 @@ Task<absl::StatusOr<Permits::Permit>> Host::Core::Claim(GroupId group, storage::
   CO_RETURN_IF_ERROR(co_await FreeRows(group, range));
   if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store_->Groups());
-  const absl::Status taken =
-      absl::UnavailableError("another group here has some of the keys still, and is behind");
+  const absl::Status taken = absl::UnavailableError(
+      "a lagging replica of another group on this node still holds some of the keys");
   for (const std::shared_ptr<Group>& other : groups()) {
     const std::optional<storage::KeyRange> its = other->range();
     if (other->id() != group && its && Overlap(*its, range)) co_return taken;

@@ -139,7 +139,7 @@ Task<absl::StatusOr<wire::JoinReply>> Host::Core::ServeJoin(NodeId caller,
   const Member* const member = replica.configuration().Find(ReplicaId(request.replica()));
   if (member == nullptr || member->node != caller || member->voter) {
     co_return absl::PermissionDeniedError(
-        absl::StrCat("replica ", request.replica(), " is no learner on node ", caller.value()));
+        absl::StrCat("replica ", request.replica(), " is not a learner on node ", caller.value()));
   }
   wire::JoinReply reply;
   EncodeConfiguration(replica.configuration(), reply.mutable_configuration());

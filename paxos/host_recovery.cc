@@ -38,7 +38,7 @@ Task<absl::Status> Host::Core::OpenLog() {
     world_.log().Write(
         runtime::Severity::kError, "paxos.log_damaged",
         {{"what", log.status().message()},
-         {"remedy", "wipe this node; remove its replicas from their groups and add new ones"}});
+         {"remedy", "start the node with an empty directory and --join (docs/recovery.md)"}});
   }
   CO_RETURN_IF_ERROR(log.status());
   log_ = *std::move(log);

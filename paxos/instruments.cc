@@ -18,7 +18,7 @@ Instruments::Instruments(runtime::Metrics& metrics)
       messages_received(metrics.GetCounter("isochron_paxos_messages_received_total",
                                            "Messages from other nodes to groups", {})),
       messages_dropped(metrics.GetCounter("isochron_paxos_messages_dropped_total",
-                                          "Messages for which there was no room", {})),
+                                          "Messages dropped because a queue was full", {})),
       messages_bad(metrics.GetCounter("isochron_paxos_messages_bad_total",
                                       "Messages that could not be decoded", {})),
       saves(metrics.GetCounter("isochron_paxos_saves_total", "Saves of groups that became durable",
@@ -34,10 +34,11 @@ Instruments::Instruments(runtime::Metrics& metrics)
       snapshot_bytes(metrics.GetCounter("isochron_paxos_snapshot_bytes_total",
                                         "Bytes of snapshots that came from other members", {})),
       states_lost(metrics.GetCounter("isochron_paxos_states_lost_total",
-                                     "Times that a replica's state had to be had from others", {})),
+                                     "Times that a replica had to fetch its state from a peer",
+                                     {})),
       cuts(metrics.GetCounter("isochron_paxos_log_cuts_total", "Cuts of a group's log", {})),
       collected(metrics.GetCounter("isochron_paxos_versions_collected_total",
-                                   "Versions of rows that nobody could read any more", {})),
+                                   "Obsolete row versions that were collected", {})),
       commit_time(metrics.GetLatencyHistogram("isochron_paxos_commit_seconds",
                                               "From a proposal until it is applied here", {})) {}
 

@@ -78,7 +78,7 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
   if (!applied) return absl::FailedPreconditionError("nothing is applied here");
   ASSIGN_OR_RETURN(const AppliedState state, DecodeAppliedState(*applied));
   if (state.slot.value() < request.not_before()) {
-    return absl::FailedPreconditionError("what is applied here is too old");
+    return absl::FailedPreconditionError("this replica's applied state is too old");
   }
   // The id must be nonzero: in a request, 0 asks for a new snapshot.
   const uint64_t id = home_.world().random().Next() | 1;

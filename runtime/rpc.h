@@ -31,7 +31,8 @@ Task<absl::StatusOr<Reply>> Call(Network* network, Method<Request, Reply> method
   Reply reply;
   if (!reply.ParseFromString(bytes)) {
     co_return absl::DataLossError(absl::StrCat("node ", peer.value(), " answered ", method.path,
-                                               " with what is not a ", reply.GetTypeName()));
+                                               " with a message that is not a ",
+                                               reply.GetTypeName()));
   }
   co_return reply;
 }

@@ -43,7 +43,7 @@ class RemoteAwaiter final : public Waiter {
   }
   ~RemoteAwaiter() {
     remote_->awaiter = nullptr;
-    if (!ended_) PassOn(absl::CancelledError("who waited for this task has gone"));
+    if (!ended_) PassOn(absl::CancelledError("the caller no longer waits for this task"));
   }
 
   bool await_ready() const noexcept { return ended_; }

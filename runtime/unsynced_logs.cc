@@ -102,7 +102,7 @@ leveldb::Status UnsyncedLogs::WritePiece(const Log& log, const std::string& byte
   // at its end would make the later logs suspect.
   if (log.number <= removed_through_) return leveldb::Status::OK();
   for (size_t at = 0; at < bytes.size(); at += kStepBytes) {
-    if (failed_) return leveldb::Status::IOError("a log", "could not be written before");
+    if (failed_) return leveldb::Status::IOError("a log", "an earlier write failed");
     const size_t size = std::min(kStepBytes, bytes.size() - at);
     leveldb::Status status = log.file->Append({bytes.data() + at, size});
     if (status.ok()) status = log.file->Sync();

@@ -209,8 +209,8 @@ Task<absl::Status> ClusterViews::SetEpsilon(NodeId node, Duration epsilon) {
 Task<absl::StatusOr<wire::SetEpsilonReply>> ClusterViews::AnswerSetEpsilon(
     wire::SetEpsilonRequest request) {
   if (!experiments_) {
-    co_return absl::PermissionDeniedError(
-        absl::StrCat("the clock of node ", world_.node().value(), " is not there for experiments"));
+    co_return absl::PermissionDeniedError(absl::StrCat("the clock of node ", world_.node().value(),
+                                                       " cannot be changed without --experiments"));
   }
   const Duration epsilon(request.epsilon());
   if (auto* const fixed = dynamic_cast<truetime::FixedSource*>(&truetime_.source())) {

@@ -85,7 +85,7 @@ Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
       directory_(&world_, data_->identity().cluster, OwnRecord(&world_, *data_, options_.self),
                  data_->known(), options_.directory),
       shards_(&world_, &truetime_, &directory_,
-              ShardOptionsWith([this](GroupId group) { Tell(group); }, options_.shards)),
+              ShardOptionsWith([this](GroupId group) { PublishShard(group); }, options_.shards)),
       gateway_(&world_, &truetime_, &directory_, &shards_, options_.gateway),
       founder_(&world_, data_.get()),
       shard_agent_(&world_),
@@ -231,7 +231,7 @@ Task<void> Node::HandOver() {
 
 // --- The directory ---
 
-void Node::Tell(GroupId id) {
+void Node::PublishShard(GroupId id) {
   const std::shared_ptr<paxos::Group> group = host_ == nullptr ? nullptr : host_->FindGroup(id);
   const std::optional<cluster::ShardRecord> record =
       group == nullptr ? std::nullopt : cluster::RecordOf(group.get());

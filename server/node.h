@@ -96,7 +96,7 @@ class Node {
   FrontBase Base();
   runtime::Task<absl::Status> OpenHost();
   runtime::Task<void> HandOver();
-  void Tell(storage::GroupId group);
+  void PublishShard(storage::GroupId id);
   // Periodically publishes the local replicas' state to the directory, and creates missing founding
   // replicas.
   runtime::Task<void> TellDirectory();

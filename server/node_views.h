@@ -14,11 +14,8 @@
 #include "sql/session/database.h"
 #include "sql/types/datum.h"
 #include "truetime/truetime.h"
+#include "txn/kernel/lock_table.h"
 #include "txn/leader/shard_server.h"
-
-namespace txn {
-class LockTable;
-}
 
 namespace server {
 

@@ -36,7 +36,7 @@ Task<absl::Status> Carry(std::shared_ptr<paxos::Group> group, wire::ChangeReques
       // A hand-over needs no fencing: the only requirement is that the target is a voter.
       co_return co_await group->Abdicate(replica);
     default:
-      co_return absl::InvalidArgumentError("no such change is known");
+      co_return absl::InvalidArgumentError("unknown kind of change");
   }
 }
 

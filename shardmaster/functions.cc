@@ -55,7 +55,7 @@ bool MayChange(const absl::Status& found, runtime::MonotonicTime end) {
 absl::StatusOr<uint32_t> ReadNumber(const std::string& text, const char* what) {
   uint32_t number = 0;
   if (absl::SimpleAtoi(text, &number) && number > 0) return number;
-  return Reject(absl::StrCat(what, " is a number from 1 on, not \"", text, "\""));
+  return Reject(absl::StrCat(what, " must be a positive integer, not \"", text, "\""));
 }
 
 absl::StatusOr<NodeId> ReadNode(const std::string& text) {
@@ -91,7 +91,7 @@ absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_v
                      : absl::StrCat("('", absl::StrReplaceAll(values, {{"'", "''"}}), "')");
   const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, cut);
   if (!ranges.ok() || ranges->size() != 2) {
-    return Reject(absl::StrCat("\"", values, "\" is no value of the primary key of \"", name,
+    return Reject(absl::StrCat("\"", values, "\" is not a value of the primary key of \"", name,
                                "\": write 1000, or (1000, 'x') for several columns"));
   }
   return ranges->back().start;

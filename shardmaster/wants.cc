@@ -43,7 +43,7 @@ void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
     *cut = sql::FamilyStart(catalog, *cut);
     if (*cut > shard->range.start) continue;
     cut->clear();
-    load.why_whole = "half of it is one row with those that are interleaved there";
+    load.why_whole = "one row and its interleaved children make up half of it";
   }
 }
 

@@ -52,7 +52,6 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
   shards->coordinator.outcomes_per_message = OneOf<size_t>(random, {1, 3, 256});
   shards->coordinator.outcome_messages_max = OneOf<size_t>(random, {1, 2, 8});
   shards->coordinator.resolve_pause = OneOf<Duration>(random, {50ms, 200ms});
-  shards->coordinator.forget_every = OneOf<Duration>(random, {10ms, 200ms, 1s});
   shards->machine.version_retention = OneOf<Duration>(random, {15s, 3600s});
   shards->machine.recent_outcomes_max = OneOf<size_t>(random, {2, 4'000});
   shards->machine.results_max = OneOf<size_t>(random, {10, 1'000});

@@ -34,7 +34,7 @@ constexpr uint8_t kNaN = 6;
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
 constexpr uint64_t kNaNBits = ~uint64_t{0};
 
-absl::Status Garbage() { return absl::DataLossError("a key holds what was never encoded"); }
+absl::Status Garbage() { return absl::DataLossError("a stored key is corrupt"); }
 
 uint64_t OrderedBits(double value) {
   if (std::isnan(value)) return kNaNBits;

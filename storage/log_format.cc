@@ -14,7 +14,7 @@ constexpr size_t kSegmentCrcOffset = kSegmentHeaderBytes - sizeof(uint32_t);
 constexpr uint32_t kFirstMagic = 0x31425349;  // "ISB1"
 constexpr uint32_t kTwinMagic = 0x32425349;   // "ISB2"
 
-absl::Status BadRecord() { return absl::DataLossError("a log batch holds what is no record"); }
+absl::Status BadRecord() { return absl::DataLossError("a log batch contains an invalid record"); }
 
 }  // namespace
 

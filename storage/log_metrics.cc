@@ -16,8 +16,8 @@ LogMetrics::LogMetrics(runtime::Metrics& metrics)
       bad_copies(metrics.GetCounter("isochron_log_bad_copies_total",
                                     "Bad copies found, of which the twin was whole", {})),
       file_bytes(metrics.GetGauge("isochron_log_file_bytes", "Size of all segments", {})),
-      live_bytes(
-          metrics.GetGauge("isochron_log_live_bytes", "What is still needed of it, once", {})),
+      live_bytes(metrics.GetGauge("isochron_log_live_bytes",
+                                  "Bytes of live log records, without their second copies", {})),
       segments(metrics.GetGauge("isochron_log_segments", "Segment files", {})),
       queued_bytes(metrics.GetGauge("isochron_log_queued_bytes", "Waiting to be durable", {})),
       commit_time(metrics.GetLatencyHistogram(

@@ -1,13 +1,15 @@
-# Tests mirror the floors' folders. What reads the sources, and a slice of each sanitizer, hang on the ordinary build.
+# Tests mirror the folders of the product. The release build also runs parts of other builds.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 if(NOT ISOCHRON_SANITIZE)
   add_subdirectory(house_rules)
 endif()
 if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
-  # Slices, of builds that scripts/test makes beforehand; scripts/test --preset asan and --preset tsan run whole suites.
-  # Here the thread sanitizer sees the tests that have threads, and the address sanitizer the simulation of every floor.
-  add_test(NAME sanitizer.threads COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${CMAKE_SOURCE_DIR}/build/tsan --label-regex
-                                          ^threads$ --output-on-failure --no-tests=error)
+  # scripts/test makes these builds beforehand. The thread sanitizer runs the threaded tests, and
+  # the address sanitizer runs the simulation. --preset asan and --preset tsan run whole suites.
+  add_test(
+    NAME sanitizer.threads
+    COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${CMAKE_SOURCE_DIR}/build/tsan --label-regex ^threads$
+            --output-on-failure --no-tests=error)
   set_tests_properties(sanitizer.threads PROPERTIES LABELS sanitizer TIMEOUT 1200)
   # A minute of each fuzzer; scripts/fuzz runs them for longer.
   file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*_fuzz.cc)
@@ -17,21 +19,29 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
     set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS "fuzz;long" TIMEOUT 1200)
   endforeach()
   if(TARGET isochron)
-    add_test(NAME sanitizer.same_in_every_build
-             COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/same_in_every_build.py
-                     $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron
-                     runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
-                     bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
-                     sql-bank,sql-append,sql-schema,sql-rebalance:1)
-    set_tests_properties(sanitizer.same_in_every_build PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
-    # A bug for each scenario; scripts/planted without arguments plants them all.
-    add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only
-                                        latest-not-held,replies-not-judged,acknowledged-before-sync,address-as-a-key)
-    set_tests_properties(planted.slice PROPERTIES LABELS "planted;long" TIMEOUT 1200 RUN_SERIAL TRUE)
+    add_test(
+      NAME sanitizer.same_in_every_build
+      COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/same_in_every_build.py
+              $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron
+              runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
+              bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
+              sql-bank,sql-append,sql-schema,sql-rebalance:1
+              last-copy,sql-broken-link,sql-replace,sql-recover:1)
+    set_tests_properties(
+      sanitizer.same_in_every_build
+      PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
+    # Four of the bugs; scripts/planted without arguments plants them all.
+    add_test(
+      NAME planted.slice
+      COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only
+              latest-not-held,replies-not-judged,acknowledged-before-sync,address-as-a-key)
+    set_tests_properties(
+      planted.slice
+      PROPERTIES LABELS "planted;long" TIMEOUT 1200 RUN_SERIAL TRUE)
   endif()
 endif()
 
-# What scripts/test builds for sanitizer.threads: the tests with the label `threads`.
+# The tests with the label `threads`, which sanitizer.threads runs.
 add_custom_target(threads)
 
 # add_node_test(<name> <script> [ARGUMENT ...]): a Python script that starts nodes as processes.

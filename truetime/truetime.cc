@@ -257,8 +257,7 @@ void TrueTime::ApplyVerdict(const ContradictionDetector::Verdict& verdict) {
   outside_ = verdict.outside;
   clock_.Observe(ReadClocks());
   clock_.SetOutsideMajority(
-      outside_ ? std::make_optional<std::string>("this clock is outside what a majority of nodes "
-                                                 "has in common")
+      outside_ ? std::make_optional<std::string>("this clock disagrees with a majority of nodes")
                : std::nullopt);
   Publish();
 }

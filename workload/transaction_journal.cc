@@ -110,9 +110,9 @@ void TransactionJournal::Concluded(const Doubt& doubt, const txn::Outcome& outco
   const auto [known, is_new] = concluded_.emplace(doubt.entry, outcome);
   if (!is_new) {
     if (known->second.committed != outcome.committed) {
-      Wrong(absl::StrCat("TX-ONCE: one is told that a transaction ",
+      Wrong(absl::StrCat("TX-ONCE: one query reported that a transaction ",
                          known->second.committed.has_value() ? "committed" : "aborted",
-                         ", and another something else"));
+                         ", and another query reported a different outcome"));
     }
     return;
   }

@@ -96,7 +96,7 @@ absl::Status WaitUntilLogsAreCut(Cluster* cluster, const Bench& bench) {
   for (int i = 0; i < Cluster::kNodes; ++i) {
     Node& node = cluster->node(i);
     while (node.world().RunUntilDone(StatusOf(&node, kGroup)).log_bytes > whole / 2) {
-      if (Now() > give_up) return absl::UnavailableError("the log is not cut");
+      if (Now() > give_up) return absl::UnavailableError("the log was not truncated in time");
       std::this_thread::sleep_for(100ms);
     }
   }

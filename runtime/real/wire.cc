@@ -45,7 +45,7 @@ absl::Status CheckCluster(runtime::NodeId self, uint64_t own, runtime::NodeId ca
                           uint64_t its) {
   if (own == 0 || its == 0 || own == its) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat("node ", self.value(),
-                                                    " here is of another cluster than node ",
+                                                    " here belongs to another cluster than node ",
                                                     caller.value(), ", which calls"));
 }
 

@@ -76,7 +76,6 @@ class SimulatedNetwork final : public runtime::Network {
   void SetPaused(bool paused);
   // Destroys all running handlers, each on its own executor, which must have crashed already.
   void Crash();
-  size_t calls_under_way() const { return served_calls_.size(); }
 
  private:
   class OutgoingCall;

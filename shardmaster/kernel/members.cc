@@ -64,7 +64,7 @@ std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) 
     return Remove(ledger, shard, learner, WhyLeaving(*ledger, learner));
   }
   if (!ledger->node(learner.node).alive()) {
-    return Remove(ledger, shard, learner, "its node fell silent before it was copied");
+    return Remove(ledger, shard, learner, "its node stopped answering during the copy");
   }
   return Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
 }

@@ -84,9 +84,9 @@ std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
   } else if (IsTooBusy(picture, load) && Cuts(whole.range, load.half) && ledger->taking() > 1 &&
              LeadWeight(load) > kLevelShare * ledger->mean_leads()) {
     order.at = load.half;
-    order.reason =
-        absl::StrCat("it has ", std::lround(load.requests), " requests a second, and ",
-                     std::lround(picture.requests_max), " are the most; half of them are below");
+    order.reason = absl::StrCat("it has ", std::lround(load.requests), " requests a second, and ",
+                                std::lround(picture.requests_max),
+                                " are the limit; the split is at the middle");
   } else {
     return std::nullopt;
   }

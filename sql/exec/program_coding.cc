@@ -23,7 +23,7 @@ namespace {
 // A nesting limit above the depth of any valid statement.
 constexpr int kDepthMax = 10'000;
 
-absl::Status Garbage() { return absl::DataLossError("bytes that are no program of a scan"); }
+absl::Status Garbage() { return absl::DataLossError("invalid scan program"); }
 
 // --- Functions, encoded as the kind of lookup and the types to look up ---
 

@@ -19,7 +19,7 @@ namespace {
 // The memory limit for aggregating one page.
 constexpr size_t kMemoryMax = 64 << 20;
 
-absl::Status Garbage() { return absl::DataLossError("bytes that are no program of a scan"); }
+absl::Status Garbage() { return absl::DataLossError("invalid scan program"); }
 
 // Builds the smallest catalog that IndexCodec needs: the table and those it is interleaved in.
 std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* table) {

@@ -27,7 +27,7 @@ absl::Status Binding::CountQuery() {
   if (++queries_ <= kQueriesMax) return absl::OkStatus();
   return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
                    .message = "statement too complex",
-                   .detail = "It comes to more than 20000 queries."});
+                   .detail = "It expands to more than 20000 queries."});
 }
 
 bool Binding::UseFirst(const syntax::CommonTable* table) {

@@ -51,7 +51,7 @@ int64_t Unzigzag(uint64_t value) {
   return static_cast<int64_t>(value >> 1) ^ -static_cast<int64_t>(value & 1);
 }
 
-absl::Status Garbage() { return absl::DataLossError("a row holds what was never encoded"); }
+absl::Status Garbage() { return absl::DataLossError("a stored row is corrupt"); }
 
 std::string EncodeNumeric(const Decimal& value) {
   std::string bytes;

@@ -196,7 +196,7 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
   // Extra bytes after a row's key mean an interleaved row. After a secondary index key, they mean
   // corruption.
   if (rows_ == nullptr) return false;
-  return absl::DataLossError("an entry of an index goes on behind its key");
+  return absl::DataLossError("an index key has unexpected trailing bytes");
 }
 
 absl::Status IndexCodec::DecodeValue(absl::string_view value, absl::Span<const size_t> slots,

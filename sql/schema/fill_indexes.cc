@@ -28,7 +28,7 @@ constexpr size_t kBytesMax = 256 << 10;
 
 absl::Status Gone() {
   return SqlError(sqlstate::kNotInPrerequisiteState,
-                  "the table was dropped or changed by another while its rows were read");
+                  "the table was dropped or altered while its rows were being read");
 }
 
 // Builds PostgreSQL's error for a duplicate key in a new unique index.

@@ -67,7 +67,7 @@ Checked Fixed(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(const std::string value, One(setting, values));
   if (absl::EqualsIgnoreCase(value, setting.initial)) return std::string(setting.initial);
   return NotSupported(
-      absl::StrCat("SET ", setting.name, " to another value than ", setting.initial));
+      absl::StrCat("SET ", setting.name, " to a value other than ", setting.initial));
 }
 
 Checked FixedBoolean(const SettingDefinition& setting, const Values& values) {

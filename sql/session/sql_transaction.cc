@@ -104,7 +104,7 @@ absl::Status SqlTransaction::CheckSnapshot() const {
   if (snapshot_ == nullptr || options_.at.has_value()) return absl::OkStatus();
   const std::optional<Timestamp> timestamp = snapshot_->timestamp();
   if (!timestamp.has_value() || *timestamp <= through_) return absl::OkStatus();
-  return absl::AbortedError("the snapshot is newer than what is known of the schema");
+  return absl::AbortedError("the snapshot is newer than this node's schema lease");
 }
 
 Task<absl::Status> SqlTransaction::FixSnapshot() {

@@ -426,7 +426,7 @@ double Decimal::ToDouble() const {
     return static_cast<double>(static_cast<int64_t>(small_)) / static_cast<double>(kPowers[scale_]);
   }
   double value = 0;
-  if (!absl::SimpleAtod(ToText(), &value)) BrokenInvariant("the text of a numeric is no number");
+  if (!absl::SimpleAtod(ToText(), &value)) BrokenInvariant("a numeric has invalid text");
   return value;
 }
 

@@ -45,7 +45,7 @@ void ServerMessages::Begin(char type) {
 
 void ServerMessages::End() {
   const size_t length = bytes_.size() - length_at_;
-  CHECK_LE(length, size_t{INT32_MAX}) << "what makes such a message has no bound";
+  CHECK_LE(length, size_t{INT32_MAX}) << "the message exceeds the protocol's size limit";
   Store(static_cast<uint32_t>(length), &bytes_[length_at_]);
 }
 

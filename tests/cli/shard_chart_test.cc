@@ -29,5 +29,11 @@ TEST(ShardChartTest, ALineForEachShardAndAColumnForEachNode) {
   for (const std::string& line : DrawShards(tables, 50)) EXPECT_LE(CellsOf(line), 50);
 }
 
+TEST(ShardChartTest, ALongLineIsCutBetweenCharacters) {
+  ShardTables tables;
+  tables.operations.rows = {{"done", std::string(33, 'x') + "é", "more"}};
+  EXPECT_THAT(DrawShards(tables, 40).back(), testing::EndsWith("xé"));
+}
+
 }  // namespace
 }  // namespace cli

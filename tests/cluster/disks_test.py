@@ -1,4 +1,4 @@
-"""Damaged files and full disks, handled as docs/operations.md says.
+"""Damaged files and full disks, handled as docs/recovery.md says.
 
 Usage: disks_test.py ISOCHRON
 """

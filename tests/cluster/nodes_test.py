@@ -53,7 +53,7 @@ class ThreeNodes(unittest.TestCase):
 
     def test_a_shard_that_there_is_not_is_refused(self):
         for function in ("transfer_leader(99, 1)", "move_replica(99, 1, 2)"):
-            with self.assertRaisesRegex(RuntimeError, "there is no shard 99: isochron.shards has"):
+            with self.assertRaisesRegex(RuntimeError, "there is no shard 99; .* lists them"):
                 self.nodes[0].sql(f"SELECT isochron.{function}")
 
     def test_data_is_of_one_node_and_one_cluster(self):

@@ -15,3 +15,7 @@ set_tests_properties(
   PROPERTIES LABELS house_rules TIMEOUT 600)
 set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TIMEOUT 1800
                                                     RUN_SERIAL TRUE)
+
+# clang-tidy takes about half a minute for a source, so it checks only the newest changes.
+add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --recent 6)
+set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 1800 RUN_SERIAL TRUE)

@@ -9,32 +9,37 @@ add_isochron_test(
     sent_messages_test.cc
   LINK simulation
   LABELS simulation
+  LONG "PX_LEASE$"
   TIMEOUT 1800)
 
-# A bounded slice of the seeds of each scenario, and the same again in another process: `isochron sim` runs as many as
-# wanted. 250 seeds of `storage` are 2,000 bits that turn. Sanitizers are slow, and have fewer.
-foreach(scenario runtime truetime truetime-liar storage paxos paxos-reconfig paxos-liar bank append register write-skew
-        long-fork phantom external rebalance txn-liar sql-bank sql-append
-        sql-schema sql-rebalance last-copy sql-broken-link sql-replace sql-recover)
-  set(seeds 1-100)
-  if(scenario STREQUAL "storage")
-    set(seeds 1-250)
-  endif()
-  set(seeds_twice 1-30)
-  # Whole nodes, with all that SQL does.
-  if(scenario MATCHES "^sql-")
-    set(seeds 1-20)
-    set(seeds_twice 1-5)
-  endif()
+# add_seeds(<name> <scenario> <seeds> <seeds twice> <labels>): runs seeds of a scenario, and checks
+# that some of them give the same events in two processes.
+function(add_seeds name scenario seeds twice labels)
+  add_test(NAME simulation.seeds.${name} COMMAND isochron sim --scenario ${scenario}
+                                                 --seeds ${seeds} --probes)
+  add_test(NAME simulation.determinism.${name}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py
+                   $<TARGET_FILE:isochron> ${twice} ${scenario})
+  set_tests_properties(simulation.seeds.${name} simulation.determinism.${name}
+                       PROPERTIES LABELS "${labels}" TIMEOUT 1800)
+endfunction()
+
+# The default run takes the first seeds of each scenario, and the long run goes on from there.
+foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
+        bank append register write-skew long-fork phantom external rebalance txn-liar
+        sql-bank sql-append sql-schema sql-rebalance sql-broken-link sql-replace sql-recover)
   if(ISOCHRON_SANITIZE)
-    set(seeds 1-10)
-    set(seeds_twice 1-3)
+    add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
+    continue()
   endif()
-  add_test(NAME simulation.seeds.${scenario} COMMAND isochron sim --scenario ${scenario} --seeds ${seeds} --probes)
-  add_test(
-    NAME simulation.determinism.${scenario}
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py $<TARGET_FILE:isochron>
-            ${seeds_twice} ${scenario})
-  set_tests_properties(simulation.seeds.${scenario} simulation.determinism.${scenario}
-                       PROPERTIES LABELS simulation TIMEOUT 1800)
+  set(first 1-40 1-3)
+  set(more 41-100 4-30)
+  if(scenario STREQUAL "storage")
+    set(more 41-250 4-30)  # 250 seeds flip 2,000 bits.
+  elseif(scenario MATCHES "^sql-")  # Whole nodes cost about a second for each seed.
+    set(first 1-12 1-1)
+    set(more 13-20 2-5)
+  endif()
+  add_seeds(${scenario} ${scenario} ${first} simulation)
+  add_seeds(${scenario}.long ${scenario} ${more} "simulation;long")
 endforeach()

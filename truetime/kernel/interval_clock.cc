@@ -211,7 +211,7 @@ void IntervalClock::Evaluate() {
   if (recovering_) return EnterState(ClockState::kDisrupted, disrupted_why_);
   if (const Duration ahead = PromiseAhead(); ahead > Duration(0)) {
     return EnterState(ClockState::kDisrupted,
-                      absl::StrCat("what was promised is ahead of what is now believed, by ",
+                      absl::StrCat("the published time is ahead of the new readings, by ",
                                    runtime::FormatDuration(ahead)));
   }
   const Duration silent = now_.raw - *last_reading_;

@@ -28,7 +28,7 @@ absl::StatusOr<std::vector<Lock>> Decode(const Locks& in) {
   locks.reserve(static_cast<size_t>(in.size()));
   for (const proto::Lock& one : in) {
     Lock lock{.range = Decode(one.range())};
-    if (lock.range.empty()) return absl::InvalidArgumentError("a lock on no keys");
+    if (lock.range.empty()) return absl::InvalidArgumentError("the range of a lock is empty");
     // Clamps an unknown mode to the nearest known one, so a higher value means exclusive.
     lock.mode = static_cast<LockMode>(std::clamp<int>(one.mode(), 0, 2));
     locks.push_back(std::move(lock));

@@ -38,7 +38,7 @@ absl::StatusOr<RowsWanted> TakeWanted(Request* request) {
   for (std::string& key : *request->mutable_get()) wanted.get.push_back(std::move(key));
   if (!request->has_scan()) return wanted;
   wanted.scan = Decode(request->scan());
-  if (wanted.scan->range.empty()) return absl::InvalidArgumentError("a scan of no keys");
+  if (wanted.scan->range.empty()) return absl::InvalidArgumentError("the range of a scan is empty");
   return wanted;
 }
 

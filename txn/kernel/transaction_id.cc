@@ -75,7 +75,7 @@ absl::StatusOr<TransactionId> ParseTransactionId(absl::string_view text) {
     }
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("\"", text, "\" is no transaction's id; one looks like 1hp9zr4bn6t80-3-1a."));
+      absl::StrCat("\"", text, "\" is not a transaction id; one looks like 1hp9zr4bn6t80-3-1a."));
 }
 
 void AppendTransactionId(const TransactionId& id, std::string* out) {

@@ -175,7 +175,8 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
     return refuse(Refusal::Kind::kInvalid, "malformed commit request");
   // A transaction that waits for a lock must not be prepared elsewhere.
   if (!locks->empty() && !(writers->empty() && readers->empty())) {
-    return refuse(Refusal::Kind::kInvalid, "locks are to be taken before a commit over groups");
+    return refuse(Refusal::Kind::kInvalid,
+                  "a commit over several groups must take its locks first");
   }
   begun->asked = true;
   begun->attempt = attempt;

@@ -101,7 +101,7 @@ Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, Transaction
   if (MemberNodes(group->replica().configuration()) !=
       std::vector<uint32_t>(offer.nodes().begin(), offer.nodes().end())) {
     co_return absl::UnavailableError(
-        "a replica of either shard is behind, or its node is away, or it has moved");
+        "a replica of one of the shards is behind, unreachable or has moved");
   }
   const txn::Merge merge{.id = id,
                          .generation = order.generation,

@@ -209,7 +209,7 @@ Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId 
     if (locks_.Holds(id, {range, LockMode::kShared})) continue;
     CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     co_return Refuse(Refusal::Kind::kInvalid,
-                     absl::StrCat(PrintKeys(range), " is to be read and is not locked"));
+                     absl::StrCat(PrintKeys(range), " cannot be read: it is not locked"));
   }
   // A reopened or rebuilt store lacks earlier writes until it has caught up.
   if (!group->current()) co_return NoState(group_);

@@ -55,7 +55,7 @@ absl::Status Participant::BeginCommit(const TransactionId& id, const std::vector
     if (!checks_epoch_ || locks_.Holds(id, {PointRange(write.key), LockMode::kExclusive})) continue;
     RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     return Refuse(Refusal::Kind::kInvalid, absl::StrCat(PrintKeys(PointRange(write.key)),
-                                                        " is to be written and is not locked"));
+                                                        " cannot be written: it is not locked"));
   }
   // This fails if the transaction still waits for a lock, because preparing it could deadlock.
   const absl::Status marked = locks_.MarkPrepared(id);

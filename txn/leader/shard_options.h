@@ -43,8 +43,6 @@ struct CoordinatorOptions {
   size_t outcome_messages_max = 8;
   // The pause between attempts to reach a participant.
   runtime::Duration resolve_pause = std::chrono::milliseconds(200);
-  // Has no effect: the coordinator logs one Forget in each round of its periodic work.
-  runtime::Duration forget_every = std::chrono::milliseconds(200);
 };
 
 struct ShardServerOptions {

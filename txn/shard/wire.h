@@ -22,7 +22,7 @@ using Writes = google::protobuf::RepeatedPtrField<proto::Write>;
 using Ranges = google::protobuf::RepeatedPtrField<proto::KeyRange>;
 
 inline absl::Status Bad(absl::string_view what) {
-  return absl::DataLossError(absl::StrCat("bytes that are no record of a shard: ", what));
+  return absl::DataLossError(absl::StrCat("invalid shard record: ", what));
 }
 
 template <typename Proto>

@@ -162,7 +162,7 @@ void AppendAnalysis::CheckRead(TxnId reader, KeyId key, List list) {
       log_->Add("duplicate-elements", [&] {
         return Anomaly{.sentence = absl::StrCat(TxnName(reader), " read ", Name(key), " = ",
                                                 DescribeList(list), ", where ", twice[0],
-                                                " stands more than once"),
+                                                " occurs more than once"),
                        .transactions = {reader}};
       });
     }
@@ -171,7 +171,7 @@ void AppendAnalysis::CheckRead(TxnId reader, KeyId key, List list) {
     log_->Add("incompatible-order", [&] {
       return Anomaly{
           .sentence = absl::StrCat(TxnName(reader), " read ", Name(key), " = ", DescribeList(list),
-                                   ", which is no beginning of ", DescribeList(order.order),
+                                   ", which is not a prefix of ", DescribeList(order.order),
                                    ", as ", TxnName(order.reader), " read it"),
           .transactions = {reader, order.reader}};
     });

@@ -207,7 +207,7 @@ class EdnReader {
                          absl::SimpleHexAtoi(digits, &code) && absl::ascii_isxdigit(digits[0]) &&
                          absl::ascii_isxdigit(digits[1]);
     if (!is_code || !AppendUtf8(code, &string_)) {
-      return ErrorAt(text_, begin, "a string has an escape that there is not");
+      return ErrorAt(text_, begin, "a string has an unknown escape");
     }
     at_ += 5;
     return absl::OkStatus();

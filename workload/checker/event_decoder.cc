@@ -40,7 +40,8 @@ absl::StatusOr<EventDecoder::Fields> EventDecoder::FindFields(const FormTape& ta
       {"read-timestamp", &fields.read_timestamp},
       {"stale", &fields.stale}};
   for (size_t name = 1; name < tape[0].next; name = tape[tape[name].next].next) {
-    if (!IsWord(tape[name])) return ErrorAt(text_, tape[name].offset, "a field's name is no word");
+    if (!IsWord(tape[name]))
+      return ErrorAt(text_, tape[name].offset, "a field name is not a keyword or string");
     const absl::string_view text = tape.text(tape[name]);
     const size_t value = tape[name].next;
     bool twice = false;
@@ -73,7 +74,7 @@ absl::StatusOr<const Event*> EventDecoder::Decode(const FormTape& tape) {
     if (last_index_.has_value() && index <= *last_index_) {
       return ErrorAt(text_, fields.index->offset,
                      absl::StrCat("the index ", index, " follows ", *last_index_,
-                                  ": events stand in the order in which they happened"));
+                                  ": events must be in the order in which they happened"));
     }
     last_index_ = index;
   }

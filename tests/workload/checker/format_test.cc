@@ -79,7 +79,7 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"}", "line 1, column 1: '}' has no place here"},
         Bad{"[{:process :nemesis}", "'[' is never closed"},
         Bad{"[] 3", "something follows the list of events"}, Bad{"7", "an event is a map"},
-        Bad{"{:type :ok 3 4}", "a field's name is no word"},
+        Bad{"{:type :ok 3 4}", "a field name is not a keyword or string"},
         Bad{"{:type :ok :type :ok :process 0}",
             "line 1, column 12: the field 'type' is here twice"},
         Bad{"{:type :ok}", "an event has no process"}, Bad{"{:process 0}", "an event has no type"},

@@ -1,0 +1,68 @@
+"""No statement ends a real node or takes its memory.
+
+Usage: hard_statements_test.py ISOCHRON [TEST...]
+"""
+
+import re
+import socket
+import struct
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from node_process import LIMIT, Node, until
+
+ISOCHRON = sys.argv.pop(1)
+
+
+class HardStatements(unittest.TestCase):
+    def setUp(self):
+        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(self.node.end)
+        self.node.start()
+        until("the node answers", self.node.answers)
+
+    def peak_megabytes(self):
+        status = Path(f"/proc/{self.node.process.pid}/status").read_text()
+        return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024
+
+    def test_mistakes_end_only_their_statement(self):
+        for statement, error in (
+            ("SELECT $1", "there is no parameter"),
+            ("SELECT 1 IN (SELECT ARRAY[1, 2])", "operator does not exist"),
+            ("SELECT ARRAY(SELECT ARRAY[1, 2])", "not supported"),
+            ("SELECT * FROM generate_series(0::numeric, 'inf', 10)", "infinity"),
+        ):
+            with self.assertRaisesRegex(RuntimeError, error):
+                self.node.sql(statement)
+        self.assertTrue(self.node.answers())
+
+    def test_huge_values_are_refused(self):
+        for value in (
+            "repeat('x', 1000000000)",
+            "lpad('x', 1000000000)",
+            "replace(repeat('x', 30000), 'x', repeat('y', 30000))",
+        ):
+            with self.assertRaisesRegex(RuntimeError, "ERROR"):
+                self.node.sql(f"SELECT length({value})")
+        self.assertEqual(["100000000"], self.node.sql("SELECT length(repeat('x', 100000000))"))
+        self.assertLess(self.peak_megabytes(), 700)
+
+    def test_a_client_that_never_reads_takes_little_memory(self):
+        self.node.sql("CREATE TABLE wide (t text); INSERT INTO wide VALUES (repeat('x', 100000))")
+        before = self.peak_megabytes()
+        startup = struct.pack("!I", 3 << 16) + b"user\0isochron\0\0"
+        query = b"SELECT t FROM wide, generate_series(1, 10000)\0"
+        with socket.create_connection((self.node.host, self.node.sql_port), LIMIT) as client:
+            client.sendall(struct.pack("!I", len(startup) + 4) + startup)
+            client.sendall(b"Q" + struct.pack("!I", len(query) + 4) + query)
+            until("the first row", lambda: b"xxxx" in client.recv(4096))
+            time.sleep(2)
+            self.assertTrue(self.node.answers())
+            self.assertLess(self.peak_megabytes() - before, 100)
+
+
+if __name__ == "__main__":
+    unittest.main()
