@@ -19,6 +19,7 @@ add_isochron_test(
     failure_hint_test.cc
     schema_race_test.cc
     table_lock_test.cc
+    internal_error_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test
