@@ -36,7 +36,7 @@ class Report {
     double ratio;  // The target for ours / theirs.
     int rounds = 15;
   };
-  // Measures and prints a line.
+  // Measures both sides of the comparison and prints the result as one line.
   void Compare(const Comparison& comparison);
 
   // Reports the median of `rounds` samples against the absolute target `bound`.

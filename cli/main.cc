@@ -32,7 +32,7 @@ int Main(int argc, char** argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version.
+    if (error.get_exit_code() == 0) return app.exit(error);  // Handles --help and --version.
     std::fprintf(stderr, "isochron: %s; see isochron --help\n", error.what());
     return kExitUsage;
   }

@@ -92,7 +92,7 @@ std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
   }
   for (std::string& line : lines) {
     while (CellsOf(line) > std::max(width, 40)) {
-      // A character may have several bytes.
+      // Remove the last UTF-8 character, which may have several bytes.
       while (line.size() > 1 && (line.back() & 0xC0) == 0x80) line.pop_back();
       line.pop_back();
     }

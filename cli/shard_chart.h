@@ -12,9 +12,9 @@ namespace cli {
 
 // Rows from the views of schema isochron. Each table has the listed columns in that order.
 struct ShardTables {
-  ResultTable nodes;       // node, zone, live, drained, leads, requests
-  ResultTable shards;      // shard, tables, nodes, leader, bytes, requests, not_split
-  ResultTable operations;  // state, what, reason (of running and recent operations)
+  ResultTable nodes;       // Columns: node, zone, live, drained, leads, requests.
+  ResultTable shards;      // Columns: shard, tables, nodes, leader, bytes, requests, not_split.
+  ResultTable operations;  // Running and recent operations. Columns: state, what, reason.
 };
 
 // Truncates lines to `width` characters, but not below 40.

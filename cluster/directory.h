@@ -52,7 +52,7 @@ class Directory {
   // removed.
   bool Remove(runtime::NodeId node);
 
-  // Excludes removed nodes.
+  // Returns the known nodes, excluding removed ones.
   const std::map<runtime::NodeId, NodeRecord>& nodes() const { return nodes_; }
   const std::set<runtime::NodeId>& removed() const { return removed_; }
   const std::map<storage::GroupId, ShardRecord>& shards() const { return shards_; }

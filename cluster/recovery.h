@@ -47,7 +47,7 @@ struct RecoveryReport {
 
   std::vector<Shard> shards;
   std::vector<std::string> lost;  // Key ranges without any surviving replica, by table and key.
-  // Numbers of transactions; see RecoveryPlan.
+  // The numbers of in-doubt and of partly surviving transactions; see RecoveryPlan.
   size_t in_doubt = 0;
   size_t partial = 0;
   // Set if all later commits are left out, so that no transaction survives in part.

@@ -72,7 +72,7 @@ class ShardDirectory final : public txn::ShardMap {
   // UNAVAILABLE if most voters of some shard did not answer when this node last asked them.
   absl::Status CheckMajorities() const;
 
-  // txn::ShardMap.
+  // Implements the txn::ShardMap interface.
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const override;
   std::optional<txn::ShardLocation> FindBelow(const storage::Key& end) const override;
   std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const override;

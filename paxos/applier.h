@@ -151,11 +151,11 @@ class Applier {
   size_t bytes_since_checkpoint_ = 0;  // The size of the commands applied since then.
   bool checkpoint_due_ = false;
   bool awaits_checkpoint_ = false;  // DemandCheckpoint() is under way.
-  std::vector<Child> children_;     // Ascending by slot.
+  std::vector<Child> children_;     // Groups created by splits, sorted by slot.
   bool installed_;
   Slot told_;                 // The last slot reported to the listener.
   Slot added_;                // The last slot passed to Add().
-  std::deque<Chosen> queue_;  // Slots after told_.
+  std::deque<Chosen> queue_;  // Chosen entries not yet reported to the listener.
   bool restored_ = false;
   storage::StoreEpoch epoch_;  // The store's epoch when the state machine was restored.
   uint64_t store_changes_ = 0;

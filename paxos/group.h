@@ -77,7 +77,7 @@ enum class Until : uint8_t {
 
 // When a proposal reached each stage, by the local monotonic clock; Min() if not observed here.
 struct ProposalTimes {
-  MonotonicTime assigned = MonotonicTime::Min();  // Slot and timestamp were assigned.
+  MonotonicTime assigned = MonotonicTime::Min();  // The proposal got its slot and timestamp.
   MonotonicTime saved = MonotonicTime::Min();     // The entry was durable in the local log.
   MonotonicTime chosen = MonotonicTime::Min();    // All slots through this one were chosen.
 };
@@ -90,7 +90,7 @@ class Group final : private Applier::Listener {
     Recovered recovered;
     // Valid only if recovered.installed is true.
     AppliedState applied;
-    std::shared_ptr<const Founding> founding;  // See GroupMeta.
+    std::shared_ptr<const Founding> founding;  // Null unless this is a founding replica.
     // The snapshot whose installation was cut off by a crash; 0 if there is none.
     uint64_t snapshot = 0;
     uint64_t seed = 0;
@@ -223,7 +223,7 @@ class Group final : private Applier::Listener {
   void Saved(SaveId save, const Moment& moment);
   // The store was opened again, or replaced by another one.
   void StoreChanged() { applier_.StoreChanged(); }
-  // See Applier.
+  // Pauses applying so that a merge can take over the group's rows. See Applier::Pause().
   bool PauseApplying(Slot slot) { return !ended_ && applier_.Pause(slot); }
   void ResumeApplying() { applier_.Resume(); }
   const AppliedState& applied_state() const { return applier_.state(); }
@@ -287,7 +287,7 @@ class Group final : private Applier::Listener {
   };
   using Step = std::function<absl::Status(Configuration*)>;
 
-  // Applier::Listener.
+  // Implements the Applier::Listener interface.
   void AppliedThrough(Slot slot, const std::vector<Chosen>& chosen) override;
   void CameNearer() override;
   void StateLost() override;

@@ -35,7 +35,7 @@ struct Instruments;
 
 // The host's scheduling state for a group.
 struct GroupPlace {
-  bool due = false;                             // Drive() will be called.
+  bool due = false;                             // A call of Drive() is scheduled.
   std::optional<runtime::MonotonicTime> alarm;  // When the group's timer next calls Drive().
   bool asked_to_stand = false;                  // The group is queued for an election.
   bool standing = false;                        // The group counts towards candidacies_max.
@@ -44,11 +44,11 @@ struct GroupPlace {
 // A group's request to write to the log.
 struct GroupSave {
   storage::GroupId group;
-  std::shared_ptr<const Founding> founding;  // See GroupMeta.
+  std::shared_ptr<const Founding> founding;  // Null unless this is a founding replica.
   paxos::Save save;
 };
 
-// See GroupHome::Hold().
+// A replica that GroupHome::Hold() paused for a merge, with a permit that blocks snapshot installs.
 struct Held {
   std::shared_ptr<Group> group;
   Permits::Permit nobody_installs;

@@ -78,7 +78,7 @@ class Host {
 
   // Returns null if the group has no replica here. Holders must release it before the loop ends.
   std::shared_ptr<Group> FindGroup(storage::GroupId group) const;
-  // Ascending by id.
+  // Returns this node's groups, sorted by id.
   std::vector<std::shared_ptr<Group>> groups() const;
   // Whether the whole group has ended, and its replica here with it (StateMachine::IsOver()).
   bool IsOver(storage::GroupId group) const;

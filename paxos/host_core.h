@@ -60,7 +60,7 @@ class Host::Core final : public GroupHome {
   bool IsOver(storage::GroupId group) const { return over_.contains(group); }
   absl::Status status() const;
 
-  // --- GroupHome ---
+  // --- The GroupHome interface ---
   runtime::World& world() override { return world_; }
   const HostOptions& options() const override { return options_; }
   Instruments& instruments() override { return instruments_; }

@@ -22,7 +22,7 @@ struct StoredGroup;
 
 namespace paxos {
 
-// The largest command.
+// The maximum size of a command.
 inline constexpr size_t kCommandBytesMax = 4 << 20;
 
 // A group's origin, known only to its founding replicas. They start at slot 0 without a snapshot.

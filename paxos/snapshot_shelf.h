@@ -55,7 +55,7 @@ class SnapshotShelf {
   void DropUnused(Duration at_least);
 
   GroupHome& home_;
-  std::map<uint64_t, std::shared_ptr<Given>> given_;  // By id.
+  std::map<uint64_t, std::shared_ptr<Given>> given_;  // The open snapshots, keyed by id.
 };
 
 }  // namespace paxos

@@ -19,7 +19,7 @@ class Clocks {
  public:
   virtual ~Clocks() = default;
 
-  // The undisciplined oscillator (CLOCK_MONOTONIC_RAW): never slewed, never stepped, stands still
+  // The undisciplined oscillator (CLOCK_MONOTONIC_RAW). It is never slewed or stepped, and it stops
   // while the machine is suspended. Its rate is within the oscillator's drift of true time.
   virtual MonotonicTime Raw() = 0;
 

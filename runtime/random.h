@@ -20,7 +20,7 @@ class Random {
   int64_t Uniform(int64_t low, int64_t high);
   Duration Uniform(Duration low, Duration high);
 
-  // Uniform in [0, 1).
+  // Returns a uniformly distributed number in [0, 1).
   double Fraction();
 
   // True with the given probability.

@@ -19,7 +19,7 @@ namespace runtime {
 
 template <typename Request, typename Reply>
 struct Method {
-  const char* path;  // "/package.Service/Method".
+  const char* path;  // The gRPC path, in the form "/package.Service/Method".
 };
 
 template <typename Request, typename Reply>

@@ -120,7 +120,7 @@ class Node {
   Front front_;
   cluster::Enrolment enrolment_;
   std::unique_ptr<paxos::Host> host_;
-  // What /readyz says until the host is open.
+  // The status that /readyz reports until the host is open.
   absl::Status starting_ = absl::UnavailableError("the node is starting");
   runtime::TaskScope scope_;
 };

@@ -238,7 +238,7 @@ class NodeRepair {
   const storage::StoreOptions store_;
   paxos::ReplicaCensus census_;
   std::string newest_;
-  std::map<std::string, std::unique_ptr<Salvage>> salvages_;  // By generation.
+  std::map<std::string, std::unique_ptr<Salvage>> salvages_;  // Keyed by store generation.
   std::vector<Planned> planned_;
   std::vector<std::string> leftovers_;
   RepairReport report_;

@@ -168,7 +168,7 @@ class ShardRepairPlanner {
     return Review(key, value);
   }
 
-  // A shard must never be told to commit a transaction that it does not know (TX-2PC).
+  // A shard must never receive a commit for a transaction that it has no record of (TX-2PC).
   absl::Status AddMissingOutcomes() {
     for (const auto& [id, outcome] : replayed_.outcomes) {
       if (!outcome.committed || replayed_.prepared.contains(id)) continue;

@@ -12,7 +12,8 @@ namespace server {
 
 // Timestamp:   Min() and Max() become -infinity and infinity.
 inline sql::Datum ToTimestamptz(runtime::Timestamp time) {
-  constexpr int64_t kYear2000 = 946'684'800'000'000;  // Microseconds since 1970.
+  // The start of the year 2000, in microseconds since 1970.
+  constexpr int64_t kYear2000 = 946'684'800'000'000;
   if (time == runtime::Timestamp::Min()) return sql::Datum(std::numeric_limits<int64_t>::min());
   if (time == runtime::Timestamp::Max()) return sql::Datum(std::numeric_limits<int64_t>::max());
   return sql::Datum(time.nanoseconds() / 1000 - kYear2000);

@@ -127,7 +127,7 @@ class LastCopyStory {
       }
       CheckFiles();
     }
-    // The programs refer to this object.
+    // Stop the nodes now, because their programs hold pointers to this object.
     for (const NodeId node : options_.nodes) universe_.node(node).Crash();
     universe_.RunFor(1ms);
   }
@@ -213,7 +213,7 @@ class LastCopyStory {
           .IgnoreError();
     }
     if (universe_.tracing()) universe_.Trace(absl::StrCat("damaged ", path));
-    // The later restarts hit the salvage.
+    // Restarts after the first one interrupt the salvage of the damaged store.
     const bool may_stay_up = flips && absl::EndsWith(path, ".ldb");
     for (auto restarts = random.Uniform(may_stay_up ? 0 : 1, 3); restarts > 0; --restarts) {
       Victim().Restart();

@@ -49,7 +49,7 @@ RegisterResult Perform(const RegisterCommand& command, RegisterValue found) {
 }
 
 storage::KeyRange RowsOf(storage::GroupId group) {
-  // '0' follows '/'.
+  // '0' follows '/' in ASCII, so the range covers exactly the keys with the group's prefix.
   return {absl::StrCat("g", group.value(), "/"), absl::StrCat("g", group.value(), "0")};
 }
 

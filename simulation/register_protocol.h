@@ -42,10 +42,10 @@ struct RegisterRequest {
 
 struct RegisterReply {
   bool ok = true;
-  // Set on failure.
+  // The next two fields are set if the request failed.
   paxos::Retry retry = paxos::Retry::kNever;
-  runtime::NodeId leader;  // 0 if unknown.
-  // Set on success.
+  runtime::NodeId leader;  // The leader's node, or 0 if it is unknown.
+  // The fields below are set if the request succeeded.
   storage::Slot slot;            // The command's log slot.
   runtime::Timestamp timestamp;  // The time of the command, the version or the read.
   RegisterResult result;         // For a read, `found` holds the value.

@@ -62,7 +62,7 @@ runtime::Task<void> TimeNode::Rounds() {
       if (peer == world_.node()) continue;
       calls.push_back(world_.network().Call(peer, kGreet, "", 1s));
     }
-    size_t answered = 1;  // The node itself.
+    size_t answered = 1;  // This node counts towards the majority.
     for (const auto& reply : co_await runtime::WhenAll(std::move(calls))) answered += reply.ok();
     if (2 * answered > options_.peers.size()) ++rounds_;
   }

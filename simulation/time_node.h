@@ -26,7 +26,7 @@ struct TimeNodeOptions {
 
 class TimeNode final : public simulated::NodeProgram {
  public:
-  // `world` and `watchers` outlive it.
+  // `world` and `watchers` must outlive this object.
   TimeNode(simulated::NodeWorld* world, TimeWatchers* watchers, TimeNodeOptions options);
   ~TimeNode() override;
 

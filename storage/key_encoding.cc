@@ -38,7 +38,7 @@ absl::Status Garbage() { return absl::DataLossError("a stored key is corrupt"); 
 
 uint64_t OrderedBits(double value) {
   if (std::isnan(value)) return kNaNBits;
-  if (value == 0) value = 0;  // -0 is 0.
+  if (value == 0) value = 0;  // Encode -0 like 0, since they compare equal.
   const auto bits = std::bit_cast<uint64_t>(value);
   return (bits & kSignBit) != 0 ? ~bits : bits | kSignBit;
 }

@@ -52,7 +52,7 @@ class LogCache {
   };
 
   const size_t bytes_max_;
-  std::deque<Batch> batches_;  // Ascending by place.
+  std::deque<Batch> batches_;  // The cached batches, sorted by position in the log.
   size_t bytes_ = 0;
 };
 

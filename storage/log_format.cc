@@ -11,8 +11,8 @@ namespace {
 
 constexpr absl::string_view kSegmentMagic("isochlog", 8);
 constexpr size_t kSegmentCrcOffset = kSegmentHeaderBytes - sizeof(uint32_t);
-constexpr uint32_t kFirstMagic = 0x31425349;  // "ISB1"
-constexpr uint32_t kTwinMagic = 0x32425349;   // "ISB2"
+constexpr uint32_t kFirstMagic = 0x31425349;  // The bytes "ISB1" in little-endian order.
+constexpr uint32_t kTwinMagic = 0x32425349;   // The bytes "ISB2" in little-endian order.
 
 absl::Status BadRecord() { return absl::DataLossError("a log batch contains an invalid record"); }
 

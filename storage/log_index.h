@@ -24,7 +24,7 @@
 
 namespace storage {
 
-// Where a record's bytes are.
+// The location of a record in the log's files.
 struct LogPlace {
   SegmentNumber segment = 0;  // 0 if there is no record.
   uint32_t offset = 0;        // The file offset of the bytes in the batch's first copy.

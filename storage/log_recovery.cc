@@ -50,7 +50,7 @@ class Recovery {
         (found_.segments.empty() || found_.marks.back() > found_.segments.back());
     if (lost_newest) return Missing(found_.marks.back());
     RETURN_IF_ERROR(FindTail());
-    if (!tail_.has_value()) return std::move(log_);  // A new log.
+    if (!tail_.has_value()) return std::move(log_);  // A new log has nothing to recover.
     log_.leftovers.marks = found_.marks;
     RETURN_IF_ERROR(ApplyAll());
     return std::move(log_);

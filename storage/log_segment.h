@@ -27,7 +27,7 @@ absl::Status FromFiles(const leveldb::Status& status);
 std::string SegmentPath(const std::string& directory, SegmentNumber segment);
 
 struct LogFiles {
-  std::vector<SegmentNumber> segments;  // Ascending.
+  std::vector<SegmentNumber> segments;  // The segment files, in ascending order.
   std::vector<SegmentNumber> marks;     // The MANIFEST files, ascending.
 };
 

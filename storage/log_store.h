@@ -91,7 +91,7 @@ enum class LogState {
   kClosed,   // Write() returns FAILED_PRECONDITION.
 };
 
-// "healthy", "full", "stalled", "damaged", "closed".
+// Returns "healthy", "full", "stalled", "damaged" or "closed".
 absl::string_view LogStateName(LogState state);
 
 struct LogStoreOptions {
@@ -107,7 +107,7 @@ struct LogStoreOptions {
 
 class LogStore {
  public:
-  // The largest Write().
+  // The maximum size of one Write().
   static constexpr size_t kWriteBytesMax = 16 << 20;
 
   // Opens or creates the store in `directory`, whose parent must exist. `world` must outlive it.

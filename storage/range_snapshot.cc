@@ -55,7 +55,7 @@ struct Expected {
   StoreEpoch epoch;
   GroupId group;
   InstallMark mark;
-  std::string empty_until;  // See ReplaceSpan().
+  std::string empty_until;  // No old data remains below this key. See ReplaceSpan().
 };
 
 // A decoded chunk, ready to be written.

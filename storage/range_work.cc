@@ -46,7 +46,7 @@ class GarbageWalk {
         work_.step.resume = at_horizon;
         return absl::OkStatus();
       }
-      if (KeyOf(it_) < at_horizon) continue;  // Above the horizon.
+      if (KeyOf(it_) < at_horizon) continue;  // Keep versions newer than the horizon.
       if (seen) {
         Delete(KeyOf(it_));
         continue;

@@ -57,7 +57,7 @@ class Salvage::Merge {
  private:
   struct Head {
     RawEntry entry;
-    const Table* table = nullptr;  // Null for the logs.
+    const Table* table = nullptr;  // Null if the entry comes from LevelDB's log files.
     std::unique_ptr<TableWalk> walk = nullptr;
   };
 
@@ -228,7 +228,8 @@ absl::StatusOr<bool> Salvage::HasObsoleteFiles() {
 }
 
 absl::StatusOr<bool> Salvage::MissesBatches() {
-  if (!DamageIn(damage_, StoredChain()).empty()) return false;  // A known gap explains any hole.
+  // Damage already found in the batch chain accounts for any missing link.
+  if (!DamageIn(damage_, StoredChain()).empty()) return false;
   std::vector<ChainLink> links;
   RETURN_IF_ERROR(
       ForEach(StoredChain(), [&](const std::string&, absl::string_view value) -> absl::Status {
@@ -257,7 +258,7 @@ absl::Status CheckWriteAheadLogs(leveldb::Env* files, const std::string& generat
 
 absl::Status Salvage::ForEach(const KeyRange& stored, const Visitor& visit) {
   Merge merge(this, stored);
-  std::string previous;  // No stored key is empty.
+  std::string previous;  // The previous key. It starts empty, which matches no stored key.
   while (true) {
     ASSIGN_OR_RETURN(const std::optional<RawEntry> entry, merge.Next());
     if (!entry) return absl::OkStatus();

@@ -59,7 +59,7 @@ struct SnapshotChunk {
   SnapshotPosition end;
   // In order, at or after begin.stored_key and before end.stored_key.
   std::vector<SnapshotEntry> entries;
-  std::optional<End> last;  // In the last chunk only.
+  std::optional<End> last;  // Set only in the snapshot's last chunk.
 };
 
 // The ranges of stored keys that a snapshot holds, in order.

@@ -189,7 +189,7 @@ class Store {
   runtime::Event to_sync_;
   bool syncing_ = false;
   Medium medium_ = Medium::kDisk;
-  size_t unsynced_bytes_ = 0;  // An estimate.
+  size_t unsynced_bytes_ = 0;  // An estimate of the bytes written since the last sync.
   runtime::TaskScope scope_;
 };
 

@@ -10,7 +10,7 @@
 namespace storage {
 namespace {
 
-// Writes a file that nobody knows yet.
+// Writes a new file that no reader uses yet.
 absl::Status WriteNew(leveldb::Env* files, const std::string& path, const std::string& bytes) {
   leveldb::WritableFile* opened = nullptr;
   RETURN_IF_ERROR(FromLevelDb(files->NewWritableFile(path, &opened)));
@@ -51,7 +51,7 @@ absl::Status MakeDirectory(leveldb::Env* files, const std::string& path) {
     const std::string above = path.substr(0, end);
     if (!files->FileExists(above)) {
       const leveldb::Status made = files->CreateDir(above);
-      // Somebody else may have been faster.
+      // A failure is harmless if another thread or process has just created the directory.
       if (!made.ok() && !files->FileExists(above)) {
         return absl::UnavailableError(
             absl::StrCat("cannot make the directory ", above, ": ", made.ToString()));

@@ -52,11 +52,11 @@ struct ChronyTracking {
   ChronyFloat correction;
   ChronyFloat last_offset;
   ChronyFloat rms_offset;
-  // In parts per million.
+  // The next three fields are in parts per million.
   ChronyFloat frequency;
   ChronyFloat residual_frequency;
   ChronyFloat skew;
-  // In seconds.
+  // The durations below are in seconds.
   ChronyFloat root_delay;
   ChronyFloat root_dispersion;
   ChronyFloat last_update_interval;

@@ -54,7 +54,7 @@ absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
 
 class ChronySource final : public TimeSource {
  public:
-  // `world` outlives this.
+  // `world` must outlive this object.
   explicit ChronySource(runtime::World* world, ChronySourceOptions options = {});
 
   std::string name() const override { return "chrony"; }

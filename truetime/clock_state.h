@@ -22,7 +22,7 @@ namespace truetime {
 enum class ClockState {
   // There was no reading yet. Time-unsafe: the interval is all of time.
   kWaiting,
-  // Readings come in and agree.
+  // The time source delivers readings, and they agree with each other.
   kSynchronised,
   // The source does not reply or has lost its own sources. The interval grows at the drift rate.
   kHoldover,

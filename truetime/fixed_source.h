@@ -17,7 +17,7 @@ namespace truetime {
 
 class FixedSource final : public TimeSource {
  public:
-  // `epsilon` >= 0. `world` outlives this.
+  // Requires `epsilon` >= 0. `world` must outlive this object.
   FixedSource(runtime::World* world, Duration epsilon);
 
   void SetEpsilon(Duration epsilon);

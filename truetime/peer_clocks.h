@@ -31,7 +31,7 @@ struct PeerClocksOptions {
 
 class PeerClocks {
  public:
-  // `world` outlives this.
+  // `world` must outlive this object.
   PeerClocks(runtime::World* world, PeerClocksOptions options, double drift_ppm);
 
   // Returns the range of true time that the stamp implies at `at`, or nullopt if the kernel need
@@ -73,7 +73,7 @@ class PeerClocks {
   std::atomic<int64_t> contradictions_{0};
   TaintList taints_;
 
-  // Loop 0 only.
+  // The members below are accessed only on event loop 0.
   ContradictionDetector detector_;
   bool outside_ = false;
   MonotonicTime drift_needed_until_ = MonotonicTime::Min();

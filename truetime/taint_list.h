@@ -23,7 +23,7 @@ class TaintList {
  public:
   explicit TaintList(size_t capacity);
 
-  // Records a commit timestamp. Any thread.
+  // Records a commit timestamp. May be called from any thread.
   void Stamped(runtime::Timestamp commit) {
     const uint64_t index = stamped_.fetch_add(1, std::memory_order_acq_rel);
     Entry& entry = ring_[index % capacity_];

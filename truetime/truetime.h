@@ -60,7 +60,7 @@ struct TrueTimeOptions {
 
 class TrueTime final : public runtime::ClockStamper {
  public:
-  // `world` outlives this.
+  // `world` must outlive this object.
   TrueTime(runtime::World* world, std::unique_ptr<TimeSource> source, TrueTimeOptions options);
   // Runs on loop 0. Unless the node has crashed, no task may still be waiting, and Close() must
   // have finished if Start() was called.
@@ -162,20 +162,20 @@ class TrueTime final : public runtime::ClockStamper {
   // Written on loop 0, read everywhere.
   Seqlock<ClockFunction> function_;
   std::atomic<ClockState> state_{ClockState::kWaiting};
-  std::atomic<int64_t> unsafe_after_;  // MonotonicTime of the raw clock.
+  std::atomic<int64_t> unsafe_after_;  // The raw clock time, in ns, after which time is unsafe.
   std::atomic<int64_t> suspended_at_most_;
   // The highest realtime used as a base, since that clock can be set back. Unused for kRaw.
   mutable std::atomic<int64_t> realtime_high_;
 
   PeerClocks peers_;
 
-  // Loop 0 only.
+  // State that belongs to event loop 0.
   IntervalClock clock_;
   Injection injection_;
   std::optional<Reading> last_reading_;
   absl::Status last_failure_;
   int64_t states_reported_ = 0;
-  bool outside_ = false;  // The last verdict of peers_.
+  bool outside_ = false;  // Whether this clock disagrees with a majority of nodes.
   runtime::Event poll_now_;
   runtime::Event state_changed_;
   std::vector<std::shared_ptr<LoopWaiters>> waiters_;  // Indexed by loop.

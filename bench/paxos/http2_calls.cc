@@ -16,7 +16,7 @@
 namespace bench {
 namespace {
 
-// RFC 9113, sections 6 and 7.
+// HTTP/2 constants from RFC 9113, sections 6 and 7.
 enum FrameType : uint8_t {
   kData = 0,
   kHeaders = 1,
@@ -93,9 +93,9 @@ void Http2Calls::AppendRequestHeaders() {
   if (next_stream_ == 1) {
     block.push_back(0x44);  // A literal with indexing, for the name :path.
     AppendShort(path_, &block);
-    block.push_back(0x41);  // :authority.
+    block.push_back(0x41);  // A literal with indexing, for the name :authority.
     AppendShort(authority_, &block);
-    block.push_back(0x5f);  // content-type.
+    block.push_back(0x5f);  // A literal with indexing, for the name content-type.
     AppendShort("application/grpc", &block);
     block.push_back(0x40);  // A name that is not in the table.
     AppendShort("te", &block);
@@ -107,7 +107,7 @@ void Http2Calls::AppendRequestHeaders() {
 }
 
 void Http2Calls::Start(int caller, absl::string_view request) {
-  std::string data(1, '\0');  // Not compressed.
+  std::string data(1, '\0');  // The gRPC flag byte: the message is not compressed.
   AppendBigEndian(request.size(), 4, &data);
   absl::StrAppend(&data, request);
   waiting_.push_back({caller, std::move(data)});

@@ -41,15 +41,15 @@ struct Part {
   absl::Status (*measure)(Bench* bench);
 };
 
-absl::Status MeasureIdleGroups(Bench* bench);   // "idle"
-absl::Status MeasureIdleMemory(Bench* bench);   // "memory"
-absl::Status MeasureCommit(Bench* bench);       // "commit"
-absl::Status MeasureThroughput(Bench* bench);   // "throughput"
-absl::Status MeasureAgainstEtcd(Bench* bench);  // "etcd"
-absl::Status MeasureHandOver(Bench* bench);     // "hand-over"
-absl::Status MeasureFailOver(Bench* bench);     // "fail-over"
-absl::Status MeasureRestart(Bench* bench);      // "restart"
-absl::Status MeasureSnapshot(Bench* bench);     // "snapshot"
+absl::Status MeasureIdleGroups(Bench* bench);   // Runs the part named "idle".
+absl::Status MeasureIdleMemory(Bench* bench);   // Runs the part named "memory".
+absl::Status MeasureCommit(Bench* bench);       // Runs the part named "commit".
+absl::Status MeasureThroughput(Bench* bench);   // Runs the part named "throughput".
+absl::Status MeasureAgainstEtcd(Bench* bench);  // Runs the part named "etcd".
+absl::Status MeasureHandOver(Bench* bench);     // Runs the part named "hand-over".
+absl::Status MeasureFailOver(Bench* bench);     // Runs the part named "fail-over".
+absl::Status MeasureRestart(Bench* bench);      // Runs the part named "restart".
+absl::Status MeasureSnapshot(Bench* bench);     // Runs the part named "snapshot".
 
 }  // namespace bench
 

@@ -64,7 +64,7 @@ struct Prepare {
 
 struct Promise {
   Ballot ballot;
-  std::vector<AcceptedEntry> accepted;   // Ascending; slots after Prepare's chosen_through.
+  std::vector<AcceptedEntry> accepted;   // The entries after Prepare::chosen_through, by slot.
   Timestamp ceiling = Timestamp::Min();  // Bounds the timestamps of earlier leaders (PX-CEILING).
   std::optional<Timestamp> vote_expiry;  // Set if the lease vote was granted.
 };

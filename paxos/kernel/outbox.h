@@ -67,7 +67,7 @@ class Outbox {
   const ReplicaId self_;
   std::vector<Message> messages_;
   std::vector<Message> own_;
-  std::deque<Waiting> waiting_;  // Ascending by `after`.
+  std::deque<Waiting> waiting_;  // Messages that wait for a save, in the order of the saves.
   bool hard_state_changed_ = false;
   std::vector<AcceptedEntry> entries_;
   uint64_t last_taken_ = 0;

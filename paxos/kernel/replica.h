@@ -2,7 +2,7 @@
 //
 // Place:       above storage's ids, below the driver (paxos/group.h), which alone calls it.
 // Roles:
-//                           nobody leads              a majority would             a majority of
+//                            no leader                a majority would             a majority of
 //                 +------+  (the vote is  +------------+  vote  +-----------+  promises and votes
 //   restart  ---> |follow| ---- free) --> |canvassing  | -----> | preparing | ------------+
 //                 +------+                +------------+        +-----------+             v

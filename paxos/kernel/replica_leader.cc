@@ -131,7 +131,8 @@ void Replica::Open() {
   // Once this no-op is chosen, no later leader can revive an older minority entry whose timestamp
   // is below this leader's promises (docs/paxos.md, Recovery).
   const Timestamp timestamp = leader.last_timestamp + Duration(1);
-  if (timestamp >= lease_end() && !options_.without.within_lease) return;  // PX-WITHIN-LEASE.
+  // The no-op's timestamp must lie inside the lease (PX-WITHIN-LEASE).
+  if (timestamp >= lease_end() && !options_.without.within_lease) return;
   leader.opened = true;
   leader.last_timestamp = timestamp;
   leader.unsent.push_back({.kind = EntryKind::kNoOp,
@@ -275,7 +276,7 @@ absl::Status Replica::CheckMayAssign(Timestamp timestamp, const Moment& moment) 
   if (role_ == Role::kAbdicating) {
     return absl::UnavailableError("the lead is being handed over");
   }
-  // PX-WITHIN-LEASE.
+  // A leader assigns only timestamps inside its lease (PX-WITHIN-LEASE).
   if (timestamp >= lease_end() && !options_.without.within_lease) {
     return absl::UnavailableError(absl::StrCat("timestamp ", timestamp.nanoseconds(),
                                                " is not inside the lease, which ends ",

@@ -27,7 +27,7 @@ struct ClientListenerOptions {
   // PEM files with the certificate chain and its key. If both are empty, TLS is off.
   std::string certificate_file = {};
   std::string key_file = {};
-  // See connection_limit.h.
+  // The maximum number of open connections on the port. See connection_limit.h.
   size_t connections_max = 10'000;
 };
 

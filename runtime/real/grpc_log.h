@@ -11,7 +11,7 @@ namespace real {
 
 class GrpcLog {
  public:
-  // `log` outlives this.
+  // `log` must outlive this object.
   explicit GrpcLog(runtime::Log* log);
   ~GrpcLog();
   GrpcLog(const GrpcLog&) = delete;

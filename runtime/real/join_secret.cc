@@ -102,7 +102,7 @@ absl::StatusOr<TlsFiles> DeriveTlsFiles(const std::vector<std::string>& secrets)
 absl::Status WriteJoinSecrets(const std::string& path, const std::vector<std::string>& secrets) {
   const std::string text = absl::StrJoin(secrets, "\n") + "\n";
   const std::string next = path + ".next";
-  errno = ENOSPC;  // A short write sets no error.
+  errno = ENOSPC;  // A partial write() does not set errno, so report it as a full disk.
   const FileDescriptor file(open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (file.open() &&
       write(file.number(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&

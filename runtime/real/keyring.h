@@ -29,11 +29,13 @@ enum class Protection : char { kUnknown = 0, kCertificate = 'T', kJoinSecret = '
 
 struct PeerKeys {
   Protection protection = Protection::kPlain;
-  // The rest is empty for kPlain.
+  // The fields below are empty if `protection` is kPlain.
   TlsFiles files = {};
   std::shared_ptr<const TlsContext> calling = {};
   std::shared_ptr<const TlsContext> called = {};  // Null without a certificate of our own.
-  std::string peer_name = {};  // In the peers' certificates; empty: the host of their address.
+  // The name required in a peer's certificate. If empty, the host of the peer's address is
+  // required.
+  std::string peer_name = {};
 };
 
 // Whether a peer with the same CA file would accept `keys` from a node that it reaches at `host`.

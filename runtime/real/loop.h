@@ -34,7 +34,7 @@
 
 namespace real {
 
-class SocketWatch;  // socket_watch.h
+class SocketWatch;  // Defined in socket_watch.h.
 
 class Loop final : public runtime::Executor {
  public:
@@ -107,8 +107,8 @@ class Loop final : public runtime::Executor {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   // The thread is asleep, or about to be, and nothing has been written to wake_fd_ yet.
   bool asleep_ ABSL_GUARDED_BY(mutex_) = false;
-  // When the kernel will wake the thread. Invariant: while nobody owns the loop, not later than
-  // NextTimer().
+  // When the kernel will wake the thread. Invariant: while no thread owns the loop, this is not
+  // later than NextTimer().
   runtime::MonotonicTime armed_ ABSL_GUARDED_BY(mutex_) = runtime::MonotonicTime::Max();
 
   // Accessed only by the current owner:

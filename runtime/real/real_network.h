@@ -68,7 +68,7 @@ class RealNetwork final : public runtime::Network {
   // Destroys the calls that `loop`, which has stopped, was serving.
   void StopCallsOn(Loop* loop) { methods_.DestroyCallsOn(loop); }
   Keyring& keyring() { return *keyring_; }
-  // See RealWorld: AskEdition().
+  // Returns the edition of the node at `address`. See RealWorld::AskEdition().
   runtime::Task<absl::StatusOr<uint32_t>> AskEdition(std::string address);
 
   runtime::NodeId self() const override { return self_; }

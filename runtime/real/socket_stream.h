@@ -23,7 +23,7 @@ namespace real {
 
 // The remote end of a connection.
 struct SocketPeer {
-  std::string text;  // "127.0.0.1:50312"
+  std::string text;  // The address as text, such as "127.0.0.1:50312".
   bool local = false;
 };
 

@@ -76,7 +76,7 @@ class TlsSession {
   std::string TakeReason() const;
 
   std::unique_ptr<SSL, Free> ssl_;
-  BIO* const received_;  // Both belong to ssl_.
+  BIO* const received_;  // `ssl_` owns this buffer and `output_`.
   BIO* const output_;
 };
 

@@ -48,7 +48,7 @@ grpc::Status ToGrpc(const absl::Status& status);
 struct Sender {
   runtime::NodeId node;
   runtime::ClockStamp stamp;
-  uint64_t cluster = 0;  // See RealWorldOptions; left out of replies.
+  uint64_t cluster = 0;  // The id of the sender's cluster. Replies omit it.
 };
 inline constexpr char kSenderKey[] = "isochron-stamp-bin";
 

@@ -14,8 +14,8 @@ namespace runtime {
 struct Envelope {
   NodeId origin;
   NodeId target;
-  MessageKind kind = {};  // Messages only.
-  // Calls only.
+  MessageKind kind = {};  // Used only for one-way messages.
+  // The timeout, lane and method are used only for calls.
   Duration timeout = {};
   Lane lane = Lane::kOwn;
   std::string method = {};

@@ -31,7 +31,7 @@ class RelayNetwork final : public Network, private ForwardingWorld {
   explicit RelayNetwork(World* base);
   Task<void> Close();
 
-  // The base world with this network.
+  // Returns a World that equals the base world but uses this network.
   World& world() { return *this; }
   // The members of the cluster. Any other peer is only ever called directly.
   void SetNodes(std::vector<NodeId> nodes) { routes_.SetNodes(std::move(nodes)); }

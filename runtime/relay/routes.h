@@ -84,7 +84,7 @@ class Routes {
   World& world_;
   const Ping ping_;
   Gauge& relayed_peers_;
-  std::vector<NodeId> peers_;       // Sorted.
+  std::vector<NodeId> peers_;       // Sorted by node id.
   std::map<NodeId, Route> routes_;  // Never erased: calls and monitors point into it.
   TaskScope monitors_;
 };

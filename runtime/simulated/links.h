@@ -16,7 +16,7 @@
 
 namespace simulated {
 
-// One direction between two machines.
+// The faults of one direction of the link between two machines.
 struct LinkFaults {
   // A delay is delay_min plus an exponential draw of this mean.
   Duration delay_min = 50us;

@@ -61,7 +61,7 @@ class NodeWorld final : public runtime::World {
   NodeWorld(const NodeWorld&) = delete;
   NodeWorld& operator=(const NodeWorld&) = delete;
 
-  // runtime::World.
+  // Implements the runtime::World interface.
   NodeId node() const override { return node_; }
   int loop_count() const override { return options_.loops; }
   runtime::Executor& loop(int index) override;

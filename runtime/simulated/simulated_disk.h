@@ -137,7 +137,7 @@ class SimulatedDisk {
   // `scheduled` is called when the first piece of background work was queued.
   void SetBackgroundListener(std::function<void()> scheduled) { scheduled_ = std::move(scheduled); }
 
-  // For SimulatedEnv and its files.
+  // File operations that SimulatedEnv and its files call.
   leveldb::Status Create(const std::string& path, FilePtr* file);
   leveldb::Status Open(const std::string& path, FilePtr* file);
   bool Exists(const std::string& path) const { return names_.contains(path); }
@@ -204,7 +204,7 @@ class SimulatedDisk {
 
   uint64_t sequence_ = 0;        // Numbers the operations that change the disk.
   uint64_t committed_ = 0;       // Operations up to this number are final. At most sequence_.
-  std::deque<SyncPoint> syncs_;  // The syncs after committed_.
+  std::deque<SyncPoint> syncs_;  // The syncs that are not final yet (after `committed_`).
   bool in_window_ = false;
   Duration cost_{};
   MonotonicTime stalled_until_;

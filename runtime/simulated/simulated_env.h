@@ -30,7 +30,7 @@ class SimulatedEnv final : public leveldb::Env {
   // Makes all later file operations fail.
   void Close();
 
-  // leveldb::Env.
+  // Implements the leveldb::Env interface.
   leveldb::Status NewSequentialFile(const std::string& path,
                                     leveldb::SequentialFile** file) override;
   leveldb::Status NewRandomAccessFile(const std::string& path,

@@ -49,7 +49,7 @@ class SimulatedNetwork final : public runtime::Network {
                    SimulatedExecutor* first_loop);
   ~SimulatedNetwork() override;
 
-  // runtime::Network.
+  // Implements the runtime::Network interface.
   NodeId self() const override { return self_; }
   void SetPeer(NodeId, std::string) override {}
   runtime::Task<absl::StatusOr<std::string>> Call(NodeId peer, std::string method,

@@ -73,7 +73,7 @@ struct Picture {
   };
 
   std::vector<Node> nodes = {};
-  // Sorted by range.
+  // The shards, sorted by key range.
   std::vector<Shard> shards = {};
   Rules rules = {};
   // Sorted by range, without overlaps.

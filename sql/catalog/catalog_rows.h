@@ -18,7 +18,7 @@
 
 namespace sql {
 
-using Tables = std::vector<std::shared_ptr<const Table>>;  // Ascending by id.
+using Tables = std::vector<std::shared_ptr<const Table>>;  // Sorted by id.
 
 // Decodes tables, reusing the objects of tables that are unchanged since the last call. Plans and
 // sessions can thus detect a change by comparing pointers, and only changed tables are decoded.

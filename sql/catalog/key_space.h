@@ -34,7 +34,7 @@ inline constexpr uint32_t kOwnShardsPart = kParts - 1;
 inline constexpr uint32_t kTableIdsEnd = kIdsPerPart / 2;
 
 enum class SystemRows : uint8_t {
-  kCatalogVersion = 1,  // One row.
+  kCatalogVersion = 1,  // A single row with the catalog's version.
   kTables = 2,          // One row per table.
   kTableIds = 3,        // One row per part: the last table id assigned.
   kRemovals = 4,        // Dropped indexes whose entries are still to be deleted.

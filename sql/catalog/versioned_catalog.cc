@@ -85,7 +85,7 @@ class VersionedCatalog::Core {
   Task<void> RunRenewal();
   Task<absl::Status> ReadNewest();
 
-  // --- The past ---
+  // --- Earlier catalog versions ---
 
   Task<absl::StatusOr<InForce>> Load(Timestamp timestamp);
 
@@ -189,7 +189,7 @@ Task<absl::Status> VersionedCatalog::Core::ReadNewest() {
   co_return absl::OkStatus();
 }
 
-// --- The past ---
+// --- Earlier catalog versions ---
 
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
     Timestamp timestamp) {

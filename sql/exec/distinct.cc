@@ -1,4 +1,4 @@
-// DISTINCT, INTERSECT and EXCEPT
+// Executes DISTINCT, INTERSECT and EXCEPT.
 #include <utility>
 
 #include "runtime/status_macros.h"

@@ -28,7 +28,7 @@ struct CastPath {
   const Function* function = nullptr;
 };
 
-// Ignores type modifiers.
+// Looks up the cast between two types, ignoring type modifiers.
 const CastPath& FindCast(const Type& from, const Type& to);
 
 // Returns ApplyModifier() for `type` as an SQL function of (value, modifier, cut).

@@ -19,7 +19,7 @@ namespace sql {
 
 struct Expression;
 using ExpressionPtr = std::shared_ptr<const Expression>;
-struct Function;  // function.h
+struct Function;  // Defined in function.h.
 
 struct Constant {
   Datum value;
@@ -29,7 +29,7 @@ struct ColumnRef {
   size_t slot = 0;
   std::string name = {};  // Used only in EXPLAIN and error messages.
 };
-// $1 has index 0.
+// A reference to a statement parameter. $1 has index 0.
 struct ParameterRef {
   size_t index = 0;
 };
@@ -63,7 +63,7 @@ struct InExpression {
   // constants.
   std::shared_ptr<const std::vector<Datum>> sorted = {};
 };
-// operand `function` ANY (array), or ALL.
+// Compares an operand with an array's elements: `x op ANY (array)` or `x op ALL (array)`.
 struct ArrayComparisonExpression {
   const Function* function = nullptr;
   bool all = false;
@@ -73,7 +73,7 @@ struct ArrayComparisonExpression {
 // Yields the result that is paired with the first true condition.
 struct CaseExpression {
   std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
-  ExpressionPtr otherwise;  // Never null.
+  ExpressionPtr otherwise;  // The ELSE result. Never null.
 };
 struct CoalesceExpression {
   std::vector<ExpressionPtr> terms;

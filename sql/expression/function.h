@@ -18,7 +18,7 @@
 
 namespace sql {
 
-struct Evaluation;  // evaluate.h
+struct Evaluation;  // Defined in evaluate.h.
 
 // Determines how early a call may be evaluated.
 enum class Volatility : uint8_t {
@@ -143,10 +143,10 @@ class Resolver {
                                      int position);
   // Whether the cast exists in this context. It may still fail for particular values.
   static bool CanCast(const Type& from, const Type& to, CastContext context);
-  // operand IN (values)
+  // Builds `operand IN (values)`.
   absl::StatusOr<ExpressionPtr> MakeIn(ExpressionPtr operand, std::vector<ExpressionPtr> values,
                                        int position);
-  // operand `name` ANY (array), or ALL.
+  // Builds `operand op ANY (array)` or `operand op ALL (array)` for the operator `name`.
   absl::StatusOr<ExpressionPtr> MakeArrayComparison(absl::string_view name, bool all,
                                                     ExpressionPtr operand, ExpressionPtr array,
                                                     int position);

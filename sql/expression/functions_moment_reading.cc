@@ -51,7 +51,7 @@ struct FieldRule {
   Convention convention = Convention::kAny;
   // The field's width if another number follows directly. 0 means one digit per pattern letter.
   size_t width = 0;
-  absl::Span<const char* const> names = {};  // Empty for a number.
+  absl::Span<const char* const> names = {};  // The accepted words; empty for a numeric field.
 };
 constexpr FieldRule kFieldRules[] = {
     {kAmPm, &Parts::afternoon, Convention::kAny, 0, kHalves},
@@ -251,7 +251,7 @@ class Reader {
   const absl::string_view text_;
   absl::string_view rest_;
   Parts parts_;
-  bool exact_ = false;  // FX
+  bool exact_ = false;  // Whether the template has `FX` (fixed format).
   // The number of characters skipped since the last field, minus the number in the template.
   int64_t surplus_ = 0;
 };

@@ -27,7 +27,7 @@ struct Fields {
   CivilDate date;
   int64_t hour = 0;
   int64_t minute = 0, second = 0, microsecond = 0;
-  int64_t day_number = 0;  // Since 2000-01-01.
+  int64_t day_number = 0;  // Days since 2000-01-01.
   int offset = 0;          // Seconds east of UTC.
   std::string zone = {};
 };
@@ -227,7 +227,7 @@ class Writer {
       case kZoneMinute:
         absl::StrAppendFormat(&out_, "%02d", offset / 60 % 60);
         return absl::OkStatus();
-      default:  // kOffset
+      default:  // Only kOffset remains.
         absl::StrAppendFormat(&out_, "%c%0*d", sign, item.unpadded ? 0 : 2, offset / 3600);
         if (offset % 3600 != 0) absl::StrAppendFormat(&out_, ":%02d", offset / 60 % 60);
         return absl::OkStatus();

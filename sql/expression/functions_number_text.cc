@@ -147,7 +147,7 @@ class NumberWriter {
   const NumberFormat& format_;
   const bool negative_;
   std::string digits_;
-  int padding_ = 0;                   // Places before the first digit.
+  int padding_ = 0;                   // Unused digit positions before the first digit.
   std::optional<size_t> last_shown_;  // With FM, the zeros after this digit are dropped.
   bool brackets_ = false;
   bool sign_pending_ = false;

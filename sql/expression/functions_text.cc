@@ -77,7 +77,7 @@ int64_t Position(const std::string& text, const std::string& part) {
   return static_cast<int64_t>(CharactersOf(absl::string_view(text).substr(0, found))) + 1;
 }
 int64_t BytePosition(const std::string& text, const std::string& part) {
-  return static_cast<int64_t>(text.find(part) + 1);  // npos + 1 is 0.
+  return static_cast<int64_t>(text.find(part) + 1);  // Yields 0 if not found (npos + 1).
 }
 bool StartsWith(const std::string& text, const std::string& prefix) {
   return text.compare(0, prefix.size(), prefix) == 0;

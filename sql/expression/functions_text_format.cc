@@ -114,7 +114,7 @@ class Formatter {
     return &values_[index];
   }
 
-  // %[position$][-][width | *[position$]]type
+  // A specifier of format(), with the syntax `%[position$][-][width | *[position$]]type`.
   struct Specifier {
     std::optional<int64_t> position, width, width_position;
     bool left = false;

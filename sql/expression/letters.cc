@@ -42,7 +42,7 @@ char32_t UpperCharacter(char32_t character) {
 }
 
 std::optional<CharacterClass> FindCharacterClass(absl::string_view name) {
-  // In the order of the enumeration.
+  // The names of the character classes, in the order of their enum.
   constexpr absl::string_view kNames[] = {"alnum", "alpha", "ascii", "blank", "cntrl",
                                           "digit", "graph", "lower", "print", "punct",
                                           "space", "upper", "word",  "xdigit"};

@@ -143,7 +143,7 @@ absl::StatusOr<std::vector<MomentItem>> ParseMomentFormat(absl::string_view form
     } else if (take("th")) {
       item.ordinal = MomentItem::Ordinal::kLower;
     } else {
-      take("SP");  // It has no effect in PostgreSQL.
+      take("SP");  // Skip the suffix `SP`, which PostgreSQL also ignores.
     }
     items.push_back(std::move(item));
   }

@@ -13,7 +13,7 @@ namespace sql {
 
 enum class MomentField : uint8_t {
   kLiteral,  // One literal character.
-  kExact,    // FX
+  kExact,    // The fixed-format option: `FX`.
   kAmPm,
   kAmPmDots,
   kEra,
@@ -58,9 +58,10 @@ struct MomentItem {
   MomentField field = MomentField::kLiteral;
   int digits = 0;
   Letters letters = Letters::kUpper;
-  bool unpadded = false;  // FM
+  bool unpadded = false;  // The prefix `FM`, which suppresses padding.
   bool quoted = false;
-  enum class Ordinal : uint8_t { kNone, kUpper, kLower } ordinal = Ordinal::kNone;  // TH, th
+  // The letter case of the ordinal suffix, if the item has `TH` or `th`.
+  enum class Ordinal : uint8_t { kNone, kUpper, kLower } ordinal = Ordinal::kNone;
   std::string text = {};  // The item as written in the template.
 };
 

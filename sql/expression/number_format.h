@@ -14,22 +14,22 @@ namespace sql {
 
 struct NumberItem {
   enum class Kind : uint8_t {
-    kLiteral,   // One character.
-    kNine,      // 9
-    kZero,      // 0
-    kPoint,     // . D
-    kGroup,     // , G
-    kSign,      // S
-    kSignHere,  // SG
-    kMinus,     // MI
-    kPlus,      // PL
-    kBrackets,  // PR
-    kOrdinal,   // TH
-    kCurrency,  // L
-    kRoman,     // RN
-    kShift,     // V
-    kExponent,  // EEEE
-    kUnpadded,  // FM
+    kLiteral,   // One literal character.
+    kNine,      // A digit that is dropped if insignificant: `9`.
+    kZero,      // A digit that is always shown: `0`.
+    kPoint,     // The decimal point: `.` or `D`.
+    kGroup,     // The group separator: `,` or `G`.
+    kSign,      // A sign next to the number: `S`.
+    kSignHere,  // A plus or minus sign at this position: `SG`.
+    kMinus,     // A minus sign for a negative number: `MI`.
+    kPlus,      // A plus sign for a positive number: `PL`.
+    kBrackets,  // Angle brackets around a negative number: `PR`.
+    kOrdinal,   // The ordinal suffix: `TH`.
+    kCurrency,  // The currency symbol: `L`.
+    kRoman,     // Roman numerals: `RN`.
+    kShift,     // Multiplication by a power of ten: `V`.
+    kExponent,  // Scientific notation: `EEEE`.
+    kUnpadded,  // Fill mode, which suppresses padding: `FM`.
     kNothing,   // B, C and SP have no effect in PostgreSQL.
   };
   Kind kind = Kind::kLiteral;

@@ -23,7 +23,7 @@ class Compiled {
   const Pattern& pattern() const { return pattern_; }
   size_t bytes() const { return nodes_ * sizeof(Node) + automata_bytes_; }
 
-  // See Automaton::Scan().
+  // Scans `text` with the automaton for `part`. Automaton::Scan() describes the arguments.
   void Scan(Part part, Direction direction, absl::string_view text, size_t from, size_t to,
             int64_t* steps, absl::FunctionRef<bool(size_t)> matched) {
     if (*steps < 0) return;

@@ -11,7 +11,7 @@ constexpr int64_t kStepsPerTransition = 100;
 constexpr char32_t kNoCharacter = 0xFFFFFFFF;
 
 constexpr int kAccept = 0;  // The instruction that completes a match.
-// Markers in a list of threads.
+// Special values in a list of NFA threads, which otherwise holds instruction numbers.
 constexpr int kGroupEnd = -1;
 constexpr int kRestart = -2;  // A new match may begin at every position.
 

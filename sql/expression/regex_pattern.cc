@@ -302,7 +302,7 @@ class Parser {
     return ParseCode(8, 1, 3);
   }
 
-  // The backslash has been read.
+  // Parses an escape sequence whose backslash has already been read.
   absl::StatusOr<char32_t> ParseEscape() {
     if (rest_.empty()) return InvalidEscape();
     if (SeesDigit() && (advanced() || (basic() && !Sees("0")))) return ParseDigitEscape();

@@ -45,11 +45,11 @@ struct Node {
 
   Kind kind = Kind::kSequence;
   std::vector<Node> children = {};
-  CharacterSet characters = {};                    // kCharacter
-  Constraint constraint = Constraint::kTextBegin;  // kConstraint
-  int min = 0;                                     // kRepeat
-  int max = 0;                                     // kRepeat; may be kUnbounded.
-  size_t group = 0;                                // kCapture; the first is 1.
+  CharacterSet characters = {};                    // The characters that a kCharacter node matches.
+  Constraint constraint = Constraint::kTextBegin;  // The condition that a kConstraint node tests.
+  int min = 0;                                     // The minimum count of a kRepeat node.
+  int max = 0;                                     // A kRepeat's maximum count, or kUnbounded.
+  size_t group = 0;                                // The group number of a kCapture node, from 1.
 
   size_t id = 0;  // Identifies the node in the cache of automata.
   Greed greed = Greed::kNone;

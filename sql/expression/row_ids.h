@@ -18,7 +18,7 @@ class RowIds {
  public:
   explicit RowIds(runtime::NodeId node) : node_(node.value() % kNodes) {}
 
-  // `now`: microseconds since 2000-01-01.
+  // Returns a new row id. `now` is in microseconds since 2000-01-01.
   int64_t Next(int64_t now) {
     last_ = std::max(now, last_ + 1);
     return last_ * kNodes + node_;

@@ -20,7 +20,7 @@
 
 namespace sql {
 
-struct Query;  // query_binder.h
+struct Query;  // Defined in query_binder.h.
 
 // The clause that contains an expression, and the constructs that it allows.
 struct Clause {
@@ -74,7 +74,7 @@ class ExpressionBinder {
  private:
   using Bound = absl::StatusOr<ExpressionPtr>;
 
-  // expression_binder.cc
+  // Defined in expression_binder.cc.
   Bound BindNode(const syntax::Literal& node, int position);
   Bound BindNode(const syntax::ColumnName& node, int position);
   Bound BindNode(const syntax::Star& node, int position);
@@ -96,10 +96,10 @@ class ExpressionBinder {
   Bound BindNode(const syntax::Subscript& node, int position);
   Bound BindNode(const syntax::Field& node, int position);
   Bound BindNode(const syntax::DefaultValue& node, int position);
-  // call_binder.cc
+  // Defined in call_binder.cc.
   Bound BindNode(const syntax::FunctionCall& node, int position);
   Bound BindNode(const syntax::CurrentValue& node, int position);
-  // subquery_binder.cc
+  // Defined in subquery_binder.cc.
   Bound BindNode(const syntax::Subquery& node, int position);
 
   absl::StatusOr<std::vector<ExpressionPtr>> BindAll(const syntax::Expressions& expressions);

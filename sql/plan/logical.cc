@@ -57,7 +57,7 @@ struct Given {
   AttributeSet operator()(const SetOperation& node) const { return Of(node.columns); }
   AttributeSet operator()(const Recursion& node) const { return Of(node.columns); }
   AttributeSet operator()(const WorkingTable& node) const { return Of(node.columns); }
-  template <typename Other>  // Distinct, Sort, Limit
+  template <typename Other>  // Distinct, Sort and Limit keep their input's attributes.
   AttributeSet operator()(const Other& node) const {
     return node.input->attributes;
   }

@@ -154,11 +154,11 @@ struct WindowPlan {
   std::vector<WindowCallPlan> calls;
 };
 
-// UNION ALL
+// Concatenates the rows of its inputs (UNION ALL).
 struct AppendPlan {
   std::vector<PlanPtr> inputs;
 };
-// INTERSECT and EXCEPT
+// Computes INTERSECT or EXCEPT.
 struct SetOperationPlan {
   PlanPtr left;
   PlanPtr right;
@@ -199,7 +199,7 @@ struct HashJoinPlan {
 };
 // Both inputs sorted by their keys, ascending, nulls last.
 struct MergeJoinPlan {
-  JoinKind kind = JoinKind::kInner;  // kInner or kLeft
+  JoinKind kind = JoinKind::kInner;  // Only kInner and kLeft are supported.
   PlanPtr left;
   PlanPtr right;
   std::vector<ExpressionPtr> left_keys;
@@ -209,12 +209,12 @@ struct MergeJoinPlan {
 struct NestedLoopPlan {
   JoinKind kind = JoinKind::kInner;
   PlanPtr left;
-  PlanPtr right;  // Kept in memory.
+  PlanPtr right;  // This input's rows are kept in memory.
   ExpressionPtr condition = {};
 };
 // Looks up index spans for each left row, in batches. The right columns are those of the scan.
 struct LookupJoinPlan {
-  JoinKind kind = JoinKind::kInner;  // kInner, kLeft, kSemi or kAnti
+  JoinKind kind = JoinKind::kInner;  // Only kInner, kLeft, kSemi and kAnti are supported.
   PlanPtr left;
   ScanPlan right;  // Its spans refer to the left row; its filter to the scanned columns.
   ExpressionPtr condition = {};
@@ -239,7 +239,7 @@ struct SubqueryPlan {
 };
 // FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's.
 struct LateralJoinPlan {
-  JoinKind kind = JoinKind::kInner;  // kInner or kLeft
+  JoinKind kind = JoinKind::kInner;  // Only kInner and kLeft are supported.
   PlanPtr input;
   PlanPtr subquery;
   std::vector<SubqueryPlan::Argument> arguments;

@@ -48,7 +48,7 @@ class SelectBinder {
   void Sort();
   // Turns these output columns into attributes, so that each is evaluated only once.
   void Compute(const std::vector<size_t>& columns);
-  // DISTINCT without ON.
+  // Whether the query has a plain DISTINCT, as opposed to DISTINCT ON.
   bool OnlyDistinctRows() const { return select_.distinct && select_.distinct_on.empty(); }
   const ExpressionPtr& ValueOf(const Key& key) const {
     return key.expression != nullptr ? key.expression : columns_[key.column].value;

@@ -18,7 +18,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr char kReservedName[] = "42939";  // SQLSTATE
+constexpr char kReservedName[] = "42939";  // PostgreSQL's SQLSTATE reserved_name.
 constexpr uint32_t kFirstOid = 16384;      // As in PostgreSQL, lower OIDs are reserved.
 
 storage::Key KeyOf(absl::string_view name) {

@@ -26,7 +26,7 @@ std::string SaslPrep(absl::string_view password) {
     return usprep_prepare(profile.getAlias(), input.getBuffer(), input.length(), output.data(),
                           static_cast<int32_t>(output.size()), USPREP_DEFAULT, nullptr, &error);
   };
-  output.resize(static_cast<size_t>(prepare()));  // The first call only measures.
+  output.resize(static_cast<size_t>(prepare()));  // The first call only computes the length.
   const int32_t length = prepare();
   if (U_FAILURE(error) != 0 || length == 0) return original;
   std::string prepared;

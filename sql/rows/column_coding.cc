@@ -28,7 +28,7 @@ enum Form : uint8_t {
   kFalse = 1,
   kTrue = 2,
   kInteger = 3,  // A zigzag varint.
-  kEight = 4,    // Eight bytes.
+  kEight = 4,    // A fixed-width value of eight bytes.
   kBytes = 5,    // Length-prefixed bytes.
 };
 constexpr int kFormBits = 3;
@@ -39,7 +39,7 @@ enum class NumericForm : uint8_t {
   kInfinity = 1,
   kNaN = 2,
   kSmall = 3,     // A zigzag varint.
-  kPositive = 4,  // Digits, as text.
+  kPositive = 4,  // A positive number, with its digits stored as text.
   kNegative = 5,
 };
 constexpr size_t kSmallDigits = 18;

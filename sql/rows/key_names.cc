@@ -24,7 +24,7 @@ constexpr size_t kTableIdBytes = 4;
 
 // The decodable part of a key. The bound of a range may stop in the middle of a value.
 struct KeyParts {
-  std::string owner;  // "accounts", "index accounts_name_idx"
+  std::string owner;  // The table or index, such as "accounts" or "index accounts_name_idx".
   std::vector<std::string> values = {};
   bool exact = true;  // True if the whole key was decoded.
 

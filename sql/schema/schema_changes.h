@@ -33,8 +33,8 @@ class Gateway;
 
 namespace sql {
 
-class TableShards;       // table_shards.h
-class VersionedCatalog;  // sql/catalog/versioned_catalog.h
+class TableShards;       // Defined in table_shards.h.
+class VersionedCatalog;  // Defined in sql/catalog/versioned_catalog.h.
 
 class SchemaChanges {
  public:

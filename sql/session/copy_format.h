@@ -24,7 +24,7 @@ struct CopyOptions {
   char quote = '"';
   char escape = '"';
   bool header = false;
-  bool match_header = false;  // HEADER MATCH
+  bool match_header = false;  // Whether the option HEADER MATCH was given.
   // With FREEZE, other sessions may see the rows before the transaction block ends.
   bool freeze = false;
 };

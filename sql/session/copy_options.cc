@@ -59,7 +59,7 @@ absl::Status BadOption(absl::string_view name) {
 }
 
 absl::Status ReadOption(const std::string& name, const std::string& value, CopyOptions* options) {
-  if (name == "format") return absl::OkStatus();  // Read before all others.
+  if (name == "format") return absl::OkStatus();  // This option was already read.
   if (name == "null") {
     options->null = value;
   } else if (name == "delimiter") {

@@ -63,7 +63,7 @@ class Database::Core {
   StatementCache& statements() { return statements_; }
   CountedTables& sizes() { return sizes_; }
   RowIds& row_ids() { return row_ids_; }
-  // May return null.
+  // Returns the provider of the cluster's system views, or null if there is none.
   SystemViews* cluster_views() { return cluster_views_; }
   const DatabaseOptions& options() const { return options_; }
 

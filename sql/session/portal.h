@@ -49,9 +49,9 @@ absl::Status CheckResultType(const StatementDescription& described,
                              const std::vector<OutputColumn>& columns);
 
 struct PreparedStatement {
-  BoundStatement bound;  // Described, but without values.
+  BoundStatement bound;  // The statement and its description, without parameter values.
   std::string text;
-  int64_t prepared_at = 0;  // A timestamptz.
+  int64_t prepared_at = 0;  // When the statement was prepared, as a timestamptz.
   bool from_sql = false;
   int64_t uses = 0;
   // The last catalog for which the description was found valid.
@@ -70,9 +70,9 @@ struct Portal {
 
   std::shared_ptr<const PreparedStatement> statement;
   BoundStatement bound = {};
-  int64_t created_at = 0;  // A timestamptz.
+  int64_t created_at = 0;  // The creation time, as a timestamptz.
   uint64_t savepoint = 0;  // TransactionBlock::last_savepoint() at creation.
-  bool hold = false;       // WITH HOLD
+  bool hold = false;       // The cursor was declared WITH HOLD.
   bool committed = false;  // The cursor has outlived its transaction.
 
   State state = State::kNew;

@@ -31,7 +31,7 @@
 
 namespace sql {
 
-class Database;  // database.h
+class Database;  // Defined in database.h.
 
 struct SessionOptions {
   std::string user = "isochron";
@@ -62,7 +62,7 @@ class ResultSink {
   };
   virtual runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) = 0;
   virtual runtime::Task<absl::StatusOr<std::optional<std::string>>> CopyData() = 0;
-  // COPY TO STDOUT
+  // These three send the output of COPY TO STDOUT to the client.
   virtual runtime::Task<absl::Status> BeginCopyOut(CopyFormat format) = 0;
   virtual runtime::Task<absl::Status> PutCopyData(std::string data) = 0;
   virtual runtime::Task<absl::Status> EndCopyOut() = 0;

@@ -39,7 +39,7 @@ class Session::Core final : public SessionFacts {
 
   const absl::Status& opened() const { return opened_; }
 
-  // --- session_text.cc ---
+  // --- Defined in session_text.cc ---
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
   runtime::Task<absl::Status> Sync();
   runtime::Task<absl::Status> EndBatch();
@@ -51,7 +51,7 @@ class Session::Core final : public SessionFacts {
   std::vector<std::pair<std::string, std::string>> TakeParameterStatus();
   std::vector<ErrorReport> TakeNotices();
 
-  // --- session_portal.cc ---
+  // --- Defined in session_portal.cc ---
   runtime::Task<absl::Status> Prepare(std::string name, std::string text, std::vector<Type> types);
   // Fails with 26000 if the statement does not exist.
   absl::StatusOr<std::shared_ptr<PreparedStatement>> FindStatement(absl::string_view name) const;
@@ -64,7 +64,7 @@ class Session::Core final : public SessionFacts {
   void CloseStatement(const std::string& name) { statements_.erase(name); }
   void ClosePortal(const std::string& name) { portals_.erase(name); }
 
-  // --- SessionFacts ---
+  // --- The SessionFacts interface ---
   const FormatOptions& format() const override { return format_; }
   int64_t transaction_start() const override { return format_.now; }
   int64_t statement_start() const override { return statement_start_; }
@@ -123,7 +123,7 @@ class Session::Core final : public SessionFacts {
   void Warn(absl::string_view sqlstate, absl::string_view message);
   absl::Status RequireBlock(absl::string_view what) const;
 
-  // --- session_tables.cc ---
+  // --- Defined in session_tables.cc ---
   runtime::Task<absl::Status> LockTables(const syntax::LockTable* lock, ResultSink* sink);
   runtime::Task<absl::Status> TakeLocks(const syntax::LockTable* lock, SqlTransaction* transaction);
   runtime::Task<absl::Status> RetakeLocks(SqlTransaction* transaction);
@@ -132,14 +132,14 @@ class Session::Core final : public SessionFacts {
                                      ResultSink* sink);
   void WarnOfKeptDdl();
 
-  // --- session_schema.cc ---
+  // --- Defined in session_schema.cc ---
   runtime::Task<absl::Status> ChangeSchema(const syntax::Statement* statement, ResultSink* sink);
   runtime::Task<absl::Status> Comment(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> UseNewestCatalog();
   runtime::Task<absl::Status> Maintain(const syntax::Maintenance* command, ResultSink* sink);
   runtime::Task<absl::Status> SetConstraints(const syntax::SetConstraints* set, ResultSink* sink);
 
-  // --- session_roles.cc ---
+  // --- Defined in session_roles.cc ---
   runtime::Task<absl::Status> ChangeRole(const syntax::ChangeRole* change, ResultSink* sink);
   runtime::Task<absl::Status> WriteRole(SqlTransaction* transaction,
                                         const syntax::ChangeRole* change,
@@ -174,7 +174,7 @@ class Session::Core final : public SessionFacts {
   const std::shared_ptr<const Catalog>& VisibleCatalog() const;
   QueryEnvironment Environment();
 
-  // --- session_portal.cc ---
+  // --- Defined in session_portal.cc ---
   runtime::Task<absl::StatusOr<StatementDescription>> Describe(const BoundStatement* bound);
   runtime::Task<absl::StatusOr<StatementDescription>> DescribeQuery(const BoundStatement* query);
   // Sets `catalog_` to the catalog that `query` would run with now.
@@ -204,7 +204,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> KeepHeldCursors();
   void ClosePortals();
 
-  // --- session_cursor.cc ---
+  // --- Defined in session_cursor.cc ---
   runtime::Task<absl::Status> PrepareInSql(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> ExecuteInSql(const BoundStatement* bound, ResultSink* sink);
   // Evaluates the arguments of EXECUTE and converts them to `types`.
@@ -216,7 +216,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> Fetch(const syntax::Fetch* fetch, ResultSink* sink);
   absl::Status CloseCursor(const std::string& name);
 
-  // --- session_copy.cc ---
+  // --- Defined in session_copy.cc ---
   struct Loading;
   runtime::Task<absl::Status> Copy(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> CopyTo(const syntax::Copy* copy, const BoundStatement* query,
@@ -229,7 +229,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> InsertRows(const Loading* loading, const Row* rows, size_t count,
                                          SqlTransaction* transaction);
 
-  // --- session_explain.cc ---
+  // --- Defined in session_explain.cc ---
   struct Measured;
   runtime::Task<absl::Status> Explain(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> ExplainQuery(const BoundStatement* query,

@@ -16,7 +16,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr char kObjectInUse[] = "55006";  // SQLSTATE
+constexpr char kObjectInUse[] = "55006";  // PostgreSQL's SQLSTATE object_in_use.
 
 absl::Status RefuseReadOnly(const SqlTransaction& transaction, absl::string_view tag) {
   if (!transaction.read_only()) return absl::OkStatus();

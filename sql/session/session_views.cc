@@ -23,7 +23,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr double kSleepMax = 1e9;  // Seconds.
+constexpr double kSleepMax = 1e9;  // The longest sleep, in seconds.
 
 std::vector<Row> ReadPgSettings(const Table& view, const Settings& settings,
                                 const SessionFacts& session) {

@@ -89,7 +89,7 @@ Checked Integer(const SettingDefinition& setting, const Values& values) {
 // A setting that is a whole number of a base unit, and is shown in the largest unit that fits.
 struct Scale {
   absl::string_view name;
-  double size;  // In base units.
+  double size;  // The unit's size as a multiple of the base unit.
 };
 constexpr Scale kTimeScales[] = {{"d", 864e5}, {"h", 36e5}, {"min", 6e4},
                                  {"s", 1e3},   {"ms", 1},   {"us", 1e-3}};

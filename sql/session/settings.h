@@ -25,11 +25,11 @@ struct SettingEffects {
   TimeZone time_zone = {};
   std::string application_name = {};
   std::vector<std::string> search_path = {};
-  bool send_notices = true;  // client_min_messages
+  bool send_notices = true;  // Derived from the setting client_min_messages.
   bool send_warnings = true;
   bool bytea_escape = false;
   int extra_float_digits = 1;
-  bool read_only = false;  // default_transaction_read_only
+  bool read_only = false;  // The setting default_transaction_read_only.
   bool keep_timeline = false;
   // Each of the following is nullopt when it is turned off.
   std::optional<runtime::Duration> statement_timeout = {};
@@ -43,7 +43,7 @@ struct SettingEffects {
 class Settings {
  private:
   struct Values {
-    std::vector<std::string> known;  // Parallel to SettingDefinitions().
+    std::vector<std::string> known;  // One value per entry of SettingDefinitions().
     std::map<std::string, std::string, std::less<>> made_up;
     SettingEffects effects;
   };

@@ -34,7 +34,7 @@ absl::Status CheckIdentityOptions(PgNodes options, Conversion* conversion) {
   RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
   for (const PgQuery__Node* node : options) {
     const PgQuery__DefElem& option = *node->def_elem;
-    if (option.arg == nullptr) continue;  // NO MINVALUE, NO MAXVALUE
+    if (option.arg == nullptr) continue;  // NO MINVALUE and NO MAXVALUE have no argument.
     const absl::StatusOr<std::string> value = OptionValue(option, conversion);
     if (absl::string_view(option.defname) == "cache" && value.ok() &&
         (*value == "0" || value->starts_with('-'))) {

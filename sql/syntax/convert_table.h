@@ -19,7 +19,7 @@ absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion);
 // Text is compared bytewise. Fails with 0A000 if the collation requires another order.
 absl::Status CheckCollation(PgNodes name, int position);
-// WITH (name = value, ...)
+// Converts the storage parameters of `WITH (name = value, ...)`.
 absl::StatusOr<std::vector<StorageParameter>> ToStorage(PgNodes options, Conversion* conversion);
 
 }  // namespace sql::syntax

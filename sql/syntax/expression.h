@@ -39,10 +39,10 @@ struct Literal {
 };
 
 struct ColumnName {
-  Name name;  // column, table.column or schema.table.column
+  Name name;  // Has the form `column`, `table.column` or `schema.table.column`.
 };
 
-// *, or table.*
+// A wildcard for all columns: `*` or `table.*`.
 struct Star {
   Name table;
 };
@@ -67,7 +67,7 @@ struct WindowDefinition {
 struct FunctionCall {
   Name name;
   Expressions arguments;
-  bool star = false;  // count(*)
+  bool star = false;  // The argument is `*`, as in count(*).
   bool distinct = false;
   std::vector<OrderBy> order_by = {};
   ExpressionPtr filter = {};
@@ -77,12 +77,12 @@ struct FunctionCall {
 // Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,
 // ~~* and so on). Parse() rewrites BETWEEN to comparisons.
 struct Operator {
-  std::string name;  // "+", "=", "<>", "||", "~~"...
+  std::string name;  // The operator's symbol, such as "+", "<>" or "~~".
   ExpressionPtr left;
   ExpressionPtr right;
 };
 
-// left operator ANY (array), ALL (array)
+// A comparison with an array's elements: `left op ANY (array)` or `left op ALL (array)`.
 struct ArrayComparison {
   std::string operator_name;
   bool all = false;
@@ -107,14 +107,14 @@ struct IsTest {
   ExpressionPtr operand;
 };
 
-// IS [NOT] DISTINCT FROM
+// The null-safe comparison `a IS [NOT] DISTINCT FROM b`.
 struct DistinctFrom {
   bool negated = false;
   ExpressionPtr left;
   ExpressionPtr right;
 };
 
-// operand [NOT] IN (values)
+// The membership test `operand [NOT] IN (values)`.
 struct InList {
   bool negated = false;
   ExpressionPtr operand;
@@ -149,7 +149,7 @@ struct Cast {
   TypeName type;
 };
 
-// operand COLLATE name
+// An explicit collation: `operand COLLATE name`.
 struct Collate {
   ExpressionPtr operand;
   Name collation;
@@ -161,7 +161,7 @@ struct Subquery {
     kExists,
     kAny,    // left operator ANY (SELECT...); IN is "=".
     kAll,    // left operator ALL (SELECT...); NOT IN is Not of kAny.
-    kArray,  // ARRAY(SELECT...)
+    kArray,  // Collects the rows into an array: `ARRAY(SELECT ...)`.
   };
   Kind kind = Kind::kScalar;
   ExpressionPtr left = {};  // A RowOf where several columns are compared.
@@ -169,20 +169,20 @@ struct Subquery {
   std::unique_ptr<Select> select;
 };
 
-// ARRAY[a, b]
+// An array constructor: `ARRAY[a, b]`.
 struct ArrayOf {
   Expressions elements;
 };
-// ROW(a, b), (a, b)
+// A row constructor: `ROW(a, b)` or `(a, b)`.
 struct RowOf {
   Expressions elements;
 };
-// array[index]
+// An array subscript: `array[index]`.
 struct Subscript {
   ExpressionPtr array;
   ExpressionPtr index;
 };
-// (row).name
+// The selection of a row's field: `(row).name`.
 struct Field {
   ExpressionPtr row;
   std::string name;

@@ -31,17 +31,17 @@ class Levels {
  public:
   void See(const PgQuery__ScanToken& token) {
     switch (token.token) {
-      case PG_QUERY__TOKEN__ASCII_59:  // ;
+      case PG_QUERY__TOKEN__ASCII_59:  // A semicolon.
         open_.assign(1, {});
         above_ = 0;
         return;
-      case PG_QUERY__TOKEN__ASCII_40:  // (
-      case PG_QUERY__TOKEN__ASCII_91:  // [
+      case PG_QUERY__TOKEN__ASCII_40:  // An opening parenthesis.
+      case PG_QUERY__TOKEN__ASCII_91:  // An opening square bracket.
         return Open(false);
       case PG_QUERY__TOKEN__CASE:
         return Open(true);
-      case PG_QUERY__TOKEN__ASCII_41:  // )
-      case PG_QUERY__TOKEN__ASCII_93:  // ]
+      case PG_QUERY__TOKEN__ASCII_41:  // A closing parenthesis.
+      case PG_QUERY__TOKEN__ASCII_93:  // A closing square bracket.
         return Close(false);
       case PG_QUERY__TOKEN__END_P:
         return Close(true);
@@ -51,7 +51,7 @@ class Levels {
       case PG_QUERY__TOKEN__EXCEPT:
         ++open_.back().chained;
         return Beside();
-      case PG_QUERY__TOKEN__ASCII_44:  // ,
+      case PG_QUERY__TOKEN__ASCII_44:  // A comma.
       case PG_QUERY__TOKEN__AND:
       case PG_QUERY__TOKEN__OR:
       case PG_QUERY__TOKEN__SELECT:
@@ -69,7 +69,7 @@ class Levels {
       case PG_QUERY__TOKEN__FCONST:
       case PG_QUERY__TOKEN__SCONST:
       case PG_QUERY__TOKEN__PARAM:
-      case PG_QUERY__TOKEN__ASCII_46:  // .
+      case PG_QUERY__TOKEN__ASCII_46:  // A dot.
         return;
       default:
         return Add(1);

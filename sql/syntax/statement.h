@@ -31,9 +31,9 @@ struct SubqueryTable {
   std::vector<std::string> column_aliases = {};
 };
 
-// FROM generate_series(1, 10) AS g(i)
+// A function used as a table, as in `FROM generate_series(1, 10) AS g(i)`.
 struct FunctionTable {
-  ExpressionPtr call;  // A FunctionCall.
+  ExpressionPtr call;  // Always holds a FunctionCall.
   bool lateral = false;
   bool with_ordinality = false;
   std::string alias = {};
@@ -150,7 +150,7 @@ struct Statement;
 struct Copy {
   TableName table = {};
   std::vector<std::string> columns = {};
-  std::unique_ptr<Statement> query = {};  // COPY (SELECT...) TO
+  std::unique_ptr<Statement> query = {};  // The query of `COPY (SELECT ...) TO`.
   bool from = false;
   // Names and values in lower case, such as {"format", "csv"}.
   std::vector<std::pair<std::string, std::string>> options = {};
@@ -161,7 +161,7 @@ struct Copy {
 
 // --- Changes of the schema ---
 
-// WITH (name = value)
+// One storage parameter of a `WITH (name = value)` clause.
 struct StorageParameter {
   std::string name;
   std::string value;
@@ -174,9 +174,9 @@ struct ColumnDefinition {
   bool not_null = false;
   ExpressionPtr default_value = {};
   std::string default_text = {};  // The default's SQL text, which the catalog stores.
-  bool identity = false;          // GENERATED ... AS IDENTITY
+  bool identity = false;          // The column is GENERATED ... AS IDENTITY.
   bool generated_always = false;
-  bool collated = false;    // COLLATE was written.
+  bool collated = false;    // A COLLATE clause is present.
   bool compressed = false;  // COMPRESSION names a method.
   int position = -1;
 };
@@ -185,7 +185,7 @@ struct ColumnOrder {
   std::string column;
   bool descending = false;
   std::optional<bool> nulls_first = {};
-  bool collated = false;  // COLLATE was written.
+  bool collated = false;  // A COLLATE clause is present.
   std::string operator_class = {};
 };
 
@@ -345,7 +345,7 @@ struct Deallocate {
 
 struct DeclareCursor {
   std::string name;
-  std::unique_ptr<Statement> query;  // A Select.
+  std::unique_ptr<Statement> query;  // Always holds a Select.
   bool hold = false;
 };
 struct Fetch {
@@ -415,7 +415,7 @@ struct Maintenance {
     Kind kind = Kind::kTable;
     Name name;
     std::vector<std::string> columns = {};
-    std::string index = {};  // CLUSTER ... USING index
+    std::string index = {};  // The index named in CLUSTER ... USING.
   };
   std::string tag;
   std::vector<Target> targets = {};
@@ -441,7 +441,7 @@ struct Statement {
   // The offset of `text` in the parsed input. All other positions in the tree are relative to
   // `text`.
   int position = 0;
-  int parameters = 0;  // The highest $n.
+  int parameters = 0;  // The highest parameter number ($n) in the statement.
   // The distinct names of the functions that the statement calls, without their schemas.
   std::vector<std::string> functions = {};
   // The names of relations that were written with a database: database.schema.table.

@@ -131,12 +131,12 @@ void AppendArray(const Type& type, const Array& array, std::string* out) {
   const Type element{type.id};
   const auto is_null = [](const Datum& value) { return value.is_null(); };
   const bool has_nulls = std::any_of(array.elements.begin(), array.elements.end(), is_null);
-  Append(int32_t{array.elements.empty() ? 0 : 1}, out);  // Dimensions.
+  Append(int32_t{array.elements.empty() ? 0 : 1}, out);  // The number of dimensions.
   Append(int32_t{has_nulls}, out);
   Append(OidOf(element), out);
   if (array.elements.empty()) return;
   Append(static_cast<int32_t>(array.elements.size()), out);
-  Append(int32_t{IsVector(type) ? 0 : 1}, out);  // The lower bound.
+  Append(int32_t{IsVector(type) ? 0 : 1}, out);  // The index of the first element.
   for (const Datum& value : array.elements) {
     if (value.is_null()) {
       Append(int32_t{-1}, out);

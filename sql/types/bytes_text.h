@@ -1,4 +1,4 @@
-// bytea and uuid as text.
+// Converts bytea and uuid values to and from text.
 #ifndef SQL_TYPES_BYTES_TEXT_H_
 #define SQL_TYPES_BYTES_TEXT_H_
 

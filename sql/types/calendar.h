@@ -18,7 +18,7 @@ inline bool IsInfinite(int64_t moment) {
   return moment == kInfinitePast || moment == kInfiniteFuture;
 }
 
-inline constexpr int64_t kPerSecond = 1'000'000;  // Microseconds.
+inline constexpr int64_t kPerSecond = 1'000'000;  // Microseconds per second.
 inline constexpr int64_t kPerMinute = 60 * kPerSecond;
 inline constexpr int64_t kPerHour = 60 * kPerMinute;
 inline constexpr int64_t kPerDay = 24 * kPerHour;
@@ -32,9 +32,9 @@ bool IsDate(int64_t days);
 bool IsTimestamp(int64_t microseconds);
 
 struct CivilDate {
-  int64_t year = 2000;  // 0 is 1 BC.
-  int month = 1;        // 1 to 12
-  int day = 1;          // 1 to 31
+  int64_t year = 2000;  // Year 0 means 1 BC.
+  int month = 1;        // Ranges from 1 to 12.
+  int day = 1;          // Ranges from 1 to 31.
 };
 struct TimeOfDay {
   int hour = 0;
@@ -60,7 +60,7 @@ struct IsoWeek {
   int week = 0;
 };
 IsoWeek IsoWeekOf(int64_t days);
-// 1 is Monday, 7 Sunday.
+// Returns the ISO weekday, from 1 for Monday to 7 for Sunday.
 int IsoWeekdayOf(int64_t days);
 
 }  // namespace sql

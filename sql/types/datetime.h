@@ -31,7 +31,7 @@ absl::StatusOr<int64_t> AddToTimestamp(int64_t timestamp, const Interval& interv
 // Adds the months and days in the local time of `zone`.
 absl::StatusOr<int64_t> AddToTimestamptz(int64_t timestamptz, const Interval& interval,
                                          const TimeZone& zone);
-// Wraps around at midnight.
+// Adds an interval to a time of day, wrapping around at midnight.
 int64_t AddToTime(int64_t time, const Interval& interval);
 
 // a - b in days and time, for both kinds of timestamps.

@@ -20,11 +20,11 @@ inline absl::Status FieldOverflow() { return absl::OutOfRangeError(""); }
 
 struct Token {
   enum class Kind : uint8_t {
-    kNumber,    // 12, 1.5
-    kClock,     // 04:05:06.7
-    kCompound,  // 2024-01-31, jan/8/99, europe/berlin
-    kSigned,    // +02, -1:30
-    kWord,      // january, -infinity
+    kNumber,    // A number, such as "12" or "1.5".
+    kClock,     // A time of day, such as "04:05:06.7".
+    kCompound,  // Parts joined by punctuation: "2024-01-31", "jan/8/99", "europe/berlin".
+    kSigned,    // A number or time with a sign, such as "+02" or "-1:30".
+    kWord,      // A word, such as "january" or "-infinity".
   };
   Kind kind = Kind::kNumber;
   std::string text;  // In lower case.

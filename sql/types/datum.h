@@ -29,7 +29,7 @@
 namespace sql {
 
 class Datum;
-class Decimal;  // decimal.h
+class Decimal;  // Defined in decimal.h.
 
 using Uuid = std::array<uint8_t, 16>;
 
@@ -48,7 +48,7 @@ struct Array {
 
 class Datum {
  public:
-  Datum() = default;  // Null.
+  Datum() = default;  // Constructs SQL NULL.
   explicit Datum(bool value) : value_(value) {}
   explicit Datum(int64_t value) : value_(value) {}
   explicit Datum(double value) : value_(value) {}

@@ -31,7 +31,7 @@ struct Decimal::Large {
 
 namespace {
 
-constexpr int kSmallDigits = 38;  // 10^38 < 2^127
+constexpr int kSmallDigits = 38;  // This many digits fit in a signed 128-bit integer.
 constexpr int kWholeDigitsMax = 131072;
 constexpr int64_t kExponentMax = 1 << 30;
 
@@ -63,7 +63,7 @@ Integer Quotient(const Integer& a, const Integer& b, Rounding rounding) {
     const Integer rest = a - quotient * b;
     const Integer rest_size = rest < 0 ? Integer(-rest) : rest;
     const Integer size = b < 0 ? Integer(-b) : b;
-    // Doubling the remainder could overflow.
+    // Round half away from zero. The test avoids doubling the remainder, which could overflow.
     if (rest_size >= size - rest_size) quotient += (a < 0) == (b < 0) ? 1 : -1;
   }
   return quotient;

@@ -25,7 +25,7 @@ class Decimal {
   enum class Kind : uint8_t { kNegativeInfinity, kNumber, kInfinity, kNaN };
   static constexpr int kScaleMax = 16383;
 
-  Decimal() = default;  // Zero.
+  Decimal() = default;  // Constructs zero.
   explicit Decimal(int64_t value) : small_(value) {}
   static Decimal OfKind(Kind kind);
   // Returns +-digits * 10^-scale; "" is zero. A negative scale becomes 0 by appending zeros.

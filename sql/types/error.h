@@ -109,7 +109,7 @@ struct ErrorReport {
 
 absl::Status SqlError(ErrorReport report);
 absl::Status SqlError(absl::string_view sqlstate, absl::string_view message, int position = -1);
-// 0A000: "`feature` is not supported yet".
+// Returns the error "`feature` is not supported yet", with SQLSTATE 0A000.
 absl::Status NotSupported(absl::string_view feature, int position = -1);
 
 // Converts a non-OK status to a report for the client. ABORTED becomes 40001, UNKNOWN 40003,

@@ -12,7 +12,7 @@
 
 namespace sql {
 
-class TimeZone;  // time_zone.h
+class TimeZone;  // Defined in time_zone.h.
 
 // The names behind regclass, regtype and regproc, which only the catalog knows.
 class ObjectNames {
@@ -28,8 +28,8 @@ class ObjectNames {
 
 // The session settings that affect text formats.
 struct FormatOptions {
-  const TimeZone* time_zone = nullptr;  // Null is UTC.
-  bool bytea_escape = false;            // bytea_output: 'hex' or 'escape'
+  const TimeZone* time_zone = nullptr;  // A null pointer means UTC.
+  bool bytea_escape = false;            // Whether bytea_output is 'escape' instead of 'hex'.
   int extra_float_digits = 1;
   // The transaction's start time as a timestamptz, used for 'now' and 'today'.
   int64_t now = 0;

@@ -1,4 +1,4 @@
-// Numbers and booleans as text.
+// Converts numbers and booleans to and from text.
 #ifndef SQL_TYPES_NUMBER_TEXT_H_
 #define SQL_TYPES_NUMBER_TEXT_H_
 

@@ -17,9 +17,11 @@ struct PosixZone {
     std::string abbreviation;
     int offset = 0;
   };
-  // When the clocks change each year.
+  // The yearly start or end of daylight saving time.
   struct Change {
-    enum class Kind : uint8_t { kWeekday, kDayWithoutLeap, kDayFromZero };  // Mm.w.d, Jn, n
+    // The POSIX date forms: `Mm.w.d` is weekday d in week w of month m, `Jn` is the day of the year
+    // from 1 without February 29, and `n` is the day of the year from 0.
+    enum class Kind : uint8_t { kWeekday, kDayWithoutLeap, kDayFromZero };
     Kind kind = Kind::kWeekday;
     int month = 0;
     int week = 0;

@@ -17,7 +17,7 @@ namespace sql {
 
 class TimeZone {
  public:
-  TimeZone();  // UTC
+  TimeZone();  // Constructs UTC.
   static TimeZone OfOffset(int seconds_east);
 
   // "PST" or "msk". An abbreviation that has changed means what it meant at the time in question.

@@ -11,7 +11,7 @@ namespace {
 struct TypeFacts {
   TypeId id;
   absl::string_view name;        // The display name.
-  absl::string_view short_name;  // pg_type.typname
+  absl::string_view short_name;  // The name in pg_type.typname.
   uint32_t oid;
   uint32_t array_oid;  // 0 if the type has no array type.
   int16_t length;

@@ -26,7 +26,7 @@ enum class TypeId : uint8_t {
   kNumeric,
   kText,
   kVarchar,
-  kBpchar,  // char(n)
+  kBpchar,  // The blank-padded type char(n).
   kName,
   kChar,  // The one-byte type "char" of the system catalog.
   kBytea,
@@ -87,14 +87,14 @@ int16_t LengthOf(const Type& type);
 
 // Returns the display name: "character varying(20)", "integer[]".
 std::string TypeName(const Type& type);
-// pg_type.typname: "varchar", "int4".
+// Returns the name in pg_type.typname, such as "varchar" or "int4".
 absl::string_view ShortTypeName(TypeId id);
 // Looks up a type by any of its lower-case names, without a modifier: "int4", "integer", "int".
 std::optional<TypeId> FindType(absl::string_view name);
 
-bool IsInteger(TypeId id);     // smallint, integer, bigint
+bool IsInteger(TypeId id);     // True for smallint, integer and bigint.
 bool IsNumber(TypeId id);      // The integers, real, double precision and numeric.
-bool IsText(TypeId id);        // text, varchar, char(n), name
+bool IsText(TypeId id);        // True for text, varchar, char(n) and name.
 bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
 
 std::ostream& operator<<(std::ostream& out, const Type& type);

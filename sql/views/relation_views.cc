@@ -13,7 +13,7 @@
 namespace sql {
 namespace {
 
-// pg_am.oid
+// PostgreSQL's OIDs of the access methods, as in pg_am.
 constexpr int64_t kHeap = 2, kBtree = 403;
 
 // A column's id serves as pg_attribute.attnum, because it never changes and is never reused.
@@ -77,7 +77,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
-// pg_attribute.attidentity
+// Returns the value of pg_attribute.attidentity.
 const char* IdentityCode(const Column& column) {
   if (column.identity == Column::Identity::kNone) return "";
   return column.identity == Column::Identity::kAlways ? "a" : "d";
@@ -135,7 +135,7 @@ void FillDefaults(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillIndex(const SessionFacts& session, ViewRows* rows) {
-  constexpr int64_t kDescending = 1, kNullsFirst = 2;  // pg_index.indoption
+  constexpr int64_t kDescending = 1, kNullsFirst = 2;  // The flag bits of pg_index.indoption.
   ForEachIndex(session, [&](const Table& table, const Index& index) {
     std::vector<int64_t> keys = KeyNumbers(table, index);
     std::vector<int64_t> collations, options;

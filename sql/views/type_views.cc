@@ -13,7 +13,7 @@
 namespace sql {
 namespace {
 
-// pg_collation.oid
+// PostgreSQL's OIDs of the collations "default" and "C".
 constexpr int64_t kDefaultCollation = 100, kBytesCollation = 950;
 // pg_proc.oid of array_in(), by which drivers recognize array types.
 constexpr int64_t kArrayInput = 750;
@@ -62,7 +62,7 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kVoid, {"P", false, 2298}},
 };
 
-// pg_type.typalign
+// Returns the type's alignment code for pg_type.typalign.
 const char* AlignmentOf(const Type& type) {
   if (type.array) return *AlignmentOf({type.id}) == 'd' ? "d" : "i";
   switch (type.id) {
@@ -122,7 +122,7 @@ void FillType(const SessionFacts&, ViewRows* rows) {
   AddType(kOidVectorType, "oidvector", {"A", false, 54}, rows);
 }
 
-// pg_proc.provolatile
+// Returns the function's volatility code for pg_proc.provolatile.
 const char* VolatilityOf(const Function* function) {
   if (function == nullptr || function->volatility == Volatility::kImmutable) return "i";
   return function->volatility == Volatility::kStable ? "s" : "v";

@@ -27,7 +27,8 @@ Datum BlankOf(const Type& type) {
 ViewRows::ViewRows(const Table& view) : view_(view) {
   for (const Column& column : view.columns) {
     positions_.emplace(column.name, blank_.size());
-    blank_.push_back(column.hidden ? Number(OidOf(view)) : BlankOf(column.type));  // tableoid
+    // The hidden column is `tableoid`, which holds the view's own OID.
+    blank_.push_back(column.hidden ? Number(OidOf(view)) : BlankOf(column.type));
   }
 }
 

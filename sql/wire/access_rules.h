@@ -37,7 +37,7 @@ class AccessRules {
   // Fails with INVALID_ARGUMENT, naming the malformed rule.
   static absl::StatusOr<AccessRules> Parse(const std::vector<std::string>& lines);
 
-  // Uses Defaults().
+  // Constructs the default rules; see Defaults().
   AccessRules();
 
   // Returns the first rule that matches the client, or null.

@@ -38,7 +38,7 @@ class World;
 
 namespace sql::wire {
 
-class Conversation;  // conversation.h
+class Conversation;  // Defined in conversation.h.
 
 // Sessions beyond connections_max that only psql and `isochron sql` get, so that an operator can
 // reach a node that applications have filled.
@@ -48,7 +48,7 @@ struct ClientServerOptions {
   AccessRules access = {};
   // The source of cancel keys and nonces: 32 unpredictable bytes that differ at each start.
   std::string secret;
-  // Further clients are refused with 53300.
+  // Clients beyond this limit are refused with SQLSTATE 53300 (too_many_connections).
   size_t connections_max = 1000;
   // A client that has not logged in within this time is disconnected.
   runtime::Duration authentication_timeout = std::chrono::seconds(60);

@@ -155,7 +155,7 @@ void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::
   ErrorField('H', report.hint);
   if (report.position >= 0 && static_cast<size_t>(report.position) <= text.size() &&
       !text.empty()) {
-    // Clients count characters, from 1.
+    // Convert the byte offset to the 1-based character position that clients expect.
     const absl::string_view before = text.substr(0, static_cast<size_t>(report.position));
     ErrorField('P', absl::StrCat(CharactersOf(before) + 1));
   }

@@ -46,7 +46,7 @@ struct IntervalClockOptions {
   Duration step_min = Duration(5'000'000);
 
   // Experiments can switch these rules off (World::experiments).
-  bool hold_floors = true;         // TT-MONOTONE
+  bool hold_floors = true;         // The interval never moves backwards (TT-MONOTONE).
   bool intersect_readings = true;  // TT-INTERSECT. If false, only the newest reading is used.
 };
 

@@ -71,7 +71,7 @@ class GroupCaller {
   LeaderWatch& watch() { return watch_; }
 
  private:
-  // What to do after a try.
+  // The action to take after an attempt.
   struct Next {
     bool again = false;
     absl::Status end = {};  // The call's final status, if `again` is false.

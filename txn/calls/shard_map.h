@@ -56,7 +56,7 @@ class StaticShardMap final : public ShardMap {
   const std::vector<ShardLocation>& shards() const { return shards_; }
 
  private:
-  std::vector<ShardLocation> shards_;  // Ascending by range.
+  std::vector<ShardLocation> shards_;  // Sorted by range.
 };
 
 }  // namespace txn

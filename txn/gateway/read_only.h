@@ -30,8 +30,8 @@ namespace txn {
 struct ReadBound {
   enum class Kind : uint8_t {
     kStrong,   // Sees all earlier commits.
-    kAt,       // At `timestamp` exactly.
-    kStale,    // `staleness` ago, exactly.
+    kAt,       // Reads at exactly `timestamp`.
+    kStale,    // Reads at exactly `staleness` before now.
     kBounded,  // The nearest replica's newest data, at most `staleness` old.
   };
   Kind kind = Kind::kStrong;

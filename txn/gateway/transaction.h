@@ -35,8 +35,8 @@
 
 namespace txn {
 
-class Timeline;     // timeline.h
-class WriteBuffer;  // write_buffer.h
+class Timeline;     // Defined in timeline.h.
+class WriteBuffer;  // Defined in write_buffer.h.
 
 class Transaction {
  public:

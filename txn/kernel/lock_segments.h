@@ -100,7 +100,7 @@ class LockSegments {
   Map::iterator JoinWithPrevious(Map::iterator at);
 
   Map segments_;
-  size_t entries_ = 0;  // Invariant: the sum over segments_.
+  size_t entries_ = 0;  // The total number of entries in all segments.
 };
 
 }  // namespace txn

@@ -43,7 +43,7 @@ struct PreparedTransaction {
   Age age;
   Timestamp timestamp;               // The prepare timestamp, a lower bound on the commit's.
   GroupId coordinator;               // The group that records the outcome.
-  std::vector<Write> writes = {};    // Ascending by key, each key once.
+  std::vector<Write> writes = {};    // Sorted by key, each key once.
   std::vector<KeyRange> locks = {};  // Exclusive locks other than those on the written keys.
   // An upper bound on the commit timestamp (TX-READ-GUARD).
   Timestamp valid_through = Timestamp::Max();
@@ -79,7 +79,7 @@ class PreparedTable {
   bool IsWritten(const Key& key) const { return keys_.Find(key).has_value(); }
   // Returns null if the transaction is not prepared.
   const PreparedTransaction* Find(const TransactionId& id) const;
-  // Ascending by id.
+  // Returns the prepared transactions, sorted by id.
   const std::map<TransactionId, Entry>& entries() const { return entries_; }
   size_t size() const { return entries_.size(); }
   // Whether the shard has an undecided offer to merge into its neighbour (SH-MERGE).

@@ -88,7 +88,7 @@ class Coordinator {
   runtime::Task<void> ProposeTrim(GroupPtr group, Trim trim);
   runtime::Task<void> ProposeClose(GroupPtr group);
 
-  // --- coordinator_commit.cc ---
+  // --- Defined in coordinator_commit.cc ---
 
   // Runs the commit and delivers the result to all waiting requests.
   runtime::Task<void> RunCommit(GroupPtr group, CommitmentPtr commit);

@@ -236,8 +236,8 @@ Task<absl::StatusOr<Outcome>> Coordinator::LogDecision(GroupPtr group, paxos::Ba
 
 // --- Commits inherited from an earlier leader ---
 //
-// A new leader that finds its group's Prepare without an outcome cannot simply abort: the client
-// may already have been told that the transaction committed. It recomputes the outcome from the
+// A new leader that finds its group's Prepare without an outcome cannot simply abort: the commit
+// may already have been acknowledged to the client. The leader recomputes the outcome from the
 // participants' votes.
 //
 // Example: a transaction writes in groups 1 (the coordinator), 2 and 3.

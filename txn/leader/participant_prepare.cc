@@ -146,7 +146,8 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
   const TransactionId id = wire::Decode(request.id());
   const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
   Open& open = open_.at(id);
-  if (prepared == nullptr && !open.guarded_until) return;  // The running prepare will report.
+  // The prepare is still in progress, and will send the report itself.
+  if (prepared == nullptr && !open.guarded_until) return;
   proto::ReportRequest report;
   if (prepared != nullptr) {
     // Report the logged values, because a later Vote must return the same ones.

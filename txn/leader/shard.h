@@ -47,7 +47,7 @@ class Shard final : public ShardListener {
   runtime::Task<absl::StatusOr<isochron::txn::OfferReply>> Offer(
       GroupPtr group, isochron::txn::OfferRequest request);
 
-  // ShardListener.
+  // Implements the ShardListener interface.
   void Prepared(const PreparedTransaction&) override {}
   void HasEnded(const Ended& ended) override;
   void LeadershipGained(paxos::Ballot ballot) override;

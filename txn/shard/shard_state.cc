@@ -198,7 +198,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
   if (!InRange(prepare->writes) || !std::ranges::all_of(prepare->locks, holds)) {
     return WrongRange();
   }
-  if (t > prepare->valid_through) {  // TX-READ-GUARD.
+  if (t > prepare->valid_through) {  // The read guard has expired (TX-READ-GUARD).
     return End(prepare->id,
                Outcome::Aborted(GuardHasPassed(prepare->id, t, prepare->valid_through)),
                std::move(prepare->participants));

@@ -25,7 +25,7 @@ struct Form {
     kString,
     kKeyword,   // EDN's :word, without the colon.
     kSymbol,    // An EDN symbol: a bare word.
-    kSequence,  // [..], (..), #{..}.
+    kSequence,  // A vector `[...]`, a list `(...)` or a set `#{...}`.
     kMap,       // Alternating keys and values.
   };
   Kind kind = Kind::kNil;

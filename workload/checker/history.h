@@ -63,7 +63,7 @@ struct Transaction {
   int64_t process;
   int64_t begin_time;  // Both times are in nanoseconds, or kUntold.
   int64_t end_time;
-  int64_t commit_timestamp;  // Either timestamp may be kUntold.
+  int64_t commit_timestamp;  // Each timestamp is kUntold if the history lacks it.
   int64_t read_timestamp;
 };
 

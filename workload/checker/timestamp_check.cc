@@ -292,7 +292,8 @@ void TimestampCheck::CheckOrder() {
   }
   // Real-time order uses one frontier for all processes. Process order uses one per process.
   absl::flat_hash_map<int64_t, Frontier> frontiers;
-  std::vector<Place> passed(timestamps_.size());  // Each started transaction's earliest place.
+  // For each started transaction, the earliest position it may take in timestamp order.
+  std::vector<Place> passed(timestamps_.size());
   for (const auto& [id, is_end] : events) {
     if (id == kNoTxn) continue;
     Frontier& frontier =
