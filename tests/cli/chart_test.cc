@@ -14,12 +14,12 @@ TEST(ChartTest, ColumnsGrowFromBelowInEighths) {
                                                                      " ▄███"));
 }
 
-TEST(ChartTest, FewValuesStandAtTheRightAndOldOnesFallOffTheLeft) {
+TEST(ChartTest, ValuesAreRightAlignedAndOldOnesScrollOff) {
   EXPECT_THAT(DrawColumns({1}, 1, 3, 1), ElementsAre("  █"));
   EXPECT_THAT(DrawColumns({1, 0, 1}, 1, 2, 1), ElementsAre(" █"));
 }
 
-TEST(ChartTest, ASmallValueIsSeenAndALargeOneIsCut) {
+TEST(ChartTest, ASmallValueIsVisibleAndALargeOneIsClipped) {
   EXPECT_THAT(DrawColumns({0.001, 99}, 1, 2, 1), ElementsAre("▁█"));
 }
 

@@ -23,7 +23,7 @@ TEST(ParseTest, Durations) {
   }
 }
 
-TEST(ParseTest, EachWrongDurationGetsItsSentence) {
+TEST(ParseTest, EachInvalidDurationHasItsOwnMessage) {
   const struct {
     const char* text;
     const char* sentence;
@@ -58,7 +58,7 @@ TEST(ParseTest, Seeds) {
   }
 }
 
-TEST(ParseTest, NumbersForPeople) {
+TEST(ParseTest, HumanReadableNumbers) {
   EXPECT_EQ(FormatCount(1234567), "1,234,567");
   EXPECT_EQ(FormatCount(12), "12");
   EXPECT_EQ(FormatTimestamp(runtime::Timestamp(1'700'000'000'123'456'789)),

@@ -12,7 +12,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-TEST(StatementSplitterTest, StatementsEndAtSemicolonsThatStandAlone) {
+TEST(StatementSplitterTest, StatementsEndAtTopLevelSemicolons) {
   const struct {
     const char* line;
     std::vector<std::string> statements;
@@ -89,7 +89,7 @@ TEST(TimelineChartTest, BarsShareOneScale) {
                           "total          4.000 ms"));
 }
 
-TEST(TimelineChartTest, AClientThatTakesLongLeavesRoom) {
+TEST(TimelineChartTest, LongClientTimeIsLeftOutOfTheScale) {
   EXPECT_THAT(
       DrawTimeline({{.step = "read", .began_ms = 0, .lasted_ms = 1},
                     {.step = "session", .began_ms = 1, .lasted_ms = 1000, .client = true},

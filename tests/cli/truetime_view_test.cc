@@ -34,7 +34,7 @@ std::string Screen(const TrueTimePicture& picture, int height = 50) {
   return absl::StrJoin(DrawScreen(picture, 60, height), "\n");
 }
 
-TEST(TrueTimeViewTest, TheScreenTellsStateIntervalSourceAndTheSawtooth) {
+TEST(TrueTimeViewTest, ShowsStateIntervalSourceAndEpsilonChart) {
   const std::string screen = Screen(Synchronised());
   EXPECT_THAT(screen, HasSubstr("synchronised"));
   EXPECT_THAT(screen, HasSubstr("2023-11-14 22:13:19.999600000 UTC"));
@@ -44,7 +44,7 @@ TEST(TrueTimeViewTest, TheScreenTellsStateIntervalSourceAndTheSawtooth) {
   EXPECT_THAT(screen, HasSubstr("commit wait"));
 }
 
-TEST(TrueTimeViewTest, TheAxisIsForWhatIsSeen) {
+TEST(TrueTimeViewTest, TheAxisScalesToTheVisibleValues) {
   TrueTimePicture picture = Synchronised();
   picture.epsilons.assign(100, 90'000);
   picture.epsilons.front() = 9'000'000;  // Scrolled away: the screen has 60 columns.

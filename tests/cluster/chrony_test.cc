@@ -294,7 +294,7 @@ TEST_F(ChronyTest, WithoutChronydTheClockWaitsAndSaysWhy) {
               HasSubstr("/nonexistent/chronyd.sock"));
 }
 
-TEST_F(ChronyTest, AnUpstreamsOwnClockIsNoReference) {
+TEST_F(ChronyTest, AnUpstreamsLocalClockIsNotTrusted) {
   absl::StatusOr<ChronyPair> pair = ChronyPair::Create();
   ASSERT_TRUE(pair.ok()) << pair.status();
   StartTrueTime({pair->upstream_address()});

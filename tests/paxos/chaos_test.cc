@@ -78,7 +78,7 @@ void Story(uint64_t seed) {
   ASSERT_TRUE(cluster.universe().violation().ok()) << cluster.universe().violation();
 }
 
-TEST(ChaosTest, WhatIsAcknowledgedSurvivesCrashes) {
+TEST(ChaosTest, AcknowledgedWritesSurviveCrashes) {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     Story(seed);
     if (HasFatalFailure()) return;

@@ -123,7 +123,7 @@ class Cluster {
   // Like Await(), for callers that are tasks on the universe's executor.
   template <typename T>
   runtime::Task<std::optional<T>> Ask(int node, runtime::Task<T> task);
-  // A proposal at `node`.
+  // Proposes `command` at `node`.
   absl::StatusOr<Proposed> Propose(int node, const std::string& command,
                                    storage::GroupId id = kGroup);
   // Writes register `key` at the current leader, retrying until the write is acknowledged.

@@ -60,7 +60,7 @@ std::vector<Body> Bodies() {
           Removed{Slot(99)}};
 }
 
-TEST(CodecTest, EveryMessageIsDecodedAsItWas) {
+TEST(CodecTest, EveryMessageRoundTrips) {
   for (const Body& body : Bodies()) {
     const Message message{ReplicaId(3), ReplicaId(1), body};
     wire::GroupMessage encoded;
@@ -77,7 +77,7 @@ TEST(CodecTest, EveryMessageIsDecodedAsItWas) {
   }
 }
 
-TEST(CodecTest, RecordsAreDecodedAsTheyWere) {
+TEST(CodecTest, RecordsRoundTrip) {
   HardState state{ReplicaId(3), kBallot,       {ReplicaId(2), kBallot, Timestamp(5), Timestamp(4)},
                   Timestamp(3), SomeMembers(), Slot(8)};
   const Founding founding{
@@ -108,7 +108,7 @@ TEST(CodecTest, RecordsAreDecodedAsTheyWere) {
 }
 
 // Each case builds an invalid message that must never reach the kernel.
-TEST(CodecTest, WhatMakesNoSenseIsRefused) {
+TEST(CodecTest, InvalidInputIsRefused) {
   const auto refused = [](void (*change)(wire::GroupMessage*)) {
     wire::GroupMessage message;
     change(&message);

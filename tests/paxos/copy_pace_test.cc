@@ -10,7 +10,7 @@ using runtime::operator""ms;
 
 constexpr size_t kMegabyte = 1'000'000;
 
-TEST(CopyPaceTest, AllTogetherComeAtTheRate) {
+TEST(CopyPaceTest, AllCopiesShareTheRateLimit) {
   CopyPace pace(10 * kMegabyte);
   MonotonicTime now(1'000'000'000);
   const MonotonicTime begin = now;
@@ -19,7 +19,7 @@ TEST(CopyPaceTest, AllTogetherComeAtTheRate) {
   EXPECT_EQ(now - begin, 5000ms - 250ms);
 }
 
-TEST(CopyPaceTest, WhatWasSlowIsMadeUpForWithinBounds) {
+TEST(CopyPaceTest, CreditForIdleTimeIsBounded) {
   CopyPace pace(10 * kMegabyte);
   const MonotonicTime begin(1'000'000'000);
   EXPECT_EQ(pace.Took(5 * kMegabyte, begin), begin + 250ms);

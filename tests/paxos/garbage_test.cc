@@ -36,7 +36,7 @@ class GarbageTest : public testing::Test {
   Cluster cluster_;
 };
 
-TEST_F(GarbageTest, IsLookedForWhenAnEighthOfTheRowsWasWritten) {
+TEST_F(GarbageTest, IsCollectedAfterAnEighthOfTheRowsWasWritten) {
   Write(kRows);
   Pass(6s);
   Write(5);
@@ -47,7 +47,7 @@ TEST_F(GarbageTest, IsLookedForWhenAnEighthOfTheRowsWasWritten) {
   for (const int node : {1, 2, 3}) EXPECT_GE(Collected(node), kRows + 5);
 }
 
-TEST_F(GarbageTest, IsNotKeptForEverBecauseThereIsLittle) {
+TEST_F(GarbageTest, ASmallAmountIsCollectedEventually) {
   Write(kRows);
   Pass(6s);
   Write(3);

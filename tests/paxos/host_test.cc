@@ -37,7 +37,7 @@ TEST(HostTest, ThreeNodesElectALeaderAndCommit) {
   EXPECT_THAT(cluster.program(3)->Registers(), SizeIs(2));
 }
 
-TEST(HostTest, WhoDoesNotLeadSaysWhoDoes) {
+TEST(HostTest, AFollowerNamesTheLeader) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   const int leader = cluster.AwaitLeader();
@@ -48,7 +48,7 @@ TEST(HostTest, WhoDoesNotLeadSaysWhoDoes) {
   EXPECT_EQ(RetryOf(cluster.Read(Other(leader), "a").status()), Retry::kElsewhere);
 }
 
-TEST(HostTest, WhatWasAcknowledgedIsThereAfterAllNodesCrashed) {
+TEST(HostTest, AcknowledgedWritesSurviveACrashOfAllNodes) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   for (int i = 0; i < 20; ++i) cluster.Put(absl::StrCat("k", i), absl::StrCat(i));
@@ -74,7 +74,7 @@ TEST(HostTest, ACrashedLeaderIsReplacedWithinALeaseAndAHalfSecond) {
   }
 }
 
-TEST(HostTest, AProposalWhoseLeaderIsCutOffEndsUnknownOrElsewhere) {
+TEST(HostTest, AProposalAtAPartitionedLeaderHasAnUnknownOutcome) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   const int leader = cluster.AwaitLeader();
@@ -127,7 +127,7 @@ TEST(HostTest, ANoOpInTheSlotOfAProposalIsNotTheProposal) {
 }
 
 // No caller waits for these commands to be applied, so they are batched.
-TEST(HostTest, WhatIsNotDueDoesNotHoldUpWhatComesBeforeIt) {
+TEST(HostTest, ACommandThatIsNotDueDoesNotDelayEarlierOnes) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   const int leader = cluster.AwaitLeader();
@@ -229,7 +229,7 @@ TEST_F(HandOverTest, APlannedOneIsQuickAndNoClientSeesAnError) {
 }
 
 // The shard master may hand over to a node that is still starting and cannot lead yet.
-TEST_F(HandOverTest, WhoCannotTakeTheLeadKeepsNobodyWaiting) {
+TEST_F(HandOverTest, AnUnavailableSuccessorDelaysNoClient) {
   cluster.world(successor).Crash();
   cluster.RunFor(10ms);
   EXPECT_FALSE(HandOver().ok());

@@ -5,7 +5,7 @@
 namespace paxos {
 namespace {
 
-TEST(LogMeterTest, WhatIsCutLeavesWhatIsToBeRetained) {
+TEST(LogMeterTest, TruncationKeepsTheRetainedSize) {
   LogMeter meter(10'000, Slot(0));
   EXPECT_FALSE(meter.CutPoint(Slot(0)));
   // Each entry counts as 200 bytes, including overhead.
@@ -20,14 +20,14 @@ TEST(LogMeterTest, WhatIsCutLeavesWhatIsToBeRetained) {
   EXPECT_LE(meter.bytes(), 13'500u);
 }
 
-TEST(LogMeterTest, NothingIsCutThatIsNotApplied) {
+TEST(LogMeterTest, UnappliedEntriesAreNotTruncated) {
   LogMeter meter(1'000, Slot(0));
   for (uint64_t slot = 1; slot <= 300; ++slot) meter.Wrote(Slot(slot), 136);
   EXPECT_FALSE(meter.CutPoint(Slot(0)));
   EXPECT_LE(meter.CutPoint(Slot(100))->value(), 101u);
 }
 
-TEST(LogMeterTest, WhatSomebodyNeedsStaysUpToASize) {
+TEST(LogMeterTest, NeededEntriesAreKeptUpToALimit) {
   LogMeter meter(1'000, Slot(0));
   for (uint64_t slot = 1; slot <= 300; ++slot) meter.Wrote(Slot(slot), 136);
   EXPECT_GT(meter.CutPoint(Slot(300))->value(), 280u);
@@ -39,7 +39,7 @@ TEST(LogMeterTest, WhatSomebodyNeedsStaysUpToASize) {
   EXPECT_EQ(meter.CutPoint(Slot(300), Slot(300), 0), meter.CutPoint(Slot(300)));
 }
 
-TEST(LogMeterTest, WhatWasThereBeforeGoesOnceEnoughCameAfterIt) {
+TEST(LogMeterTest, PreexistingEntriesAreTruncatedAfterEnoughNewOnes) {
   LogMeter meter(1'000, Slot(500));
   EXPECT_FALSE(meter.CutPoint(Slot(500)));
   for (uint64_t slot = 501; slot <= 520; ++slot) meter.Wrote(Slot(slot), 136);

@@ -40,7 +40,7 @@ std::vector<Ballot> Ballots(Cluster* cluster) {
   return ballots;
 }
 
-TEST(RenewalsTest, QuietGroupsShareWhatKeepsTheirLeases) {
+TEST(RenewalsTest, IdleGroupsShareLeaseRenewals) {
   Cluster cluster(3);
   CreateGroups(&cluster);
   cluster.RunFor(5s);
@@ -138,11 +138,9 @@ std::string WalkCrashes(uint64_t seed) {
   return "";
 }
 
-TEST(RenewalsWalk, NoVoteIsCountedThatACrashTakesBack) {
-  tests::WalkSeeds(tests::Trials(10), WalkCrashes);
-}
+TEST(RenewalsWalk, OnlyDurableVotesAreCounted) { tests::WalkSeeds(tests::Trials(10), WalkCrashes); }
 
-TEST(RenewalsTest, AllGroupsGetALeaderThoughFewMayStandAtATime) {
+TEST(RenewalsTest, AllGroupsElectALeaderDespiteTheCandidacyLimit) {
   HostOptions options;
   options.candidacies_max = 2;
   Cluster cluster(3, /*seed=*/1, options);

@@ -122,7 +122,7 @@ TEST(RepairTest, ASnapshotThatACrashInterruptedIsFinished) {
 }
 
 // PX-DURABLE: a replica must keep its accepted entries until its snapshot is complete.
-TEST(RepairTest, WhoInstallsASnapshotForgetsNothingThatItAccepted) {
+TEST(RepairTest, InstallingASnapshotKeepsAcceptedEntries) {
   HostOptions options = ShortLogs();
   options.snapshot_chunk_bytes_max = 1;
   for (uint64_t seed = 1; seed <= 5; ++seed) {
@@ -163,7 +163,7 @@ absl::Status BeginSnapshot(Cluster& cluster, int asker, int giver) {
   return reply ? reply->status() : absl::UnavailableError("it went down");
 }
 
-TEST(RepairTest, WhoBeginsASnapshotAnewHasGivenUpTheOneBefore) {
+TEST(RepairTest, ANewSnapshotRequestReplacesTheNodesPreviousOne) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   cluster.Put("k", "v");
@@ -171,7 +171,7 @@ TEST(RepairTest, WhoBeginsASnapshotAnewHasGivenUpTheOneBefore) {
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(BeginSnapshot(cluster, giver % 3 + 1, giver).ok());
 }
 
-TEST(RepairTest, ASnapshotThatNobodyAsksForGivesItsPlaceToAnother) {
+TEST(RepairTest, AnAbandonedSnapshotMakesRoomForAnother) {
   HostOptions options;
   options.snapshots_out_max = 1;
   Cluster cluster(3, 1, options);
@@ -247,7 +247,7 @@ TEST(RepairTest, AReplicaThatIsRemovedErasesItself) {
   EXPECT_EQ(cluster.group(leaving), nullptr);
 }
 
-TEST(RepairTest, ARemovedReplicaThatWasAwayFindsOut) {
+TEST(RepairTest, AReplicaRemovedWhileDownLearnsOfItsRemoval) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   const int leader = cluster.AwaitLeader();
@@ -263,7 +263,7 @@ TEST(RepairTest, ARemovedReplicaThatWasAwayFindsOut) {
 }
 
 // The removed replica knows no current member, and no current member knows it.
-TEST(RepairTest, ARemovedReplicaWhoseFellowsWereRemovedTooFindsOutFromWhoIsSaidToBeMember) {
+TEST(RepairTest, AReplicaThatKnowsNoCurrentMemberLearnsOfItsRemoval) {
   Cluster cluster(4);
   cluster.CreateGroup(2);
   const int leader = cluster.AwaitLeader();
@@ -351,7 +351,7 @@ TEST(RepairTest, ADamagedStoreIsReplacedByASnapshot) {
   EXPECT_EQ(Counted(cluster, damaged, "isochron_paxos_snapshots_installed_total"), 1);
 }
 
-TEST(RepairTest, ADamagedStoreIsReplayedFromALogThatReachesBack) {
+TEST(RepairTest, ADamagedStoreIsReplayedFromACompleteLog) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   PutMany(cluster, 200);
@@ -365,7 +365,7 @@ TEST(RepairTest, ADamagedStoreIsReplayedFromALogThatReachesBack) {
   EXPECT_EQ(Counted(cluster, damaged, "isochron_paxos_snapshots_installed_total"), 0);
 }
 
-TEST(RepairTest, AStoreThatIsFoundDamagedWhileItRunsIsReplacedWhileVotesGoOn) {
+TEST(RepairTest, AStoreDamagedAtRunTimeIsReplacedWhileVotingContinues) {
   Cluster cluster(3, 1, ShortLogs());
   cluster.CreateGroup(3);
   PutMany(cluster, 200);
@@ -409,7 +409,7 @@ TEST(RepairTest, ANodeWhoseLogLostVotesStopsAndItsReplicaIsReplaced) {
   EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
 }
 
-TEST(RepairTest, AFullDiskRefusesAndGoesOnWhenThereIsRoom) {
+TEST(RepairTest, AFullDiskRefusesWritesUntilThereIsRoom) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
   PutMany(cluster, 20);

@@ -213,7 +213,7 @@ Task<void> HoldWitness(Event* event, Lines* lines) {
   (co_await event->Wait()).IgnoreError();
 }
 
-TEST_F(TaskTest, ACrashDestroysTasksWhereTheyStand) {
+TEST_F(TaskTest, ACrashDestroysSuspendedTasks) {
   InlineExecutor executor;
   Event event;
   TaskScope scope(executor);
@@ -243,7 +243,7 @@ Task<void> RunElsewhere(Executor* target, Lines* lines) {
   lines->push_back(&Executor::Current() == home ? "back home" : "lost");
 }
 
-TEST_F(TaskTest, RunOnBringsTheResultBackHome) {
+TEST_F(TaskTest, RunOnReturnsTheResultOnTheCallersLoop) {
   InlineExecutor other;
   executor_.Do([&] { scope_.Spawn(RunElsewhere(&other, &lines_)); });
   RunBoth(&executor_, &other, 10ms);
@@ -270,7 +270,7 @@ TEST_F(TaskTest, ATaskThatRunsElsewhereIsCancelledWhenItsCallerIsDestroyed) {
   EXPECT_THAT(lines_, ElementsAre());
 }
 
-TEST_F(TaskTest, CheckStopsTheProcessWithWhatItSaw) {
+TEST_F(TaskTest, AFailedCheckStopsTheProcessWithDetails) {
   EXPECT_DEATH(CHECK_EQ(1 + 1, 3) << "arithmetic", "CHECK failed.*2 against 3 arithmetic");
   EXPECT_DEATH(Executor::Current(), "outside any event loop");
 }

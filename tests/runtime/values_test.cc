@@ -19,7 +19,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-TEST(TimePointTest, ArithmeticSaturatesSoThatForEverStaysForEver) {
+TEST(TimePointTest, ArithmeticSaturatesAtInfinity) {
   EXPECT_EQ(Timestamp::Max() + 1ns, Timestamp::Max());
   EXPECT_EQ(Timestamp::Min() - 1ns, Timestamp::Min());
   EXPECT_EQ(Timestamp::Max() - Timestamp(-1), Duration::max());
@@ -33,7 +33,7 @@ TEST(TimePointTest, ClocksDoNotMix) {
   static_assert(!std::is_convertible_v<uint32_t, NodeId>);
 }
 
-TEST(FormatTest, DurationsAsPeopleReadThem) {
+TEST(FormatTest, DurationsAreHumanReadable) {
   const struct {
     Duration length;
     const char* text;

@@ -79,7 +79,7 @@ Task<void> CancelAll(TaskScope* scope) {
   co_return;
 }
 
-TEST_F(WaitingTest, APauseThatWasOverTellsOfACancellationBeforeItsTaskGoesOn) {
+TEST_F(WaitingTest, AFinishedWaitReportsACancellationThatPrecedesResumption) {
   executor_.Do([&] {
     scope_.Spawn(AwaitTurn(&lines_));
     scope_.Spawn(CancelAll(&scope_));

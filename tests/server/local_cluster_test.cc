@@ -40,7 +40,7 @@ std::vector<txn::Key> Keys(RealNode* node) {
   return keys;
 }
 
-TEST(LocalClusterTest, GoesOnWithItsData) {
+TEST(LocalClusterTest, KeepsItsDataAcrossARestart) {
   LocalClusterOptions options;
   options.data = absl::StrCat(testing::TempDir(), "isochron_cluster_test.", getpid());
   std::vector<txn::Key> keys;

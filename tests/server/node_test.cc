@@ -131,7 +131,7 @@ std::vector<std::string> RunSql(Universe* universe, NodeId node, std::string tex
   return lines;
 }
 
-TEST(NodeTest, ThePlannerKnowsHowLargeTablesAreWhereverTheyStand) {
+TEST(NodeTest, ThePlannerKnowsTheSizesOfTablesOnAnyNode) {
   Universe universe(12);
   Grow(&universe, 4);  // One node has no replica of the table.
   EXPECT_THAT(RunSql(&universe, NodeId(1), "CREATE TABLE notes (id int PRIMARY KEY, text text)"),
@@ -214,7 +214,7 @@ absl::Status Give(Universe* universe, const wire::ChangeRequest& request) {
   return result.value_or(absl::DeadlineExceededError("no answer"));
 }
 
-TEST(NodeTest, AShardIsSplitByOrderAndEverybodyFindsBoth) {
+TEST(NodeTest, AllNodesFindBothHalvesOfAnOrderedSplit) {
   Universe universe(5);
   Grow(&universe, 3);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(1), 3); }, kLimit));
@@ -304,7 +304,7 @@ void ExpectNode1IsReplaced(Universe* universe) {
       << AskNode(universe, NodeId(2), "plan_rebalance", {});
 }
 
-TEST(ShardMasterTest, ADrainedNodeGivesAllAwayAndCanBeStopped) {
+TEST(ShardMasterTest, ADrainedNodeGivesUpAllReplicasAndCanBeStopped) {
   Universe universe(5);
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
@@ -325,7 +325,7 @@ void ExpectShardsAfter(Universe* universe, const std::string& statement, int sha
       << statement;
 }
 
-TEST(ShardMasterTest, CutsGoWithTheirTable) {
+TEST(ShardMasterTest, SplitPointsAreRemovedWithTheirTable) {
   Universe universe(21);
   Grow(&universe, 3);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
@@ -337,7 +337,7 @@ TEST(ShardMasterTest, CutsGoWithTheirTable) {
   ExpectShardsAfter(&universe, "TRUNCATE b", kShards + 1);
 }
 
-TEST(ShardMasterTest, ATablesOwnShardsGoWithIt) {
+TEST(ShardMasterTest, DedicatedShardsAreRemovedWithTheirTable) {
   Universe universe(22);
   Grow(&universe, 4);
   const auto create = [](const char* table) {
@@ -396,7 +396,7 @@ Task<void> WriteRemovalDown(Node* node) {
   EXPECT_TRUE((co_await node->master().rows().ChangeWishes(removal)).ok());
 }
 
-TEST(ShardMasterTest, ARemovalOutlivesWhoWasAskedForIt) {
+TEST(ShardMasterTest, AStoredRemovalSpreadsEvenIfItWasNeverGossiped) {
   Universe universe(10);
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
@@ -439,7 +439,7 @@ TEST(ShardMasterTest, AnOrderThatComesLateIsRefused) {
   EXPECT_TRUE(AllHaveVoters(&universe, NodeId(2), 3));
 }
 
-TEST(ShardMasterTest, AReplicaGoesWhereItIsSent) {
+TEST(ShardMasterTest, AReplicaMovesToTheRequestedNode) {
   Universe universe(7);
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));

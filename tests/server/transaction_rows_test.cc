@@ -40,7 +40,7 @@ std::vector<std::string> Shown(const std::vector<Row>& rows) {
   return lines;
 }
 
-TEST(MergeTransactions, TheFurthestStateAndTheSession) {
+TEST(MergeTransactions, KeepsTheMostAdvancedStateAndAddsTheSession) {
   EXPECT_THAT(
       Shown(MergeTransactions({Known("b", "open"), Known("a", "prepared", Int(3)),
                                Known("a", "open"), Known("b", "waits for a lock")},

@@ -20,7 +20,7 @@ Picture Four() {
   return picture;
 }
 
-TEST(ByHandTest, WhatCanBeIsAnOrder) {
+TEST(ByHandTest, AValidRequestBecomesAnOrder) {
   const Picture picture = Four();
   const absl::StatusOr<Order> split = SplitAt(picture, KeyOf(1) + "5");
   ASSERT_TRUE(split.ok()) << split.status();
@@ -61,7 +61,7 @@ TEST(ByHandTest, AShardWithoutALeaderIsUnavailable) {
   }
 }
 
-TEST(ByHandTest, WhatCannotBeIsOneSentenceThatSaysWhatWould) {
+TEST(ByHandTest, AnInvalidRequestGetsAnErrorWithARemedy) {
   const Picture picture = Four();
   Picture three = picture;
   three.nodes.pop_back();

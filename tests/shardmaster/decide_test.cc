@@ -36,7 +36,7 @@ std::set<std::string> ZonesOf(const Picture& picture, const Picture::Shard& shar
 
 // --- Members ---
 
-TEST(DecideTest, ALonelyNodeKeepsWhatItHas) {
+TEST(DecideTest, ASingleNodeKeepsItsShards) {
   Picture picture = FoundedBy({NodeId(1)}, 6);
   picture.nodes = {On(1, "a")};
   EXPECT_THAT(Decide(picture), IsEmpty());
@@ -72,7 +72,7 @@ TEST(DecideTest, NewNodesTakeTheirShareOfReplicasAndLeads) {
   EXPECT_LE(Spread(LeadWeights(picture)), 1);
 }
 
-TEST(DecideTest, NoMoreIsCopiedThanStays) {
+TEST(DecideTest, RebalancingMakesNoNeedlessCopies) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 5);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c"), On(4, "a")};
   int copied = 0;
@@ -116,7 +116,7 @@ TEST(DecideTest, ANodeThatIsGoneIsReplacedIfThereIsAnother) {
 }
 
 // A replica that was lost or never created cannot return under its old id (PX-DURABLE).
-TEST(DecideTest, AVoterThatIsNowhereIsMadeAnew) {
+TEST(DecideTest, AMissingVoterIsRemovedAndRecreated) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.shards[0].absent = {NodeId(2)};
@@ -130,7 +130,7 @@ TEST(DecideTest, AVoterThatIsNowhereIsMadeAnew) {
   EXPECT_EQ(picture.shards[0].configuration.voters(), 3u);
 }
 
-TEST(DecideTest, WhoCannotBeReplacedDoesNotCountAgainstTheMajority) {
+TEST(DecideTest, DeadVotersWithoutAReplacementAreRemoved) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)}, 1);
   for (uint32_t node = 1; node <= 5; ++node) picture.nodes.push_back(On(node, "a"));
   picture.rules.replicas = 5;
@@ -139,7 +139,7 @@ TEST(DecideTest, WhoCannotBeReplacedDoesNotCountAgainstTheMajority) {
   EXPECT_EQ(picture.shards[0].configuration.voters(), 3u) << "three of five would bear no loss";
 }
 
-TEST(DecideTest, ANodeThatIsSilentForAMomentGetsNothingNewAndKeepsWhatItHas) {
+TEST(DecideTest, ABrieflySilentNodeNeitherGainsNorLosesReplicas) {
   Picture picture = FoundedBy({NodeId(1)}, 2);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.nodes[1].standing = Picture::Standing::kSilent;
@@ -151,7 +151,7 @@ TEST(DecideTest, ANodeThatIsSilentForAMomentGetsNothingNewAndKeepsWhatItHas) {
   for (const Order& order : Decide(picture)) EXPECT_NE(order.kind, Order::Kind::kRemove) << order;
 }
 
-TEST(DecideTest, ADrainedNodeIsLeftByLeadsAndReplicas) {
+TEST(DecideTest, LeadersAndReplicasLeaveADrainedNode) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 6);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c"), On(4, "a")};
   picture.nodes[0].drained = true;
@@ -164,7 +164,7 @@ TEST(DecideTest, ADrainedNodeIsLeftByLeadsAndReplicas) {
   EXPECT_EQ(LeadWeights(picture)[NodeId(1)], 0);
 }
 
-TEST(DecideTest, AReplicaGoesWhereItWasSent) {
+TEST(DecideTest, AReplicaMovesToTheRequestedNode) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 2);
   for (uint32_t node = 1; node <= 5; ++node) picture.nodes.push_back(On(node, "a"));
   picture.moves = {{GroupId(2), NodeId(1), NodeId(5)}};
@@ -179,7 +179,7 @@ TEST(DecideTest, FewShardsAreCopiedAtATime) {
   EXPECT_THAT(Decide(picture), SizeIs(picture.copies_max));
 }
 
-TEST(DecideTest, AnOrderSaysWhatItWasComputedFrom) {
+TEST(DecideTest, AnOrderRecordsTheStateItIsBasedOn) {
   Picture picture = FoundedBy({NodeId(1)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.shards[0].generation = 7;
@@ -192,7 +192,7 @@ TEST(DecideTest, AnOrderSaysWhatItWasComputedFrom) {
 
 // --- Load ---
 
-TEST(DecideTest, LoadIsLevelledNotCounts) {
+TEST(DecideTest, BalancesLoadRatherThanShardCounts) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 13);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   // One shard is as busy as the twelve others.
@@ -203,7 +203,7 @@ TEST(DecideTest, LoadIsLevelledNotCounts) {
   EXPECT_LE(Spread(leads), 0.2 * leads.begin()->second + 2);
 }
 
-TEST(DecideTest, WhatWasLedForAMomentOnlyStaysAsItIs) {
+TEST(DecideTest, ShardsWithUnsettledLoadAreLeftAlone) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 12);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.cuts.clear();
@@ -213,7 +213,7 @@ TEST(DecideTest, WhatWasLedForAMomentOnlyStaysAsItIs) {
   EXPECT_THAT(Decide(picture), IsEmpty());
 }
 
-TEST(DecideTest, AShardThatIsTooHeavyToBeMovedIsSplitForThat) {
+TEST(DecideTest, AShardTooBusyToMoveIsSplitToBalanceLoad) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.shards[0].load = {
@@ -232,7 +232,7 @@ TEST(DecideTest, AShardThatIsTooHeavyToBeMovedIsSplitForThat) {
 
 // --- Sizes ---
 
-TEST(DecideTest, WhatIsTooLargeIsSplitUntilItIsNot) {
+TEST(DecideTest, AnOversizedShardIsSplitUntilItsPartsFit) {
   Picture picture = FoundedBy({NodeId(1)}, 1);
   picture.nodes = {On(1, "a")};
   Picture::Shard& shard = picture.shards[0];
@@ -242,7 +242,7 @@ TEST(DecideTest, WhatIsTooLargeIsSplitUntilItIsNot) {
   EXPECT_EQ(picture.shards[1].range.start, "m");
 }
 
-TEST(DecideTest, ABusyShardIsSplitWhereItsRequestsAreHalved) {
+TEST(DecideTest, ABusyShardIsSplitAtItsMedianRequestKey) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   ShardLoad& load = picture.shards[0].load;
@@ -257,7 +257,7 @@ TEST(DecideTest, ABusyShardIsSplitWhereItsRequestsAreHalved) {
   EXPECT_THAT(orders[0].reason, HasSubstr("7000 requests a second"));
 }
 
-TEST(DecideTest, BusyShardsThatCanBeLevelledStayWhole) {
+TEST(DecideTest, BusyShardsThatCanBeBalancedAreNotSplit) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 30);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   for (Picture::Shard& shard : picture.shards) {
@@ -267,7 +267,7 @@ TEST(DecideTest, BusyShardsThatCanBeLevelledStayWhole) {
   EXPECT_THAT(picture.shards, SizeIs(30));
 }
 
-TEST(DecideTest, IdleNeighboursBecomeOneAndWhatPeopleCutStays) {
+TEST(DecideTest, IdleNeighboursMergeButManualSplitsStay) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 6);
   picture.nodes = {On(1, "a"), On(2, "a"), On(3, "a"), On(4, "a")};
   EXPECT_THAT(Decide(picture),
@@ -278,9 +278,9 @@ TEST(DecideTest, IdleNeighboursBecomeOneAndWhatPeopleCutStays) {
   EXPECT_EQ(picture.shards[1].range.start, KeyOf(2));
 }
 
-// --- Places ---
+// --- Table placement ---
 
-TEST(DecideTest, ATableWithSettingsGetsShardsOfItsOwnWhereItWantsThem) {
+TEST(DecideTest, ATableWithPlacementSettingsGetsDedicatedShards) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "a"), On(3, "b"), On(4, "b"), On(5, "b"), On(6, "c")};
   picture.places = {

@@ -20,7 +20,7 @@ MonotonicTime Beat(FailureDetector* detector, Duration one, Duration other) {
   return now;
 }
 
-TEST(FailureDetectorTest, SilenceMakesItSure) {
+TEST(FailureDetectorTest, SuspicionGrowsWithSilence) {
   FailureDetector detector(1s, MonotonicTime() + 1s);
   const MonotonicTime last = Beat(&detector, 1s, 1s);
   EXPECT_LT(detector.Phi(last), 0.1);
@@ -29,7 +29,7 @@ TEST(FailureDetectorTest, SilenceMakesItSure) {
   EXPECT_EQ(detector.Phi(last + 1h), FailureDetector::kPhiMax);
 }
 
-TEST(FailureDetectorTest, WhoIsSlowIsNotDead) {
+TEST(FailureDetectorTest, ASlowNodeIsNotDeclaredDead) {
   FailureDetector regular(1s, MonotonicTime() + 1s);
   FailureDetector slow(1s, MonotonicTime() + 1s);
   const Duration silence = 4s;
@@ -39,7 +39,7 @@ TEST(FailureDetectorTest, WhoIsSlowIsNotDead) {
   EXPECT_LT(unsure, 1);
 }
 
-TEST(FailureDetectorTest, OneAnswerIsEnoughToBelieveAgain) {
+TEST(FailureDetectorTest, OneReplyClearsTheSuspicion) {
   FailureDetector detector(1s, MonotonicTime() + 1s);
   const MonotonicTime last = Beat(&detector, 1s, 1s) + 1min;
   detector.Heard(last);

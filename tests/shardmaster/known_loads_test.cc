@@ -31,7 +31,7 @@ class KnownLoadsTest : public testing::Test {
   KnownLoads known_;
 };
 
-TEST_F(KnownLoadsTest, ANewLeaderDoesNotMakeAShardLight) {
+TEST_F(KnownLoadsTest, ALeaderChangeKeepsTheKnownLoad) {
   picture_.shards[1].load = Young();
   for (int look = 0; look < 3; ++look) {
     Picture seen = picture_;
@@ -43,7 +43,7 @@ TEST_F(KnownLoadsTest, ANewLeaderDoesNotMakeAShardLight) {
   }
 }
 
-TEST_F(KnownLoadsTest, ABusyShardWithANewLeaderGetsNoCompany) {
+TEST_F(KnownLoadsTest, ABusyShardWithANewLeaderCausesNoRebalancing) {
   Picture picture = FoundedBy({NodeId(1)}, 3);
   picture.nodes = {On(1, "a"), On(2, "a")};
   picture.rules.replicas = 1;
@@ -86,7 +86,7 @@ TEST_F(KnownLoadsTest, AShardThatTookOverItsNeighbourHasTheLoadOfBoth) {
   EXPECT_EQ(picture_.shards[1].load.writes, 1070);
 }
 
-TEST_F(KnownLoadsTest, WhoIsNotLedForAMomentIsNotForgotten) {
+TEST_F(KnownLoadsTest, ABrieflyLeaderlessShardKeepsItsLoad) {
   Picture without = picture_;
   without.shards.erase(without.shards.begin() + 1);
   known_.Complete(&without);
@@ -95,7 +95,7 @@ TEST_F(KnownLoadsTest, WhoIsNotLedForAMomentIsNotForgotten) {
   EXPECT_EQ(picture_.shards[1].load.writes, 1000);
 }
 
-TEST_F(KnownLoadsTest, WhatALeaderKnowsByNowCounts) {
+TEST_F(KnownLoadsTest, ASettledMeasurementReplacesTheRememberedLoad) {
   picture_.shards[1].load = {.requests = 10};
   known_.Complete(&picture_);
   EXPECT_EQ(picture_.shards[1].load, ShardLoad{.requests = 10});

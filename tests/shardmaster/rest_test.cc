@@ -97,7 +97,7 @@ TEST(RestWalkTest, TheOrdersEndAndKeepAllMajorities) {
   });
 }
 
-TEST(RestTest, LeadsAreLevelWithinAFifth) {
+TEST(RestTest, LeadersAreBalancedWithinAFifth) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     Random random(seed);
     Picture picture = FoundedBy({NodeId(1)}, 120);

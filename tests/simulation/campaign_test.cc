@@ -51,7 +51,7 @@ void GoByAddress(simulated::Universe* universe) {
   }
 }
 
-TEST(CampaignTest, FindsAnAddressThatDecides) {
+TEST(CampaignTest, DetectsADependenceOnMemoryAddresses) {
   const Scenario canary{"canary", "", GoByAddress};
   CampaignOptions options;
   options.last_seed = 20;
@@ -73,7 +73,7 @@ TEST(CampaignTest, RunsASeedTwiceAndComparesTheHashes) {
 class RuleSwitchTest : public ::testing::TestWithParam<RuleSwitch> {};
 
 // Disabling any switchable rule must cause a failure within 500 seeds, or the rule is untested.
-TEST_P(RuleSwitchTest, ARuleThatIsSwitchedOffIsMissed) {
+TEST_P(RuleSwitchTest, SwitchingOffARuleCausesAFailure) {
 #ifdef ISOCHRON_SANITIZED
   GTEST_SKIP()
       << "the ordinary build looks for the seed; the same code runs here in simulation.seeds";

@@ -59,7 +59,7 @@ class ClockExchangeTest : public testing::Test {
   simulated::Universe universe_;
 };
 
-TEST_F(ClockExchangeTest, ALiarIsFoundAmongNodesThatDoNothing) {
+TEST_F(ClockExchangeTest, AWrongClockIsFoundAmongIdleNodes) {
   TrueTimeOf(NodeId(3)).Inject({.offset = 5s});
   universe_.RunFor(20s);
   EXPECT_EQ(TrueTimeOf(NodeId(3)).state(), ClockState::kDisrupted);
@@ -67,7 +67,7 @@ TEST_F(ClockExchangeTest, ALiarIsFoundAmongNodesThatDoNothing) {
 }
 
 // This matters for a node that leads no group, because it makes no other calls.
-TEST_F(ClockExchangeTest, WhoTellsTheTruthAgainIsTrustedAgain) {
+TEST_F(ClockExchangeTest, ACorrectedClockIsTrustedAgain) {
   TrueTimeOf(NodeId(3)).Inject({.offset = 5s});
   universe_.RunFor(20s);
   TrueTimeOf(NodeId(3)).Inject({});

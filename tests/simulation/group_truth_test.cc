@@ -57,7 +57,7 @@ class GroupTruthTest : public ::testing::Test {
   GroupTruth truth_;
 };
 
-TEST_F(GroupTruthTest, AcceptsWhatCanBe) {
+TEST_F(GroupTruthTest, AcceptsAValidHistory) {
   EXPECT_EQ(truth_.known_through(), Slot(3));
   truth_.Chosen(Slot(1), CommandAt(10, kPut));
   truth_.Applying("n", Slot(0), Slot(1), {true, std::nullopt});
@@ -90,7 +90,7 @@ TEST_F(GroupTruthTest, AWriteAtATimeThatWasCalledSafe) {
   EXPECT_THAT(violation(), HasSubstr("PX-CEILING: group 1: slot 4"));
 }
 
-TEST_F(GroupTruthTest, ATimeCalledSafeByOneWhoIsBehind) {
+TEST_F(GroupTruthTest, ASafeTimeClaimedByALaggingReplica) {
   truth_.Promised("n", Slot(2), Timestamp(30));
   EXPECT_THAT(violation(), HasSubstr("PX-CEILING: group 1: n has applied 2"));
 }
@@ -105,7 +105,7 @@ TEST_F(GroupTruthTest, ACommandThatWasLeftOut) {
   EXPECT_THAT(violation(), HasSubstr("n skips slot 1"));
 }
 
-TEST_F(GroupTruthTest, ACommandToAnotherEffect) {
+TEST_F(GroupTruthTest, ACommandAppliedWithADifferentResult) {
   truth_.Applying("n", Slot(1), Slot(3), {false, "0"});
   EXPECT_THAT(violation(), HasSubstr("PX-PIPELINE: group 1: n applies slot 3 as refused"));
 }
@@ -115,7 +115,7 @@ TEST_F(GroupTruthTest, AnAcknowledgedWriteThatIsNotThere) {
   EXPECT_THAT(violation(), HasSubstr("PX-DURABLE: group 1: 'put k 1' was acknowledged"));
 }
 
-TEST_F(GroupTruthTest, AReadOfWhatWasNeverWritten) {
+TEST_F(GroupTruthTest, AReadOfAValueNeverWritten) {
   truth_.ReadNewest("k", Timestamp(11), "1");
   EXPECT_THAT(violation(), HasSubstr("never written"));
 }
@@ -125,7 +125,7 @@ TEST_F(GroupTruthTest, AReadThatIsNotRepeatable) {
   EXPECT_THAT(violation(), HasSubstr("at that timestamp it is 2"));
 }
 
-TEST_F(GroupTruthTest, AReplicaThatHoldsSomethingElse) {
+TEST_F(GroupTruthTest, AReplicaWithDivergentState) {
   const std::vector<GroupContents> wrong = {
       {.applied = Slot(3), .commands = 2, .rows = {{"k", {{Timestamp(10), "1"}}}}},
       {.applied = Slot(2), .commands = 2, .rows = {{"k", {{Timestamp(10), "1"}}}}},
@@ -145,7 +145,7 @@ TEST_F(GroupTruthTest, AReplicaThatHoldsSomethingElse) {
   }
 }
 
-TEST_F(GroupTruthTest, AReplicaAheadOfWhatIsChosen) {
+TEST_F(GroupTruthTest, AReplicaAheadOfTheChosenSlots) {
   truth_.Holds("n", {.applied = Slot(9)});
   EXPECT_THAT(violation(), HasSubstr("not known to be chosen"));
 }

@@ -93,7 +93,7 @@ class SentMessagesTest : public ::testing::Test {
   SentMessages sent_;
 };
 
-TEST_F(SentMessagesTest, WhoKnowsWhatItSaidIsLeftAlone) {
+TEST_F(SentMessagesTest, AReplicaThatRecoversItsStateIsNoViolation) {
   ComeBack(kBallot, {{Slot(1), kBallot, EmptyAt(10)}});
   EXPECT_EQ(violation(), "");
 }
@@ -134,14 +134,14 @@ TEST_F(SentMessagesTest, AForgottenValue) {
 
 // A replica may acknowledge a chosen slot in a later ballot without writing it again, because the
 // value cannot differ.
-TEST_F(SentMessagesTest, WhatIsChosenMayBeHeldByTheBallotBefore) {
+TEST_F(SentMessagesTest, AChosenSlotMayKeepAnEarlierBallot) {
   chosen_through_ = Slot(1);
   Accepts({4, ReplicaId(2)});
   ComeBack({4, ReplicaId(2)}, {{Slot(1), kBallot, EmptyAt(10)}});
   EXPECT_EQ(violation(), "");
 }
 
-TEST_F(SentMessagesTest, WhatIsNotKnownToBeChosenMayNot) {
+TEST_F(SentMessagesTest, ASlotNotKnownToBeChosenMayNotKeepAnEarlierBallot) {
   Accepts({4, ReplicaId(2)});
   ComeBack({4, ReplicaId(2)}, {{Slot(1), kBallot, EmptyAt(10)}});
   EXPECT_THAT(violation(), HasSubstr("came back without what it had accepted in slot 1"));
@@ -157,7 +157,7 @@ TEST_F(SentMessagesTest, TwoValuesInOneBallot) {
   EXPECT_THAT(violation(), HasSubstr("PX-ONE-VALUE: replica 2 of group 1 proposes two values"));
 }
 
-TEST_F(SentMessagesTest, AReplicaThatSpeaksAfterItsDiskWasLost) {
+TEST_F(SentMessagesTest, AReplicaThatSendsAfterLosingItsDisk) {
   EXPECT_EQ(sent_.ReplicasOf(NodeId(1)).size(), 1u);
   sent_.Lost(GroupId(1), ReplicaId(1), /*may_return=*/false);
   EXPECT_TRUE(sent_.ReplicasOf(NodeId(1)).empty());

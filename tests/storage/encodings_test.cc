@@ -18,7 +18,7 @@ namespace {
 using runtime::Timestamp;
 
 // Test vectors from RFC 3720, B.4.
-TEST(Crc32cTest, IsCastagnolisByInstructionAndByTable) {
+TEST(Crc32cTest, HardwareAndTableVersionsComputeCastagnoli) {
   EXPECT_EQ(Crc32c(std::string(32, '\0')), 0x8a9136aau);
   EXPECT_EQ(Crc32c(std::string(32, '\xff')), 0x62a8ab43u);
   EXPECT_EQ(Crc32c("123456789"), 0xe3069283u);
@@ -33,7 +33,7 @@ TEST(Crc32cTest, IsCastagnolisByInstructionAndByTable) {
   }
 }
 
-TEST(CodingTest, WhatWasAppendedIsTakenAndNothingMore) {
+TEST(CodingTest, ReadsBackExactlyTheAppendedValues) {
   std::string bytes;
   AppendFixed32(0xdeadbeef, &bytes);
   AppendVarint(300, &bytes);
@@ -58,7 +58,7 @@ TEST(CodingTest, WhatWasAppendedIsTakenAndNothingMore) {
   EXPECT_TRUE(cut.failed());
 }
 
-TEST(StoredKeyTest, VersionsStandTogetherNewestFirst) {
+TEST(StoredKeyTest, VersionsAreAdjacentNewestFirst) {
   const std::vector<std::pair<Key, int64_t>> ascending = {{"", 5},
                                                           {"", -5},
                                                           {std::string("\0", 1), 9},
@@ -127,7 +127,7 @@ class Ring {
   std::map<std::string, ChainLink> links_;
 };
 
-TEST(WriteChainTest, GoesOnAcrossOpeningsAndAroundTheRing) {
+TEST(WriteChainTest, ContinuesAcrossReopeningAndWrapsAround) {
   Ring ring;
   uint64_t batches = 0;
   for (int opening = 0; opening < 5; ++opening) {

@@ -267,7 +267,7 @@ TEST(KeyEncodingTest, NumericsOfEveryScaleAreOrderedAndEqualOnesEncodeEqual) {
   EXPECT_EQ(**read, (Numeric{.digits = "1", .scale = -6}));
 }
 
-TEST(KeyEncodingTest, WhatNoBuilderMadeIsRefused) {
+TEST(KeyEncodingTest, MalformedKeysAreRefused) {
   const auto refused = [](const auto& read) { return absl::IsDataLoss(read.status()); };
   const Ordering any;
   EXPECT_TRUE(refused(KeyReader("").ReadBool(any)));
@@ -292,7 +292,7 @@ TEST(KeyEncodingTest, WhatNoBuilderMadeIsRefused) {
   }
 }
 
-TEST(KeyEncodingTest, ReadingAnyBytesGivesWhatEncodesToThem) {
+TEST(KeyEncodingTest, AnyDecodedValueEncodesToTheSameBytes) {
   runtime::Random random(2);
   for (int i = 0; i < 200'000; ++i) {
     std::string bytes = "\x02";
@@ -309,7 +309,7 @@ TEST(KeyEncodingTest, ReadingAnyBytesGivesWhatEncodesToThem) {
   }
 }
 
-TEST(KeyEncodingTest, APrefixRangeHoldsWhatBeginsWithIt) {
+TEST(KeyEncodingTest, APrefixRangeHoldsTheKeysWithThatPrefix) {
   EXPECT_EQ(PrefixRange("ab"), (KeyRange{"ab", "ac"}));
   EXPECT_EQ(PrefixRange("a\xff\xff"), (KeyRange{"a\xff\xff", "b"}));
   EXPECT_EQ(PrefixRange("\xff"), (KeyRange{"\xff", ""}));

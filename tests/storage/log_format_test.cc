@@ -171,7 +171,7 @@ TEST(LogScan, AnyOneBadByteIsSurvivedAndSeenUnlessItIsPadding) {
   }
 }
 
-TEST(LogScan, BothCopiesBadIsLostUnlessNothingCameAfter) {
+TEST(LogScan, TwoBadCopiesAreDataLossExceptInTheLastBatch) {
   for (const size_t batch : {0, 1, 2}) {
     SCOPED_TRACE(batch);
     Built built = ThreeBatches();
@@ -189,7 +189,7 @@ TEST(LogScan, BothCopiesBadIsLostUnlessNothingCameAfter) {
   }
 }
 
-TEST(LogScan, ATornTailIsNotThere) {
+TEST(LogScan, ATornTailIsIgnored) {
   const Built built = ThreeBatches();
   const size_t second_first_end = built.copies[1].first + kBatchHeaderBytes + 9000;
   for (size_t size = kSegmentHeadBytes; size < built.copies[2].first; size += 97) {
@@ -223,7 +223,7 @@ TEST(LogScan, NothingIsMistakenForABatch) {
   EXPECT_THAT(scan->batches, SizeIs(1));
 }
 
-TEST(LogScan, WhatASuccessorDisownsDoesNotCount) {
+TEST(LogScan, BatchesSupersededByTheNextSegmentAreIgnored) {
   const auto scan = ScanSegment(ThreeBatches().bytes, 2);
   ASSERT_TRUE(scan.ok());
   EXPECT_THAT(scan->batches, SizeIs(1));

@@ -24,7 +24,7 @@ void Apply(LogIndex* index, uint64_t from, uint64_t to) {
 
 // At recovery, relocated entries arrive after entries of higher slots. Inserting them must not take
 // quadratic time.
-TEST(LogIndex, EntriesThatWereMovedComeBehindLaterOnes) {
+TEST(LogIndex, RelocatedEntriesMayArriveAfterHigherSlots) {
   LogIndex index;
   index.AddSegment(1, /*first_sequence=*/1);
   Apply(&index, kMoved, 2 * kMoved);

@@ -215,7 +215,7 @@ class Loop {
   LogRig rig_;
 };
 
-TEST(LogModel, ACrashAnywhereTakesNothingThatWasAcknowledged) {
+TEST(LogModel, NoCrashLosesAcknowledgedWrites) {
   for (uint64_t seed = 1; seed <= tests::Trials(100); ++seed) {
     SCOPED_TRACE(seed);
     Loop loop(seed);
@@ -235,7 +235,7 @@ TEST(LogModel, ACrashAnywhereTakesNothingThatWasAcknowledged) {
   }
 }
 
-TEST(LogModel, NeitherDoCrashesOfAFailingDisk) {
+TEST(LogModel, NoCrashOnAFailingDiskLosesAcknowledgedWrites) {
   for (uint64_t seed = 1; seed <= tests::Trials(60); ++seed) {
     SCOPED_TRACE(seed);
     Loop loop(seed);
@@ -296,7 +296,7 @@ TEST(LogModel, OneBadBitAnywhereIsDetectedOrHarmlessAndRepaired) {
   EXPECT_GT(bad_copies, tests::Trials(500));
 }
 
-TEST(LogModel, SoIsOneThatFlipsWhileTheStoreIsOpen) {
+TEST(LogModel, ABitFlipWhileTheStoreIsOpenIsDetectedOrHarmless) {
   for (uint64_t seed = 1; seed <= tests::Trials(40); ++seed) {
     SCOPED_TRACE(seed);
     Loop loop(seed);

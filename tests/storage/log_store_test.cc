@@ -29,7 +29,7 @@ constexpr size_t kSmallSegment = 64 << 10;
 
 LogEntry At(uint64_t slot, std::string bytes) { return {Slot(slot), std::move(bytes)}; }
 
-TEST(LogStore, GivesBackWhatWasWritten) {
+TEST(LogStore, ReadsBackItsWrites) {
   LogRig rig(1);
   ASSERT_TRUE(rig.Open().ok());
   EXPECT_THAT(rig.log().TakeRecovered(), IsEmpty());
@@ -68,7 +68,7 @@ TEST(LogStore, ReadsAsMuchAsIsAskedForButAtLeastOne) {
   EXPECT_THAT(rig.Read(group, 5, 5).value(), IsEmpty());
 }
 
-TEST(LogStore, TruncationAndErasureLast) {
+TEST(LogStore, TruncationAndErasureAreDurable) {
   LogRig rig(3);
   ASSERT_TRUE(rig.Open().ok());
   for (uint64_t slot = 1; slot <= 9; ++slot) ASSERT_TRUE(rig.Write(Entry(1, slot, "x")).ok());
@@ -93,7 +93,7 @@ TEST(LogStore, TruncationAndErasureLast) {
   }
 }
 
-TEST(LogStore, RefusesWhatBreaksALimit) {
+TEST(LogStore, RefusesWritesBeyondALimit) {
   LogRig rig(4);
   ASSERT_TRUE(rig.Open().ok());
   const auto invalid = absl::StatusCode::kInvalidArgument;
@@ -140,7 +140,7 @@ TEST(LogStore, WritersWaitForRoomInOrder) {
   EXPECT_TRUE(std::is_sorted(order.begin(), order.end()));
 }
 
-TEST(LogStore, ClosesTidilyAndRefusesWhatComesLater) {
+TEST(LogStore, ClosesCleanlyAndRefusesLaterCalls) {
   LogRig rig(7);
   ASSERT_TRUE(rig.Open().ok());
   std::vector<uint64_t> order;
@@ -192,7 +192,7 @@ constexpr Trouble kTroubles[] = {
      absl::StatusCode::kUnavailable},
 };
 
-TEST(LogStore, SaysThatTheDiskIsInTroubleAndGoesOnByItself) {
+TEST(LogStore, ReportsAFailingDiskAndRecoversAutomatically) {
   for (const Trouble& trouble : kTroubles) {
     SCOPED_TRACE(trouble.name);
     LogRig rig(9);
@@ -218,7 +218,7 @@ TEST(LogStore, SaysThatTheDiskIsInTroubleAndGoesOnByItself) {
   }
 }
 
-TEST(LogStore, ClosesThoughTheDiskIsInTrouble) {
+TEST(LogStore, ClosesDespiteAFailingDisk) {
   LogRig rig(10);
   ASSERT_TRUE(rig.Open().ok());
   rig.disk().faults().sync_error = 1;
@@ -242,7 +242,7 @@ TEST(LogStore, SaysThatItCannotBeOpenedOnAFullDisk) {
 }
 
 // The writes of a failed Open() are visible to the next Open(), but vanish in a crash.
-TEST(LogStore, ForgetsStartsThatFailedHoweverFarTheyCame) {
+TEST(LogStore, RecoversFromOpensThatFailedAtAnyPoint) {
   for (uint64_t trial = 0; trial < 300; ++trial) {
     LogRig rig(trial);
     ASSERT_TRUE(rig.Open().ok());
@@ -321,7 +321,7 @@ void FlipByte(LogRig* rig, const std::string& path, uint64_t offset) {
   ASSERT_TRUE(rig->disk().FlipBit(path, 8 * offset + 3));
 }
 
-TEST(LogStore, SaysSoIfBothCopiesOfWhatWasAcknowledgedAreBad) {
+TEST(LogStore, ReportsTwoBadCopiesOfAnAcknowledgedBatch) {
   // The segment has three batches: from Open(), from the write, and from Close().
   const uint64_t value_at = BatchEndOffset(kSegmentHeadBytes, 0);
   std::string payload;
@@ -375,7 +375,7 @@ TEST(LogStore, IsDamagedForGoodWhenAReadFindsBothCopiesBad) {
 
 // ---- Cleaning.
 
-TEST(LogStore, FilesStayBelowTwiceWhatLivesAndAFewSegments) {
+TEST(LogStore, FilesStayBelowTwiceTheLiveDataPlusAFewSegments) {
   LogRig rig(14, {.segment_bytes = kSmallSegment});
   ASSERT_TRUE(rig.Open().ok());
   for (uint64_t group = 100; group < 120; ++group) {

@@ -106,7 +106,7 @@ StoredGroup OnlyGroup(StoreRig* rig) {
   return groups->front();
 }
 
-TEST(RangeSnapshotTest, ItIsWhatTheGroupHeldAtItsAppliedState) {
+TEST(RangeSnapshotTest, MatchesTheGroupsAppliedState) {
   Source source(1);
   source.Apply(200);
   source.CollectGarbage(Timestamp(900));
@@ -127,7 +127,7 @@ TEST(RangeSnapshotTest, ItIsWhatTheGroupHeldAtItsAppliedState) {
   target.Close();
 }
 
-TEST(RangeSnapshotTest, WhatWasThereBeforeDoesNotComeBack) {
+TEST(RangeSnapshotTest, ReplacedDataDoesNotReappear) {
   Source old_source(3);
   old_source.Apply(150);
   old_source.Snapshot(1, 1500);
@@ -144,7 +144,7 @@ TEST(RangeSnapshotTest, WhatWasThereBeforeDoesNotComeBack) {
 
 // A LevelDB seek walks over tombstones, here those of a whole deleted copy. An install must pay
 // that cost only once.
-TEST(RangeSnapshotTest, WhatWasDeletedBeforeIsNotLookedThroughForEachChunk) {
+TEST(RangeSnapshotTest, EarlierDeletionsAreNotRescannedForEachChunk) {
   Source source(14);
   source.Apply(600, 2000);
   StoreRig target(15);
@@ -200,7 +200,7 @@ TEST(RangeSnapshotTest, OnlyTheRangeIsCopiedAndReplaced) {
 
 // After a crash at any moment, the group is either complete or marked as not installed. In the
 // second case the install resumes, or restarts with another snapshot.
-TEST(RangeSnapshotTest, CrashesLeaveItNotInstalledOrWhole) {
+TEST(RangeSnapshotTest, AnInstallIsAtomicAcrossCrashes) {
   for (uint64_t seed = 0; seed < tests::Trials(60); ++seed) {
     SCOPED_TRACE(seed);
     runtime::Random random(seed);
@@ -254,7 +254,7 @@ TEST(RangeSnapshotTest, CrashesLeaveItNotInstalledOrWhole) {
   }
 }
 
-TEST(RangeSnapshotTest, AChunkThatIsNotTheOneIsRefusedAndChangesNothing) {
+TEST(RangeSnapshotTest, AWrongChunkIsRefusedAndChangesNothing) {
   Source source(8);
   source.Apply(120);
   source.Snapshot(3, 1000);
@@ -287,7 +287,7 @@ TEST(RangeSnapshotTest, AChunkThatIsNotTheOneIsRefusedAndChangesNothing) {
   target.Close();
 }
 
-TEST(RangeSnapshotTest, AnInstallOfARangeThatLeavesSomeBehindIsRefused) {
+TEST(RangeSnapshotTest, AnInstallMustCoverTheRangeOfAnUnfinishedOne) {
   StoreRig target(10);
   ASSERT_TRUE(target.Open().ok());
   ASSERT_TRUE(Begin(&target, 1, {"a", "m"}).ok());

@@ -147,7 +147,7 @@ Outcome Judge(const Image& image, const std::vector<ModelBatch>& batches, std::s
   return outcome;
 }
 
-TEST(StoreDamageTest, AWholeStoreIsReadWhole) {
+TEST(StoreDamageTest, AnIntactStoreIsReadCompletely) {
   const Written written = WriteStore(1, 4);
   std::string why;
   EXPECT_EQ(Judge(written.image, written.batches, &why), Outcome::kHarmless) << why;
@@ -190,7 +190,7 @@ TEST_P(WrongByteTest, IsFoundOrHarmless) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, WrongByteTest, testing::Range<uint64_t>(0, tests::Trials(10)));
 
-TEST(StoreDamageTest, AFileThatIsGoneOrCutIsFoundOrTheRestIsAPrefix) {
+TEST(StoreDamageTest, AMissingOrTruncatedFileIsDetectedOrLeavesAPrefix) {
   runtime::Random random(11);
   for (uint64_t seed = 100; seed < 100 + tests::Trials(20); ++seed) {
     const Written written = WriteStore(seed, 3);
@@ -212,7 +212,7 @@ TEST(StoreDamageTest, AFileThatIsGoneOrCutIsFoundOrTheRestIsAPrefix) {
   }
 }
 
-TEST(StoreDamageTest, AnUnknownFormatIsRefusedInASentence) {
+TEST(StoreDamageTest, AnUnknownFormatIsRefusedWithAMessage) {
   Machine machine;
   ASSERT_TRUE(machine.Open().ok());
   ApplyBatch batch(StoreEpoch(1));
@@ -252,7 +252,7 @@ TEST(StoreDamageTest, ARowUnderAWrongKeyIsFound) {
 
 // ---- The write-ahead log.
 
-TEST(WriteAheadLogTest, EveryCutOfALogIsCutBackToWholeRecords) {
+TEST(WriteAheadLogTest, ALogTruncatedAnywhereIsTrimmedToWholeRecords) {
   // Vary the batch sizes, to get whole records, fragments, and records that end near a block
   // boundary.
   runtime::Random random(3);

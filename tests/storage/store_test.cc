@@ -169,7 +169,7 @@ TEST(StoreTest, AfterAnErrorItIsOpenedAgainWithAPrefix) {
   }
 }
 
-TEST(StoreTest, AViewOfBeforeHoldsUpTheOpeningAndIsTold) {
+TEST(StoreTest, AnOldViewFailsAndDelaysReopening) {
   StoreRig rig(5);
   ASSERT_TRUE(rig.Open().ok());
   ASSERT_TRUE(rig.Write(Applying(&rig, 1)).ok() && rig.Run(rig.store().SyncApplied()).ok());
@@ -330,7 +330,7 @@ TEST(StoreTest, RowsAreEstimatedWithoutReadingThemAll) {
   EXPECT_LT(estimate, kManyRows * 2);
 }
 
-TEST(StoreTest, WhatWaitsIsBounded) {
+TEST(StoreTest, TheQueueIsBounded) {
   StoreRig rig(10);
   rig.options().queue_bytes_max = 10'000;
   ASSERT_TRUE(rig.Open().ok());
@@ -341,7 +341,7 @@ TEST(StoreTest, WhatWaitsIsBounded) {
   EXPECT_FALSE(rig.NewView().Newest("row2")->has_value());
 }
 
-TEST(StoreTest, WhatWasQueuedTogetherIsInTheOrderOfTheCalls) {
+TEST(StoreTest, QueuedWritesKeepTheirCallOrder) {
   StoreRig rig(11);
   ASSERT_TRUE(rig.Open().ok());
   for (int i = 1; i <= 50; ++i) rig.Begin(rig.store().Write(Applying(&rig, i)));

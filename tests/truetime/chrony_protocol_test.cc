@@ -61,7 +61,7 @@ TEST(ChronyReply, TrackingAsChronydSendsIt) {
   EXPECT_NEAR(tracking->residual_frequency.value, -0.002, 1e-3);
   EXPECT_NEAR(tracking->skew.value, 0.403, 1e-3);
   EXPECT_NEAR(tracking->root_delay.value, 0.000004624, 1e-9);
-  EXPECT_NEAR(tracking->root_dispersion.value, 0.000040633, 1e-6);  // It grows over time.
+  EXPECT_NEAR(tracking->root_dispersion.value, 0.000040633, 1e-6);  // Dispersion keeps growing.
   EXPECT_NEAR(tracking->last_update_interval.value, 0.125, 0.01);
   EXPECT_EQ(ChronyReferenceName(*tracking), "127.0.0.1");
 }
@@ -91,7 +91,7 @@ TEST(ChronyReply, Sources) {
             absl::StatusCode::kNotFound);
 }
 
-TEST(ChronyReply, RefusalsAreSaid) {
+TEST(ChronyReply, RefusalsAreReported) {
   EXPECT_THAT(DecodeTrackingReply(BadLength(), kSequence).status().ToString(),
               HasSubstr("refused a command with status 19"));
   std::string unauthorised = BadLength();
@@ -104,7 +104,7 @@ TEST(ChronyReply, RefusalsAreSaid) {
             absl::StatusCode::kUnimplemented);
 }
 
-TEST(ChronyReply, AnotherVersionIsSaid) {
+TEST(ChronyReply, AVersionMismatchIsReported) {
   std::string reply = TrackingOfFollower();
   reply[0] = 7;
   const absl::Status status = DecodeTrackingReply(reply, kSequence).status();
@@ -134,7 +134,7 @@ TEST(ChronyReply, EveryTruncationIsAnError) {
   }
 }
 
-TEST(ChronyReply, LongerThanKnownIsFine) {
+TEST(ChronyReply, TrailingBytesAreAccepted) {
   EXPECT_TRUE(DecodeTrackingReply(TrackingOfFollower() + "more", kSequence).ok());
 }
 

@@ -70,7 +70,7 @@ TEST(TtStates, AChronydThatDoesNotKnowTheTimeGivesNoReading) {
               HasSubstr("its own clock"));
 }
 
-TEST(TtBound, NumbersThatMakeNoSenseGiveNoReading) {
+TEST(TtBound, ImplausibleNumbersGiveNoReading) {
   for (const double seconds : {-1.0, 1e18, -1e18}) {
     ChronyTracking tracking = GoodTracking();
     tracking.root_dispersion = {seconds, 1e-9};
@@ -86,7 +86,7 @@ TEST(TtBound, NumbersThatMakeNoSenseGiveNoReading) {
   }
 }
 
-TEST(TtBound, AStepDuringTheQuestionGivesNoReading) {
+TEST(TtBound, AClockStepDuringTheRequestGivesNoReading) {
   ChronyExchange exchange = QuickExchange();
   exchange.realtime_after = exchange.realtime_after + 5ms;
   EXPECT_THAT(ReadingFromTracking(GoodTracking(), exchange).status().ToString(),

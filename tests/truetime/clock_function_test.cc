@@ -19,7 +19,7 @@ TEST(Drift, IsRoundedUpAndHoldsTheClocksResolution) {
   EXPECT_NEAR(static_cast<double>(Drift::FromPpm(200).Over(century).count()), 6.3e14, 2e12);
 }
 
-TEST(Drift, KnowsWhenAGrowthIsReached) {
+TEST(Drift, ComputesTheTimeToReachAGivenError) {
   const Drift drift = Drift::FromPpm(200);
   const Duration reached = drift.Reaches(1ms);
   EXPECT_LE(drift.Over(reached), 1ms);
@@ -62,7 +62,7 @@ TEST(ClockFunction, NeitherEndFallsFromOneNanosecondToTheNext) {
   }
 }
 
-TEST(ClockFunction, ForetellsWhenAMomentIsPast) {
+TEST(ClockFunction, PredictsWhenATimestampWillHavePassed) {
   runtime::Random random(4);
   for (int round = 0; round < 2000; ++round) {
     ClockFunction function = RandomFunction(random);
@@ -80,7 +80,7 @@ TEST(ClockFunction, ForetellsWhenAMomentIsPast) {
   }
 }
 
-TEST(ClockFunction, WhileUnknownOrDisruptedNothingIsForetold) {
+TEST(ClockFunction, PredictsNothingWhileUnknownOrDisrupted) {
   ClockFunction function;
   EXPECT_EQ(function.UntilPast(Timestamp::Min(), BaseTime(1)), Duration::max());
   function.known = true;

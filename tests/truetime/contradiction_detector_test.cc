@@ -87,7 +87,7 @@ TEST_F(ContradictionDetectorTest,
   EXPECT_FALSE(Judge().outside);
 }
 
-TEST_F(ContradictionDetectorTest, GoingOutsideAgainBeginsTheWhileAnew) {
+TEST_F(ContradictionDetectorTest, LeavingTheMajorityAgainRestartsTheRecoveryPeriod) {
   own_off_ = 10ms;
   Hear(kB, Claim(0ms));
   Hear(kC, Claim(0ms));
@@ -103,7 +103,7 @@ TEST_F(ContradictionDetectorTest, GoingOutsideAgainBeginsTheWhileAnew) {
   EXPECT_FALSE(Judge().outside);
 }
 
-TEST_F(ContradictionDetectorTest, WhoTouchesSomeMajorityIsNotNamed) {
+TEST_F(ContradictionDetectorTest, ANodeThatOverlapsAnyMajorityIsNotBlamed) {
   // The wide interval overlaps both narrow ones, which are disjoint, so either could be wrong.
   own_off_ = -2ms;
   Hear(kB, Claim(0ms, 5ms));
@@ -114,7 +114,7 @@ TEST_F(ContradictionDetectorTest, WhoTouchesSomeMajorityIsNotNamed) {
   EXPECT_TRUE(Hear(kD, Claim(2ms)).outside);
 }
 
-TEST_F(ContradictionDetectorTest, ClaimsAreCarriedOnByTheDrift) {
+TEST_F(ContradictionDetectorTest, ClaimsWidenByTheDriftOverTime) {
   Hear(kB, Claim(0ms));
   Hear(kC, Claim(5ms));
   EXPECT_THAT(detector_.liars(), ElementsAre(kC));
@@ -143,7 +143,7 @@ TEST_F(ContradictionDetectorTest, ANodeWithoutAReadingIsNotJudged) {
   EXPECT_FALSE(detector_.Observe(kC, Claim(0ms), now_, Interval()).proven);
 }
 
-TEST_F(ContradictionDetectorTest, NonsenseFromOutsideHurtsNobody) {
+TEST_F(ContradictionDetectorTest, InvalidPeerClaimsAreHarmless) {
   Hear(kB, {Timestamp(5), Timestamp(1)});
   Hear(kC, {Timestamp::Max(), Timestamp::Max()});
   Hear(kD, {Timestamp::Min(), Timestamp::Min()});

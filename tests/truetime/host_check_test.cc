@@ -34,7 +34,7 @@ TEST(CheckChronyConf, TheRecommendedOneGivesNoWarning) {
   EXPECT_THAT(CheckChronyConf(kRecommended), IsEmpty());
 }
 
-TEST(CheckChronyConf, DefaultsAreNotWhatABoundNeeds) {
+TEST(CheckChronyConf, DefaultsAreInsufficientForABound) {
   EXPECT_THAT(CheckChronyConf(""),
               ElementsAre(StartsWith("maxclockerror is 1 ppm (default)"),
                           StartsWith("maxslewrate is 83333.3 ppm (default)"),
@@ -65,7 +65,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Case{"combinelimit 3", "set combinelimit 0"},
                     Case{"local stratum 10", "local makes chronyd serve its own clock"}));
 
-TEST(CheckChronyConf, CommentsAndUnknownDirectivesAreNothing) {
+TEST(CheckChronyConf, CommentsAndUnknownDirectivesAreIgnored) {
   EXPECT_THAT(CheckChronyConf(std::string(kRecommended) +
                               "! leapsecmode step\n%local\n;local\n#local\nlogdir /var/log\n\n"),
               IsEmpty());
@@ -98,7 +98,7 @@ class CheckHostTest : public testing::Test {
   std::string folder_;
 };
 
-TEST_F(CheckHostTest, WhatCannotBeReadIsTheWarning) {
+TEST_F(CheckHostTest, AnUnreadableFileGivesAWarning) {
   EXPECT_THAT(Check(), ElementsAre(HasSubstr("chrony.conf cannot be read, so nothing is known")));
 }
 
@@ -111,17 +111,17 @@ TEST_F(CheckHostTest, FollowsInclusions) {
   EXPECT_THAT(Check(), ElementsAre(HasSubstr("makestep may step the clock at any time")));
 }
 
-TEST_F(CheckHostTest, AnInclusionOfItselfEnds) {
+TEST_F(CheckHostTest, ARecursiveIncludeTerminates) {
   Write("chrony.conf", std::string(kRecommended) + "include " + folder_ + "/chrony.conf\n");
   EXPECT_THAT(Check(), ElementsAre(HasSubstr("cannot be read")));
 }
 
-TEST_F(CheckHostTest, AMissingInclusionIsSaid) {
+TEST_F(CheckHostTest, AMissingIncludeIsReported) {
   Write("chrony.conf", std::string(kRecommended) + "include /nonexistent/x.conf\n");
   EXPECT_THAT(Check(), ElementsAre(StartsWith("/nonexistent/x.conf cannot be read")));
 }
 
-TEST(CheckReading, SaysWhatChronydItselfGivesAway) {
+TEST(CheckReading, WarnsOfAStaleReferenceAndALeapSecond) {
   ReadingDetail detail;
   EXPECT_THAT(CheckReading(detail), IsEmpty());
   detail.reference_age = 2h;

@@ -133,18 +133,18 @@ TEST(TtBound, SteeringTheRealtimeClockChangesNothing) {
   EXPECT_THAT(host.States(), ElementsAre(kWaiting, kSynchronised));
 }
 
-TEST(TtIntersect, ANewReadingOnlyNarrowsWhatIsLeft) {
+TEST(TtIntersect, ANewReadingOnlyNarrowsTheInterval) {
   Host host;
   host.Read(2ms, 1ms);  // [-1, 3] ms around true time.
   host.Pass(1ms);
-  host.Read(2ms, -1ms);  // [-3, 1]
+  host.Read(2ms, -1ms);  // [-3, 1] ms around true time.
   host.Pass(10ms);       // Let the bounds pass the held `latest`.
   const Interval now = host.Now();
   EXPECT_NEAR(static_cast<double>((now.earliest - host.true_time).count()), -1e6, 3000);
   EXPECT_NEAR(static_cast<double>((now.latest - host.true_time).count()), 1e6, 3000);
 }
 
-TEST(TtIntersect, WithoutItTheNewestReadingIsTakenAlone) {
+TEST(TtIntersect, WithoutTheRuleOnlyTheNewestReadingIsUsed) {
   Host host({.intersect_readings = false});
   host.Read(2ms, 1ms);
   host.Pass(1ms);
@@ -198,7 +198,7 @@ TEST(TtMonotone, ABackwardStepHoldsEarliestAndStaysDisruptedUntilTimeHasCaughtUp
               ElementsAre(kWaiting, kSynchronised, kDisrupted, kUnbounded, kSynchronised));
 }
 
-TEST(TtMonotone, AForwardStepLetsEarliestGoOnlyWhenReadingsAgreeOnIt) {
+TEST(TtMonotone, AForwardStepAdvancesEarliestOnlyWhenReadingsAgree) {
   Host host;
   host.Read(1ms, -5s);
   host.Pass(1s);
@@ -217,7 +217,7 @@ TEST(TtMonotone, AForwardStepLetsEarliestGoOnlyWhenReadingsAgreeOnIt) {
   EXPECT_GT(now.earliest, host.true_time - 2ms);
 }
 
-TEST(TtMonotone, WithoutItBothEndsFollowTheReadings) {
+TEST(TtMonotone, WithoutTheRuleBothEndsFollowTheReadings) {
   Host host({.recovery_readings = 1, .hold_floors = false});
   const Interval ahead = host.Read(1ms, 5s);
   host.Pass(1s);
@@ -257,7 +257,7 @@ TEST(TtStates, AnEpsilonPastItsMaximumIsUnbounded) {
   EXPECT_EQ(host.clock.state(), kSynchronised);
 }
 
-TEST(TtStates, TheMomentItBecomesUnsafeIsForetold) {
+TEST(TtStates, PredictsWhenTheClockBecomesUnsafe) {
   Host host({.holdover_after = 3s, .holdover_max = 10s, .epsilon_max = 2ms});
   EXPECT_EQ(host.clock.unsafe_after(), MonotonicTime::Min());
   host.Read(1ms);
@@ -410,14 +410,14 @@ TEST(TtInject, WidensToAtLeastTheGivenEpsilon) {
   EXPECT_EQ(host.clock.state(), kSynchronised);
 }
 
-TEST(TtInject, WideningIsNoReasonForUnbounded) {
+TEST(TtInject, WideningDoesNotMakeTheStateUnbounded) {
   Host host({.epsilon_max = 10ms});
   host.Read(1ms);
   host.clock.Inject({.epsilon = 1s});
   EXPECT_EQ(host.clock.state(), kSynchronised);
 }
 
-TEST(TtInject, AnOffsetMovesTheIntervalAndTheStateKnowsNothing) {
+TEST(TtInject, AnOffsetMovesTheIntervalWithoutChangingTheState) {
   Host host;
   host.Read(1ms);
   host.clock.Inject({.offset = 50ms});

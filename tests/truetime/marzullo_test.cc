@@ -30,7 +30,7 @@ TEST(Marzullo, EndsAreIncluded) {
   EXPECT_EQ(overlap.common, Of(5, 5));
 }
 
-TEST(Marzullo, NothingComesOfNothing) {
+TEST(Marzullo, EmptyInputGivesAnEmptyResult) {
   EXPECT_EQ(LargestOverlap({}).count, 0u);
   EXPECT_THAT(PointsInAtLeast({}, 1), IsEmpty());
 }

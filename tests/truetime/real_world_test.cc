@@ -86,7 +86,7 @@ void Raise(std::atomic<int64_t>& to, int64_t value) {
 class MonotoneInAllThreads : public testing::TestWithParam<bool> {};
 
 // TT-MONOTONE: neither end is ever below a value that any thread saw before the call began.
-TEST_P(MonotoneInAllThreads, WhateverIsPublishedMeanwhile) {
+TEST_P(MonotoneInAllThreads, HoldsDuringConcurrentUpdates) {
   const std::unique_ptr<RealWorld> world = MakeWorld();
   std::unique_ptr<TimeSource> source;
   if (GetParam()) {

@@ -13,7 +13,7 @@ using runtime::Timestamp;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-TEST(TaintList, ListsWhatWasStampedSinceTheLastProof) {
+TEST(TaintList, ListsTheTimestampsSinceTheLastProof) {
   TaintList taints(10);
   taints.Stamped(Timestamp(1));
   taints.Proven(taints.Mark());
@@ -29,7 +29,7 @@ TEST(TaintList, ListsWhatWasStampedSinceTheLastProof) {
   EXPECT_EQ(taints.dropped(), 0u);
 }
 
-TEST(TaintList, AProofForEarlierOnesLeavesLaterOnes) {
+TEST(TaintList, AProofClearsOnlyTimestampsBeforeItsMark) {
   TaintList taints(10);
   taints.Stamped(Timestamp(1));
   const uint64_t mark = taints.Mark();

@@ -270,7 +270,7 @@ TEST_F(TrueTimeTest, CommitWaitLooksAgainWhenAReadingMakesTheIntervalNarrower) {
   EXPECT_TRUE(truetime_->After(commit));
 }
 
-TEST_F(TrueTimeTest, CommitWaitNeverTrustsItsSleep) {
+TEST_F(TrueTimeTest, CommitWaitRechecksTheClockAfterSleeping) {
   Start<FixedSource>({}, &world_, 5ms);
   const Timestamp commit = truetime_->Now().latest;
   std::optional<absl::Status> waited;
@@ -312,7 +312,7 @@ TEST_F(TrueTimeTest, CommitWaitEndsWithItsDeadline) {
 
 // --- TT-INJECT ---
 
-TEST_F(TrueTimeTest, AnInjectionHoldsAtOnce) {
+TEST_F(TrueTimeTest, AnInjectionTakesEffectAtOnce) {
   StartScripted();
   world_.executor.Do([&] { truetime_->Inject({.epsilon = 50ms, .offset = 7ms}); });
   EXPECT_EQ(truetime_->Now().latest, True() + 57ms);
@@ -332,7 +332,7 @@ TEST_F(TrueTimeTest, WithoutTtBoundTheIntervalDoesNotGrow) {
   EXPECT_EQ(truetime_->Now().width(), before);
 }
 
-TEST_F(TrueTimeTest, WithoutTtMonotoneItGoesBack) {
+TEST_F(TrueTimeTest, WithoutTtMonotoneTheIntervalGoesBack) {
   world_.fake_experiments.without = {"TT-MONOTONE"};
   ScriptedSource* source = StartScripted();
   source->epsilon = 100us;
@@ -414,7 +414,7 @@ TEST_F(PeersTest, OutsideTheMajorityThisNodeIsDisruptedAndItsCommitsAreTainted) 
   EXPECT_EQ(truetime_->state(), ClockState::kSynchronised);
 }
 
-TEST_F(PeersTest, AThreadThatIsPutAsideBetweenTwoReadingsAccusesNobody) {
+TEST_F(PeersTest, PreemptionBetweenTwoReadingsBlamesNoNode) {
   StartScripted();
   for (const Duration aside : {1ms, 3ms, 1000ms}) {
     const Interval stamp = Interval::Around(True(), 1ms);
@@ -445,7 +445,7 @@ TEST_F(PeersTest, NodesOfOneHostAccuseNobodyWhileItsClockIsSlewed) {
   EXPECT_EQ(truetime_->state(), ClockState::kSynchronised);
 }
 
-TEST_F(PeersTest, AClientOrAPeerWithoutTheTimeSaysNothing) {
+TEST_F(PeersTest, AClientOrAPeerWithoutAReadingIsIgnored) {
   StartScripted();
   Hear(runtime::NodeId(0), 10s);
   world_.executor.Do([&] { truetime_->Observe(kB, runtime::ClockStamp(), world_.clocks().Raw()); });
@@ -462,7 +462,7 @@ TEST_F(PeersTest, WithoutTtContradictionLiesGoUnnoticed) {
   EXPECT_EQ(truetime_->state(), ClockState::kSynchronised);
 }
 
-TEST_F(PeersTest, WhatWasPostedFromElsewhereFindsNoClockAfterItsEnd) {
+TEST_F(PeersTest, PostedWorkDoesNotAccessADestroyedClock) {
   StartScripted();
   // Call Observe() outside the loop, as a network thread would.
   truetime_->Observe(kB, {True() + 10s, True() + 11s}, world_.clocks().Raw());

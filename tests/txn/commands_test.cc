@@ -54,7 +54,7 @@ std::vector<ShardCommand> OneOfEach() {
   };
 }
 
-TEST(Commands, AreReadAsTheyWereWritten) {
+TEST(Commands, SurviveARoundTrip) {
   for (const ShardCommand& command : OneOfEach()) {
     const absl::StatusOr<ShardCommand> again = DecodeCommand(EncodeCommand(command));
     ASSERT_TRUE(again.ok()) << again.status();
@@ -62,7 +62,7 @@ TEST(Commands, AreReadAsTheyWereWritten) {
   }
 }
 
-TEST(Commands, OfAnotherVersionAreRefusedWithASentence) {
+TEST(Commands, OfAnotherVersionAreRefusedWithAMessage) {
   std::string version = EncodeCommand(Trim{});
   version[0] = 2;
   EXPECT_THAT(DecodeCommand(version).status().ToString(),
@@ -104,7 +104,7 @@ TEST(CommandsDeathTest, ListsAreInOrder) {
 }
 
 // TX-COMMIT-WAIT: a command that commits nothing needs no commit wait.
-TEST(Commands, SayUntilWhenTheyAreWaitedFor) {
+TEST(Commands, ReportTheirCommitWaitTimestamp) {
   const Timestamp t(50);
   const auto shown = [&](const ShardCommand& command) {
     return ShownAt(EncodeCommand(command), t);
@@ -123,7 +123,7 @@ TEST(Commands, SayUntilWhenTheyAreWaitedFor) {
   EXPECT_EQ(ShownAt("", t), Timestamp::Min());
 }
 
-TEST(ShardRecords, AreReadAsTheyWereWritten) {
+TEST(ShardRecords, SurviveARoundTrip) {
   const ShardMeta meta{.descriptor = {{"a", "x"}, 7},
                        .marks = {.forgotten_before = Timestamp(5),
                                  .swept_before = kId,

@@ -179,7 +179,7 @@ TEST(ReadOnlyTest, AReplicaThatDoesNotAnswerIsFollowedByTheNext) {
   }
 }
 
-TEST(ReadOnlyTest, WhatIsBelowTheHorizonIsAnError) {
+TEST(ReadOnlyTest, AReadBelowTheHorizonIsAnError) {
   TransactionClusterOptions options;
   options.host.collect_period = 100ms;
   options.shards.machine.version_retention = 1s;
@@ -209,7 +209,7 @@ TEST(GatewayTest, ATransactionThatIsIdleIsKeptAlive) {
   EXPECT_TRUE(at->ok()) << at->status();
 }
 
-TEST(GatewayTest, WithoutKeepAlivesItsLocksAreFreed) {
+TEST(GatewayTest, WithoutKeepAlivesATransactionsLocksAreFreed) {
   TransactionClusterOptions options;
   options.gateway.keep_alive_every = 1000s;
   TransactionCluster cluster(1, options);
@@ -298,7 +298,7 @@ TEST(GatewayTest, ATransactionWhoseLeaderChangedIsAborted) {
 }
 
 // TX-ONCE: the gateway learns the outcome of a commit whose reply was lost.
-TEST(GatewayTest, ACommitWithoutAnAnswerIsAskedAbout) {
+TEST(GatewayTest, QueriesTheOutcomeOfAnUnansweredCommit) {
   for (const std::vector<Key>& keys : {std::vector<Key>{"a"}, std::vector<Key>{"a", "z"}}) {
     TransactionCluster cluster(2);
     auto end = std::make_shared<std::optional<absl::StatusOr<Timestamp>>>();
@@ -320,7 +320,7 @@ TEST(GatewayTest, ACommitWithoutAnAnswerIsAskedAbout) {
   }
 }
 
-TEST(GatewayTest, WhoIsPreparedHearsThatTheCommitNeverCame) {
+TEST(GatewayTest, APreparedParticipantLearnsThatTheCommitNeverArrived) {
   TransactionClusterOptions options;
   options.shards.participant.inquire_after = std::chrono::hours(1);
   TransactionCluster cluster(2, options);
@@ -358,12 +358,12 @@ Task<absl::Status> AskForOutcomes(Gateway* gateway) {
   co_return absl::OkStatus();
 }
 
-TEST(GatewayTest, TellsOutcomesById) {
+TEST(GatewayTest, LooksUpOutcomesById) {
   TransactionCluster cluster(3);
   EXPECT_THAT(cluster.Await(4, AskForOutcomes(cluster.gateway(4))), Optional(absl::OkStatus()));
 }
 
-TEST(GatewayTest, WhatCannotBeKnownYetIsUnknown) {
+TEST(GatewayTest, AnOutcomeThatCannotBeDeterminedYetIsUnknown) {
   TransactionCluster cluster(4);
   auto end = std::make_shared<std::optional<absl::StatusOr<Timestamp>>>();
   runtime::Event locked;
@@ -388,7 +388,7 @@ Task<absl::StatusOr<Timestamp>> ReadAndWrite(Gateway* gateway, runtime::Event* l
 }
 
 // TX-READ-GUARD: the transaction may still commit, so it keeps its read locks.
-TEST(GatewayTest, WhatWasReadStaysLockedWhileTheOutcomeIsUnknown) {
+TEST(GatewayTest, ReadLocksAreHeldWhileTheOutcomeIsUnknown) {
   for (uint64_t seed = 1; seed <= 3; ++seed) {
     TransactionCluster cluster(seed);
     const int reader = cluster.AwaitLeader(1);

@@ -28,7 +28,7 @@ Task<void> Acquire(LeaderLocks* locks, TransactionId id, absl::Status* answer) {
           .status();
 }
 
-TEST(LeaderLocksTest, WhoEndsRightAfterItsGrantHoldsNothing) {
+TEST(LeaderLocksTest, ATransactionThatEndsRightAfterAGrantHoldsNoLock) {
   runtime::InlineExecutor executor;
   executor.Do([&] {
     LeaderLocks locks(kGroup, {}, PrintKeys);
@@ -50,7 +50,7 @@ TEST(LeaderLocksTest, WhoEndsRightAfterItsGrantHoldsNothing) {
 }
 
 // A commit can arrive just before leadership ends, and request its locks just after.
-TEST(LeaderLocksTest, WhoComesWhenTheBallotIsOverGetsNothing) {
+TEST(LeaderLocksTest, ARequestAfterTheBallotEndsGetsNoLock) {
   runtime::InlineExecutor executor;
   executor.Do([&] {
     LeaderLocks locks(kGroup, {}, PrintKeys);

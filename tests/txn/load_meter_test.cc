@@ -30,14 +30,14 @@ void Serve(LoadMeter* meter, int per_second, Draw draw) {
   }
 }
 
-TEST(LoadMeterTest, TheRateIsWhatWasAsked) {
+TEST(LoadMeterTest, MeasuresTheRequestRate) {
   LoadMeter meter;
   Serve(&meter, 1000, [] { return std::string("k"); });
   EXPECT_NEAR(meter.requests(), 1000, 20);
   EXPECT_NEAR(meter.writes(), 250, 5);
 }
 
-TEST(LoadMeterTest, HalfOfTheRequestsAreBelowTheKeyThatHalvesThem) {
+TEST(LoadMeterTest, HalfOfTheRequestsAreBelowTheSplitKey) {
   LoadMeter meter;
   runtime::Random random(1);
   // Nine requests in ten go to the last tenth of the keys.
@@ -52,7 +52,7 @@ TEST(LoadMeterTest, HalfOfTheRequestsAreBelowTheKeyThatHalvesThem) {
   EXPECT_LT(halves.at, Number(9650));
 }
 
-TEST(LoadMeterTest, OneHotKeyCannotBeHalvedAndItSaysSo) {
+TEST(LoadMeterTest, ASingleHotKeyIsReportedAsUnsplittable) {
   LoadMeter meter;
   runtime::Random random(1);
   Serve(&meter, 5000, [&random] { return Number(random.Chance(0.95) ? 5 : random.Uniform(0, 9)); });
@@ -62,14 +62,14 @@ TEST(LoadMeterTest, OneHotKeyCannotBeHalvedAndItSaysSo) {
   EXPECT_THAT(halves.why_not, testing::HasSubstr("of its requests are for one key"));
 }
 
-TEST(LoadMeterTest, ARhythmOfRequestsDoesNotFoolIt) {
+TEST(LoadMeterTest, PeriodicRequestsDoNotBiasTheSample) {
   LoadMeter meter;
   int64_t next = 0;
   Serve(&meter, 4096, [&next] { return Number(next++ % 8); });
   EXPECT_EQ(meter.FindHalves().at, Number(4));
 }
 
-TEST(LoadMeterTest, RowsThatAreWrittenInTheirOrderAreNotHalved) {
+TEST(LoadMeterTest, SequentialWritesGiveNoSplitKey) {
   LoadMeter meter;
   int64_t next = 0;
   Serve(&meter, 5000, [&next] { return Number(next++); });
@@ -78,7 +78,7 @@ TEST(LoadMeterTest, RowsThatAreWrittenInTheirOrderAreNotHalved) {
   EXPECT_THAT(halves.why_not, testing::HasSubstr("move along the keys"));
 }
 
-TEST(LoadMeterTest, AYoungMeterIsRightAndDoesNotCountAsSettled) {
+TEST(LoadMeterTest, ANewMeterIsAccurateButNotSettled) {
   LoadMeter meter;
   Serve(&meter, 100, [] { return Number(1); });
   EXPECT_TRUE(meter.settled());
@@ -94,7 +94,7 @@ TEST(LoadMeterTest, AYoungMeterIsRightAndDoesNotCountAsSettled) {
   EXPECT_TRUE(meter.settled());
 }
 
-TEST(LoadMeterTest, WhatWasAskedLongAgoIsForgotten) {
+TEST(LoadMeterTest, OldRequestsAreForgotten) {
   LoadMeter meter;
   Serve(&meter, 100, [] { return Number(1); });
   int64_t next = 0;

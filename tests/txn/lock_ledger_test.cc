@@ -24,7 +24,7 @@ using ::testing::IsEmpty;
 
 constexpr GroupId kLedgerGroup{1};
 
-TEST(RangeSet, JoinsWhatOverlapsOrTouches) {
+TEST(RangeSet, MergesOverlappingOrAdjacentRanges) {
   RangeSet set;
   set.Add({"a", "c"});
   set.Add({"e", "g"});
@@ -64,9 +64,9 @@ std::string WalkRanges(uint64_t seed) {
   return "";
 }
 
-TEST(RangeSetWalk, ContainsWhatWasAdded) { tests::WalkSeeds(tests::Trials(2000), WalkRanges); }
+TEST(RangeSetWalk, ContainsTheAddedRanges) { tests::WalkSeeds(tests::Trials(2000), WalkRanges); }
 
-TEST(LockLedger, AsksForWhatIsNotHeldAlready) {
+TEST(LockLedger, RequestsOnlyLocksNotYetHeld) {
   LockLedger ledger;
   const Lock shared{{"a", "f"}, LockMode::kShared};
   const Lock update{PointRange("b"), LockMode::kUpdate};
@@ -84,7 +84,7 @@ TEST(LockLedger, AsksForWhatIsNotHeldAlready) {
   EXPECT_THAT(ledger.Missing(GroupId(2), {weaker}), ElementsAre(weaker));
 }
 
-TEST(LockLedger, KnowsWhoHadKeysThatAnotherGroupHasNow) {
+TEST(LockLedger, FindsTheEarlierOwnerOfMovedKeys) {
   LockLedger ledger;
   ledger.Granted(kLedgerGroup, {{{"a", "f"}, LockMode::kExclusive}}, {}, MonotonicTime(1));
   ledger.Granted(GroupId(2), {{{"f", "m"}, LockMode::kShared}}, {}, MonotonicTime(1));
@@ -97,7 +97,7 @@ TEST(LockLedger, KnowsWhoHadKeysThatAnotherGroupHasNow) {
   EXPECT_EQ(owner(GroupId(3), {"m", "x"}), std::nullopt);
 }
 
-// --- Nearest ---
+// --- Choosing the nearest replica ---
 
 constexpr MonotonicTime kNow{1'000'000'000'000};
 
@@ -116,20 +116,20 @@ std::vector<uint32_t> Order(const Nearest& nearest, Duration ago,
   return nodes;
 }
 
-TEST(Nearest, AsksTheOwnNodeForWhatIsOldAndTheLeaderForWhatIsNew) {
+TEST(Nearest, SendsOldReadsToTheLocalNodeAndFreshOnesToTheLeader) {
   Nearest nearest;
   EXPECT_THAT(Order(nearest, 10s), ElementsAre(1, 2, 3));
   EXPECT_THAT(Order(nearest, 0s), ElementsAre(3, 1, 2));
 }
 
-TEST(Nearest, PrefersWhoIsNear) {
+TEST(Nearest, PrefersANearbyReplica) {
   Nearest nearest;
   nearest.Answered(NodeId(2), 80ms, kNow);
   nearest.Answered(NodeId(3), 20ms, kNow);
   EXPECT_THAT(Order(nearest, 10s), ElementsAre(1, 3, 2));
 }
 
-TEST(Nearest, AFollowerThatIsLittleBehindIsNearerThanALeaderFarAway) {
+TEST(Nearest, PrefersASlightlyLaggingFollowerToADistantLeader) {
   Nearest nearest;
   nearest.Answered(NodeId(3), 100ms, kNow);
   nearest.Behind(kLedgerGroup, NodeId(1), 30ms, kNow);
@@ -138,7 +138,7 @@ TEST(Nearest, AFollowerThatIsLittleBehindIsNearerThanALeaderFarAway) {
   EXPECT_THAT(Order(nearest, 0s, NodeId(3), kNow + 10s), ElementsAre(3, 1, 2));
 }
 
-TEST(Nearest, WhoIsSilentComesLastForAWhile) {
+TEST(Nearest, AnUnresponsiveReplicaComesLastForAWhile) {
   Nearest nearest;
   nearest.Silent(NodeId(1), kNow);
   EXPECT_THAT(Order(nearest, 10s), ElementsAre(2, 3, 1));
@@ -148,9 +148,9 @@ TEST(Nearest, WhoIsSilentComesLastForAWhile) {
   EXPECT_THAT(Order(nearest, 10s), ElementsAre(1, 2, 3));
 }
 
-// --- The map ---
+// --- The shard map ---
 
-TEST(StaticShardMap, FindsWhoHasTheKeysBelowAnEnd) {
+TEST(StaticShardMap, FindsTheShardJustBelowAnEndKey) {
   const StaticShardMap map({{.group = GroupId(1), .range = {"b", "h"}},
                             {.group = GroupId(2), .range = {"h", "p"}},
                             {.group = GroupId(3), .range = {"q", ""}}});

@@ -52,7 +52,7 @@ TEST_F(Protocol, ACommitThatIsRepeatedHasTheSameAnswer) {
 }
 
 // 4.2.1: wound-wait spares a prepared transaction, because it may have committed elsewhere.
-TEST_F(Protocol, WhoIsPreparedIsNotWounded) {
+TEST_F(Protocol, APreparedTransactionIsNotWounded) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&younger, 1, "a").ok());
@@ -67,7 +67,7 @@ TEST_F(Protocol, WhoIsPreparedIsNotWounded) {
   EXPECT_EQ(Row(cluster.AwaitLeader(2), 2, "k", *committed), "1");
 }
 
-TEST_F(Protocol, WhoIsWoundedHearsItAtPrepare) {
+TEST_F(Protocol, AWoundedTransactionFailsAtPrepare) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&younger, 1, "a").ok());
@@ -101,7 +101,7 @@ TEST_F(Protocol, ACommitIsAboveItsPrepares) {
   EXPECT_GE(*committed, prepared);
 }
 
-TEST_F(Protocol, WhoIsPreparedAndHearsNothingAsksTheCoordinatorsGroup) {
+TEST_F(Protocol, APreparedParticipantWithoutAnOutcomeAsksTheCoordinatorsGroup) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
   ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
@@ -141,7 +141,7 @@ TEST_F(ProtocolWithLateOutcomes, ACommitThatWasAcknowledgedIsFoundByTheNextLeade
   EXPECT_EQ(Row(cluster.AwaitLeader(2), 2, "k", *committed), "1");
 }
 
-TEST_F(Protocol, WhoIsNotPreparedWhenTheNextLeaderAsksNeverWillBe) {
+TEST_F(Protocol, AParticipantCannotPrepareAfterTheNextLeadersQuery) {
   const Caller caller = BeginInBothGroups();
   calls.BeginCommit(caller, 1, {Put("a", "1")}, {2});
   calls.AwaitPrepared(caller, 1);
@@ -178,7 +178,7 @@ TEST_F(Protocol, AReportIsNotTakenByAFollower) {
 
 // A replica has no state until its snapshot arrives. It must redirect callers, or they would keep
 // retrying there.
-TEST_F(Protocol, AReplicaWithoutItsStateSendsWhoAsksForAnOutcomeToTheLeader) {
+TEST_F(Protocol, AReplicaWithoutItsStateRedirectsOutcomeQueriesToTheLeader) {
   const Caller caller = calls.Begin();
   const int leader = cluster.AwaitLeader(1);
   ASSERT_TRUE(cluster.Await(leader, Group(leader, 1)->AddLearner(NodeId(4)))->ok());
@@ -195,7 +195,7 @@ TEST_F(Protocol, AReplicaWithoutItsStateSendsWhoAsksForAnOutcomeToTheLeader) {
 }
 
 // Simulates a gateway that died after sending the commit and before sending the prepare.
-TEST_F(Protocol, ACommitThatAParticipantNeverHeardOfAborts) {
+TEST_F(Protocol, ACommitUnknownToAParticipantAborts) {
   const Caller caller = BeginInBothGroups();
   const absl::Status refused = calls.Commit(caller, 1, {Put("a", "1")}, {2}).status();
   EXPECT_TRUE(absl::IsAborted(refused));
@@ -204,7 +204,7 @@ TEST_F(Protocol, ACommitThatAParticipantNeverHeardOfAborts) {
   MustCommit(2, {Put("k", "2")});
 }
 
-TEST_F(Protocol, WhoIsPreparedHearsSoonThatTheCommitWasRefused) {
+TEST_F(Protocol, APreparedParticipantSoonLearnsOfARefusedCommit) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&younger, 1, "a").ok());
@@ -227,7 +227,7 @@ class ProtocolWithTooManyCommits : public Protocol {
   ProtocolWithTooManyCommits() : Protocol(Options()) {}
 };
 
-TEST_F(ProtocolWithTooManyCommits, WhoIsPreparedHearsItSoon) {
+TEST_F(ProtocolWithTooManyCommits, APreparedParticipantLearnsTheOutcomeSoon) {
   const Caller caller = BeginInBothGroups();
   ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
   calls.AwaitPrepared(caller, 2);
@@ -257,7 +257,7 @@ class ProtocolWithoutQuestions : public Protocol {
   }
 };
 
-TEST_F(ProtocolWithoutQuestions, WhoIsPreparedHearsItFromTheNextLeaderIfTheCoordinatorLeadsNoMore) {
+TEST_F(ProtocolWithoutQuestions, AParticipantLearnsTheOutcomeFromTheCoordinatorsSuccessor) {
   BeginCommitThatWaits();
   HandOver(1);
   const int leader = cluster.AwaitLeader(2);
@@ -271,7 +271,7 @@ Task<bool> ToRest(ShardServer* shards) {
 }
 
 // A node that shuts down waits only until its coordinators are idle.
-TEST_F(ProtocolWithoutQuestions, WhoIsPreparedHearsItBeforeTheCoordinatorIsIdle) {
+TEST_F(ProtocolWithoutQuestions, AParticipantLearnsTheOutcomeBeforeTheCoordinatorIsIdle) {
   if (cluster.AwaitLeader(2) == cluster.AwaitLeader(1)) HandOver(2);
   BeginCommitThatWaits();
   const int coordinator = cluster.AwaitLeader(1);
@@ -283,7 +283,7 @@ TEST_F(ProtocolWithoutQuestions, WhoIsPreparedHearsItBeforeTheCoordinatorIsIdle)
   EXPECT_EQ(calls.MachineAt(cluster.AwaitLeader(2), 2).prepared().size(), 0);
 }
 
-TEST_F(Protocol, WhatWasToldToHaveAbortedNeverCommits) {
+TEST_F(Protocol, ATransactionReportedAsAbortedNeverCommits) {
   const Caller caller = calls.Begin();
   const absl::StatusOr<Outcome> told = calls.Conclude(caller, 1);
   ASSERT_TRUE(told.ok()) << told.status();
@@ -360,7 +360,7 @@ class ProtocolThatForgets : public Protocol {
   ProtocolThatForgets() : Protocol(Options()) {}
 };
 
-TEST_F(ProtocolThatForgets, AnOutcomeThatIsForgottenIsNeverAnAbort) {
+TEST_F(ProtocolThatForgets, AForgottenOutcomeIsNeverReportedAsAnAbort) {
   const Caller caller = calls.Begin();
   ASSERT_TRUE(calls.Commit(caller, 1, {Put("a", "1")}).ok());
   cluster.RunFor(10s);
@@ -373,7 +373,7 @@ TEST_F(ProtocolThatForgets, AnOutcomeThatIsForgottenIsNeverAnAbort) {
 }
 
 // 4.2.1; the write locks of prepared transactions are in the log (TX-EPOCH).
-TEST_F(Protocol, ANewLeaderBeginsWithTheLocksOfWhatIsPrepared) {
+TEST_F(Protocol, ANewLeaderRestoresTheLocksOfPreparedTransactions) {
   Caller prepared = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&prepared, 1, "a").ok());
   ASSERT_TRUE(calls.LockKey(&prepared, 2, "k").ok());
@@ -399,7 +399,7 @@ TEST_F(Protocol, LocksAreGoneWithTheirBallot) {
   }
 }
 
-TEST_F(Protocol, WhoseReportWasLostReportsAgainIfAsked) {
+TEST_F(Protocol, AParticipantRepeatsALostReportOnRequest) {
   for (const std::vector<Write>& writes : {std::vector<Write>(), {Put("k", "1")}}) {
     Caller caller = calls.Begin();
     ASSERT_TRUE(calls.LockKey(&caller, 1, "a").ok());
@@ -415,20 +415,20 @@ TEST_F(Protocol, WhoseReportWasLostReportsAgainIfAsked) {
   }
 }
 
-TEST_F(Protocol, WhatComesTooLateBeginsNothing) {
+TEST_F(Protocol, ALateRequestDoesNotReviveAnEndedTransaction) {
   Caller caller = calls.Begin();
   calls.Release(caller, 1);
   EXPECT_THAT(calls.LockKey(&caller, 1, "a").status().message(), HasSubstr("has ended"));
 }
 
-TEST_F(Protocol, WhatIsNotLockedIsNotWritten) {
+TEST_F(Protocol, AWriteWithoutALockIsRefused) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 1, "a", LockMode::kShared).ok());
   const absl::Status refused = calls.Commit(caller, 1, {Put("a", "1")}).status();
   EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
 }
 
-TEST_F(Protocol, WhatNoGatewayAsksIsRefused) {
+TEST_F(Protocol, InvalidRequestsAreRefused) {
   Caller caller = BeginInBothGroups();
   for (const absl::Status& refused :
        {calls.Prepare(caller, 2, 2, {Put("k", "1")}),

@@ -35,7 +35,7 @@ TEST_F(Protocol, AGuardHoldsAcrossAChangeOfTheLeader) {
 }
 
 // The reader's commit timestamp comes from a clock that is ahead of this group's leader.
-TEST_F(Protocol, WhatWasReadIsOverwrittenAboveTheCommitOfWhoReadIt) {
+TEST_F(Protocol, ARowIsOverwrittenAboveItsReadersCommitTimestamp) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k", LockMode::kShared).ok());
   const Timestamp committed = Now() + 500ms;
@@ -44,7 +44,7 @@ TEST_F(Protocol, WhatWasReadIsOverwrittenAboveTheCommitOfWhoReadIt) {
 }
 
 // The order holds even if no release reports the commit timestamp, or the leader changes.
-TEST_F(Protocol, WhatWasReadIsOverwrittenAboveACommitWithoutWrites) {
+TEST_F(Protocol, ARowIsOverwrittenAboveTheCommitOfAReaderWithoutWrites) {
   for (const bool hand_over : {false, true}) {
     Caller caller = calls.Begin();
     ASSERT_TRUE(calls.LockKey(&caller, 2, "k", LockMode::kShared).ok());
@@ -56,7 +56,7 @@ TEST_F(Protocol, WhatWasReadIsOverwrittenAboveACommitWithoutWrites) {
   }
 }
 
-TEST_F(Protocol, ACommitAfterItsGuardsAborts) {
+TEST_F(Protocol, ACommitAfterItsGuardsExpireAborts) {
   Caller reader = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&reader, 1, "a").ok());
   ASSERT_TRUE(calls.LockKey(&reader, 2, "k", LockMode::kShared).ok());
@@ -101,7 +101,7 @@ TEST_F(Protocol, SafeTimeIsHeldBackForTheKeysConcernedOnly) {
 }
 
 // The leader must not make a future timestamp safe: every commit would have to wait until then.
-TEST_F(Protocol, AReadInTheFutureWaitsForIt) {
+TEST_F(Protocol, AReadAtAFutureTimestampWaits) {
   const int leader = cluster.AwaitLeader(2);
   const Timestamp later = Now() + 2s;
   EXPECT_TRUE(absl::IsUnavailable(calls.Read(leader, 2, "k", later, 100ms).status()));
@@ -120,7 +120,7 @@ class ProtocolWithASlowReplay : public Protocol {
 };
 
 // A lock excludes other writers, but does not prove that the store has all earlier writes.
-TEST_F(ProtocolWithASlowReplay, ALeaderWhoseStoreIsMadeAnewGivesNoOldRows) {
+TEST_F(ProtocolWithASlowReplay, ALeaderRebuildingItsStoreReturnsNoStaleRows) {
   for (int i = 0; i <= 100; ++i) MustCommit(1, {Put("a", absl::StrCat(i))});
   storage::Store& store = *cluster.program(cluster.AwaitLeader(1))->host()->store();
   // Report corruption, as a read of a bad block would.

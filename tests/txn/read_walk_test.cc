@@ -180,7 +180,7 @@ class ReadWalk {
   std::vector<Read> reads_;
 };
 
-TEST(ReadWalk, WhatWasReadAtASafeTimeStays) {
+TEST(ReadWalk, AReadAtASafeTimeIsRepeatable) {
   size_t reads = 0;
   tests::WalkSeeds(kSeeds, [&reads](uint64_t seed) {
     ReadWalk walk(seed);

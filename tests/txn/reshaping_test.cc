@@ -14,7 +14,7 @@ paxos::Configuration On(std::vector<uint32_t> nodes) {
   return paxos::Configuration::Initial(ids);
 }
 
-TEST(ReshapingTest, SplitsThatMakeNoSenseSayWhy) {
+TEST(ReshapingTest, InvalidSplitsAreRefusedWithAReason) {
   const ShardDescriptor shard{.range = {"c", "m"}, .generation = 4};
   struct Case {
     SplitOrder order;
@@ -37,7 +37,7 @@ TEST(ReshapingTest, SplitsThatMakeNoSenseSayWhy) {
   }
 }
 
-TEST(ReshapingTest, MergesThatMakeNoSenseSayWhy) {
+TEST(ReshapingTest, InvalidMergesAreRefusedWithAReason) {
   const ShardDescriptor left{.range = {"c", "m"}, .generation = 4};
   const ShardDescriptor right{.range = {"m", "t"}, .generation = 2};
   const ShardDescriptor far{.range = {"t", ""}, .generation = 2};

@@ -87,7 +87,7 @@ class RowPrograms : public ::testing::TestWithParam<int> {
   TransactionCluster cluster_;
 };
 
-TEST_P(RowPrograms, GivePageByPageWhatTheyMakeOfTheRows) {
+TEST_P(RowPrograms, ReturnTheirResultsPageByPage) {
   EXPECT_THAT(*Scan("small", false, 100), ElementsAre("a b of 3", "of 2", "of 1"));
   // A full page may be followed by an empty one, because the scan does not look ahead.
   EXPECT_THAT(*Scan("small", false, 2), ElementsAre("a b of 2", "of 1", "of 2", "of 0", "of 1"));
@@ -97,7 +97,7 @@ TEST_P(RowPrograms, GivePageByPageWhatTheyMakeOfTheRows) {
 // Node 4 has no replica.
 INSTANTIATE_TEST_SUITE_P(AtNode, RowPrograms, ::testing::Values(1, 4));
 
-TEST(RowProgramsOfOtherNodes, AreRefusedIfNobodyCanReadThem) {
+TEST(RowProgramsOfOtherNodes, AreRefusedIfTheyCannotBeDecoded) {
   TransactionCluster cluster(1);
   const auto scanned = cluster.Await(4, ScanAll(cluster.gateway(4), "small", false, 10));
   ASSERT_TRUE(scanned);

@@ -125,7 +125,7 @@ TEST(ShardClusterTest, APreparedTransactionHoldsBackReadsOfItsKeysOnly) {
   for (const int node : {1, 2, 3}) EXPECT_EQ(*cluster.Read(node, "c", later), "1");
 }
 
-TEST(ShardClusterTest, WithoutSafeTimeACommitAppearsWhereWasReadAlready) {
+TEST(ShardClusterTest, WithoutSafeTimeACommitChangesAnEarlierRead) {
   ShardCluster cluster(1, {.universe = {.without = {"TX-SAFE-TIME"}}});
   const Prepare prepare = PrepareOf(cluster, "c", "1");
   const Timestamp prepared = cluster.Do(prepare).timestamp;
@@ -189,7 +189,7 @@ TEST(ShardClusterTest, BelowTheHorizonAReadIsRefused) {
 }
 
 // A prepared transaction may still write at its prepare timestamp.
-TEST(ShardClusterTest, TheHorizonStaysBelowWhatIsPrepared) {
+TEST(ShardClusterTest, TheHorizonStaysBelowPreparedTransactions) {
   ShardCluster cluster(1, ShortRetention());
   const Prepare prepare = PrepareOf(cluster, "c", "1");
   const Timestamp prepared = cluster.Do(prepare).timestamp;
@@ -204,7 +204,7 @@ TEST(ShardClusterTest, TheHorizonStaysBelowWhatIsPrepared) {
 
 // --- Recovery ---
 
-TEST(ShardClusterTest, ANewLeaderFindsWhatIsPreparedAndWhomOutcomesHaveToReach) {
+TEST(ShardClusterTest, ANewLeaderRecoversPreparedTransactionsAndUndeliveredOutcomes) {
   ShardCluster cluster(1);
   const Prepare prepare = PrepareOf(cluster, "c", "1");
   cluster.Do(prepare);
@@ -261,7 +261,7 @@ TEST(ShardClusterTest, ReplicasAreEqualAfterCrashesInTheMiddle) {
 }
 
 // The new member learns even the shard's range from the snapshot.
-TEST(ShardClusterTest, ANewMemberGetsAllOfItWithASnapshot) {
+TEST(ShardClusterTest, ANewMemberGetsTheWholeStateFromASnapshot) {
   ShardCluster cluster(1);
   cluster.Do(CommitOf(cluster, "c", "1"));
   const Prepare prepare = PrepareOf(cluster, "d", "1");
@@ -281,14 +281,14 @@ TEST(ShardClusterTest, ANewMemberGetsAllOfItWithASnapshot) {
   EXPECT_EQ(cluster.Contents(4), cluster.Contents(leader));
 }
 
-TEST(ShardClusterDeathTest, ACommitOfWhatIsLockedByAPreparedTransactionStopsTheProcess) {
+TEST(ShardClusterDeathTest, ACommitOfKeysLockedByAPreparedTransactionStopsTheProcess) {
   ShardCluster cluster(1);
   cluster.Do(PrepareOf(cluster, "c", "1"));
   EXPECT_DEATH(cluster.Do(CommitOf(cluster, "c", "2")), "TX-LOCKS.*has locked and prepared");
 }
 
 // The replica stops applying. It neither skips the unknown command nor crashes.
-TEST(ShardClusterTest, AReplicaStandsStillAtACommandThatItDoesNotKnow) {
+TEST(ShardClusterTest, AReplicaStopsApplyingAtAnUnknownCommand) {
   ShardCluster cluster(1);
   const Timestamp before = cluster.Do(CommitOf(cluster, "c", "1")).timestamp;
   const int leader = cluster.AwaitLeader();

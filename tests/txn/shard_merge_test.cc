@@ -98,7 +98,7 @@ void ExpectOne(ShardCluster& cluster) {
   EXPECT_TRUE(cluster.universe().violation().ok()) << cluster.universe().violation();
 }
 
-TEST(ShardMergeTest, TheLeftShardHasTheRowsOfBothAndTheirPast) {
+TEST(ShardMergeTest, TheLeftShardHasTheRowsOfBothAndTheirHistory) {
   ShardCluster cluster(1);
   const Timestamp first = WriteTo(cluster, "t", "0");
   MakeNeighbours(cluster);
@@ -115,7 +115,7 @@ TEST(ShardMergeTest, TheLeftShardHasTheRowsOfBothAndTheirPast) {
   EXPECT_EQ(cluster.Do(late, Timestamp::Min(), kRight).kind, Kind::kWrongRange);
 }
 
-TEST(ShardMergeTest, WhatIsOfferedIsNotWrittenAndNotReadPastThatMoment) {
+TEST(ShardMergeTest, OfferedKeysAreNeitherWrittenNorReadAboveTheOffer) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
   const Merging merging = OfferKeys(cluster);
@@ -144,7 +144,7 @@ TEST(ShardMergeTest, AnOfferThatIsNotTakenLeavesTheKeysWhereTheyWere) {
 }
 
 // SH-FENCE: an offer or merge for a stale generation is refused.
-TEST(ShardMergeTest, HappensInTheGenerationsThatItWasOrderedForOrNotAtAll) {
+TEST(ShardMergeTest, AppliesOnlyInTheRequestedGenerations) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
   const TransactionId id = NewMergeId(cluster);
@@ -156,7 +156,7 @@ TEST(ShardMergeTest, HappensInTheGenerationsThatItWasOrderedForOrNotAtAll) {
   EXPECT_EQ(cluster.Do(merging.command(), merging.offered_at).kind, Kind::kWrongRange);
 }
 
-TEST(ShardMergeTest, AShardWithoutKeysGetsNone) {
+TEST(ShardMergeTest, AShardThatWasMergedAwayRefusesAMerge) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
   const Merging merging = OfferKeys(cluster);
@@ -178,7 +178,7 @@ TEST(ShardMergeTest, AShardThatOffersItsKeysIsNotSplit) {
 // --- Replicas that miss the merge ---
 
 // Crashes a replica both before and after its store has moved the rows.
-TEST(ShardMergeTest, AMemberMayCrashAtAnyMomentOfIt) {
+TEST(ShardMergeTest, AMemberMayCrashAtAnyPoint) {
   for (const int victim : kBothOn) {
     for (runtime::Duration delay = 100us; delay < 12ms; delay += 400us) {
       SCOPED_TRACE(absl::StrCat("node ", victim, " after ", delay / 1us, " us"));
@@ -223,14 +223,14 @@ int MergeWithoutOne(ShardCluster& cluster) {
 }
 
 // The node's right replica applies the outcome first, and must keep the rows for the left replica.
-TEST(ShardMergeTest, WhoWasAwayTakesTheRowsWhenItComesBack) {
+TEST(ShardMergeTest, AReplicaThatWasDownTakesOverTheRowsOnRestart) {
   ShardCluster cluster(1);
   const int away = MergeWithoutOne(cluster);
   cluster.world(away).Restart();
   ExpectOne(cluster);
 }
 
-TEST(ShardMergeTest, WhoMissesItGetsASnapshotOfTheWhole) {
+TEST(ShardMergeTest, AReplicaThatMissesTheMergeGetsAFullSnapshot) {
   ShardClusterOptions options;
   options.host.log_retained_bytes = 0;
   options.host.log_given_bytes_max = 0;
@@ -243,7 +243,7 @@ TEST(ShardMergeTest, WhoMissesItGetsASnapshotOfTheWhole) {
   ExpectOne(cluster);
 }
 
-TEST(ShardMergeTest, AStoreThatIsLostIsMadeAnew) {
+TEST(ShardMergeTest, ALostStoreIsRebuilt) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
   const Merging merging = OfferKeys(cluster);
@@ -262,7 +262,7 @@ TEST(ShardMergeTest, AStoreThatIsLostIsMadeAnew) {
 
 // --- The end of the right shard ---
 
-TEST(ShardMergeTest, WhoseOutcomesAreForgottenEnds) {
+TEST(ShardMergeTest, TheEmptiedShardClosesOnceItsOutcomesAreForgotten) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
   EXPECT_EQ(cluster.Do(Close(), Timestamp::Min(), kRight).kind, Kind::kDone);

@@ -62,7 +62,7 @@ void ExpectWhole(ShardCluster& cluster) {
   EXPECT_TRUE(cluster.universe().violation().ok()) << cluster.universe().violation();
 }
 
-TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirPast) {
+TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirHistory) {
   ShardCluster cluster(1);
   const Timestamp first = cluster.Do(CommitOf(cluster, "c", "1")).timestamp;
   const Timestamp second = cluster.Do(CommitOf(cluster, "t", "1")).timestamp;
@@ -83,7 +83,7 @@ TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirPast) {
 }
 
 // The new shard must not be unavailable for an election timeout.
-TEST(ShardSplitTest, WhoLeadsTheOldShardLeadsTheNewOneAtOnce) {
+TEST(ShardSplitTest, TheOldShardsLeaderLeadsTheNewShardAtOnce) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     ShardCluster cluster(seed);
     const int leader = cluster.AwaitLeader();
@@ -95,7 +95,7 @@ TEST(ShardSplitTest, WhoLeadsTheOldShardLeadsTheNewOneAtOnce) {
 }
 
 // SH-FENCE: a split for another generation is refused.
-TEST(ShardSplitTest, HappensInTheGenerationThatItWasOrderedForOrNotAtAll) {
+TEST(ShardSplitTest, AppliesOnlyInTheRequestedGeneration) {
   ShardCluster cluster(1);
   EXPECT_EQ(cluster.Do(Split{.generation = 2, .at = "m", .child = kChild}).kind, Kind::kWrongRange);
   EXPECT_EQ(cluster.Do(SplitAt("m")).kind, Kind::kDone);
@@ -104,7 +104,7 @@ TEST(ShardSplitTest, HappensInTheGenerationThatItWasOrderedForOrNotAtAll) {
 }
 
 // PX-MONOTONE, TX-READ-GUARD: the new shard honours the old leader's timestamp promises.
-TEST(ShardSplitTest, TheNewShardWritesAboveWhatWasPromised) {
+TEST(ShardSplitTest, TheNewShardWritesAbovePromisedTimestamps) {
   ShardCluster cluster(1);
   const Timestamp promised = cluster.universe().true_time() + 1500ms;
   Split split = SplitAt("m");
@@ -115,7 +115,7 @@ TEST(ShardSplitTest, TheNewShardWritesAboveWhatWasPromised) {
 }
 
 // TX-2PC: both halves get the coordinator's outcome. The old shard forwards it to the new one.
-TEST(ShardSplitTest, WhoIsPreparedOnBothSidesIsEndedOnBoth) {
+TEST(ShardSplitTest, ATransactionPreparedInBothHalvesIsResolvedInBoth) {
   ShardCluster cluster(1);
   const TransactionId id = Begins(cluster);
   const Timestamp prepared = cluster
@@ -168,7 +168,7 @@ TEST(ShardSplitTest, NoCommitRestsOnLocksOfAnEarlierGeneration) {
 // --- Replicas that miss the split ---
 
 // Crashes a node before it logs the new replica, before it stores the new state, and after both.
-TEST(ShardSplitTest, AMemberMayCrashAtAnyMomentOfIt) {
+TEST(ShardSplitTest, AMemberMayCrashAtAnyPoint) {
   for (const int victim : kMembers) {
     for (runtime::Duration delay = 100us; delay < 12ms; delay += 400us) {
       SCOPED_TRACE(absl::StrCat("node ", victim, " after ", delay / 1us, " us"));
@@ -207,7 +207,7 @@ TEST(ShardSplitTest, AllMayCrashAtOnce) {
   }
 }
 
-TEST(ShardSplitTest, WhoWasAwayGetsASnapshotOfEach) {
+TEST(ShardSplitTest, AReplicaThatWasDownGetsASnapshotOfEachHalf) {
   ShardCluster cluster(1, ShortLogs());
   WriteTo(cluster, "t", "1", kShardGroup);
   const int away = cluster.AwaitLeader() % 3 + 1;
@@ -223,7 +223,7 @@ TEST(ShardSplitTest, WhoWasAwayGetsASnapshotOfEach) {
 }
 
 // A crash loses unsynced store data, so the split is replayed from the log.
-TEST(ShardSplitTest, AReplicaThatHasMovedAwayIsNotMadeAnew) {
+TEST(ShardSplitTest, AReplicaThatHasMovedAwayIsNotRecreated) {
   ShardCluster cluster(1);
   WriteTo(cluster, "t", "1", kShardGroup);
   cluster.Do(SplitAt("m"));

@@ -56,7 +56,7 @@ TEST_F(ShardStateTest, CommitWritesAtItsEntrysTimestamp) {
 }
 
 // TX-ONCE holds across a restart too.
-TEST_F(ShardStateTest, CommitThatComesAgainGetsTheSameAnswer) {
+TEST_F(ShardStateTest, ARepeatedCommitGetsTheSameAnswer) {
   shard_.Do(Commit{.id = kId, .writes = {{"c", "1"}}}, 100);
   for (const bool restarted : {false, true}) {
     if (restarted) shard_.Restore();
@@ -107,7 +107,7 @@ TEST_F(ShardStateTest, WritesOutsideOfTheRangeAreRefusedWithTheDescriptor) {
 
 // --- Several groups (TX-2PC) ---
 
-TEST_F(ShardStateTest, WhatIsPreparedIsSeenWhenItIsResolved) {
+TEST_F(ShardStateTest, PreparedWritesBecomeVisibleWhenResolved) {
   EXPECT_EQ(shard_.Do(PrepareOf(kId, {{"c", "1"}}), 100).kind, Kind::kPrepared);
   EXPECT_EQ(shard_.Read("c", 500), "-");
   const CommandResult again = shard_.Do(PrepareOf(kId, {{"c", "1"}}), 110);
@@ -138,7 +138,7 @@ TEST_F(ShardStateTest, PreparedSurvivesARestartWithAllThatANewLeaderNeeds) {
   EXPECT_EQ(shard_.Read("c", 100), "1");
 }
 
-TEST_F(ShardStateTest, OnlyItsCoordinatorEndsWhoIsPrepared) {
+TEST_F(ShardStateTest, OnlyItsCoordinatorEndsAPreparedTransaction) {
   shard_.Do(PrepareOf(kId, {{"c", "1"}}), 100);
   EXPECT_EQ(shard_.Do(Abort{.id = kId, .why = "given up"}, 110).kind, Kind::kPrepared);
   EXPECT_EQ(shard_.Do(Commit{.id = kId, .writes = {{"c", "2"}}}, 120).kind, Kind::kPrepared);
@@ -151,7 +151,7 @@ TEST_F(ShardStateTest, OnlyItsCoordinatorEndsWhoIsPrepared) {
   EXPECT_EQ(shard_.Do(PrepareOf(kId, {{"c", "1"}}), 160).kind, Kind::kTooOld);
 }
 
-TEST_F(ShardStateTest, AnAbortThatComesFirstStays) {
+TEST_F(ShardStateTest, AnAbortThatArrivesFirstIsFinal) {
   for (const ShardCommand& abort : {ShardCommand(AbortedOf(kId)),
                                     ShardCommand(Abort{.id = kOther, .why = "nobody knows it"})}) {
     const TransactionId& id = std::holds_alternative<Resolve>(abort) ? kId : kOther;
@@ -183,7 +183,7 @@ TEST_F(ShardStateTest, TheCoordinatorsGroupKeepsTheOutcomeForAllOthers) {
 }
 
 // Two leaders may propose different outcomes. That is safe if only the logged one is reported.
-TEST_F(ShardStateTest, OfTwoDecisionsTheFirstOneStands) {
+TEST_F(ShardStateTest, TheFirstOfTwoDecisionsWins) {
   shard_.Do(OwnPrepareOf(kId, {{"c", "1"}}), 100);
   shard_.Do(OwnPrepareOf(kOther, {{"d", "1"}}), 101);
   shard_.Do(Decide{kId, Outcome::Aborted("given up")}, 110);
@@ -193,9 +193,9 @@ TEST_F(ShardStateTest, OfTwoDecisionsTheFirstOneStands) {
   EXPECT_EQ(shard_.Read("c", 500) + shard_.Read("d", 500), "-1");
 }
 
-// --- Forgetting ---
+// --- Forgetting old outcomes ---
 
-TEST_F(ShardStateTest, WhatIsForgottenNeverEndsAnew) {
+TEST_F(ShardStateTest, AForgottenTransactionNeverGetsASecondOutcome) {
   shard_.Do(Commit{.id = kId, .writes = {{"c", "1"}}}, 100);
   shard_.Do(Trim{Timestamp(1000)}, 110);
   EXPECT_TRUE(shard_.OutcomeOf(kId)) << "it began at the mark";
@@ -226,7 +226,7 @@ TEST_F(ShardStateTest, AnOutcomeIsKeptWhileAParticipantWaits) {
   EXPECT_EQ(shard_.Do(Abort{.id = kId, .why = "asked"}, 140).kind, Kind::kTooOld);
 }
 
-TEST_F(ShardStateTest, ALateResolveOfWhatBeganBeforeTheMarkCommitsAndLeavesNoRecord) {
+TEST_F(ShardStateTest, ALateResolveBelowTheTrimMarkCommitsAndLeavesNoRecord) {
   shard_.Do(PrepareOf(kId, {{"c", "1"}}), 100);
   shard_.Do(Trim{Timestamp(5000)}, 110);
   EXPECT_EQ(shard_.Do(CommittedAt(kId, 105), 120).kind, Kind::kCommitted);
@@ -236,7 +236,7 @@ TEST_F(ShardStateTest, ALateResolveOfWhatBeganBeforeTheMarkCommitsAndLeavesNoRec
 
 // Uses more outcomes than one Trim removes. The replicas batch differently, and one checkpoints
 // only at the end.
-TEST(ShardState, ManyOutcomesAreForgottenBitByBit) {
+TEST(ShardState, ManyOutcomesAreForgottenIncrementally) {
   ShardReplica one(1, kShard, 10);
   ShardReplica other(2, kShard);
   int64_t t = 10'000;
@@ -290,14 +290,14 @@ TEST_F(ShardStateDeathTest, ACommitBelowItsPrepareTimestampStopsTheProcess) {
   EXPECT_DEATH(shard_.Do(CommittedAt(kId, 111), 110), "TX-2PC") << "above its own entry";
 }
 
-TEST_F(ShardStateDeathTest, ADecisionAboutWhatAnotherGroupCoordinatesStopsTheProcess) {
+TEST_F(ShardStateDeathTest, ADecisionOutsideTheCoordinatorsGroupStopsTheProcess) {
   shard_.Do(PrepareOf(kId, {{"c", "1"}}), 100);
   EXPECT_DEATH(shard_.Do(Decide{kId, Outcome::Aborted("")}, 110), "TX-2PC.*group 9 coordinates");
   EXPECT_DEATH(shard_.Do(Decide{kOther, Outcome::Committed(Timestamp(100))}, 110),
                "TX-2PC.*has not prepared");
 }
 
-// --- All orders ---
+// --- All orderings of commands ---
 
 enum class Step : uint8_t { kPrepare, kAbort, kCommit, kCommitted, kAborted };
 
@@ -354,7 +354,7 @@ bool CannotBe(const std::vector<Step>& steps) {
          first(Step::kCommit) < first(Step::kAborted);
 }
 
-TEST(ShardState, EveryOrderOfCommandsEndsAsItsFirstOutcomeSays) {
+TEST(ShardState, TheFirstOutcomeWinsInEveryOrderOfCommands) {
   using enum Step;
   std::map<std::string, int> ends;
   for (std::vector<Step> steps :

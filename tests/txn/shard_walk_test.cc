@@ -15,7 +15,7 @@ namespace {
 constexpr uint64_t kSeeds = tests::Trials(200);
 constexpr int kSteps = 400;
 
-TEST(ShardWalk, ReplicasDoWhatTheModelDoes) {
+TEST(ShardWalk, ReplicasMatchTheModel) {
   int committed = 0;
   int aborted = 0;
   int prepared = 0;

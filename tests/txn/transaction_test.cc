@@ -206,7 +206,7 @@ Task<absl::Status> CopyRow(Transaction* transaction, Key from, Key to) {
   co_return transaction->Put(to, values[0].value_or("-"));
 }
 
-TEST(Transactions, CommitInOneGroupWhatWasReadInAnother) {
+TEST(Transactions, ReadInOneGroupAndCommitInAnother) {
   TransactionCluster cluster(6);
   MustWrite(cluster, 1, {{"a", "100"}});
   const auto at = cluster.Await(4, cluster.gateway(4)->Run([](Transaction* transaction) {
@@ -219,7 +219,7 @@ TEST(Transactions, CommitInOneGroupWhatWasReadInAnother) {
 }
 
 // A transaction without writes also gets a timestamp, at which a snapshot sees the rows it read.
-TEST(Transactions, ThatOnlyReadCommitAfterAllThatTheyHaveRead) {
+TEST(Transactions, WithoutWritesCommitNoEarlierThanTheVersionsTheyRead) {
   TransactionCluster cluster(6, {.gateway_ahead = -100ms});
   const Timestamp written = MustWrite(cluster, 1, {{"a", "1"}});
   const auto read = cluster.Await(4, cluster.gateway(4)->Run([](Transaction* transaction) {
@@ -246,7 +246,7 @@ Task<absl::Status> WoundTheYounger(Gateway* gateway) {
   co_return absl::OkStatus();
 }
 
-TEST(Transactions, TheYoungerIsWoundedAndHearsWhy) {
+TEST(Transactions, TheYoungerIsWoundedAndGetsTheReason) {
   TransactionCluster cluster(7);
   EXPECT_THAT(cluster.Await(4, WoundTheYounger(cluster.gateway(4))), Optional(absl::OkStatus()));
   EXPECT_THAT(MustRead(cluster, 1, {"a"}), ElementsAre(Optional(std::string("older"))));
@@ -272,7 +272,7 @@ Task<absl::Status> RunWounded(Gateway* gateway, std::vector<Age>* ages) {
   })).status();
 }
 
-TEST(Transactions, RunTriesAgainWithTheAgeKept) {
+TEST(Transactions, RunRetriesWithTheSameAge) {
   TransactionCluster cluster(8);
   std::vector<Age> ages;
   EXPECT_THAT(cluster.Await(4, RunWounded(cluster.gateway(4), &ages)), Optional(absl::OkStatus()));
@@ -366,7 +366,7 @@ Task<absl::StatusOr<Timestamp>> ReadBy(Gateway* gateway, Timestamp latest) {
 }
 
 // Versioned schemas (SC-VERSIONED) rely on this commit deadline.
-TEST(Transactions, CommitByTheTimeTheyAreGivenOrNotAtAll) {
+TEST(Transactions, CommitByTheirDeadlineOrNotAtAll) {
   TransactionCluster cluster(8);
   const Timestamp written = MustWrite(cluster, 4, {{"a", "1"}, {"k", "1"}});
   for (const std::vector<Key>& keys : {std::vector<Key>{"a"}, std::vector<Key>{"a", "k"}}) {
@@ -412,7 +412,7 @@ Task<void> HoldForAWhile(Gateway* gateway, bool* holds) {
   co_await transaction->Rollback();
 }
 
-TEST(Transactions, ATimelineAddsUpToWhatTheSessionWaitedFor) {
+TEST(Transactions, ATimelineAddsUpToTheSessionsLatency) {
   TransactionCluster cluster(9, {.epsilon = 5ms});
   MustWrite(cluster, 4, {{"a", "0"}, {"k", "0"}});
   bool holds = false;

@@ -67,7 +67,7 @@ TEST(WriteBuffer, SavepointsWithNothingBetweenThemAreOne) {
   EXPECT_NE(writes.Save(), first);
 }
 
-TEST(WriteBuffer, RefusesTooMuchAndStaysAsItWas) {
+TEST(WriteBuffer, AWriteBeyondTheLimitIsRefusedAndChangesNothing) {
   WriteBuffer writes(2 * kOverhead + 10);
   ASSERT_TRUE(writes.Set("a", "1234").ok());
   ASSERT_TRUE(writes.Set("b", "1234").ok());
@@ -78,7 +78,7 @@ TEST(WriteBuffer, RefusesTooMuchAndStaysAsItWas) {
   EXPECT_TRUE(writes.Set("b", "123").ok());
 }
 
-TEST(WriteBuffer, WhatASavepointKeepsIsCountedOnce) {
+TEST(WriteBuffer, DataKeptForASavepointIsCountedOnce) {
   WriteBuffer writes(kPlenty);
   ASSERT_TRUE(writes.Set("a", "1234").ok());
   writes.Save();
@@ -119,7 +119,7 @@ TEST(PageMaker, LaysWritesOverRows) {
   }
 }
 
-TEST(PageMaker, StopsAtItsLimitAndSaysWhereToGoOn) {
+TEST(PageMaker, StopsAtItsLimitAndReportsWhereToResume) {
   WriteBuffer writes(kPlenty);
   ASSERT_TRUE(writes.Set("c", "own").ok());
   PageMaker forward({.range = {"a", ""}, .rows_max = 2}, &writes);
@@ -133,14 +133,14 @@ TEST(PageMaker, StopsAtItsLimitAndSaysWhereToGoOn) {
               ElementsAre("d=stored", "c=own", absl::StrCat("..b", std::string(1, '\0'))));
 }
 
-TEST(PageMaker, APageThatIsExactlyFullHasNoRest) {
+TEST(PageMaker, AnExactlyFullPageHasNoRemainder) {
   WriteBuffer writes(kPlenty);
   PageMaker page({.range = {"a", "c"}, .rows_max = 2}, &writes);
   page.Add({"a", "c"}, Rows({"a", "b"}), std::nullopt);
   EXPECT_THAT(Printed(page.Take()), ElementsAre("a=stored", "b=stored"));
 }
 
-TEST(PageMaker, AsksForMoreThanItsOwnDeletionsHide) {
+TEST(PageMaker, RequestsExtraRowsToOffsetBufferedDeletions) {
   WriteBuffer writes(kPlenty);
   ASSERT_TRUE(writes.Set("b", std::nullopt).ok());
   ASSERT_TRUE(writes.Set("c", std::nullopt).ok());
@@ -149,7 +149,7 @@ TEST(PageMaker, AsksForMoreThanItsOwnDeletionsHide) {
   EXPECT_EQ(page.rows_wanted(), 5);
 }
 
-TEST(PageMaker, TakesStretchAfterStretch) {
+TEST(PageMaker, CombinesConsecutiveRanges) {
   WriteBuffer writes(kPlenty);
   ASSERT_TRUE(writes.Set("n", "own").ok());
   PageMaker page({.range = {"", ""}, .backward = true}, &writes);

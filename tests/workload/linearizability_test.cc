@@ -157,7 +157,7 @@ TEST(LinearizabilityTest, RegistersMayBeginWithAValue) {
   EXPECT_TRUE(CheckLinearizable(history, {.initial = "7"}).ok());
 }
 
-TEST(LinearizabilityTest, ASearchHasAnEnd) {
+TEST(LinearizabilityTest, TheSearchIsBounded) {
   const std::vector<RegisterOperation> history =
       Parse("1 0 9 write 1\n2 0 9 write 2\n3 0 9 write 3\n4 20 21 read 9");
   EXPECT_EQ(CheckLinearizable(history, {.steps_max = 3}).code(),
@@ -264,7 +264,7 @@ TEST(LinearizabilityTest, AgreesWithASearchOfAllOrders) {
   EXPECT_GT(bad, 300);
 }
 
-TEST(LinearizabilityTest, ThousandsOfOperationsOnOneKeyTakeMoments) {
+TEST(LinearizabilityTest, ThousandsOfOperationsOnOneKeyAreCheckedQuickly) {
   runtime::Random random(2);
   MadeHistory made = Make(&random, 20, 10'000, true);
   const absl::Status checked = CheckLinearizable(made.operations);

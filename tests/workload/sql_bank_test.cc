@@ -62,7 +62,7 @@ Task<void> Audit(SqlBank* bank, absl::Status* found) {
   if (found->ok()) *found = co_await bank->Close();
 }
 
-TEST(SqlBankTest, AnAuditThatWasCancelledIsDoneAgain) {
+TEST(SqlBankTest, ACancelledAuditIsRetried) {
   runtime::InlineExecutor executor;
   executor.Do([&] {
     Branch branch;

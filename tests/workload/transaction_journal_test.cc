@@ -46,7 +46,7 @@ class TransactionJournalTest : public ::testing::Test {
   TransactionJournal journal_{Options()};
 };
 
-TEST_F(TransactionJournalTest, BelievesWhatCanBe) {
+TEST_F(TransactionJournalTest, AcceptsAValidHistory) {
   CommitWrite(1, 110);
   ReadStrong(1, 115);
   CommitWrite(2, 120);
@@ -62,14 +62,14 @@ TEST_F(TransactionJournalTest, NamesAStaleRead) {
   EXPECT_THAT(std::string(journal_.Judge().message()), HasSubstr("TX-EXTERNAL"));
 }
 
-TEST_F(TransactionJournalTest, ACommitThatIsNotPastYet) {
+TEST_F(TransactionJournalTest, ACommitTimestampThatHasNotPassed) {
   const auto entry = journal_.Begin(1);
   journal_.Commits(entry);
   journal_.Committed(entry, Timestamp(100));
   EXPECT_THAT(wrong_, ElementsAre(HasSubstr("TX-COMMIT-WAIT")));
 }
 
-TEST_F(TransactionJournalTest, ACommitFromBeforeItWasAskedFor) {
+TEST_F(TransactionJournalTest, ACommitTimestampBeforeTheRequest) {
   const auto entry = journal_.Begin(1);
   journal_.Did(entry, Write("x", 1));
   now_ = Timestamp(200);
@@ -79,7 +79,7 @@ TEST_F(TransactionJournalTest, ACommitFromBeforeItWasAskedFor) {
   EXPECT_THAT(wrong_, ElementsAre(HasSubstr("TX-COMMIT-TS")));
 }
 
-TEST_F(TransactionJournalTest, ReadsThatAreNotWhatWasAskedFor) {
+TEST_F(TransactionJournalTest, ReadsOutsideTheirRequestedBounds) {
   const auto exact = journal_.Begin(1);
   journal_.Read(exact, Timestamp(51), txn::ReadBound::At(Timestamp(50)));
   const auto bounded = journal_.Begin(1);
@@ -87,7 +87,7 @@ TEST_F(TransactionJournalTest, ReadsThatAreNotWhatWasAskedFor) {
   EXPECT_THAT(wrong_, ElementsAre(HasSubstr("TX-STALE"), HasSubstr("TX-STALE")));
 }
 
-TEST_F(TransactionJournalTest, WhereClocksLieOnlyTheOrderIsDemanded) {
+TEST_F(TransactionJournalTest, WithWrongClocksOnlyTheOrderIsChecked) {
   TransactionJournal lying(Options(/*clocks_lie=*/true));
   const auto write = lying.Begin(1);
   lying.Did(write, Write("x", 1));
@@ -101,7 +101,7 @@ TEST_F(TransactionJournalTest, WhereClocksLieOnlyTheOrderIsDemanded) {
   EXPECT_FALSE(lying.JudgeRealTime().ok());
 }
 
-TEST_F(TransactionJournalTest, WhoCrashedBeforeTheCommitDidNothing) {
+TEST_F(TransactionJournalTest, AClientThatCrashedBeforeCommittingHasNoEffect) {
   const auto crashed = journal_.Begin(1);
   journal_.Did(crashed, Write("x", 1));
   const auto unknown = journal_.Begin(3);
@@ -130,7 +130,7 @@ TEST_F(TransactionJournalTest, AnOutcomeThatIsFoundOutLater) {
   EXPECT_THAT(wrong_, ElementsAre(HasSubstr("TX-ONCE")));
 }
 
-TEST(RowValuesTest, ReadWhatWasWritten) {
+TEST(RowValuesTest, SurviveARoundTrip) {
   const std::optional<Tagged> tagged = ParseTagged(ToText(Tagged{.number = -3, .tag = 17}));
   ASSERT_TRUE(tagged.has_value());
   EXPECT_EQ(tagged->number, -3);

@@ -41,7 +41,7 @@ TEST(AcceptorWithoutReading, HoldsItsVoteForAnyLengthOfTime) {
   EXPECT_EQ(after.acceptor().HeldFor(WithoutReading(5)), Duration::max());
 }
 
-TEST(AcceptorWithoutReading, IsLookedAtAgainSoon) {
+TEST(AcceptorWithoutReading, SchedulesAnEarlyWakeUp) {
   ReplicaOptions options;
   options.self = ReplicaId(1);
   Recovered recovered;
@@ -79,7 +79,7 @@ TEST(AcceptorThatAppliesNothing, KeepsNoMoreThanItsBound) {
 }
 
 // An earlier leader's entries fill the window. Only learning and applying chosen slots frees room.
-TEST(AcceptorWithoutRoom, HearsWhatIsChosenAllTheSame) {
+TEST(AcceptorWithoutRoom, StillLearnsChosenSlots) {
   ReplicaOptions options;
   options.self = ReplicaId(1);
   options.open_slots_max = 1;
@@ -97,7 +97,7 @@ TEST(AcceptorWithoutRoom, HearsWhatIsChosenAllTheSame) {
 
 // A full window must accept reproposals, or each would wait for the previous slot to be applied and
 // then need a retransmission.
-TEST(AcceptorWithoutRoom, TakesWhatReplacesAnEarlierLeadersProposals) {
+TEST(AcceptorWithoutRoom, AcceptsReplacementsOfAnEarlierLeadersProposals) {
   ReplicaOptions options;
   options.self = ReplicaId(1);
   options.open_slots_max = 1;
@@ -118,7 +118,7 @@ TEST(AcceptorWithoutRoom, TakesWhatReplacesAnEarlierLeadersProposals) {
 
 // The leader has applied a whole window and sends the next slot. The same message first tells the
 // follower that the earlier slots are chosen.
-TEST(AcceptorThatIsAWindowBehind, TakesTheNext) {
+TEST(AcceptorThatIsAWindowBehind, HasRoomForTheNextWindow) {
   AcceptorFixture fixture;
   Accept next{.ballot = kFirst,
               .first = Slot(ReplicaOptions().open_slots_max + 1),

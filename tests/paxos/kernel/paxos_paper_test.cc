@@ -55,7 +55,7 @@ TEST(PaxosMadeSimple, AProposerTakesTheValueOfTheHighestReportedBallot) {
 
 // 2.2, on P2c: v "is any value selected by the proposer if the responders reported no proposals."
 // In that case a new leader's first proposal is its own no-op.
-TEST(PaxosMadeSimple, WithoutReportsAProposerIsFree) {
+TEST(PaxosMadeSimple, WithoutReportsAProposerMayPickAnyValue) {
   Story story;
   const std::string told = Play(&story, {"group 3", "elect 2"});
   EXPECT_TRUE(Says(told, "2 applies slot 1: no-op")) << told;
@@ -102,7 +102,7 @@ TEST(PaxosMadeSimple, BallotsOfTwoReplicasDiffer) {
 
 // 2.2: "if an acceptor ignores a prepare or accept request because it has already received a
 // prepare request with a higher number, then it should probably inform the proposer".
-TEST(PaxosMadeSimple, AnAcceptorTellsWhoIsTooLow) {
+TEST(PaxosMadeSimple, AnAcceptorNotifiesAProposerWithALowBallot) {
   AcceptorFixture acceptor;
   (void)acceptor.Prepare(Of(7, 2), At(1000));
   const Refuse refuse = std::get<Refuse>(acceptor.Prepare(Of(6, 2), At(1001)).value());
@@ -142,7 +142,7 @@ TEST(PaxosMadeSimple, GapsAreFilledWithNoOps) {
 
 // Reconfiguring a State Machine, on alpha: a slot's configuration must be known before any proposal
 // for it. Here alpha is 1, so a pending configuration blocks all proposals.
-TEST(ReconfiguringAStateMachine, NothingIsProposedBesideAConfiguration) {
+TEST(ReconfiguringAStateMachine, APendingConfigurationBlocksProposals) {
   Story story;
   Play(&story, {"group 3", "elect 1", "run 800", "reconfigure 1 add 4"});
   EXPECT_TRUE(Says(Play(&story, {"propose 1 x"}), "refused: the members")) << "under way";

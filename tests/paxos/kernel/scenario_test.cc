@@ -18,7 +18,7 @@ std::vector<std::string> Files() { return absl::StrSplit(ISOCHRON_SCENARIOS, ' '
 
 class Scenario : public testing::TestWithParam<std::string> {};
 
-TEST_P(Scenario, IsToldAsItWas) {
+TEST_P(Scenario, MatchesTheExpectedOutput) {
   const std::string path = std::string(ISOCHRON_SCENARIO_FOLDER) + "/" + GetParam() + ".txt";
   Story story;
   tests::TellAgain(path, [&](std::istream& file) {

@@ -70,7 +70,7 @@ TEST(SpannerPaper, TimestampsGrowAcrossLeaders) {
 TEST(SpannerPaper, AnAbdicationWaitsForSMax) {
   Story story;
   Play(&story, {"group 3", "elect 1", "propose 1 x at 2000", "run 20", "abdicate 1 2"});
-  EXPECT_FALSE(Says(Play(&story, {"run 970"}), "1 is follower"));  // Until 1990.
+  EXPECT_FALSE(Says(Play(&story, {"run 970"}), "1 is follower"));  // Runs until time 1990.
   EXPECT_TRUE(Says(Play(&story, {"run 60"}), "1 is follower"));
 }
 

@@ -68,7 +68,7 @@ class CallsTest : public testing::TestWithParam<Lane> {
   std::unique_ptr<RealWorld> server_;
 };
 
-TEST_P(CallsTest, GiveTheReplyOfTheHandler) {
+TEST_P(CallsTest, ReturnTheHandlersReply) {
   const auto served = Serve(Echo);
   EXPECT_EQ(*Call("hello"), "to 1: hello");
 }
@@ -84,7 +84,7 @@ Task<Reply> Fail(NodeId, std::string code) {
   co_return absl::Status(static_cast<absl::StatusCode>(std::stoi(code)), "says the handler");
 }
 
-TEST_P(CallsTest, GiveTheErrorOfTheHandlerWordForWord) {
+TEST_P(CallsTest, ReturnTheHandlersErrorUnchanged) {
   const auto served = Serve(Fail);
   for (int code = 1; code <= 16; ++code) {
     const absl::Status status = Call(std::to_string(code)).status();
@@ -105,7 +105,7 @@ TEST_P(CallsTest, ToAnUnknownNodeAreNotFound) {
   EXPECT_EQ(reply.status().code(), absl::StatusCode::kNotFound);
 }
 
-TEST_P(CallsTest, ToANodeThatIsGoneAreUnavailableAndSayWhich) {
+TEST_P(CallsTest, ToAStoppedNodeAreUnavailableAndNameIt) {
   const std::string address = AddressOf(*server_);
   server_.reset();
   const absl::Status status = Call("x").status();
@@ -181,7 +181,7 @@ Task<Reply> CallAndBeCancelled(RealWorld* client, NodeId peer, Lane lane, Waitin
   co_return reply;
 }
 
-TEST_P(CallsTest, CancelledByTheCallerReachTheHandler) {
+TEST_P(CallsTest, PropagateCancellationToTheHandler) {
   Waiting waiting;
   const auto served = Serve([&](NodeId, std::string) { return WaitUntilCancelled(&waiting); });
   const Reply reply =
@@ -225,7 +225,7 @@ Task<Reply> WaitForEver(Waiting* waiting) {
   }
 }
 
-TEST_P(CallsTest, HandlersAreDestroyedWithTheirRegistrationEvenIfTheyDoNotListen) {
+TEST_P(CallsTest, HandlersThatIgnoreCancellationAreDestroyedWithTheirRegistration) {
   Waiting waiting;
   auto served = Serve([&](NodeId, std::string) { return WaitForEver(&waiting); });
   std::future<Reply> reply = std::async(std::launch::async, [&] { return Call("x"); });
@@ -291,7 +291,7 @@ TEST_P(BoundedCallsTest, BeyondTheBoundAreRefused) {
   WaitForServer();
 }
 
-TEST_P(CallsTest, ToTheOwnNodeNeedNoPort) {
+TEST_P(CallsTest, ToTheLocalNodeNeedNoPort) {
   const auto served = client_->network().Serve(kMethod, &client_->loop(1), Echo);
   const auto call = [&](runtime::Duration timeout) {
     return client_->RunUntilDone(
@@ -300,7 +300,7 @@ TEST_P(CallsTest, ToTheOwnNodeNeedNoPort) {
   EXPECT_EQ(*call(kLong), "to 1: me");
 }
 
-TEST_P(CallsTest, ToTheOwnNodeEndAtTheirDeadlineAndTellTheHandler) {
+TEST_P(CallsTest, ToTheLocalNodeEndAtTheirDeadlineOnBothSides) {
   Waiting waiting;
   const auto served =
       client_->network().Serve(kMethod, &client_->loop(1),
@@ -313,7 +313,7 @@ TEST_P(CallsTest, ToTheOwnNodeEndAtTheirDeadlineAndTellTheHandler) {
   EXPECT_EQ(waiting.ended.Wait().code(), absl::StatusCode::kDeadlineExceeded);
 }
 
-TEST_P(CallsTest, ToTheOwnNodeCancelledReachTheHandler) {
+TEST_P(CallsTest, ToTheLocalNodePropagateCancellation) {
   Waiting waiting;
   const auto served =
       client_->network().Serve(kMethod, &client_->loop(1),
@@ -389,7 +389,7 @@ INSTANTIATE_TEST_SUITE_P(Lanes, CallsTest, testing::Values(Lane::kOwn, Lane::kSh
 INSTANTIATE_TEST_SUITE_P(Lanes, BoundedCallsTest, testing::Values(Lane::kOwn, Lane::kShared),
                          LaneName);
 
-TEST(ClustersTest, NodesOfDifferentOnesDoNotTalk) {
+TEST(ClustersTest, NodesOfDifferentClustersCannotCommunicate) {
   RealWorldOptions options = ListeningOptions(2);
   options.cluster = 7;
   const std::unique_ptr<RealWorld> server = TestWorld(options);

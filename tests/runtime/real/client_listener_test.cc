@@ -214,7 +214,7 @@ TEST_F(ClientListenerTest, FurtherClientsWaitWhileTooManyAreConnected) {
   });
 }
 
-TEST_F(ClientListenerTest, APortInUseIsSaidSo) {
+TEST_F(ClientListenerTest, APortInUseIsReported) {
   Listen();
   const std::string address = absl::StrCat("127.0.0.1:", listener_->port());
   const auto second = ClientListener::Open({.address = address});
@@ -223,7 +223,7 @@ TEST_F(ClientListenerTest, APortInUseIsSaidSo) {
                 absl::StrCat("cannot listen on ", address, ": another process uses that port")));
 }
 
-TEST_F(ClientListenerTest, TlsCarriesWhatIsLargerThanItsRecords) {
+TEST_F(ClientListenerTest, TlsCarriesDataLargerThanARecord) {
   Listen(WithTls());
   const std::string large = Large().substr(0, 100'000);
   EXPECT_TRUE(Talk(EchoOne(listener_.get(), /*tls=*/true), [&](Client* client) {

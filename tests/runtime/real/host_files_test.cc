@@ -108,7 +108,7 @@ class CountingFiles final : public leveldb::EnvWrapper {
   };
 };
 
-TEST(HostFiles, ATableComesToTheDiskBitByBit) {
+TEST(HostFiles, ATableFileIsSyncedIncrementally) {
   CountingFiles counting;
   HostFiles files(1, &counting);
   const std::string path = absl::StrCat(testing::TempDir(), "table.", getpid(), ".ldb");
@@ -124,7 +124,7 @@ TEST(HostFiles, ATableComesToTheDiskBitByBit) {
 }
 
 // The first two jobs meet at a barrier, so they finish only if they run in parallel.
-TEST(HostFiles, StoresCompactSideBySideUpToANumber) {
+TEST(HostFiles, StoresCompactConcurrentlyUpToALimit) {
   std::barrier<> together(2);
   std::latch done(3);
   struct Both {

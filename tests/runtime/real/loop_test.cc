@@ -162,7 +162,7 @@ Task<std::vector<std::string>> GatherWhatOthersBring() {
   co_return order;
 }
 
-TEST(Loop, LetsOthersBringMoreBeforeItRunsWhoGathers) {
+TEST(Loop, RunsOtherWorkBeforeABatchingTask) {
   EXPECT_THAT(TestWorld()->RunUntilDone(GatherWhatOthersBring()),
               ElementsAre("brought", "gathered"));
 }
@@ -179,9 +179,7 @@ Task<void> GatherFromWhoNeverRests() {
   co_await scope.Join();
 }
 
-TEST(Loop, RunsWhoGathersThoughOthersNeverRest) {
-  TestWorld()->RunUntilDone(GatherFromWhoNeverRests());
-}
+TEST(Loop, DoesNotStarveABatchingTask) { TestWorld()->RunUntilDone(GatherFromWhoNeverRests()); }
 
 TEST(HelperThreads, RunMoreCallsThanThereAreThreads) {
   auto world = TestWorld();
@@ -219,7 +217,7 @@ Task<bool> BlockUnderACancelledScope(RealWorld* world) {
                                     runtime::RunBlocking(&world->blocking(), [] { return true; }));
 }
 
-TEST(HelperThreads, FinishWhatTheyWereAskedForThoughTheCallerIsCancelled) {
+TEST(HelperThreads, FinishTheirWorkWhenTheCallerIsCancelled) {
   auto world = TestWorld();
   EXPECT_TRUE(world->RunUntilDone(BlockUnderACancelledScope(world.get())));
 }
@@ -253,7 +251,7 @@ Task<bool> BriefWorkStaysThoughItTakesLong(RealWorld* world) {
   co_return stays;
 }
 
-TEST(HelperThreads, GetBriefWorkOnlyIfItWaits) {
+TEST(HelperThreads, TakeOverBriefWorkOnlyIfItBlocks) {
   auto world = TestWorld();
   EXPECT_TRUE(world->RunUntilDone(BriefWorkStaysThoughItTakesLong(world.get())));
   EXPECT_TRUE(world->RunUntilDone(BriefWorkLeavesTheLoopWhenItWaits(world.get())));
@@ -279,7 +277,7 @@ TEST(Loop, ManyThreadsPostAndNothingIsLost) {
 }
 
 // Like gRPC's threads, these threads run the loop themselves through Deliver().
-TEST(Loop, ManyGuestsRunItOneAtATime) {
+TEST(Loop, OutsideThreadsRunItOneAtATime) {
   Loop loop(/*seed=*/1);
   ASSERT_TRUE(loop.Start().ok());
   constexpr int kPieces = 5000;

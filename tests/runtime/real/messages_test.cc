@@ -218,7 +218,7 @@ TEST_F(BoundedMessagesTest, AreHeldBackByASlowReceiverUntilItGoesOn) {
   EXPECT_EQ(arrived, sent + 1);
 }
 
-TEST_F(BoundedMessagesTest, ToTheOwnNodeAreBoundedToo) {
+TEST_F(BoundedMessagesTest, ToTheLocalNodeAreBoundedToo) {
   std::promise<void> go_on;
   std::shared_future<void> may_go_on = go_on.get_future().share();
   Inbox inbox;

@@ -138,7 +138,7 @@ Task<std::vector<Reply>> CallOnBothLanes(RealWorld* client, int count) {
   co_return co_await runtime::WhenAll(std::move(calls));
 }
 
-TEST_F(SharedLaneTest, SharesHandlersWithTheOwnLane) {
+TEST_F(SharedLaneTest, SharesHandlersWithTheDedicatedLane) {
   const auto served = Serve(Echo);
   const std::vector<Reply> replies = client_->RunUntilDone(CallOnBothLanes(client_.get(), 200));
   for (size_t i = 0; i < 200; ++i) EXPECT_EQ(*replies[i], std::to_string(i));
@@ -197,7 +197,7 @@ class SilentPeer {
   const FileDescriptor socket_;
 };
 
-TEST_F(NarrowSharedLaneTest, EndsCallsThatCannotBeSentAndRefusesWhatDoesNotFit) {
+TEST_F(NarrowSharedLaneTest, EndsUnsendableCallsAndRefusesThoseThatDoNotFit) {
   const SilentPeer silent;
   client_->network().SetPeer(NodeId(2), silent.address());
   const std::vector<Reply> replies =

@@ -107,7 +107,7 @@ TlsOptions WithSecrets(const std::string& letters) {
   return options;
 }
 
-TEST_P(TlsTest, NodesTalkExactlyIfTheyHaveAProtectionInCommon) {
+TEST_P(TlsTest, NodesConnectOnlyWithACommonSecurityMode) {
   const auto protect = [this](int set, const Identity& node) {
     TlsOptions options = (set & 4) != 0 ? TlsFor(authority_, node) : TlsOptions();
     if ((set & 2) != 0) options.join_secrets = WithSecrets("a").join_secrets;
@@ -188,7 +188,7 @@ struct WrongFiles {
 
 class WrongFilesTest : public testing::TestWithParam<WrongFiles> {};
 
-TEST_P(WrongFilesTest, GiveOneSentence) {
+TEST_P(WrongFilesTest, GiveAOneSentenceError) {
   const Identity authority = Identity::Authority("test authority");
   RealWorldOptions options = ListeningOptions(1);
   options.tls = TlsFor(authority, authority.Sign("node"));

@@ -75,7 +75,7 @@ Task<std::vector<uint64_t>> Draw(RealWorld* world) {
   co_return drawn;
 }
 
-TEST(RealWorld, DrawsTheSameNumbersFromTheSameSeedAndOthersFromNone) {
+TEST(RealWorld, RandomNumbersRepeatOnlyWithTheSameSeed) {
   const auto draw = [](std::optional<uint64_t> seed) {
     RealWorldOptions options = TestOptions();
     options.seed = seed;
@@ -87,7 +87,7 @@ TEST(RealWorld, DrawsTheSameNumbersFromTheSameSeedAndOthersFromNone) {
   EXPECT_NE(draw(std::nullopt), draw(std::nullopt));
 }
 
-TEST(RealWorld, SwitchesOffOnlyTheRulesItWasTold) {
+TEST(RealWorld, SwitchesOffOnlyTheNamedRules) {
   RealWorldOptions options = TestOptions();
   options.without_rules = {"TT-MONOTONE"};
   const auto world = TestWorld(options);
@@ -108,7 +108,7 @@ TEST(RealWorld, ReadsTheHostsClocks) {
   EXPECT_GT(clocks.Realtime(), runtime::Timestamp(1'700'000'000'000'000'000));
 }
 
-TEST(RealWorld, FilesAreTheHosts) {
+TEST(RealWorld, UsesTheHostFileSystem) {
   const auto world = TestWorld();
   const std::string path = testing::TempDir() + "isochron_files_test." + std::to_string(getpid());
   ASSERT_TRUE(leveldb::WriteStringToFile(&world->files(), "hello", path).ok());
@@ -207,7 +207,7 @@ TEST_F(DatagramsTest, ExchangeOverUdp) {
   EXPECT_EQ(*Exchange(server.UdpAddress()), "re: ping");
 }
 
-TEST_F(DatagramsTest, SayWhatIsWrongAndWithWhich) {
+TEST_F(DatagramsTest, ErrorsNameTheCauseAndTheAddress) {
   const auto expect = [&](const std::string& address, absl::StatusCode code) {
     const absl::Status status = Exchange(address).status();
     EXPECT_EQ(status.code(), code) << status;

@@ -98,7 +98,7 @@ TEST(ClockModelTest, RealtimeIsSteppedAndSlewedAndRawIsNot) {
   EXPECT_EQ(machine.clock.Raw() - raw, 20s);
 }
 
-TEST(ClockModelTest, ASuspendedMachineLosesRawTimeAndTellsHowMuch) {
+TEST(ClockModelTest, ASuspendedMachineLosesRawTimeAndReportsHowMuch) {
   ClockedMachine machine(3);
   machine.clock.SetDrift(0);
   const MonotonicTime raw = machine.clock.Raw();
@@ -157,7 +157,7 @@ TEST(TimeDaemonTest, TheRealtimeClockFollowsTheEstimate) {
   EXPECT_LT(std::abs(error), 5'000'000);
 }
 
-TEST(TimeDaemonTest, ALieIsBeyondTheBoundUntilItIsTakenBack) {
+TEST(TimeDaemonTest, AnInjectedErrorExceedsTheBoundUntilItIsRemoved) {
   ClockedMachine machine(5);
   machine.daemon.Lie(50ms);
   EXPECT_GT(machine.BeyondBound(), 40ms);

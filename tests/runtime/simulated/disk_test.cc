@@ -431,7 +431,7 @@ TEST(DiskTest, DirectoriesMustExist) {
 }
 
 // Many writes inside one piece of blocking work: LevelDB waits for its background work there.
-TEST(DiskTest, ManyWritesInOneCallDoNotStandStill) {
+TEST(DiskTest, ManyWritesInOneCallDoNotDeadlock) {
   Machine machine(3);
   ASSERT_TRUE(machine.Open().ok());
   machine.disk().RunInWindow([&] {

@@ -131,7 +131,7 @@ TEST_F(NetworkTest, ACallIsAnsweredByItsHandler) {
   EXPECT_TRUE(absl::IsNotFound(CallNow(kOne, NodeId(9), "/test/Echo", "").status()));
 }
 
-TEST_F(NetworkTest, ACallToTheOwnNodeNeedsNoNetwork) {
+TEST_F(NetworkTest, ACallToTheLocalNodeNeedsNoNetwork) {
   universe_.link(kOne, kOne).loss = 1;
   const MonotonicTime before = universe_.now();
   EXPECT_EQ(*CallNow(kOne, kOne, "/test/Echo", "me"), "n1 heard me from n1");
@@ -288,7 +288,7 @@ TEST_F(NetworkTest, MessagesComeInOrder) {
   EXPECT_TRUE(absl::IsNotFound(peer(kOne).network().Send(NodeId(9), kKind, "")));
 }
 
-TEST_F(NetworkTest, MessagesToTheOwnNodeAreNeverLost) {
+TEST_F(NetworkTest, MessagesToTheLocalNodeAreNeverLost) {
   universe_.link(kOne, kOne).loss = 1;
   for (int i = 0; i < 100; ++i) {
     ASSERT_TRUE(peer(kOne).network().Send(kOne, kKind, absl::StrCat(i)).ok());
@@ -329,7 +329,7 @@ TEST_F(NetworkTest, ACloggedLinkDeliversLater) {
   EXPECT_THAT(peer(kTwo).received, SizeIs(1));
 }
 
-TEST_F(NetworkTest, ASlowLinkTakesTheTimeOfItsBytes) {
+TEST_F(NetworkTest, ASlowLinkDelaysInProportionToSize) {
   universe_.link(kOne, kTwo).bytes_per_second = 1'000'000;
   const MonotonicTime before = universe_.now();
   ASSERT_TRUE(peer(kOne).network().Send(kTwo, kKind, std::string(500'000, 'x')).ok());

@@ -239,7 +239,7 @@ TEST_F(OutsideTest, LevelDbMayBeCalledOnTheLoop) {
   EXPECT_GT(node_.disk().counts().background_runs, 3u);
 }
 
-TEST_F(OutsideTest, MetricsAreTheIncarnationsOwn) {
+TEST_F(OutsideTest, EachIncarnationHasItsOwnMetrics) {
   node_.metrics().GetCounter("isochron_test_total", "A test", {}).Add();
   EXPECT_THAT(node_.metrics().PrometheusText(), HasSubstr("isochron_test_total 1"));
   node_.Restart();

@@ -31,7 +31,7 @@ Task<void> Say(Lines* lines, Duration after, std::string line) {
   if ((co_await SleepFor(after)).ok()) lines->push_back(std::move(line));
 }
 
-TEST(UniverseTest, TimeJumpsToWhatIsNextAndNowhereElse) {
+TEST(UniverseTest, TimeJumpsExactlyToTheNextEvent) {
   Lines lines;
   Universe universe(1);
   universe.Spawn(Say(&lines, 3600s, "later"));
@@ -120,7 +120,7 @@ std::string Interleaving(uint64_t seed) {
   return order;
 }
 
-TEST(UniverseTest, TheSeedDecidesWhoRuns) {
+TEST(UniverseTest, TheSeedDeterminesTheSchedule) {
   EXPECT_EQ(Interleaving(5), Interleaving(5));
   EXPECT_NE(Interleaving(5), Interleaving(6));
   EXPECT_THAT(Interleaving(5), HasSubstr("1212"));
@@ -241,14 +241,14 @@ Task<void> Spin() {
   }
 }
 
-TEST(UniverseTest, ARunThatIsStuckInAMomentFails) {
+TEST(UniverseTest, ARunWhoseTimeDoesNotAdvanceFails) {
   Universe universe(11, {.events_at_one_moment_max = 1000});
   universe.Spawn(Spin());
   universe.RunFor(1s);
   EXPECT_THAT(std::string(universe.violation().message()), HasSubstr("SIM-STUCK"));
 }
 
-TEST(UniverseTest, TheTraceTellsTheStory) {
+TEST(UniverseTest, TheTraceRecordsTheEvents) {
   TraceRing trace(3);
   Universe universe(12);
   universe.SetTrace(&trace);

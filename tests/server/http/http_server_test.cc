@@ -73,7 +73,7 @@ class HttpServerTest : public testing::Test {
   std::vector<std::unique_ptr<MemoryStream>> clients_;
 };
 
-TEST_F(HttpServerTest, ANodeTellsHowItIs) {
+TEST_F(HttpServerTest, ANodeReportsItsStatus) {
   metrics_.GetCounter("isochron_tests_total", "Tests", {}).Add(3);
   EXPECT_THAT(Get("/metrics"), AllOf(StartsWith("HTTP/1.1 200 OK\r\n"),
                                      HasSubstr("Content-Type: text/plain; version=0.0.4"),
@@ -99,13 +99,13 @@ TEST_F(HttpServerTest, AConnectionServesManyRequestsInAnyPieces) {
   EXPECT_TRUE(client->ended());
 }
 
-TEST_F(HttpServerTest, WhatItDoesNotServeItSaysSo) {
+TEST_F(HttpServerTest, UnsupportedRequestsGetAnError) {
   EXPECT_THAT(Get("/"), AllOf(StartsWith("HTTP/1.1 404 Not Found\r\n"), HasSubstr("/metrics\n")));
   EXPECT_THAT(Say(Connect(), "POST /status HTTP/1.1\r\nHost: node\r\n\r\n"),
               StartsWith("HTTP/1.1 405 Method Not Allowed\r\n"));
 }
 
-TEST_F(HttpServerTest, WhatIsNoRequestEndsTheConnection) {
+TEST_F(HttpServerTest, AMalformedRequestClosesTheConnection) {
   for (const std::string& bytes :
        {std::string("hello\r\n\r\n"), "GET / HTTP/1.1\r\nX: " + std::string(20'000, 'x'),
         std::string("GET / HTTP/1.1\r\nHost: node\r\nContent-Length: 3\r\n\r\nabc")}) {
@@ -116,7 +116,7 @@ TEST_F(HttpServerTest, WhatIsNoRequestEndsTheConnection) {
   }
 }
 
-TEST_F(HttpServerTest, AClientThatAsksNothingIsSentAway) {
+TEST_F(HttpServerTest, AnIdleClientIsDisconnected) {
   MemoryStream* const client = Connect();
   executor_.RunFor(59s);
   EXPECT_FALSE(client->ended());

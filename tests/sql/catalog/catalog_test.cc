@@ -66,7 +66,7 @@ TEST(Catalog, HasTheSystemsViews) {
   for (const auto& view : SystemViewTables()) EXPECT_LT(view->id.value(), kFirstTableId);
 }
 
-TEST(CatalogRecords, KeepAllOfATable) {
+TEST(CatalogRecords, PreserveEveryFieldOfATable) {
   const Table table = Accounts();
   const absl::StatusOr<Table> back = DecodeTable(EncodeTable(table));
   ASSERT_TRUE(back.ok()) << back.status();
@@ -96,7 +96,7 @@ TEST(CatalogRecords, ReadATableWithoutIdentityFields) {
   EXPECT_EQ(DecodeTable(EncodeTable(*table))->columns[0].identity, Column::Identity::kAlways);
 }
 
-TEST(KeySpace, FoundingShardsHaveAllKeysAndEvenParts) {
+TEST(KeySpace, InitialShardsCoverAllKeysEvenly) {
   for (const int shards : {1, 2, 3, 6, 100, kFoundingShardsMax}) {
     const std::vector<storage::KeyRange> ranges = FoundingRanges(shards);
     ASSERT_THAT(ranges, SizeIs(shards));
@@ -110,7 +110,7 @@ TEST(KeySpace, FoundingShardsHaveAllKeysAndEvenParts) {
   }
 }
 
-TEST(KeySpace, IndexesOfATableAreApart) {
+TEST(KeySpace, IndexesOfATableDoNotOverlap) {
   const TableId table(kFirstTableId);
   EXPECT_EQ(IndexPrefix(table, IndexId(1)), std::string("\0\0\x40\0\x01", 5));
   EXPECT_EQ(IndexPrefix(table, IndexId(200)), std::string("\0\0\x40\0\x80\0\0\xc8", 8));

@@ -85,7 +85,7 @@ TEST(VersionedCatalog, ATableThatHasNotChangedIsTheSameObject) {
   EXPECT_EQ(before.catalog->FindTable("", "accounts"), after.catalog->FindTable("", "accounts"));
 }
 
-TEST(VersionedCatalog, ConcurrentChangesAreOneAfterTheOther) {
+TEST(VersionedCatalog, ConcurrentChangesAreSerialized) {
   CatalogCluster nodes(4);
   std::vector<std::shared_ptr<std::optional<absl::StatusOr<CatalogLease>>>> results;
   for (int node = 1; node <= CatalogCluster::kNodes; ++node) {

@@ -57,7 +57,7 @@ class Changes : public ::testing::Test {
   StatementRunner runner_;
 };
 
-TEST_F(Changes, AskOnce) {
+TEST_F(Changes, NeedOneReadCallEach) {
   runner_.Run("insert into people values (4, 'd@x', 'dan', 1)");
   EXPECT_EQ(runner_.store().TakeCounts(), (Counts{.gets = 1, .exclusive = 1, .writes = 3}));
   runner_.Run("update people set name = 'dave' where id = 4");
@@ -74,7 +74,7 @@ TEST_F(Changes, AskOnce) {
   EXPECT_EQ(runner_.store().TakeCounts().gets, 1);
 }
 
-TEST_F(Changes, RefuseWhatBreaksAConstraint) {
+TEST_F(Changes, RefuseConstraintViolations) {
   Expect({
       {"insert into people values (1, 'n@x', 'new', 1)",
        "23505 duplicate key value violates unique constraint \"people_pkey\" / Key (id)=(1) "
@@ -127,7 +127,7 @@ TEST_F(Changes, AnUpdateMayTakeAKeyThatAnotherRowLeaves) {
   });
 }
 
-TEST_F(Changes, DoNotSeeWhatTheyHaveWritten) {
+TEST_F(Changes, DoNotSeeTheirOwnWrites) {
   Expect({
       // This scans the index on age, where each update moves its row ahead of the scan.
       {"update people set age = age + 1 where age > 0", "(3)"},

@@ -70,7 +70,7 @@ std::string Sorted(const std::string& rows) {
 
 Row Pair(std::optional<int64_t> a, int64_t b) { return {a ? Datum(*a) : Datum(), Datum(b)}; }
 
-TEST(Joins, GiveWhatTheirKindSays) {
+TEST(Joins, ReturnTheRightRowsForEachKind) {
   const PlanPtr left = MakeValues({Pair(1, 10), Pair(2, 20), Pair(std::nullopt, 30)}, 2);
   const PlanPtr right = MakeValues({Pair(2, 21), Pair(2, 22), Pair(3, 31)}, 2);
   const std::pair<JoinKind, std::string> cases[] = {
@@ -89,7 +89,7 @@ TEST(Joins, GiveWhatTheirKindSays) {
   }
 }
 
-TEST(Joins, NotInOfNothingIsTrueAndOfANullIsNeverTrue) {
+TEST(Joins, NotInIsTrueForAnEmptySetAndNeverWithANull) {
   StatementRunner runner({});
   const PlanPtr left = MakeValues({Pair(1, 10), Pair(std::nullopt, 20)}, 2);
   const PlanPtr nothing = MakeValues({}, 2);
@@ -109,7 +109,7 @@ std::vector<Row> RandomRows(runtime::Random* random, int64_t count) {
   return rows;
 }
 
-TEST(Joins, AllWaysGiveTheSameRows) {
+TEST(Joins, AllAlgorithmsReturnTheSameRows) {
   StatementRunner runner({});
   runtime::Random random(1);
   for (int i = 0; i < 60; ++i) {
@@ -179,7 +179,7 @@ TEST_F(LookupJoins, ReadManyKeysInOneCall) {
   EXPECT_EQ(counts.rows, 150) << "each row once";
 }
 
-TEST_F(LookupJoins, GiveWhatHashJoinsGive) {
+TEST_F(LookupJoins, AgreeWithHashJoins) {
   runtime::Random random(2);
   std::vector<Row> items;
   std::vector<Row> by_owner;
@@ -199,7 +199,7 @@ TEST_F(LookupJoins, GiveWhatHashJoinsGive) {
   }
 }
 
-TEST_F(LookupJoins, GoOnInLongRanges) {
+TEST_F(LookupJoins, ContinueThroughLongRanges) {
   std::vector<Row> items;
   for (int64_t id = 0; id < 6000; ++id) items.push_back({Datum(id), Datum(id % 3), Datum(id)});
   Insert(items);

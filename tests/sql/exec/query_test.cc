@@ -45,7 +45,7 @@ TEST_F(Queries, Group) {
   });
 }
 
-TEST_F(Queries, GroupsThatComeSortedAreDoneOneByOne) {
+TEST_F(Queries, SortedGroupsAreAggregatedOneAtATime) {
   runner_.Run("insert into pets select n, 'fish', n from generate_series(100, 5000) as n");
   runner_.set_memory_max(1 << 19);
   EXPECT_EQ(runner_.Run("select sum(c) from (select id, count(*) as c from pets group by id) as g"),
@@ -141,7 +141,7 @@ TEST_F(Queries, FunctionsInFrom) {
   });
 }
 
-TEST_F(Queries, WhatIsKeptIsBounded) {
+TEST_F(Queries, MemoryUseIsBounded) {
   runner_.Run("insert into pets select n, 'fish', n from generate_series(100, 5000) as n");
   runner_.set_memory_max(1 << 16);
   const char* const statements[] = {
@@ -157,7 +157,7 @@ TEST_F(Queries, WhatIsKeptIsBounded) {
   }
 }
 
-TEST_F(Queries, FiguresCountWhatEachStepGave) {
+TEST_F(Queries, StatisticsCountTheRowsOfEachStep) {
   std::vector<StepFigures> figures;
   runner_.set_figures(&figures);
   const PlannedStatement planned = runner_.PlanOf("select id from pets where age > 3 limit 2");

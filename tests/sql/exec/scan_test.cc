@@ -66,7 +66,7 @@ TEST_F(Scans, ReadNoMoreThanTheLimitWants) {
   EXPECT_EQ(counts_, Counts{});
 }
 
-TEST_F(Scans, GoOnWhereTheFilterDropsRows) {
+TEST_F(Scans, ContinueWhenTheFilterDropsRows) {
   EXPECT_EQ(Run("select id from readings where note like '%99' order by id limit 2", &counts_),
             "99; 199");
   EXPECT_LT(counts_.rows, 1000);

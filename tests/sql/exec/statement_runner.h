@@ -37,7 +37,7 @@ class StatementRunner final : public SessionFacts, public SystemViews {
 
   MemoryRows& store() { return store_; }
   const std::shared_ptr<const Catalog>& tables() const { return catalog_; }
-  // These apply to later statements.
+  // These setters affect later statements.
   void set_memory_max(size_t bytes) { memory_max_ = bytes; }
   void set_figures(std::vector<StepFigures>* figures) { figures_ = figures; }
 

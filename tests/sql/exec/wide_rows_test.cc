@@ -48,7 +48,7 @@ TEST_F(WideRows, AllArriveInBoundedBatches) {
   }
 }
 
-TEST_F(WideRows, CountAgainstTheStatementWhereTheyAreKept) {
+TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
   runner_.set_memory_max(1 << 20);
   for (const char* const statement : {
            "select max($1::text) over () from generate_series(1, 1000)",

@@ -120,7 +120,7 @@ TEST(Aggregates, AnswerAsPostgresql) {
   }
 }
 
-TEST(Aggregates, GoOnAfterAResult) {
+TEST(Aggregates, KeepAccumulatingAfterAResult) {
   // A window aggregate calls Finish() after every row.
   for (const Aggregate& aggregate : AllAggregates()) {
     if (aggregate.name != "sum" || aggregate.arguments[0].id != TypeId::kInteger) continue;

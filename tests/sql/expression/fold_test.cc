@@ -28,16 +28,16 @@ TEST(Fold, EvaluatesConstants) {
   EXPECT_EQ(Folded("coalesce(1 + 1, $1)"), "2");
 }
 
-TEST(Fold, LeavesErrorsForTheRun) { EXPECT_EQ(Folded("1 / 0"), "(1 / 0)"); }
+TEST(Fold, DefersErrorsToExecution) { EXPECT_EQ(Folded("1 / 0"), "(1 / 0)"); }
 
-TEST(Fold, KnowsWhatDecides) {
+TEST(Fold, ShortCircuitsOnConstantOperands) {
   EXPECT_EQ(Folded("$1 = 1 and 1 = 1"), "($1 = 1)");
   EXPECT_EQ(Folded("$1 = 1 and 1 = 2"), "false");
   EXPECT_EQ(Folded("$1 = 1 or 1 = 1"), "true");
   EXPECT_EQ(Folded("$1 + null"), "NULL::integer");
 }
 
-TEST(Fold, LeavesWhatDependsOnTheSession) {
+TEST(Fold, SkipsSessionDependentExpressions) {
   EXPECT_EQ(Folded("now()"), "now()");
   EXPECT_EQ(Folded("random()"), "random()");
   // A time without a zone, or relative to now, depends on the session.

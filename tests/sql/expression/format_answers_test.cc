@@ -204,7 +204,7 @@ constexpr FormatQuestion kFormatQuestions[] = {
     {"to_number('1234', '9V999')", "1.2340000000000000"},
 };
 
-TEST(FormatAnswers, IsPostgresqls) {
+TEST(FormatAnswers, MatchPostgresql) {
   for (const FormatQuestion& question : kFormatQuestions) {
     EXPECT_EQ(Answer(question.sql), question.answer) << question.sql;
   }

@@ -208,7 +208,7 @@ constexpr NumberQuestion kNumberQuestions[] = {
     {"num_nulls(1, null, 'a')", "1"},
 };
 
-TEST(NumberAnswers, IsPostgresqls) {
+TEST(NumberAnswers, MatchPostgresql) {
   for (const NumberQuestion& question : kNumberQuestions) {
     EXPECT_EQ(Answer(question.sql), question.answer) << question.sql;
   }

@@ -45,7 +45,7 @@ TEST_F(ResolverTest, SaysWhichFunctionIsMissing) {
   EXPECT_EQ(error.position, 6);
 }
 
-TEST_F(ResolverTest, SaysWhatIsAmbiguous) {
+TEST_F(ResolverTest, ReportsAmbiguity) {
   const ErrorReport error = ErrorOf("- '1'");
   EXPECT_EQ(error.sqlstate, sqlstate::kAmbiguousFunction);
   EXPECT_EQ(error.message, "operator is not unique: - unknown");
@@ -72,13 +72,13 @@ TEST_F(ResolverTest, GivesParametersTheTypeOfTheirFirstUse) {
   EXPECT_EQ(ErrorOf("$0").message, "there is no parameter $0");
 }
 
-TEST_F(ResolverTest, TakesTheTypeThatTheClientSaid) {
+TEST_F(ResolverTest, UsesTheTypeDeclaredByTheClient) {
   parameters_.types = {kBigintType};
   EXPECT_EQ(TextOf("$1 = 1"), "($1 = 1)");
   EXPECT_EQ(parameters_.types[0], kBigintType);
 }
 
-TEST_F(ResolverTest, LeavesColumnsBareWhereTheyAreHeldAlike) {
+TEST_F(ResolverTest, OmitsColumnCastsThatKeepTheRepresentation) {
   // These casts compute nothing, so they must not hide the columns from the planner.
   const ExpressionPtr name = MakeColumnRef(Type{TypeId::kVarchar, false, 24}, 0, "name");
   const ExpressionPtr number = MakeColumnRef(kIntegerType, 1, "number");
@@ -109,7 +109,7 @@ TEST_F(ResolverTest, CastsByContext) {
   EXPECT_EQ(ErrorOf("date '2024-01-01'::integer").message, "cannot cast type date to integer");
 }
 
-TEST_F(ResolverTest, CutsWhatIsTooLongOnlyIfAsked) {
+TEST_F(ResolverTest, TruncatesLongValuesOnlyInExplicitCasts) {
   const Type type{TypeId::kVarchar, false, 4 + 2};
   const auto cast = [&](CastContext context) {
     return resolver_.Cast(MakeConstant(kUnknownType, Datum("abc")), type, context, 0);

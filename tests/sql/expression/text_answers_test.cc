@@ -257,7 +257,7 @@ constexpr TextQuestion kTextQuestions[] = {
     {"array['a'::varchar] || 'b'", "22P02: malformed array literal: \"b\""},
 };
 
-TEST(TextAnswers, IsPostgresqls) {
+TEST(TextAnswers, MatchPostgresql) {
   for (const TextQuestion& question : kTextQuestions) {
     EXPECT_EQ(Answer(question.sql), question.answer) << question.sql;
   }

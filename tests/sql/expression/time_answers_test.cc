@@ -51,7 +51,7 @@ constexpr TimeQuestion kTimeQuestions[] = {
     {"date '2024-01-01' = 1", "42883: operator does not exist: date = integer"},
     {"greatest(date '2024-01-01', date '2023-01-01')", "2024-01-01"},
 
-    // Fields.
+    // Date and time fields.
     {"extract('year', date '2024-02-29')", "2024"},
     {"extract('epoch', timestamptz '2000-01-01 00:00+00')", "946684800.000000"},
     {"extract('dow', timestamp '2024-02-29 12:00')", "4"},
@@ -109,7 +109,7 @@ constexpr TimeQuestion kTimeQuestions[] = {
      "'2024-01-09')",
      "f"},
 
-    // Zones.
+    // Time zones.
     {"timezone('Europe/Berlin', timestamptz '2024-02-29 12:00+00')", "2024-02-29 13:00:00"},
     {"timezone('Europe/Berlin', timestamp '2024-07-01 12:00')", "2024-07-01 10:00:00+00"},
     {"timezone('Nowhere', timestamp '2024-07-01 12:00')",
@@ -133,7 +133,7 @@ constexpr TimeQuestion kTimeQuestions[] = {
     {"1::date", "42846: cannot cast type integer to date"},
 };
 
-TEST(TimeAnswers, IsPostgresqls) {
+TEST(TimeAnswers, MatchPostgresql) {
   for (const TimeQuestion& question : kTimeQuestions) {
     EXPECT_EQ(Answer(question.sql), question.answer) << question.sql;
   }

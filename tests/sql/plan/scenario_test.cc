@@ -15,7 +15,7 @@ namespace {
 
 class PlanScenario : public testing::TestWithParam<std::string> {};
 
-TEST_P(PlanScenario, IsPlannedAsItWas) {
+TEST_P(PlanScenario, MatchesTheExpectedPlans) {
   const std::string path = std::string(ISOCHRON_SCENARIO_FOLDER) + "/" + GetParam() + ".txt";
   PlannerStory story;
   tests::TellAgain(path, [&](std::istream& file) {

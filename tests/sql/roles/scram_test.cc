@@ -37,13 +37,13 @@ TEST(Scram, TheExampleOfTheRfc) {
   EXPECT_EQ(verdict->answer, kServerFinal);
 }
 
-TEST(Scram, AnotherPasswordProvesNothing) {
+TEST(Scram, AWrongPasswordFails) {
   ScramExchange exchange(VerifierOf("pencils"), kServerNonce);
   ASSERT_TRUE(exchange.First(kClientFirst).ok());
   EXPECT_FALSE(exchange.Final(kClientFinal)->proven);
 }
 
-TEST(Scram, AVerifierIsKeptAsPostgresqlDoes) {
+TEST(Scram, AVerifierIsStoredInPostgresqlsFormat) {
   const std::string text = FormatScramVerifier(VerifierOf("pencil"));
   EXPECT_EQ(
       text,
@@ -78,7 +78,7 @@ TEST(Scram, ChannelBindingCannotBeDroppedOrChanged) {
                        sqlstate::kInvalidAuthorization));
 }
 
-TEST(Scram, MessagesThatDoNotHoldTogetherAreRefused) {
+TEST(Scram, InvalidMessagesAreRefused) {
   for (const char* first : {"", "n", "n,,", "n,,n=user", "n,,n=", "n,a=admin,n=user,r=x",
                             "p=tls-unique,,n=user,r=x", "x,,n=user,r=x", "n,,n=user,r="}) {
     ScramExchange exchange(VerifierOf("pencil"), kServerNonce);

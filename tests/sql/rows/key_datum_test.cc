@@ -33,7 +33,7 @@ TEST(KeyDatum, BytesSortAsValuesDo) {
   }
 }
 
-TEST(KeyDatum, GiveBackTheValueUnlessTheySaySo) {
+TEST(KeyDatum, RoundTripsUnlessReportedAsLossy) {
   runtime::Random random(2);
   for (const Type& type : KeyTypes()) {
     for (int i = 0; i < 500; ++i) {
@@ -57,7 +57,7 @@ TEST(KeyDatum, KeepTheScaleThatAColumnHas) {
   for (int i = 0; i < 100; ++i) EXPECT_TRUE(KeyHasAll(price, RandomDatum(price, &random)));
 }
 
-TEST(KeyDatum, ArraysAreInNoKey) {
+TEST(KeyDatum, ArraysAreNotAllowedInKeys) {
   for (const Type& type : KeyTypes()) EXPECT_TRUE(IsKeyType(type)) << type;
   for (const Type& type : OtherTypes()) EXPECT_FALSE(IsKeyType(type)) << type;
   EXPECT_FALSE(IsKeyType({TypeId::kJsonb}));

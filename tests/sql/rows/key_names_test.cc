@@ -75,7 +75,7 @@ TEST_F(KeyNamesTest, Ranges) {
             "index accounts_name_idx after ('a') to ('b')");
 }
 
-TEST_F(KeyNamesTest, SentencesOfTransactions) {
+TEST_F(KeyNamesTest, NamesKeysInTransactionMessages) {
   const std::string point = txn::PrintKeys(txn::PointRange(rows_.KeyOf({Int(7), Datum("ada")})));
   const std::string range = txn::PrintKeys(rows_.Between({}, IndexCodec::Bound{Int(34)}, {}));
   EXPECT_EQ(

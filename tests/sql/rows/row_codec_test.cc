@@ -35,7 +35,7 @@ Row MustDecode(const IndexCodec& codec, const StoredRow& stored,
   return row.ok() && row->has_value() ? **row : Row(wanted.size());
 }
 
-TEST(RowCodec, GivesBackEveryRow) {
+TEST(RowCodec, EveryRowRoundTrips) {
   runtime::Random random(1);
   const Catalog none(1, {});
   for (int i = 0; i < 300; ++i) {
@@ -71,7 +71,7 @@ TEST(RowCodec, EntriesLeadToTheirRows) {
   }
 }
 
-TEST(RowCodec, DecodesWhatIsWantedInAnyOrder) {
+TEST(RowCodec, DecodesRequestedColumnsInAnyOrder) {
   const Table table{
       .id = TableId(20'000),
       .name = "t",
@@ -89,7 +89,7 @@ TEST(RowCodec, DecodesWhatIsWantedInAnyOrder) {
 
 // --- Changes of the table ---
 
-TEST(RowCodec, OldRowsStandWhenColumnsComeAndGo) {
+TEST(RowCodec, OldRowsStayReadableWhenColumnsAreAddedOrDropped) {
   Table table{.id = TableId(20'000),
               .name = "t",
               .columns = {{.id = ColumnId(1), .name = "a", .type = kBigintType},
@@ -147,7 +147,7 @@ int Place(const Table& table, const IndexColumn& column, const Datum& a, const D
   return CompareForSort(table.columns[column.column].type, column.order, a, b);
 }
 
-TEST(RowCodec, RangesHoldWhatTheySay) {
+TEST(RowCodec, RangesContainTheRowsWithinTheirBounds) {
   runtime::Random random(3);
   const Catalog none(1, {});
   for (int i = 0; i < 2000; ++i) {
@@ -240,7 +240,7 @@ class Interleaved : public ::testing::Test {
   std::map<storage::Key, std::string> store_;
 };
 
-TEST_F(Interleaved, RowsStandBehindTheirParents) {
+TEST_F(Interleaved, ChildRowsFollowTheirParents) {
   Put(customer_, {1, 0});
   Put(customer_, {2, 0});
   Put(order_, {1, 10, 0});
@@ -273,7 +273,7 @@ TEST_F(Interleaved, RangesOfAParentAreNoLongerThanTheyMustBe) {
             1);
 }
 
-TEST_F(Interleaved, AShardBeginsBeforeARowAndAllThatStandsBehindIt) {
+TEST_F(Interleaved, AShardBoundaryKeepsARowWithItsChildren) {
   const storage::Key customer = customer_.KeyOf({Datum(int64_t{1}), Datum()});
   const Row item = {Datum(int64_t{1}), Datum(int64_t{10}), Datum(int64_t{100}), Datum()};
   EXPECT_EQ(FamilyStart(catalog_, item_.KeyOf(item)), customer);
@@ -310,7 +310,7 @@ TEST(RowCodec, RefusesGarbage) {
 }
 
 // A corrupt char(n) can be longer than n. Its decoded value must still survive a round trip.
-TEST(RowCodec, BlanksBeyondALengthAreNotRead) {
+TEST(RowCodec, BlanksBeyondTheDeclaredLengthAreDropped) {
   const Type five{.id = TypeId::kBpchar, .modifier = 9};
   ASSERT_EQ(LengthMax(five), 5);
   const Table table{.id = TableId(20'000),

@@ -42,7 +42,7 @@ class SchemaChangesTest : public ::testing::Test {
 
 // --- CREATE TABLE ---
 
-TEST_F(SchemaChangesTest, ATableIsThereForAllNodes) {
+TEST_F(SchemaChangesTest, ANewTableIsVisibleOnAllNodes) {
   EXPECT_EQ(Run("create table accounts (id bigint primary key, owner text default 'nobody', "
                 "balance int check (balance >= 0), unique (owner, balance))"),
             "CREATE TABLE");
@@ -110,7 +110,7 @@ TEST_F(SchemaChangesTest, RefusesWhatPostgresqlRefuses) {
   EXPECT_THAT(Run("drop index t_pkey"), StartsWith("2BP01 cannot drop index t_pkey"));
 }
 
-TEST_F(SchemaChangesTest, RowsOfInterleavedTablesStandBehindTheirParents) {
+TEST_F(SchemaChangesTest, RowsOfInterleavedTablesFollowTheirParents) {
   Run("create table customers (id int primary key, name text)");
   EXPECT_EQ(Run("create table orders (customer int, number int, what text, primary key (customer, "
                 "number)) "
@@ -132,7 +132,7 @@ TEST_F(SchemaChangesTest, RowsOfInterleavedTablesStandBehindTheirParents) {
 
 // --- DROP and TRUNCATE ---
 
-TEST_F(SchemaChangesTest, WhatIsDroppedLeavesTheStore) {
+TEST_F(SchemaChangesTest, DroppedDataIsRemovedFromTheStore) {
   Run("create table t (a int primary key, b int unique)");
   Run("insert into t select i, i from generate_series(1, 2500) i");
   EXPECT_EQ(sql_.StoredRows(), 5000u);
@@ -150,7 +150,7 @@ TEST_F(SchemaChangesTest, WhatIsDroppedLeavesTheStore) {
 
 // --- ALTER TABLE ---
 
-TEST_F(SchemaChangesTest, ColumnsComeAndGoWithoutRewritingRows) {
+TEST_F(SchemaChangesTest, ColumnsAreAddedAndDroppedWithoutRewritingRows) {
   Run("create table t (a int primary key, b text)");
   Run("insert into t values (1, 'x')");
   EXPECT_EQ(Run("alter table t add c int not null default 7, add d text"), "ALTER TABLE");
@@ -221,7 +221,7 @@ TEST_F(SchemaChangesTest, APrimaryKeyCanBeAddedLater) {
   EXPECT_EQ(sql_.StoredRows(), 4500u);
 }
 
-// --- With traffic ---
+// --- Schema changes under concurrent traffic ---
 
 runtime::Task<void> KeepMoving(SqlCluster* sql, int node, const bool* stop, int* moved) {
   runtime::Random random(static_cast<uint64_t>(node));
@@ -271,7 +271,7 @@ TEST_F(SchemaChangesTest, ChangesOfOneTableWaitForEachOther) {
 
 // --- Crashes ---
 
-TEST_F(SchemaChangesTest, WhatACrashHasLeftPendingIsTakenBack) {
+TEST_F(SchemaChangesTest, AChangeLeftPendingByACrashIsRolledBack) {
   Run("create table t (a int primary key, b int)");
   Run("insert into t select i, i from generate_series(1, 3000) i");
   auto lost = std::make_shared<std::optional<std::string>>();
@@ -306,7 +306,7 @@ runtime::Task<std::string> RunAndCancel(SqlCluster* sql, std::string statement) 
   co_return **result;
 }
 
-TEST_F(SchemaChangesTest, WhatIsCancelledIsTakenBack) {
+TEST_F(SchemaChangesTest, ACancelledChangeIsRolledBack) {
   Run("create table t (a int primary key, b int)");
   Run("insert into t select i, i from generate_series(1, 3000) i");
   const auto result = sql_.cluster().Await(1, RunAndCancel(&sql_, "create index on t (b)"));
@@ -351,7 +351,7 @@ class RecordedShards final : public TableShards {
   TablePlacement placed;
 };
 
-TEST(TableShards, AreFoundedBeforeTheTableIsThere) {
+TEST(TableShards, AreCreatedBeforeTheTableIsVisible) {
   RecordedShards shards;
   SqlCluster sql(1, &shards);
   EXPECT_EQ(sql.Run(1,
@@ -368,7 +368,7 @@ TEST(TableShards, AreFoundedBeforeTheTableIsThere) {
               StartsWith("0A000"));
 }
 
-TEST(TableShards, AreToldWhereTheyAreWanted) {
+TEST(TableShards, ReceiveTheTablesPlacementSettings) {
   RecordedShards shards;
   SqlCluster sql(1, &shards);
   EXPECT_EQ(sql.Run(1,

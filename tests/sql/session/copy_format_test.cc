@@ -105,7 +105,7 @@ TEST(CopyCsv, HasQuotes) {
   EXPECT_EQ(Refusal(Csv(), "1,\"x\n"), "unterminated CSV quoted field");
 }
 
-TEST(Copy, IsReadAsItWasWritten) {
+TEST(Copy, RoundTrips) {
   const std::vector<Row> rows = {
       {Datum(int64_t{1}), Datum("plain")},
       {Datum(), Datum()},
@@ -122,7 +122,7 @@ TEST(Copy, IsReadAsItWasWritten) {
   }
 }
 
-TEST(CopyBinary, IsRefusedWhenItIsCut) {
+TEST(CopyBinary, IsRefusedWhenTruncated) {
   const CopyOptions options{.format = CopyOptions::Format::kBinary};
   EXPECT_EQ(Refusal(options, "PGCOPY"), "unexpected EOF in COPY data");
   EXPECT_EQ(Refusal(options, std::string(30, 'x')), "COPY file signature not recognized");

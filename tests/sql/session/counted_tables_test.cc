@@ -77,7 +77,7 @@ class CountedTablesTest : public testing::Test {
   std::unique_ptr<CountedTables> tables_;
 };
 
-TEST_F(CountedTablesTest, ATableIsCountedOnceSomebodyAsks) {
+TEST_F(CountedTablesTest, ATableIsCountedOnDemand) {
   counter_.rows = 1000;
   Wait(60s);
   EXPECT_EQ(counter_.counts, 0);

@@ -35,7 +35,7 @@ class LogicStory {
 
  private:
   struct Block {
-    std::string command;             // Its first line.
+    std::string command;             // The block's first line.
     std::vector<std::string> lines;  // The statement.
     std::vector<std::string> expected;
     bool answered = false;  // The block contains "----".

@@ -13,7 +13,7 @@ namespace {
 
 class LogicTest : public testing::TestWithParam<std::string> {};
 
-TEST_P(LogicTest, IsToldAsItWas) {
+TEST_P(LogicTest, MatchesTheExpectedOutput) {
   const std::string path = std::string(ISOCHRON_LOGIC_FOLDER) + "/" + GetParam() + ".slt";
   SqlCluster cluster;
   LogicStory story(&cluster);

@@ -82,7 +82,7 @@ TEST_F(PortalTest, RunsAgainWithOtherParameters) {
   }
 }
 
-TEST_F(PortalTest, IsReadBitByBitInABlock) {
+TEST_F(PortalTest, IsFetchedIncrementallyInATransactionBlock) {
   cluster_.Run("ada", "BEGIN");
   ASSERT_TRUE(Prepare("", "SELECT id FROM t ORDER BY id").ok());
   ASSERT_TRUE(Bind("c", "").ok());
@@ -101,7 +101,7 @@ TEST_F(PortalTest, OutsideOfABlockEndsWithSync) {
   EXPECT_THAT(Execute("c", 2, true), ElementsAre("34000"));
 }
 
-TEST_F(PortalTest, WhatStandsBeforeOneSyncIsOneTransaction) {
+TEST_F(PortalTest, StatementsBeforeOneSyncFormOneTransaction) {
   ASSERT_TRUE(Prepare("put", "INSERT INTO t VALUES ($1, 'new')").ok());
   for (const int64_t id : {10, 11}) {
     ASSERT_TRUE(Bind("", "put", {Datum(id)}).ok());
@@ -120,7 +120,7 @@ TEST_F(PortalTest, WhatStandsBeforeOneSyncIsOneTransaction) {
   EXPECT_THAT(Query("SELECT id FROM t WHERE id = 12"), IsEmpty());
 }
 
-TEST_F(PortalTest, GoesOnWhenTheSchemaHasChanged) {
+TEST_F(PortalTest, SurvivesASchemaChange) {
   ASSERT_TRUE(Prepare("all", "SELECT id, v FROM t WHERE id = 1").ok());
   cluster_.Run("other", "ALTER TABLE t ADD COLUMN n int DEFAULT 7");
   ASSERT_TRUE(Bind("", "all").ok());

@@ -9,7 +9,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // TX-LOCKS: a retry keeps the age even if the failed commit's outcome was unknown at first.
-TEST(RetryTest, ACommitWhoseEndWasUnknownLeavesItsAgeToTheNextAttempt) {
+TEST(RetryTest, ARetryKeepsItsAgeAfterAnInitiallyUnknownOutcome) {
   SqlCluster cluster;
   cluster.Run("ada", "CREATE TABLE accounts (id int PRIMARY KEY, balance int)");
   cluster.Run("ada", "INSERT INTO accounts VALUES (1, 0)");

@@ -203,10 +203,10 @@ class SchemaRace {
   SqlCluster cluster_;
   runtime::Random random_;
   int counter_ = 0;
-  ModelColumns columns_;  // The first is the key.
+  ModelColumns columns_;  // The first column is the key.
   std::vector<ModelRow> rows_;
 
-  // The prepared statement.
+  // The model of the prepared statement.
   bool updates_ = false;
   bool star_ = false;
   ModelColumn subject_;

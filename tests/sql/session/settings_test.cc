@@ -21,7 +21,7 @@ std::string Refused(Settings* settings, const char* name, const char* value) {
   return status.ok() ? "" : ReportOf(status).sqlstate;
 }
 
-TEST(Settings, AreFoundInAnyCase) {
+TEST(Settings, NamesAreCaseInsensitive) {
   Settings settings;
   EXPECT_TRUE(settings.Set("timezone", {{"Europe/Berlin"}}, false).ok());
   EXPECT_EQ(settings.Get("TIMEZONE"), "Europe/Berlin");
@@ -29,7 +29,7 @@ TEST(Settings, AreFoundInAnyCase) {
   EXPECT_EQ(settings.Get("nonsense"), std::nullopt);
 }
 
-TEST(Settings, RefuseWhatMeansNothing) {
+TEST(Settings, RefuseInvalidInput) {
   Settings settings;
   EXPECT_EQ(Refused(&settings, "nonsense", "1"), "42704");
   EXPECT_EQ(Refused(&settings, "server_version", "16"), "55P02");
@@ -42,13 +42,13 @@ TEST(Settings, RefuseWhatMeansNothing) {
   EXPECT_EQ(Refused(&settings, "isochron.read_timestamp", "some day"), "22007");
 }
 
-TEST(Settings, MayBeMadeUp) {
+TEST(Settings, MayHaveCustomNames) {
   Settings settings;
   EXPECT_EQ(Refused(&settings, "app.user", "ada"), "");
   EXPECT_EQ(settings.Get("app.user"), "ada");
 }
 
-TEST(Settings, AreTakenBackWithTheirTransaction) {
+TEST(Settings, AreRolledBackWithTheirTransaction) {
   Settings settings;
   const Settings::Mark beginning = settings.Save();
   EXPECT_TRUE(settings.Set("application_name", {{"a"}}, false).ok());
@@ -61,7 +61,7 @@ TEST(Settings, AreTakenBackWithTheirTransaction) {
   EXPECT_EQ(settings.Get("application_name"), "");
 }
 
-TEST(Settings, AreToldToTheClientWhenTheyChange) {
+TEST(Settings, AreReportedToTheClientWhenTheyChange) {
   Settings settings;
   EXPECT_THAT(settings.TakeChanges(), Contains(Pair("server_encoding", "UTF8")));
   EXPECT_THAT(settings.TakeChanges(), IsEmpty());
@@ -80,7 +80,7 @@ TEST(Durations, HaveUnits) {
   }
 }
 
-TEST(ExactTime, IsReadAsItWasWritten) {
+TEST(ExactTime, RoundTrips) {
   for (const int64_t nanoseconds : {int64_t{0}, int64_t{1'700'000'000'123'456'789},
                                     int64_t{946'684'800'000'000'001}, int64_t{999'999'999}}) {
     const Timestamp timestamp(nanoseconds);

@@ -19,7 +19,7 @@ struct WrongCase {
 
 class ErrorTest : public testing::TestWithParam<WrongCase> {};
 
-TEST_P(ErrorTest, SaysWhatIsWrongAndWhere) {
+TEST_P(ErrorTest, ReportsTheMessageAndPosition) {
   const absl::StatusOr<std::vector<Statement>> statements = Parse(GetParam().text);
   ASSERT_FALSE(statements.ok());
   const ErrorReport report = ReportOf(statements.status());
@@ -99,7 +99,7 @@ TEST(Nesting, HasRoomForLongLists) {
   }
 }
 
-TEST(Between, InEachOtherEnds) {
+TEST(Between, DeepNestingIsRefused) {
   const std::string text =
       absl::StrCat("select ", Repeated(60, "(", "a", " between symmetric 1 and 2)"));
   EXPECT_EQ(ReportOf(Parse(text).status()).sqlstate, "54001");

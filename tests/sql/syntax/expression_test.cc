@@ -13,7 +13,7 @@ struct ExpressionCase {
 
 class ExpressionTest : public testing::TestWithParam<ExpressionCase> {};
 
-TEST_P(ExpressionTest, HasThisTree) {
+TEST_P(ExpressionTest, ParsesToTheExpectedTree) {
   const absl::StatusOr<ExpressionPtr> expression = ParseExpression(GetParam().text);
   ASSERT_TRUE(expression.ok()) << GetParam().text << ": " << expression.status();
   EXPECT_EQ(Print(*expression), GetParam().printed) << GetParam().text;

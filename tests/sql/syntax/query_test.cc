@@ -13,7 +13,7 @@ struct QueryCase {
 
 class QueryTest : public testing::TestWithParam<QueryCase> {};
 
-TEST_P(QueryTest, HasThisTree) {
+TEST_P(QueryTest, ParsesToTheExpectedTree) {
   const absl::StatusOr<std::vector<Statement>> statements = Parse(GetParam().text);
   ASSERT_TRUE(statements.ok()) << GetParam().text << ": " << statements.status();
   ASSERT_EQ(statements->size(), 1u);

@@ -21,7 +21,7 @@ T Read(const char* text) {
   return std::move(std::get<T>(statements->front().node));
 }
 
-TEST(Statements, StandBetweenSemicolons) {
+TEST(Statements, AreSeparatedBySemicolons) {
   const absl::StatusOr<std::vector<Statement>> statements =
       Parse(" /* a /* b */ */ select $3 ; ; -- c\n select 'é' , x; ");
   ASSERT_TRUE(statements.ok());
@@ -37,7 +37,7 @@ TEST(Statements, StandBetweenSemicolons) {
   EXPECT_EQ(std::get<Select>(second.node).items[1].expression->position, 14);
 }
 
-TEST(Statements, MayBeNone) {
+TEST(Statements, TheListMayBeEmpty) {
   for (const char* text : {"", "  ", ";", "-- nothing", "/* nothing */ ; "}) {
     const absl::StatusOr<std::vector<Statement>> statements = Parse(text);
     ASSERT_TRUE(statements.ok()) << text;
@@ -166,7 +166,7 @@ TEST(Schema, IndexesAndDrop) {
               ElementsAre(ElementsAre("a"), ElementsAre("b")));
 }
 
-TEST(Transactions, AreControlled) {
+TEST(Transactions, ControlStatementsAreParsed) {
   using Kind = TransactionControl::Kind;
   const auto begin = Read<TransactionControl>("begin isolation level repeatable read, read only");
   EXPECT_EQ(begin.isolation, "repeatable read");
@@ -225,7 +225,7 @@ TEST(Sessions, HaveCursors) {
   EXPECT_EQ(Read<CloseCursor>("close all").name, "");
 }
 
-TEST(Utility, HasANodeOfItsOwn) {
+TEST(Utility, StatementsHaveTheirOwnSyntaxNodes) {
   EXPECT_EQ(Read<Maintenance>("vacuum analyze t").tag, "VACUUM");
   EXPECT_EQ(Read<Maintenance>("analyze").tag, "ANALYZE");
   EXPECT_EQ(Read<Discard>("discard all").tag, "DISCARD ALL");

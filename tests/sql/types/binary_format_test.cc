@@ -11,7 +11,7 @@
 namespace sql {
 namespace {
 
-TEST(BinaryFormatTest, IsPostgres) {
+TEST(BinaryFormatTest, MatchesPostgresql) {
   const std::array<std::string, 3> rows[] = {
       {"bool", "t", "01"},
       {"smallint", "-2", "fffe"},
@@ -63,7 +63,7 @@ TEST(BinaryFormatTest, VectorsBeginAtZero) {
   EXPECT_EQ(TypeOfOid(30), kOidVectorType);
 }
 
-TEST(BinaryFormatTest, RefusesOtherBytes) {
+TEST(BinaryFormatTest, RefusesInvalidBytes) {
   const std::array<std::string, 3> rows[] = {
       {"int4", "000001", "08P01: insufficient data left in message"},
       {"int4", "0000000100", "22P03: incorrect binary data format"},

@@ -32,7 +32,7 @@ int64_t TimestampOf(absl::string_view text) { return Value("timestamp", text).in
 
 using Rows = std::vector<std::array<std::string, 3>>;
 
-TEST(DatetimeTest, DatesAreReadAsPeopleWriteThem) {
+TEST(DatetimeTest, DatesAreParsedInCommonFormats) {
   ExpectCasts({
       {"date", "2024-01-02", "2024-01-02"},
       {"date", "20240102", "2024-01-02"},
@@ -103,7 +103,7 @@ TEST(DatetimeTest, TimestampsHaveZones) {
 }
 
 // Clocks jump from 2:00 to 3:00 on March 10, and from 2:00 back to 1:00 on November 3.
-TEST(DatetimeTest, ClocksThatAreSet) {
+TEST(DatetimeTest, DaylightSavingTransitions) {
   ExpectCasts({
       {"timestamptz", "2024-03-10 01:59", "2024-03-10 01:59:00-05"},
       {"timestamptz", "2024-03-10 02:30", "2024-03-10 03:30:00-04"},
@@ -145,7 +145,7 @@ TEST(DatetimeTest, Intervals) {
   });
 }
 
-TEST(DatetimeTest, WhatDependsOnNow) {
+TEST(DatetimeTest, ValuesRelativeToNow) {
   EXPECT_EQ(Cast("timestamptz", "now"), "2024-07-01 12:00:00-04");
   EXPECT_EQ(Cast("timestamp", "now"), "2024-07-01 12:00:00");
   EXPECT_EQ(Cast("date", "today"), "2024-07-01");
@@ -154,7 +154,7 @@ TEST(DatetimeTest, WhatDependsOnNow) {
   EXPECT_EQ(Cast("time", "now"), "12:00:00");
 }
 
-TEST(DatetimeTest, IntervalsOfFieldsSayWhatNumbersCount) {
+TEST(DatetimeTest, IntervalFieldsDetermineTheUnitsOfNumbers) {
   const auto cast = [](int32_t fields, absl::string_view text) {
     const Type type{.id = TypeId::kInterval, .modifier = (fields << 16) | 0xFFFF};
     const absl::StatusOr<Datum> read = FromText(type, text, TestOptions());

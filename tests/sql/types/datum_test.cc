@@ -49,7 +49,7 @@ TEST(DatumTest, Compares) {
   }
 }
 
-TEST(DatumTest, NullsSortWhereTheyAreTold) {
+TEST(DatumTest, NullsSortFirstOrLastAsRequested) {
   const Datum null, one(int64_t{1}), two(int64_t{2});
   struct Row {
     SortOrder order;

@@ -110,7 +110,7 @@ TEST(DecimalTest, IsMadeOfDigitsAndScale) {
 }
 
 // Results must stay correct where the digits no longer fit in a machine integer.
-TEST(DecimalTest, HasNoEdgeBetweenSmallAndLarge) {
+TEST(DecimalTest, SmallAndLargeRepresentationsAgree) {
   const Decimal one(int64_t{1});
   for (const char* text : {"170141183460469231731687303715884105727",
                            "99999999999999999999999999999999999999", "9223372036854775807"}) {

@@ -9,7 +9,7 @@
 namespace sql {
 namespace {
 
-TEST(ErrorTest, KeepsAllThatItWasMadeWith) {
+TEST(ErrorTest, PreservesAllFields) {
   const absl::Status error = SqlError(ErrorReport{.sqlstate = sqlstate::kUniqueViolation,
                                                   .message = "duplicate key",
                                                   .detail = "Key (id)=(1) already exists.",
@@ -41,7 +41,7 @@ TEST(ErrorTest, TakesItsFirstPosition) {
 }
 
 // Clients act on the SQLSTATE. For example, they retry after 40001.
-TEST(ErrorTest, ErrorsFromBelowHaveAStateAndASentence) {
+TEST(ErrorTest, LowerLayerErrorsHaveASqlstateAndAMessage) {
   struct Row {
     absl::Status error;
     const char* shown;

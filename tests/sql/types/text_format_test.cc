@@ -19,7 +19,7 @@ void ExpectCasts(const std::vector<std::array<std::string, 3>>& rows) {
   }
 }
 
-TEST(TextFormatTest, IntegersKnowTheirRange) {
+TEST(TextFormatTest, IntegersAreRangeChecked) {
   ExpectCasts({
       {"smallint", "1", "1"},
       {"smallint", " -32768 ", "-32768"},
@@ -134,7 +134,7 @@ TEST(TextFormatTest, UuidsMayHaveBracesAndHyphens) {
   });
 }
 
-TEST(TextFormatTest, ArraysQuoteWhatNeedsIt) {
+TEST(TextFormatTest, ArraysQuoteElementsWhereNeeded) {
   ExpectCasts({
       {"integer[]", "{1,2,3}", "{1,2,3}"},
       {"integer[]", " { 1 , NULL , 3 } ", "{1,NULL,3}"},
@@ -201,7 +201,7 @@ TEST(TextFormatTest, AssignmentCutsOnlyBlanks) {
   EXPECT_EQ(assign("abcd"), "22001: value too long for type character varying(3)");
 }
 
-TEST(TextFormatTest, NamesEndBetweenCharacters) {
+TEST(TextFormatTest, NamesAreTruncatedAtCharacterBoundaries) {
   std::string long_name(62, 'x');
   EXPECT_EQ(Cast("name", long_name + "äöü"), long_name);
   EXPECT_EQ(Cast("name", long_name + "yz"), long_name + "y");
@@ -222,7 +222,7 @@ TEST(TextFormatTest, ByteaEscaped) {
 
 TEST(TextFormatTest, JsonbIsNotSupported) { EXPECT_FALSE(FindType("jsonb")); }
 
-TEST(Utf8Test, RefusesWhatIsNoText) {
+TEST(Utf8Test, RefusesInvalidSequences) {
   for (const std::string& good : {"", "plain", "äöü€😀", "exactly eight bytes and more äöü"}) {
     EXPECT_TRUE(CheckText(good).ok()) << good;
   }

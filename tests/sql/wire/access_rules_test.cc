@@ -22,7 +22,7 @@ std::string Decide(const std::vector<std::string>& rules, const std::string& pee
   return absl::StrCat(rule->password ? "password" : "trust", rule->tls ? " tls" : "");
 }
 
-TEST(AccessRules, TheFirstThatFitsDecides) {
+TEST(AccessRules, TheFirstMatchingRuleApplies) {
   const std::vector<std::string> rules = {"local trust", "10.1.0.0/16 password",
                                           "10.0.0.0/8 password tls", "fd00::/9 trust tls"};
   EXPECT_EQ(Decide(rules, "127.0.0.1:1", /*local=*/true), "trust");
@@ -41,12 +41,12 @@ TEST(AccessRules, OneAddressIsANetworkToo) {
   EXPECT_EQ(Decide({"0.0.0.0/0 trust"}, "[fd00::1]:1"), "refused");
 }
 
-TEST(AccessRules, UnlessToldOtherwiseOthersNeedAPasswordAndTls) {
+TEST(AccessRules, RemoteClientsNeedAPasswordAndTlsByDefault) {
   EXPECT_EQ(Decide(AccessRules::Defaults(), "127.0.0.1:1", /*local=*/true), "trust");
   EXPECT_EQ(Decide(AccessRules::Defaults(), "10.1.2.3:1"), "password tls");
 }
 
-TEST(AccessRules, WhatSaysSomethingElseIsRefused) {
+TEST(AccessRules, MalformedRulesAreRefused) {
   for (const char* wrong :
        {"", "all", "all pasword", "everybody trust", "all trust ssl", "10.1.0.0/33 trust",
         "10.1.0/16 trust", "10.1.0.0/ trust", "fd00::/129 trust", "all password tls please"}) {

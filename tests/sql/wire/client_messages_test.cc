@@ -38,13 +38,13 @@ TEST(ClientMessages, AListOfFormatsMayBeShort) {
   EXPECT_EQ(FormatOf({Format::kBinary, Format::kText}, 1), Format::kText);
 }
 
-TEST(ClientMessages, ExecuteBelowZeroRowsIsAll) {
+TEST(ClientMessages, ANegativeRowLimitMeansAllRows) {
   EXPECT_EQ(ReadExecute(BodyOf("Execute \"\" 7"))->rows_max, 7u);
   EXPECT_EQ(ReadExecute(BodyOf("Execute \"\" -1"))->rows_max, 0u);
 }
 
 // A body is refused if it is truncated at any point or has trailing bytes.
-TEST(ClientMessages, WhatIsCutOffOrTooLongIsAProtocolViolation) {
+TEST(ClientMessages, ATruncatedOrOverlongMessageIsAProtocolViolation) {
   const struct {
     const char* message;
     absl::Status (*read)(absl::string_view);

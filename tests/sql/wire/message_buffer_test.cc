@@ -57,7 +57,7 @@ TEST(MessageBuffer, AMessageThatIsTooLargeIsDroppedAndTheNextOneIsNot) {
   }
 }
 
-TEST(MessageBuffer, WhatIsNoMessageIsSaidSoAtOnce) {
+TEST(MessageBuffer, AnInvalidMessageIsReportedAtOnce) {
   const struct {
     std::string bytes;
     std::string problem;

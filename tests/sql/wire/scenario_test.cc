@@ -15,7 +15,7 @@ namespace {
 
 class WireScenario : public testing::TestWithParam<std::string> {};
 
-TEST_P(WireScenario, IsToldAsItWas) {
+TEST_P(WireScenario, MatchesTheExpectedOutput) {
   const std::string path = std::string(ISOCHRON_SCENARIO_FOLDER) + "/" + GetParam() + ".txt";
   WireStory story;
   tests::TellAgain(path, [&](std::istream& file) {

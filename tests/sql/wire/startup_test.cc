@@ -24,7 +24,7 @@ TEST(ParseOptions, TakesTheFormsOfPostgresqlsCommandLine) {
   EXPECT_THAT(*ParseOptions(""), ElementsAre());
 }
 
-TEST(ParseOptions, RefusesOthers) {
+TEST(ParseOptions, RefusesOtherForms) {
   for (const char* options : {"-c", "-c geqo", "-d 5", "geqo=off"}) {
     EXPECT_TRUE(HasState(ParseOptions(options).status(), sqlstate::kSyntaxError)) << options;
   }

@@ -31,7 +31,7 @@ TEST(Outcomes, TheNewestAreKnownWithoutTheStore) {
   EXPECT_FALSE(outcomes.Find(Begun(5)).certain);
 }
 
-TEST(Outcomes, AfterARestartOnlyWhatIsAboveTheNewestIsCertain) {
+TEST(Outcomes, AfterARestartOnlyIdsAboveTheNewestAreCertain) {
   Outcomes outcomes(10);
   outcomes.Restore({.newest = Begun(30)}, {});
   EXPECT_FALSE(outcomes.Find(Begun(30)).certain);
@@ -39,7 +39,7 @@ TEST(Outcomes, AfterARestartOnlyWhatIsAboveTheNewestIsCertain) {
   EXPECT_TRUE(outcomes.Find(Begun(31)).certain);
 }
 
-TEST(Outcomes, WhatSomebodyWaitsForIsNotSwept) {
+TEST(Outcomes, AnAwaitedOutcomeIsNotSwept) {
   Outcomes outcomes(10);
   outcomes.Add(Begun(10), CommittedAt(11), {GroupId(2)});
   outcomes.Add(Begun(20), CommittedAt(21), {});
@@ -58,7 +58,7 @@ TEST(Outcomes, WhatSomebodyWaitsForIsNotSwept) {
   EXPECT_EQ(outcomes.Find(Begun(10)).outcome, nullptr);
 }
 
-TEST(Outcomes, TheStoreHearsOnlyOfThoseWhoStillWait) {
+TEST(Outcomes, OnlyOutcomesStillAwaitedAreStoredAsWaiting) {
   Outcomes outcomes(10);
   outcomes.Add(Begun(10), CommittedAt(11), {GroupId(2)});
   outcomes.Add(Begun(20), CommittedAt(21), {GroupId(2)});

@@ -21,7 +21,7 @@ PreparedTable::Entry Prepared(uint64_t sequence, int64_t timestamp, std::vector<
 }
 
 // Corbett et al. 2012, 4.1.3: t_TM_safe is just below the smallest prepare timestamp.
-TEST(PreparedTable, HoldsBackOnlyTheKeysThatItWrites) {
+TEST(PreparedTable, ATransactionBlocksReadsOnlyOfKeysThatItWrites) {
   PreparedTable table;
   table.Add(Prepared(1, 100, {"b", "f"}));
   table.Add(Prepared(2, 50, {"d"}));
@@ -43,7 +43,7 @@ TEST(PreparedTable, HoldsBackOnlyTheKeysThatItWrites) {
   EXPECT_EQ(table.SafeTime(PointRange("d")), Timestamp::Max());
 }
 
-TEST(PreparedTable, OneThatWritesNothingHoldsBackNoRead) {
+TEST(PreparedTable, ATransactionWithoutWritesBlocksNoRead) {
   PreparedTable table;
   table.Add(Prepared(1, 100, {}));
   EXPECT_EQ(table.SafeTime({}), Timestamp::Max());
@@ -64,13 +64,13 @@ TEST(PreparedTable, KeysThatAreOfferedAreReadBelowTheOfferOnly) {
   EXPECT_EQ(table.SafeTime(PointRange("b")), Timestamp::Max());
 }
 
-TEST(PreparedTable, LocksWhatItWritesAndWhatItLockedBesides) {
+TEST(PreparedTable, ATransactionLocksItsWritesAndKeepsItsOtherLocks) {
   PreparedTransaction one = *Prepared(1, 100, {"b"});
   one.locks = {{"m", "p"}};
   EXPECT_THAT(ExclusiveRanges(one), ElementsAre(KeyRange{"m", "p"}, PointRange("b")));
 }
 
-TEST(PreparedTableDeathTest, TwoDoNotWriteTheSameKey) {
+TEST(PreparedTableDeathTest, TwoTransactionsMayNotWriteTheSameKey) {
   PreparedTable table;
   table.Add(Prepared(1, 100, {"b"}));
   EXPECT_DEATH(table.Add(Prepared(2, 110, {"a", "b"})), "PreparedTable inv 1");

@@ -111,7 +111,7 @@ class PreparedWalk {
   uint64_t sequence_ = 0;
 };
 
-TEST(PreparedWalk, SafeTimeIsThatOfASearchThroughAll) { WalkAll<PreparedWalk>(); }
+TEST(PreparedWalk, SafeTimeMatchesAnExhaustiveSearch) { WalkAll<PreparedWalk>(); }
 
 }  // namespace
 }  // namespace txn

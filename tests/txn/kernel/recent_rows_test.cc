@@ -26,7 +26,7 @@ TEST(RecentRows, TheLastWriteCounts) {
   EXPECT_EQ(Find(rows, "a"), "unknown");
 }
 
-TEST(RecentRows, WhatWasWrittenLongAgoMakesRoom) {
+TEST(RecentRows, OldWritesAreEvicted) {
   RecentRows rows(1000);
   rows.Add({"a", "1"}, Timestamp(1));
   for (int i = 2; i < 100; ++i) {

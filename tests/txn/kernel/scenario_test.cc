@@ -15,7 +15,7 @@ namespace {
 
 class LockScenario : public testing::TestWithParam<std::string> {};
 
-TEST_P(LockScenario, IsToldAsItWas) {
+TEST_P(LockScenario, MatchesTheExpectedOutput) {
   const std::string path = std::string(ISOCHRON_SCENARIO_FOLDER) + "/" + GetParam() + ".txt";
   LockStory story;
   tests::TellAgain(path, [&](std::istream& file) {

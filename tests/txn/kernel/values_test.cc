@@ -42,7 +42,7 @@ std::vector<TransactionId> SomeIds() {
   return ids;
 }
 
-TEST(TransactionId, IsReadAsItIsPrinted) {
+TEST(TransactionId, RoundTripsThroughText) {
   EXPECT_EQ(ToText(Of(1'764'000'000'123'456'789, 3, 42)), "1gyqwmxqjbk8n-3-1a");
   EXPECT_EQ(ToText(Of(0, 0, 0)), "0-0-0");
   for (const TransactionId& id : SomeIds()) {
@@ -50,11 +50,11 @@ TEST(TransactionId, IsReadAsItIsPrinted) {
   }
 }
 
-TEST(TransactionId, IsReadAsPeopleTypeIt) {
+TEST(TransactionId, ParsesHandTypedVariants) {
   EXPECT_EQ(ParseTransactionId("10A-3-10").value(), ParseTransactionId("ioa-3-Lo").value());
 }
 
-TEST(TransactionId, IsRefusedIfItIsNone) {
+TEST(TransactionId, InvalidTextIsRefused) {
   for (const char* const text : {"", "1", "1-2", "1-2-3-4", "1--3", "-1-2", "u-2-3", "1-a-3",
                                  "1-4294967296-3", "1-2-g000000000000", " 1-2-3x!"}) {
     EXPECT_EQ(ParseTransactionId(text).status().code(), absl::StatusCode::kInvalidArgument) << text;
@@ -70,7 +70,7 @@ TEST(TransactionId, SortsAsItsBytesDo) {
   }
 }
 
-TEST(TransactionId, IsDecodedOnlyFromItsSize) {
+TEST(TransactionId, DecodingRequiresTheExactSize) {
   EXPECT_EQ(DecodeTransactionId("").status().code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(DecodeTransactionId(std::string(21, 'x')).status().code(), absl::StatusCode::kDataLoss);
 }
@@ -89,7 +89,7 @@ TEST(Age, IsThatOfTheFirstAttempt) {
   EXPECT_LT(Age::Of(Of(100, 1, 1)), Age::Of(Of(100, 2, 1)));
 }
 
-TEST(LockMode, BearsWhatTheTableSays) {
+TEST(LockMode, ConflictsFollowTheCompatibilityMatrix) {
   using enum LockMode;
   struct Row {
     LockMode wanted;
@@ -105,7 +105,7 @@ TEST(LockMode, BearsWhatTheTableSays) {
   }
 }
 
-TEST(KeyRange, MeetsAnotherInTheKeysOfBoth) {
+TEST(KeyRange, AnIntersectionHasTheCommonKeys) {
   struct Row {
     KeyRange a, b;
     std::optional<KeyRange> both;
@@ -139,7 +139,7 @@ TEST(PrintKeys, EscapesBytes) {
   }
 }
 
-TEST(LockConflict, NamesKeysAsItsTellerDoes) {
+TEST(LockConflict, NamesKeysWithTheCallersFormatter) {
   LockConflict conflict;
   conflict.kind = LockConflict::Kind::kWaited;
   conflict.loser = {.transaction = Of(5'000, 1, 2),

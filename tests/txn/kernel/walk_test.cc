@@ -20,7 +20,7 @@ uint64_t current_seed = 0;
 // Prints the current seed when a failed CHECK aborts the process.
 void SayTheSeed(int) { std::fprintf(stderr, "in the walk of seed %lu\n", current_seed); }
 
-TEST(LockWalk, DoesWhatTheModelDoes) {
+TEST(LockWalk, MatchesTheModel) {
   std::signal(SIGABRT, SayTheSeed);
   uint64_t from = 1;
   uint64_t to = kSeeds;

@@ -13,7 +13,7 @@ using ::testing::HasSubstr;
 
 constexpr HistoryFormat kAuto = HistoryFormat::kAuto;
 
-TEST(ReadHistory, TakesWhatJepsenWrites) {
+TEST(ReadHistory, AcceptsJepsensFormat) {
   const absl::StatusOr<History> history = ReadHistory(
       "#jepsen.history.Op{:index 0, :time 12, :type :invoke, :process 0, :f :txn,\n"
       "  :value [[:append 3 1] [:r :y nil]]}\n"
@@ -44,7 +44,7 @@ TEST(ReadHistory, TakesJsonAsAnArrayAndLineByLine) {
   }
 }
 
-TEST(ReadHistory, KeepsHardNamesOfKeys) {
+TEST(ReadHistory, PreservesUnusualKeyNames) {
   const std::string text = "{:type :invoke :process 0 :value [[:w \"a \\\"b\\\\ \\u00e9\" 1]]}\n";
   const absl::StatusOr<History> history = ReadHistory(text, kAuto);
   ASSERT_TRUE(history.ok()) << history.status();
@@ -63,7 +63,7 @@ struct Bad {
 
 class BadHistories : public testing::TestWithParam<Bad> {};
 
-TEST_P(BadHistories, GetOneSentenceWithThePosition) {
+TEST_P(BadHistories, GetAnErrorWithThePosition) {
   const absl::StatusOr<History> history = ReadHistory(GetParam().text, kAuto);
   ASSERT_EQ(history.status().code(), absl::StatusCode::kInvalidArgument) << GetParam().text;
   EXPECT_THAT(std::string(history.status().message()), HasSubstr(GetParam().sentence));
@@ -126,7 +126,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Bad{"{\"process\": \"\xFF\"}", "not JSON"},
                     Bad{"{\"process\":0,\"type\":\"ok\",\"type\":\"ok\"}", "is here twice"}));
 
-TEST(ReadHistory, RefusesWhatIsNestedTooDeeply) {
+TEST(ReadHistory, RefusesExcessiveNesting) {
   const std::string deep(100'000, '[');
   EXPECT_THAT(std::string(ReadHistory("{:a " + deep, kAuto).status().message()),
               HasSubstr("nested deeper than 64 levels"));

@@ -51,7 +51,7 @@ struct Known {
 
 class KnownHistories : public testing::TestWithParam<Known> {};
 
-TEST_P(KnownHistories, HaveJustTheseAnomalies) {
+TEST_P(KnownHistories, HaveExactlyTheExpectedAnomalies) {
   CheckOptions options{.model = *FindModel(GetParam().model)};
   EXPECT_EQ(Anomalies(GetParam().file, options), GetParam().anomalies);
 }
@@ -132,7 +132,7 @@ struct Stamped {
 
 class StampedHistories : public testing::TestWithParam<Stamped> {};
 
-TEST_P(StampedHistories, HaveJustTheseAnomalies) {
+TEST_P(StampedHistories, HaveExactlyTheExpectedAnomalies) {
   EXPECT_EQ(Anomalies(GetParam().file, {.timestamps = true}), GetParam().anomalies);
 }
 
@@ -155,7 +155,7 @@ TEST(Timestamps, RealTimeDoesNotMatterToASerializableDatabase) {
   EXPECT_EQ(Anomalies("timestamps-realtime-order", options), std::set<std::string>());
 }
 
-TEST(Timestamps, OneIsDemandedOfWhateverCommitted) {
+TEST(Timestamps, AreRequiredOfCommittedTransactions) {
   const absl::StatusOr<Verdict> verdict = Check(Load("timestamps-missing"), {.timestamps = true});
   EXPECT_EQ(verdict.status().code(), absl::StatusCode::kInvalidArgument);
   EXPECT_THAT(verdict.status().message(), HasSubstr("T0 of process 0 (w x 1) has no commit-time"));
@@ -193,13 +193,13 @@ TEST(Report, ShowsTheShortestCycleAndWhyEachOfItsEdgesHolds) {
   EXPECT_THAT(report, HasSubstr("process 0, events 0 to 3, ok: r x [], r y [1]"));
 }
 
-TEST(Report, SaysWhoEndedBeforeWhomInRealTime) {
+TEST(Report, ExplainsRealTimeOrder) {
   const History history = Load("list-g-single-realtime");
   const std::string report = FormatVerdict(history, *Check(history, {}));
   EXPECT_THAT(report, HasSubstr("T0 -realtime-> T1: T0 ended (event 1) before T1 began (event 2)"));
 }
 
-TEST(Report, CountsWhatItDoesNotShow) {
+TEST(Report, CountsOmittedAnomalies) {
   const History history = Load("list-g0");
   Verdict verdict = *Check(history, {});
   verdict.anomalies["G0"].count = 12;

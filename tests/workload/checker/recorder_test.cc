@@ -8,7 +8,7 @@
 namespace checker {
 namespace {
 
-TEST(HistoryRecorder, RecordsWhatCheckReads) {
+TEST(HistoryRecorder, RecordsAHistoryThatCheckCanRead) {
   HistoryRecorder recorder;
   recorder.Invoke(0, {Append("x", 1), Read("y")}, 100);
   recorder.Invoke(1, {Append("y", 2), Read("x")}, 110);
@@ -36,7 +36,7 @@ TEST(HistoryRecorder, IsEmptyAfterTake) {
   EXPECT_EQ(recorder.Take().transactions().size(), 1);
 }
 
-TEST(HistoryRecorderDeathTest, CallsWhatCannotBeOurMistake) {
+TEST(HistoryRecorderDeathTest, EndingATransactionThatIsNotOpenStopsTheProcess) {
   HistoryRecorder recorder;
   EXPECT_DEATH(recorder.Fail(3), "process 3 ends a transaction, but it has none that is open");
 }
