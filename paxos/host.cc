@@ -58,8 +58,6 @@ runtime::Task<absl::StatusOr<std::unique_ptr<Host>>> Host::Open(runtime::World* 
 }
 
 runtime::Task<absl::Status> Host::Wipe(runtime::World* world, HostOptions options) {
-  // Wipe the log first: after a crash in between, a log without a store would still be a valid
-  // node.
   CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
       &world->blocking(), [files = &world->files(), path = options.log_directory] {
         return storage::StartNextGeneration(files, path);

@@ -89,7 +89,7 @@ enum class RecordKind : uint8_t { kErase = 1, kMeta = 2, kEntry = 3, kTruncate =
 struct LogRecord {
   RecordKind kind = RecordKind::kErase;
   GroupId group = {};
-  Slot slot = {};                // For kEntry and kTruncate.
+  Slot slot = {};                // The slot of a kEntry or kTruncate record.
   absl::string_view bytes = {};  // For kMeta and kEntry. Points into the payload.
 
   friend bool operator==(const LogRecord&, const LogRecord&) = default;

@@ -66,7 +66,7 @@ class Scheduler {
   Recorder& recorder_;
   uint64_t events_ = 0;
   uint64_t events_at_this_moment_ = 0;
-  std::vector<SimulatedExecutor*> executors_;  // In creation order.
+  std::vector<SimulatedExecutor*> executors_;  // All executors, in creation order.
   std::vector<SimulatedExecutor*> ready_;      // The runnable executors, in no particular order.
   std::vector<SimulatedExecutor*> due_;        // Scratch space that HappenDue() reuses.
   std::vector<OnItsWay> on_its_way_;           // A min-heap of scheduled events.

@@ -58,7 +58,7 @@ class Automaton {
   using Threads = std::vector<int>;
   struct Transition {
     int16_t state = -1;    // -1 until it is computed.
-    bool matched = false;  // A match is complete before the character.
+    bool matched = false;  // A match ends just before the character that this transition reads.
     bool dead = false;     // No further match is possible.
   };
   struct State {

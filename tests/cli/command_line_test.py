@@ -94,7 +94,7 @@ class WrongInput(unittest.TestCase):
             "no chronyd answers",
         ),
         (["start", "--config", "/nonexistent/isochron.toml"], "/nonexistent/isochron.toml"),
-        (["bench"], "what to measure is missing"),
+        (["bench"], "name a benchmark"),
         (["bench", "nosuch"], "nosuch"),
         (["bench", "paxos", "surplus"], "surplus"),
         (

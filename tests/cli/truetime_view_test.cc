@@ -47,7 +47,7 @@ TEST(TrueTimeViewTest, ShowsStateIntervalSourceAndEpsilonChart) {
 TEST(TrueTimeViewTest, TheAxisScalesToTheVisibleValues) {
   TrueTimePicture picture = Synchronised();
   picture.epsilons.assign(100, 90'000);
-  picture.epsilons.front() = 9'000'000;  // Scrolled away: the screen has 60 columns.
+  picture.epsilons.front() = 9'000'000;  // This sample is too old to fit the 60 columns.
   EXPECT_THAT(Screen(picture), HasSubstr(" 100 us "));
 }
 

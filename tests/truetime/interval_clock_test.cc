@@ -435,7 +435,7 @@ TEST(TtInject, TakingAnOffsetBackDisruptsUntilTimeHasCaughtUp) {
   const Interval ahead = host.Show();
   host.clock.Inject({});
   EXPECT_EQ(host.clock.state(), kDisrupted);
-  EXPECT_THAT(host.Why(), HasSubstr("promised is ahead"));
+  EXPECT_THAT(host.Why(), HasSubstr("published time is ahead"));
   EXPECT_EQ(host.Show().earliest, ahead.earliest);
   host.Pass(51ms);
   host.Read(1ms);
