@@ -60,6 +60,7 @@ struct NodeOptions {
   runtime::Duration grace = std::chrono::seconds(5);
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of construction.
 class Node {
  public:
   Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,

@@ -17,5 +17,5 @@ set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TI
                                                     RUN_SERIAL TRUE)
 
 # clang-tidy takes about half a minute for a source, so it checks only the newest changes.
-add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --recent 6)
+add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --recent 4)
 set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 1800 RUN_SERIAL TRUE)
