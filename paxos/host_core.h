@@ -141,6 +141,9 @@ class Host::Core final : public GroupHome {
   // Removes the stored data of a group that has no replica here.
   runtime::Task<absl::Status> RemoveStored(storage::GroupId group);
   runtime::Task<void> RemoveStoredInBackground(storage::GroupId group);
+  // Removes the stored groups that have no replica here. A reopened store loses its unsynced
+  // writes, so a removed group can reappear and keep other groups from claiming its keys.
+  runtime::Task<void> DiscardLeftovers();
   runtime::Task<absl::StatusOr<wire::JoinReply>> ServeJoin(runtime::NodeId caller,
                                                            wire::JoinRequest request);
   runtime::Task<absl::StatusOr<wire::FetchChosenReply>> ServeFetchChosen(

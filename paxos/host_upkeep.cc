@@ -33,6 +33,20 @@ void Host::Core::StoreStateChanged() {
     scope_.Spawn(ReplaceStore());
   } else if (state == storage::StoreState::kOpen) {
     for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
+    scope_.Spawn(DiscardLeftovers());
+  }
+}
+
+Task<void> Host::Core::DiscardLeftovers() {
+  // If the store fails again, its next reopening starts another pass.
+  while (store_usable_ && store_->state() == storage::StoreState::kOpen) {
+    const absl::StatusOr<std::vector<storage::StoredGroup>> stored = co_await store_->Groups();
+    if (closed_) co_return;
+    if (stored.ok()) {
+      for (const storage::StoredGroup& one : *stored) Discard(one.group);
+      co_return;
+    }
+    if (!(co_await runtime::SleepFor(options_.catch_up_pause)).ok()) co_return;
   }
 }
 

@@ -247,6 +247,33 @@ TEST(RepairTest, AReplicaThatIsRemovedErasesItself) {
   EXPECT_EQ(cluster.group(leaving), nullptr);
 }
 
+// A full disk makes the store reopen, which undoes the unsynced deletion of the rows.
+TEST(RepairTest, TheRowsOfARemovedReplicaStayRemovedWhenTheStoreReopens) {
+  Cluster cluster(3);
+  cluster.CreateGroup(3);
+  PutMany(cluster, 20);
+  const int leader = cluster.AwaitLeader();
+  const int leaving = leader % 3 + 1;
+  ASSERT_TRUE(cluster.Await(leader, cluster.group(leader)->Remove(Self(cluster, leaving)))->ok());
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.group(leaving) == nullptr; }));
+  cluster.RunFor(1s);
+  storage::Store* const store = cluster.program(leaving)->host()->store();
+  const auto epoch = store->epoch();
+  auto& disk = cluster.world(leaving).disk();
+  disk.SetCapacity(disk.used_bytes());
+  // A refused write shows the host that its disk is full.
+  const Configuration alone = Configuration::Initial({Node(leaving)});
+  (void)cluster.Await(leaving,
+                      cluster.program(leaving)->host()->CreateGroup(storage::GroupId(9), alone));
+  cluster.RunFor(3s);
+  disk.SetCapacity(simulated::DiskOptions().capacity_bytes);
+  cluster.RunFor(10s);
+  ASSERT_NE(store->epoch(), epoch);
+  const auto stored = cluster.Await(leaving, store->Groups());
+  ASSERT_TRUE(stored && stored->ok());
+  for (const storage::StoredGroup& one : **stored) EXPECT_NE(one.group, kGroup);
+}
+
 TEST(RepairTest, AReplicaRemovedWhileDownLearnsOfItsRemoval) {
   Cluster cluster(3);
   cluster.CreateGroup(3);
