@@ -145,7 +145,7 @@ absl::Status Host::Core::status() const {
   if (disk_full_) return absl::ResourceExhaustedError("the disk is full");
   RETURN_IF_ERROR(store_->status());
   const absl::Status lone = CheckLoneReplicas();
-  if (lone.ok()) return lone;
+  if (lone.ok()) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(lone.message(), "; see isochron repair"));
 }
 
@@ -220,6 +220,7 @@ void Host::Core::LetStand(const Moment& moment) {
   }
 }
 
+// NOLINTNEXTLINE(readability-make-member-function-const): it changes a group that the host owns.
 void Host::Core::SaveIsDurable(storage::GroupId group, SaveId save) {
   if (const std::shared_ptr<Group> found = FindGroup(group)) found->Saved(save, Now());
 }

@@ -15,9 +15,8 @@ namespace {
 
 using runtime::Duration;
 using runtime::NodeId;
-using runtime::operator""ms;
-using runtime::operator""s;
 using testing::SizeIs;
+using namespace std::chrono_literals;
 
 // Options that truncate logs early.
 HostOptions ShortLogs() {

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "workload/checker/history_format.h"
 
 namespace checker {
@@ -37,7 +38,8 @@ TEST(ReadHistory, TakesJsonAsAnArrayAndLineByLine) {
   const std::string first = R"({"type":"invoke","f":"txn","process":4,"value":[["r","x",null]]})";
   const std::string last = R"({"type":"ok","f":"txn","process":4,"value":[["r","x",[1,2]]]})";
   for (const std::string& text :
-       {first + "\n" + last + "\n", "[" + first + ",\n" + last + "]\n", first + "\n\n" + last}) {
+       {absl::StrCat(first, "\n", last, "\n"), absl::StrCat("[", first, ",\n", last, "]\n"),
+        absl::StrCat(first, "\n\n", last)}) {
     const absl::StatusOr<History> history = ReadHistory(text, kAuto);
     ASSERT_TRUE(history.ok()) << history.status() << " of " << text;
     EXPECT_EQ(DescribeOperations(*history, 0), "r x [1 2]");
