@@ -112,18 +112,6 @@ CursorPtr OpenOn(const Plan& plan, CursorPtr source, ExecutionContext* context) 
 
 }  // namespace
 
-absl::Status MemoryBudget::Take(size_t bytes) {
-  if (bytes > bytes_max_ - taken_) {
-    return SqlError({.sqlstate = sqlstate::kOutOfMemory,
-                     .message = "out of memory",
-                     .detail = absl::StrCat("The statement has to keep more than ", bytes_max_,
-                                            " bytes at once, for sorts, joins, groups or changes."),
-                     .hint = "Sort, group, join or change fewer rows in one statement."});
-  }
-  taken_ += bytes;
-  return absl::OkStatus();
-}
-
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
   CursorPtr step;
   absl::Status opened = Guarded([&] {

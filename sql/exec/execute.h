@@ -22,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/row_access.h"
+#include "sql/exec/spill/memory_budget.h"
 #include "sql/expression/evaluate.h"
 #include "sql/plan/planner.h"
 #include "sql/types/datum.h"
@@ -33,6 +34,8 @@ namespace sql {
 using Batch = std::vector<Row>;
 inline constexpr size_t kBatchRows = 1024;
 inline constexpr size_t kBatchBytes = 2 << 20;
+
+class RowStore;
 
 class Cursor {
  public:
@@ -56,20 +59,6 @@ class SystemViews {
                                                                const SessionFacts* session) = 0;
 };
 
-// Limits the memory that one statement uses for sorts, hash tables and other buffers.
-class MemoryBudget {
- public:
-  explicit MemoryBudget(size_t bytes_max) : bytes_max_(bytes_max) {}
-  // Reserves `bytes`. Fails with 53200 and reserves nothing if that would exceed the limit.
-  absl::Status Take(size_t bytes);
-  void Give(size_t bytes) { taken_ -= bytes; }
-  size_t taken() const { return taken_; }
-
- private:
-  const size_t bytes_max_;
-  size_t taken_ = 0;
-};
-
 // One step's statistics for EXPLAIN ANALYZE.
 struct StepFigures {
   uint64_t rows = 0;
@@ -85,7 +74,7 @@ struct ExecutionContext {
   Row variables = {};                // Sized by Open().
   const Catalog* catalog = nullptr;  // Open() sets it to the plan's catalog.
   // The rows from the previous iteration of each recursive query. Sized by Open().
-  std::vector<const std::vector<Row>*> working_tables = {};
+  std::vector<const RowStore*> working_tables = {};
   MemoryBudget* memory = nullptr;
   // Rows that were inserted, updated or deleted so far.
   uint64_t rows_changed = 0;

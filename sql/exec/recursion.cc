@@ -4,9 +4,8 @@
 
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/batch_meter.h"
 #include "sql/exec/key_table.h"
-#include "sql/exec/memory_hold.h"
+#include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -22,7 +21,8 @@ class RecursionCursor final : public Cursor {
       : plan_(*plan),
         context_(*context),
         round_(OpenPlan(*plan->first, context)),
-        memory_(context) {
+        working_(std::make_unique<RowStore>(context->memory)),
+        found_(std::make_unique<RowStore>(context->memory)) {
     if (plan->distinct) seen_.emplace(TypesOf(plan->first->output), context);
   }
 
@@ -30,7 +30,7 @@ class RecursionCursor final : public Cursor {
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await round_->Next());
       if (batch.empty()) {
-        if (found_.empty()) co_return batch;
+        if (found_->empty()) co_return batch;
         CO_RETURN_IF_ERROR(co_await BeginRound());
         continue;
       }
@@ -45,9 +45,9 @@ class RecursionCursor final : public Cursor {
     // Yield, because an endless recursion without I/O would block the loop.
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
     round_.reset();
-    working_ = std::exchange(found_, {});
-    memory_.Give(std::exchange(working_bytes_, std::exchange(found_bytes_, 0)));
-    context_.working_tables[plan_.table] = &working_;
+    std::swap(working_, found_);
+    found_->Clear();
+    context_.working_tables[plan_.table] = working_.get();
     round_ = OpenPlan(*plan_.next, &context_);
     co_return absl::OkStatus();
   }
@@ -64,12 +64,7 @@ class RecursionCursor final : public Cursor {
       }
       rows->resize(kept);
     }
-    for (const Row& row : *rows) {
-      const size_t bytes = BytesOf(row);
-      RETURN_IF_ERROR(memory_.Take(bytes));
-      found_bytes_ += bytes;
-      found_.push_back(row);
-    }
+    for (const Row& row : *rows) RETURN_IF_ERROR(found_->Add(row));
     return absl::OkStatus();
   }
 
@@ -77,11 +72,8 @@ class RecursionCursor final : public Cursor {
   ExecutionContext& context_;
   CursorPtr round_;
   std::optional<KeyTable> seen_;  // Removes duplicates for UNION without ALL.
-  std::vector<Row> working_;
-  std::vector<Row> found_;  // The rows of the current round.
-  MemoryHold memory_;
-  size_t working_bytes_ = 0;
-  size_t found_bytes_ = 0;
+  RowStorePtr working_;
+  RowStorePtr found_;  // The rows of the current round.
 };
 
 class WorkingTableCursor final : public Cursor {
@@ -90,14 +82,15 @@ class WorkingTableCursor final : public Cursor {
       : rows_(*context->working_tables[plan->table]) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    Batch batch;
-    BatchMeter meter;
-    while (next_ < rows_.size() && !meter.IsFull(batch)) batch.push_back(rows_[next_++]);
-    co_return batch;
+    co_return CollectBatch(rows_.size() - next_, [this]() -> absl::StatusOr<Row> {
+      ASSIGN_OR_RETURN(const Row* const row, reader_.Get(next_++));
+      return *row;
+    });
   }
 
  private:
-  const std::vector<Row>& rows_;
+  const RowStore& rows_;
+  RowStore::Reader reader_{&rows_};
   size_t next_ = 0;
 };
 

@@ -1,0 +1,64 @@
+#include "sql/exec/spill/memory_budget.h"
+
+#include "absl/strings/str_cat.h"
+#include "sql/exec/spill/block_file.h"
+#include "sql/exec/spill/workspace.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+namespace {
+
+// A statement reserves the node's memory in steps of this size. Its first step is not counted, so
+// small statements never touch the shared counter and still run when memory is exhausted.
+constexpr size_t kReservationBytes = 256 << 10;
+
+absl::Status NoMemoryLeft(absl::string_view user, size_t limit) {
+  return SqlError({.sqlstate = sqlstate::kOutOfMemory,
+                   .message = "out of memory",
+                   .detail = absl::StrCat(user, " may keep at most ", limit, " bytes in memory.")});
+}
+
+}  // namespace
+
+MemoryBudget::MemoryBudget(const MemoryLimits& limits) : limits_(limits) {}
+
+MemoryBudget::~MemoryBudget() {
+  if (reserved_ > 0) limits_.workspace->Release(reserved_);
+}
+
+absl::Status MemoryBudget::Take(size_t bytes) {
+  const size_t total = taken_ + bytes;
+  if (limits_.workspace == nullptr) {
+    if (total > limits_.bytes_max) return NoMemoryLeft("The statement", limits_.bytes_max);
+  } else if (total > reserved_ + kReservationBytes) {
+    if (!limits_.workspace->Reserve(total - reserved_)) {
+      return NoMemoryLeft("The statements of this node (--sql-memory)",
+                          limits_.workspace->bytes_max());
+    }
+    reserved_ = total;
+  }
+  taken_ = total;
+  return absl::OkStatus();
+}
+
+void MemoryBudget::Give(size_t bytes) {
+  taken_ -= bytes;
+  if (reserved_ <= taken_ + kReservationBytes) return;
+  limits_.workspace->Release(reserved_ - taken_);
+  reserved_ = taken_;
+}
+
+bool MemoryBudget::ShouldSpill(size_t bytes) const {
+  if (limits_.workspace == nullptr) return false;
+  return bytes > limits_.work_mem || (bytes > kReservationBytes && limits_.workspace->half_full());
+}
+
+BlockFile& MemoryBudget::file() {
+  if (file_ == nullptr) file_ = std::make_unique<BlockFile>(&limits_.workspace->scratch());
+  return *file_;
+}
+
+uint64_t MemoryBudget::file_bytes() const { return file_ == nullptr ? 0 : file_->bytes(); }
+
+}  // namespace sql

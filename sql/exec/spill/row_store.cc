@@ -1,0 +1,113 @@
+#include "sql/exec/spill/row_store.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "sql/exec/program_coding.h"
+#include "sql/exec/spill/block_file.h"
+#include "sql/types/internal_error.h"
+#include "storage/coding.h"
+
+namespace sql {
+
+absl::Status RowStore::Add(Row row) {
+  spilled_ = spilled_ || memory_.ShouldSpill();
+  if (spilled_) {
+    constexpr size_t kLengthBytes = 3;  // The length prefix of a row that fits in a block.
+    encoded_row_.clear();
+    storage::AppendVarint(row.size(), &encoded_row_);
+    for (const Datum& value : row) AppendDatum(value, &encoded_row_);
+    if (open_page_.size() + kLengthBytes + encoded_row_.size() > BlockFile::kBlockBytes) {
+      RETURN_IF_ERROR(WritePage());
+    }
+    storage::AppendBytes(encoded_row_, &open_page_);
+    ++open_rows_;
+  } else {
+    RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
+    rows_.push_back(std::move(row));
+  }
+  ++size_;
+  return open_page_.size() > BlockFile::kBlockBytes ? Flush() : absl::OkStatus();
+}
+
+absl::Status RowStore::WritePage() {
+  if (open_rows_ == 0) return absl::OkStatus();
+  const Page page{
+      .first_row = size_ - open_rows_, .first_block = blocks_.size(), .bytes = open_page_.size()};
+  for (size_t at = 0; at < page.bytes; at += BlockFile::kBlockBytes) {
+    const absl::string_view part = absl::string_view(open_page_).substr(at, BlockFile::kBlockBytes);
+    ASSIGN_OR_RETURN(const uint64_t block, memory_.budget()->file().Write(part));
+    blocks_.push_back(block);
+  }
+  pages_.push_back(page);
+  open_page_.clear();
+  open_rows_ = 0;
+  return absl::OkStatus();
+}
+
+absl::Status RowStore::Flush() {
+  RETURN_IF_ERROR(WritePage());
+  std::string().swap(open_page_);
+  std::string().swap(encoded_row_);
+  return absl::OkStatus();
+}
+
+void RowStore::Clear() {
+  for (const uint64_t block : blocks_) memory_.budget()->file().Free(block);
+  blocks_.clear();
+  pages_.clear();
+  rows_.clear();
+  open_page_.clear();
+  size_ = open_rows_ = 0;
+  spilled_ = false;
+  taker_.Reset();
+  memory_.GiveAll();
+}
+
+absl::StatusOr<Row> RowStore::Take(size_t index) {
+  if (index < rows_.size()) return std::move(rows_[index]);
+  RETURN_IF_ERROR(taker_.Decode(index).status());
+  return std::move(taker_.row_);
+}
+
+absl::StatusOr<std::vector<Row>> RowStore::TakeBatch(size_t* next) {
+  return CollectBatch(size_ - *next, [&] { return Take((*next)++); });
+}
+
+absl::StatusOr<const Row*> RowStore::Reader::Decode(size_t index) {
+  if (index < first_row_ || index >= first_row_ + encoded_.size())
+    RETURN_IF_ERROR(LoadPageOf(index));
+  storage::Decoder in(encoded_[index - first_row_]);
+  row_.resize(std::min<size_t>(in.TakeVarint(), page_.size()));
+  for (Datum& value : row_) {
+    ASSIGN_OR_RETURN(value, TakeDatum(&in));
+  }
+  return &row_;
+}
+
+absl::Status RowStore::Reader::LoadPageOf(size_t index) {
+  encoded_.clear();
+  first_row_ = store_.size_ - store_.open_rows_;
+  if (index >= first_row_) {
+    page_ = store_.open_page_;
+  } else {
+    const Page& page =
+        *std::prev(std::ranges::upper_bound(store_.pages_, index, {}, &Page::first_row));
+    first_row_ = page.first_row;
+    page_.resize(page.bytes);
+    BlockFile& file = store_.memory_.budget()->file();
+    for (size_t at = 0, i = page.first_block; at < page.bytes; at += BlockFile::kBlockBytes, ++i) {
+      RETURN_IF_ERROR(
+          file.Read(store_.blocks_[i], absl::MakeSpan(page_).subspan(at, BlockFile::kBlockBytes)));
+    }
+  }
+  storage::Decoder in(page_);
+  while (!in.at_end() && !in.failed()) encoded_.push_back(in.TakeBytes());
+  if (in.failed() || index >= first_row_ + encoded_.size()) {
+    return InternalError("a row is missing from a temporary file");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql
