@@ -74,6 +74,10 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--replicas", &options_.replicas, "Number of replicas of each shard");
   add("--copy-rate", &options_.copy_rate,
       "Limit on copying shards to this node, in MB/s; 0: no limit");
+  add("--sql-memory", &options_.sql_memory,
+      "Limit on the memory of all statements together, in MB");
+  add("--temporary", &options_.temporary,
+      "Directory for the temporary files of statements (default: in the data directory)");
   add("--max-connections", &options_.max_connections,
       "Limit on SQL sessions; 5 more are reserved for psql and isochron sql");
   start_->add_option("--database-names", options_.database_names,

@@ -1,7 +1,7 @@
 // ConnectionBudget: how a node divides its file descriptors among its ports.
 //
-// SQL clients get at most a half, connections from peers an eighth and HTTP a thirty-second. The
-// rest stays free for the log, the store and connections to peers.
+// SQL clients get at most a half, connections from peers an eighth and HTTP a thirty-second.
+// Temporary files get a sixteenth. The rest stays free for the log, the store and connections to peers.
 #ifndef SERVER_CONNECTION_BUDGET_H_
 #define SERVER_CONNECTION_BUDGET_H_
 
@@ -17,6 +17,7 @@ struct ConnectionBudget {
   size_t sql;       // All sessions, and clients that are logging in or cancelling a statement.
   size_t peers;
   size_t http;
+  size_t temporary_files;
 };
 
 inline ConnectionBudget DivideDescriptors(size_t descriptors, size_t sessions_wanted) {
@@ -26,7 +27,8 @@ inline ConnectionBudget DivideDescriptors(size_t descriptors, size_t sessions_wa
   return {.sessions = sessions,
           .sql = sessions + spare,
           .peers = std::clamp<size_t>(descriptors / 8, 8, 4096),
-          .http = std::clamp<size_t>(descriptors / 32, 2, 1024)};
+          .http = std::clamp<size_t>(descriptors / 32, 2, 1024),
+          .temporary_files = descriptors / 16};
 }
 
 }  // namespace server

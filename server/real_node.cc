@@ -73,6 +73,10 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(
         absl::StrCat("--max-connections must be at least 1, not ", options.max_connections));
   }
+  if (options.sql_memory < 16) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--sql-memory must be at least 16 MB, not ", options.sql_memory));
+  }
   if (options.copy_rate < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--copy-rate limits copying at 1 MB/s or more (0: no limit), not at ", options.copy_rate));
@@ -277,6 +281,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
+  options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;
   options.front.clients.access = node->options_.access;
   options.front.clients.database_names = node->options_.database_names;

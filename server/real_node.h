@@ -22,12 +22,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/real/client_listener.h"
+#include "runtime/real/host_scratch.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/tls_options.h"
 #include "runtime/task_scope.h"
 #include "server/admission.h"
 #include "server/connection_budget.h"
 #include "server/node.h"
+#include "sql/exec/spill/workspace.h"
 #include "sql/wire/access_rules.h"
 
 namespace server {
@@ -64,6 +66,10 @@ struct RealNodeOptions {
   // See ClientServerOptions. If empty, the default of the cluster's edition applies.
   std::vector<std::string> database_names;
   int max_connections = 1000;
+  // The memory that all statements together may buffer, in MB.
+  int sql_memory = 1024;
+  // The directory for temporary files. If empty, it is "temporary" in the data directory.
+  std::string temporary;
   // The number of nodes that share this process's file descriptors.
   size_t nodes_in_process = 1;
   // The numbers of shards and of replicas per shard for a new cluster.
@@ -124,6 +130,10 @@ class RealNode {
   cluster::NodeRecord self_;
   const Admission admission_;
   const ConnectionBudget budget_;
+  real::HostScratch scratch_{
+      options_.temporary.empty() ? options_.data + "/temporary" : options_.temporary,
+      budget_.temporary_files};
+  sql::Workspace workspace_{static_cast<size_t>(options_.sql_memory) << 20, &scratch_};
   std::vector<std::string> warnings_;
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;

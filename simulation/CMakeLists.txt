@@ -47,5 +47,6 @@ add_floor(
     cluster_frame.cc
     broken_link_scenario.cc
     last_copy_scenario.cc
-  FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/session server workload
+  FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/exec sql/session
+         server workload
   PACKAGES leveldb::leveldb)

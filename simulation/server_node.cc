@@ -39,6 +39,7 @@ ServerNode::ServerNode(simulated::Universe* universe, simulated::NodeWorld* worl
       founding_(*founding),
       options_(std::move(options)),
       scope_(world->loop(0)) {
+  options_.front.database.workspace = &workspace_;
   scope_.Spawn(Main());
 }
 

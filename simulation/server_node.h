@@ -10,11 +10,13 @@
 #include <string>
 
 #include "cluster/founding.h"
+#include "runtime/simulated/memory_scratch.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"
 #include "server/node.h"
 #include "simulation/host_program.h"
 #include "simulation/session_connection.h"
+#include "sql/exec/spill/workspace.h"
 
 namespace simulation {
 
@@ -59,7 +61,9 @@ class ServerNode final : public HostProgram {
   simulated::Universe& universe_;
   simulated::NodeWorld& world_;
   ServerFounding& founding_;
-  const server::NodeOptions options_;
+  simulated::MemoryScratch scratch_;
+  sql::Workspace workspace_{size_t{256} << 20, &scratch_};
+  server::NodeOptions options_;
   std::unique_ptr<server::Node> node_;
   bool open_ = false;
   bool reopen_ = false;

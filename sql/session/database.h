@@ -34,9 +34,12 @@ class Catalog;
 class RowCounter;
 class SystemViews;
 class TableShards;
+class Workspace;
 
 struct DatabaseOptions {
-  // The memory budget of one statement, in bytes.
+  // The node's memory and temporary files for statements. If it is null, nothing spills and each
+  // statement may use `statement_memory_max` bytes.
+  Workspace* workspace = nullptr;
   size_t statement_memory_max = 64 << 20;
   // The maximum number of attempts for a statement that conflicts keep aborting.
   int attempts_max = 50;

@@ -4,7 +4,6 @@
 #define SQL_SESSION_PORTAL_H_
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -15,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/session/query_run.h"
+#include "sql/session/row_queue.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_cache.h"
 #include "txn/gateway/write_buffer.h"
@@ -77,7 +77,7 @@ struct Portal {
 
   State state = State::kNew;
   std::unique_ptr<QueryRun> run = {};
-  std::deque<Row> read = {};
+  RowQueue read = {};
   std::optional<Row> current = {};  // The row that FETCH 0 returns.
   std::string tag = {};             // The command tag of INSERT, UPDATE and DELETE.
   // The transaction's writes when the portal was made. Null until the transaction writes again.

@@ -10,7 +10,7 @@ namespace sql {
 QueryRun::QueryRun(PlannedPtr plan, RowAccess* rows, const QueryEnvironment& environment,
                    Row parameters)
     : plan_(std::move(plan)),
-      memory_(environment.memory_max),
+      memory_(environment.memory),
       context_{.rows = rows,
                .views = environment.views,
                .session = environment.facts,

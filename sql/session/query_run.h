@@ -2,7 +2,7 @@
 //
 // Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
 //              RowAccess, its transaction and the environment's objects must outlive it.
-// Bounds:      the run fails if it exceeds its memory budget.
+// Bounds:      see MemoryBudget.
 #ifndef SQL_SESSION_QUERY_RUN_H_
 #define SQL_SESSION_QUERY_RUN_H_
 
@@ -23,7 +23,7 @@ namespace sql {
 struct QueryEnvironment {
   SystemViews* views = nullptr;
   const SessionFacts* facts = nullptr;
-  size_t memory_max = 0;
+  MemoryLimits memory = {};
 };
 
 class QueryRun {

@@ -1,6 +1,4 @@
 // Reading portals and cursors in parts, while other statements run in between.
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -30,25 +28,16 @@ Task<absl::Status> Session::Core::ReadBatch(Portal* portal, SqlTransaction* tran
   transaction->ReadWith(nullptr);
   CO_RETURN_IF_ERROR(batch.status());
   CO_RETURN_IF_ERROR(co_await transaction->CheckReadsOf(run.plan().catalog.get()));
-  std::ranges::move(*batch, std::back_inserter(portal->read));
   if (batch->empty()) {
     if (run.plan().kind != PlannedStatement::Kind::kSelect) portal->tag = run.Tag(0);
     portal->run.reset();
     portal->visible_writes.reset();
   }
-  co_return absl::OkStatus();
+  co_return portal->read.Add(*std::move(batch), Environment().memory);
 }
 
 Task<absl::Status> Session::Core::ReadAll(Portal* portal, SqlTransaction* transaction) {
-  MemoryBudget memory(database_.options().statement_memory_max);
-  for (size_t counted = 0; portal->run != nullptr;) {
-    CO_RETURN_IF_ERROR(co_await ReadBatch(portal, transaction));
-    for (; counted < portal->read.size(); ++counted) {
-      size_t bytes = sizeof(Row);
-      for (const Datum& value : portal->read[counted]) bytes += value.bytes();
-      CO_RETURN_IF_ERROR(memory.Take(bytes));
-    }
-  }
+  while (portal->run != nullptr) CO_RETURN_IF_ERROR(co_await ReadBatch(portal, transaction));
   co_return absl::OkStatus();
 }
 
@@ -74,11 +63,9 @@ Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t 
       portal->current.reset();
       co_return given;
     }
-    std::vector<Row> rows;
-    for (; !portal->read.empty() && (rows_max == 0 || given < rows_max); ++given) {
-      rows.push_back(std::move(portal->read.front()));
-      portal->read.pop_front();
-    }
+    CO_ASSIGN_OR_RETURN(Batch rows,
+                        portal->read.Take(rows_max == 0 ? kBatchRows : rows_max - given));
+    given += rows.size();
     if (given == rows_max) portal->current = rows.back();
     if (sink != nullptr) CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
   }

@@ -88,7 +88,11 @@ const std::shared_ptr<const Catalog>& Session::Core::VisibleCatalog() const {
 }
 
 QueryEnvironment Session::Core::Environment() {
-  return {.views = &views_, .facts = this, .memory_max = database_.options().statement_memory_max};
+  return {.views = &views_,
+          .facts = this,
+          .memory = {.bytes_max = database_.options().statement_memory_max,
+                     .workspace = database_.options().workspace,
+                     .work_mem = settings_.effects().work_mem}};
 }
 
 Task<absl::Status> Session::Core::Transact(Work work, bool writes, ResultSink* sink) {

@@ -284,7 +284,7 @@ constexpr SettingDefinition kSettings[] = {
     {"transaction_deferrable", "off", "Snapshots never wait", Boolean},
     {"transaction_isolation", "serializable", "All levels are served as serializable", Isolation},
     {"transaction_read_only", "off", "Whether the current transaction is read-only", Boolean},
-    {"work_mem", "4MB", "No effect: statements have a fixed memory limit", Memory},
+    {"work_mem", "4MB", "Memory of a sort or hash table before it uses a temporary file", Memory},
     {"xmloption", "content", "No effect: there is no XML type", Choice, false, "content, document"},
 };
 
@@ -316,6 +316,10 @@ std::optional<runtime::Duration> ParseDuration(absl::string_view text) {
   // Durations are limited to about a hundred years.
   if (!milliseconds.has_value() || !(std::abs(*milliseconds) < 3.2e12)) return std::nullopt;
   return runtime::Duration(std::llround(*milliseconds * 1e6));
+}
+
+size_t MemoryBytesOf(absl::string_view value) {
+  return static_cast<size_t>(ParseQuantity(value, kMemoryScales).value_or(0)) << 10;
 }
 
 }  // namespace sql

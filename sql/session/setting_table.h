@@ -40,6 +40,9 @@ SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view val
 
 // Parses "10s", "500ms" or "2min"; a bare number is milliseconds. Returns nullopt on bad input.
 std::optional<runtime::Duration> ParseDuration(absl::string_view text);
+// Converts the validated value of a memory setting, such as "4MB".
+size_t MemoryBytesOf(absl::string_view value);
+
 }  // namespace sql
 
 #endif  // SQL_SESSION_SETTING_TABLE_H_

@@ -1,5 +1,7 @@
 #include "sql/session/settings.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -49,6 +51,8 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.lock_timeout = TimeoutOf(values, "lock_timeout");
   effects.idle_session_timeout = TimeoutOf(values, "idle_session_timeout");
   effects.idle_in_transaction_timeout = TimeoutOf(values, "idle_in_transaction_session_timeout");
+  // PostgreSQL's minimum of 64 kB applies to smaller values.
+  effects.work_mem = std::max<size_t>(MemoryBytesOf(Known(values, "work_mem")), 64 << 10);
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
   effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));
   const std::string& timestamp = Known(values, "isochron.read_timestamp");

@@ -31,6 +31,7 @@ struct SettingEffects {
   int extra_float_digits = 1;
   bool read_only = false;  // The setting default_transaction_read_only.
   bool keep_timeline = false;
+  size_t work_mem = 0;  // In bytes.
   // Each of the following is nullopt when it is turned off.
   std::optional<runtime::Duration> statement_timeout = {};
   std::optional<runtime::Duration> lock_timeout = {};
