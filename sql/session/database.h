@@ -6,6 +6,7 @@
 #define SQL_SESSION_DATABASE_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,15 @@ class SystemViews;
 class TableShards;
 class Workspace;
 
+// A statement, or a batch of statements, that took at least DatabaseOptions::slow_after.
+struct SlowStatement {
+  std::string user;
+  std::string application_name;
+  runtime::Timestamp started;
+  runtime::Duration duration;
+  std::string query;
+};
+
 struct DatabaseOptions {
   // The node's memory and temporary files for statements. If it is null, nothing spills and each
   // statement may use `statement_memory_max` bytes.
@@ -49,6 +59,9 @@ struct DatabaseOptions {
   RowCounter* row_counter = nullptr;
   // Allows the functions for experiments, such as isochron.set_epsilon().
   bool experiments = false;
+  // If set, this is called on the session's loop after each slow statement.
+  std::function<void(SlowStatement)> on_slow_statement = nullptr;
+  runtime::Duration slow_after = std::chrono::milliseconds(100);
 };
 
 class Database {

@@ -81,9 +81,17 @@ void Session::Core::BeginStatement(absl::string_view text) {
 
 void Session::Core::EndStatement() {
   UpdateFormat();
+  const bool was_active = record_.state == "active";
+  const runtime::Timestamp started = record_.since;
   SetState(!block_.open()    ? "idle"
            : block_.failed() ? "idle in transaction (aborted)"
                              : "idle in transaction");
+  const DatabaseOptions& options = database_.options();
+  const runtime::Duration duration = record_.since - started;
+  if (was_active && duration >= options.slow_after && options.on_slow_statement) {
+    options.on_slow_statement(
+        {record_.user, record_.application_name, started, duration, record_.query});
+  }
 }
 
 Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Session::Core::Parse(std::string text) {
