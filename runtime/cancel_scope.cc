@@ -17,6 +17,7 @@ bool Waiter::Suspend(std::coroutine_handle<> coroutine, CancelScope* cancel) {
     cancel->waiters_.push_back(*this);
   }
   coroutine_ = coroutine;
+  scope_ = cancel;
   waiting_ = true;
   return true;
 }

@@ -18,6 +18,22 @@
 
 namespace runtime {
 
+class CancelScope;
+
+namespace internal {
+
+// The scope of the task that this thread is running, for synchronous code (interrupt.h).
+inline constinit thread_local CancelScope* running_scope = nullptr;
+
+inline void ResumeUnder(CancelScope* scope, std::coroutine_handle<> coroutine) {
+  CancelScope* const outer = running_scope;
+  running_scope = scope;
+  coroutine.resume();
+  running_scope = outer;
+}
+
+}  // namespace internal
+
 // The base class of awaiters: one suspended coroutine. An awaiter links `wait_hook` into the object
 // that it waits for and calls Suspend(). Both hooks unlink on Wake() and on destruction, so
 // destroying the coroutine frame leaves no dangling pointer.
@@ -37,7 +53,7 @@ class Waiter : public Runnable {
 
   // Starts the wait under `cancel`, which may be null. Returns false if that scope is already
   // cancelled; status() then holds the reason.
-  bool Suspend(std::coroutine_handle<> coroutine, class CancelScope* cancel);
+  bool Suspend(std::coroutine_handle<> coroutine, CancelScope* cancel);
 
   // The reason the wait ended.
   absl::Status& status() { return status_; }
@@ -45,12 +61,13 @@ class Waiter : public Runnable {
  private:
   friend class CancelScope;
 
-  void Run() final { coroutine_.resume(); }
+  void Run() final { internal::ResumeUnder(scope_, coroutine_); }
   // Called when the scope is cancelled. A waiter that must wait for its operation to finish
   // overrides this, forwards the cancellation and stays suspended.
   virtual void Cancelled(const absl::Status& reason) { Wake(reason); }
 
   std::coroutine_handle<> coroutine_;
+  CancelScope* scope_ = nullptr;
   absl::Status status_;
   bool waiting_ = false;
 };
@@ -74,11 +91,17 @@ class CancelScope : public boost::intrusive::list_base_hook<AutoUnlink> {
   // Returns OK until the scope is cancelled.
   const absl::Status& reason() const { return reason_; }
 
+  // Declares that the tasks directly under this scope share no state with other tasks, so they may
+  // compute beside the loop (interrupt.h). Child scopes do not inherit this.
+  void MarkSelfContained() { self_contained_ = true; }
+  bool self_contained() const { return self_contained_; }
+
  private:
   friend class Waiter;
   using CancelHook = boost::intrusive::member_hook<Waiter, ListHook, &Waiter::cancel_hook>;
 
   absl::Status reason_;
+  bool self_contained_ = false;
   boost::intrusive::list<Waiter, CancelHook, boost::intrusive::constant_time_size<false>> waiters_;
   boost::intrusive::list<CancelScope, boost::intrusive::constant_time_size<false>> children_;
 };

@@ -110,7 +110,7 @@ class [[nodiscard]] Task {
     CHECK(coroutine_ && coroutine_.promise().observer == nullptr) << "a task is started once";
     coroutine_.promise().cancel = cancel;
     coroutine_.promise().observer = observer;
-    coroutine_.resume();
+    internal::ResumeUnder(cancel, coroutine_);
   }
 
   // Moves the result out. Call it once, after the task has ended.
@@ -135,8 +135,9 @@ class Task<T>::Awaiter final : public Runnable, private internal::TaskObserver {
   template <typename Promise>
   bool await_suspend(std::coroutine_handle<Promise> parent) {
     parent_ = parent;
+    parent_scope_ = parent.promise().cancel;
     starting_ = true;
-    task_.Start(cancel_ != nullptr ? cancel_ : parent.promise().cancel, this);
+    task_.Start(cancel_ != nullptr ? cancel_ : parent_scope_, this);
     starting_ = false;
     return !ended_;
   }
@@ -144,7 +145,7 @@ class Task<T>::Awaiter final : public Runnable, private internal::TaskObserver {
   T await_resume() { return task_.TakeResult(); }
 
  private:
-  void Run() final { parent_.resume(); }
+  void Run() final { internal::ResumeUnder(parent_scope_, parent_); }
 
   void TaskEnded() final {
     ended_ = true;
@@ -154,6 +155,7 @@ class Task<T>::Awaiter final : public Runnable, private internal::TaskObserver {
   Task task_;
   CancelScope* cancel_;
   std::coroutine_handle<> parent_;
+  CancelScope* parent_scope_ = nullptr;
   bool starting_ = false;
   bool ended_ = false;
 };
