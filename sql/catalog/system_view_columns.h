@@ -296,7 +296,7 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "interval, held_back_by text"},
     {15004, "isochron", "truetime",
      "node int8, state text, earliest timestamptz, latest timestamptz, epsilon interval, "
-     "source text, reason text, liars int8[], tainted_commits int8"},
+     "source text, reason text, liars int8[], tainted_commits int8, system_clock timestamptz"},
     {15030, "isochron", "tainted_commits", "node int8, commit_timestamp timestamptz"},
     {15031, "isochron", "slow_statements",
      "node int8, user_name text, application_name text, started timestamptz, duration interval, "
