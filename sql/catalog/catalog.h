@@ -1,6 +1,8 @@
-// Catalog: the definitions of all tables in force at one time. It is immutable: a schema change
+// Catalog: the definitions of all objects in force at one time. It is immutable: a schema change
 // creates a new Catalog (versioned_catalog.h). A plan may therefore point into the catalog that it
 // holds.
+//
+// Ids are unique in the cluster. Names are resolved in the catalog's NameScope.
 #ifndef SQL_CATALOG_CATALOG_H_
 #define SQL_CATALOG_CATALOG_H_
 
@@ -16,30 +18,75 @@
 
 namespace sql {
 
+// What the names in a session's statements refer to.
+struct NameScope {
+  TableId database = kInitialDatabase;
+  // As the session lists them. Schemas that do not exist are skipped.
+  std::vector<std::string> search_path = {"public"};
+  // The session's temporary schema, for which "pg_temp" stands. It need not exist yet.
+  std::string temporary_schema = {};
+
+  friend auto operator<=>(const NameScope&, const NameScope&) = default;
+};
+
 class Catalog {
  public:
-  // `tables` must be sorted by id. Every catalog also contains the system views (system_views.h).
-  Catalog(uint64_t version, std::vector<std::shared_ptr<const Table>> tables);
+  using Objects = std::vector<std::shared_ptr<const Table>>;
+
+  // `objects` must be sorted by id. Every catalog also contains the system views (system_views.h),
+  // and the built-in databases and schemas.
+  Catalog(uint64_t version, Objects objects, NameScope scope = {});
+  // Shares the objects of `other`.
+  Catalog(const Catalog& other, NameScope scope);
 
   uint64_t version() const { return version_; }
 
-  // The schemas in which unqualified names are looked up, in order. pg_catalog comes first unless
-  // it is listed.
-  const std::vector<std::string>& search_path() const { return search_path_; }
-  // Returns the same tables with another search path. `path` lists existing schemas, each at most
-  // once. The result is cached for the life of this catalog, so all callers must share one loop.
-  const std::shared_ptr<const Catalog>& WithSearchPath(const std::vector<std::string>& path) const;
+  // --- The whole cluster ---
 
-  // Returns null if there is no such table. An empty `schema` means the search path.
-  const Table* FindTable(std::string_view schema, std::string_view name) const;
+  // All stored definitions, sorted by id.
+  const Objects& objects() const;
+  // Those of kind kStored, which have rows.
+  const Objects& tables() const;
+  const Objects& system_views() const;
+  std::vector<const Table*> databases() const;
+  // Finds an object of any kind. Like all lookups here, it returns null if there is none.
   const Table* FindTable(TableId id) const;
-  // Returns the table that owns the named index, or null.
-  const Table* FindIndexOwner(std::string_view schema, std::string_view index) const;
-  bool HasSchema(std::string_view schema) const;
+  const Table* FindDatabase(std::string_view name) const;
 
-  // The stored tables, sorted by id. They do not include the system views.
-  const std::vector<std::shared_ptr<const Table>>& tables() const { return tables_; }
-  const std::vector<std::shared_ptr<const Table>>& system_views() const;
+  struct Reference {
+    const Table* table;  // The referencing table.
+    const ForeignKey* key;
+  };
+  // The foreign keys that reference a table, including its own.
+  const std::vector<Reference>& ReferencesTo(TableId table) const;
+  const Table* FindOwnedSequence(TableId table, ColumnId column) const;
+
+  // --- The scope's database ---
+
+  const NameScope& scope() const { return scope_; }
+  // Returns the same objects in another scope. The result is cached for the life of this catalog,
+  // so all callers must share one loop.
+  const std::shared_ptr<const Catalog>& WithScope(const NameScope& scope) const;
+  const std::shared_ptr<const Catalog>& WithSearchPath(const std::vector<std::string>& path) const;
+  // The existing schemas of the scope's path, each once.
+  const std::vector<std::string>& search_path() const { return search_path_; }
+  // The same, after the temporary schema and pg_catalog unless the path lists them.
+  const std::vector<std::string>& lookup_path() const { return lookup_path_; }
+
+  // The relations, types and extensions that users created in this database, sorted by id.
+  const Objects& database_objects() const;
+  // The built-in schemas come first. A schema's id is its OID.
+  std::vector<const Table*> schemas() const;
+
+  // Finds a relation (Table::is_relation()). An empty `schema` means the lookup path.
+  const Table* FindTable(std::string_view schema, std::string_view name) const;
+  // Returns the table that owns the named index.
+  const Table* FindIndexOwner(std::string_view schema, std::string_view index) const;
+  // Finds a user-defined type, or a table or view, which names its row type.
+  const Table* FindType(std::string_view schema, std::string_view name) const;
+  const Table* FindSchema(std::string_view name) const;
+  bool HasSchema(std::string_view schema) const { return FindSchema(schema) != nullptr; }
+  const Table* FindExtension(std::string_view name) const;
 
   // A cache for data that the planner derives from the tables (sql/plan/table_expression.h). All
   // its users must share one loop.
@@ -50,15 +97,20 @@ class Catalog {
   std::unique_ptr<Kept>& kept() const { return kept_; }
 
  private:
-  using Name = std::pair<std::string, std::string>;  // The schema and the unqualified name.
+  struct Contents;
+  enum class Space : uint8_t;
+
+  void ResolvePath();
+  const Table* Find(Space space, std::string_view schema, std::string_view name) const;
+  const Table* Search(Space space, std::string_view schema, std::string_view name) const;
 
   const uint64_t version_;
-  const std::vector<std::shared_ptr<const Table>> tables_;
-  std::map<Name, const Table*> by_name_;
-  std::map<Name, const Table*> index_owners_;
+  const std::shared_ptr<const Contents> contents_;
+  const NameScope scope_;
+  std::vector<std::string> search_path_;
+  std::vector<std::string> lookup_path_;
   mutable std::unique_ptr<Kept> kept_;
-  std::vector<std::string> search_path_ = {"public"};
-  mutable std::map<std::vector<std::string>, std::shared_ptr<const Catalog>> by_search_path_;
+  mutable std::map<NameScope, std::shared_ptr<const Catalog>> by_scope_;
 };
 
 }  // namespace sql

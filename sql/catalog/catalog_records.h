@@ -27,6 +27,8 @@ struct CatalogVersion {
   runtime::Timestamp in_force_from = runtime::Timestamp::Min();
   // A timestamp at which the previous version was both stored and in force.
   runtime::Timestamp before = runtime::Timestamp::Min();
+  // No later version comes into force at or before this timestamp.
+  runtime::Timestamp frozen_through = runtime::Timestamp::Min();
 };
 std::string EncodeVersion(const CatalogVersion& version);
 absl::StatusOr<CatalogVersion> DecodeVersion(absl::string_view bytes);
@@ -39,6 +41,7 @@ struct RemovedIndex {
   IndexId index;
   // No transaction writes to the index from this timestamp on.
   runtime::Timestamp from;
+  uint64_t claim = 0;  // If not 0, the entries are kept while this claim is valid.
 };
 std::string EncodeRemoved(const RemovedIndex& removed);
 absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes);

@@ -34,17 +34,20 @@ inline constexpr uint32_t kOwnShardsPart = kParts - 1;
 inline constexpr uint32_t kTableIdsEnd = kIdsPerPart / 2;
 
 enum class SystemRows : uint8_t {
-  kCatalogVersion = 1,  // A single row with the catalog's version.
-  kTables = 2,          // One row per table.
-  kTableIds = 3,        // One row per part: the last table id assigned.
-  kRemovals = 4,        // Dropped indexes whose entries are still to be deleted.
-  kClaims = 5,          // One row per claim on a pending schema change: its expiry time.
-  kRoles = 6,           // One row per role, keyed by name.
-  kComments = 8,        // One row per commented object (comments.h).
-  kShards = 16,         // The shard directory.
-  kNodes = 17,          // One row per node.
-  kShardWishes = 18,    // One row: the operators' requests to the shard master.
-  kOperations = 19,     // The shard master's recent operations, keyed by number.
+  kCatalogVersion = 1,   // A single row with the catalog's version.
+  kTables = 2,           // One row per table.
+  kTableIds = 3,         // One row per part: the last table id assigned.
+  kRemovals = 4,         // Dropped indexes whose entries are still to be deleted.
+  kClaims = 5,           // One row per claim on a pending schema change: its expiry time.
+  kRoles = 6,            // One row per role, keyed by name.
+  kComments = 8,         // One row per commented object (comments.h).
+  kAdvisoryLocks = 10,   // The holders of advisory locks.
+  kAdvisoryLeases = 11,  // The leases that keep advisory locks alive.
+  kCatalogChanges = 12,  // The objects that each catalog version changed.
+  kShards = 16,          // The shard directory.
+  kNodes = 17,           // One row per node.
+  kShardWishes = 18,     // One row: the operators' requests to the shard master.
+  kOperations = 19,      // The shard master's recent operations, keyed by number.
   // A sentinel row. A scan of the operations ends only when the store finds the next live row.
   // Without the sentinel, LevelDB might have to skip the deleted keys of a whole shard that has
   // left the node.

@@ -6,14 +6,27 @@ namespace sql {
 namespace {
 
 // The upper half of each part of the id space holds the OIDs of indexes and checks. Each table has
-// a block of kOwnedPerTable numbers. Indexes count up from its start, and checks down from its end.
+// a block of kOidsPerObject numbers. Where a record has no OIDs, indexes count up from the start
+// of the block, and checks down from its end.
 constexpr uint32_t kFirstOwned = kIdsPerPart / 2;
-constexpr uint32_t kOwnedPerTable = 64;
 
 uint32_t FirstOwned(const Table& table) {
   const auto id = static_cast<uint32_t>(table.id.value());
   const uint32_t number = id % kIdsPerPart - kFirstTableId;
-  return id / kIdsPerPart * kIdsPerPart + kFirstOwned + number * kOwnedPerTable % kFirstOwned;
+  return id / kIdsPerPart * kIdsPerPart + kFirstOwned + number * kOidsPerObject % kFirstOwned;
+}
+
+CatalogObject FindPart(const Table& table, uint32_t oid) {
+  for (const Index& index : table.indexes) {
+    if (OidOf(table, index) == oid) return {.table = &table, .index = &index};
+  }
+  for (size_t i = 0; i < table.checks.size(); ++i) {
+    if (OidOfCheck(table, i) == oid) return {.table = &table, .check = &table.checks[i]};
+  }
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (key.oid == oid) return {.table = &table, .foreign_key = &key};
+  }
+  return {};
 }
 
 }  // namespace
@@ -41,26 +54,27 @@ absl::string_view SchemaOfOid(uint32_t oid) {
 uint32_t OidOf(const Table& table) { return static_cast<uint32_t>(table.id.value()); }
 
 uint32_t OidOf(const Table& table, const Index& index) {
-  return FirstOwned(table) + index.id.value() % kOwnedPerTable;
+  if (index.oid != 0) return index.oid;
+  return FirstOwned(table) + index.id.value() % kOidsPerObject;
 }
 
 uint32_t OidOfCheck(const Table& table, size_t check) {
-  return FirstOwned(table) + kOwnedPerTable - 1 - static_cast<uint32_t>(check) % kOwnedPerTable;
+  if (table.checks[check].oid != 0) return table.checks[check].oid;
+  return FirstOwned(table) + kOidsPerObject - 1 - static_cast<uint32_t>(check) % kOidsPerObject;
 }
+
+uint32_t OidOfArrayType(const Table& object) { return FirstOwned(object); }
 
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid) {
   if (const Table* const table = catalog.FindTable(TableId(oid))) return {.table = table};
   const uint32_t number = oid % kIdsPerPart;
-  if (number < kFirstOwned) return {};
-  const uint32_t owner =
-      oid / kIdsPerPart * kIdsPerPart + kFirstTableId + (number - kFirstOwned) / kOwnedPerTable;
-  const Table* const table = catalog.FindTable(TableId(owner));
-  if (table == nullptr) return {};
-  for (const Index& index : table->indexes) {
-    if (OidOf(*table, index) == oid) return {.table = table, .index = &index};
+  if (number < kFirstTableId) return {};
+  if (number >= kFirstOwned) {
+    const uint32_t owner = oid - number + kFirstTableId + (number - kFirstOwned) / kOidsPerObject;
+    if (const Table* const table = catalog.FindTable(TableId(owner))) return FindPart(*table, oid);
   }
-  for (size_t i = 0; i < table->checks.size(); ++i) {
-    if (OidOfCheck(*table, i) == oid) return {.table = table, .check = &table->checks[i]};
+  for (const auto& object : catalog.database_objects()) {
+    if (const CatalogObject part = FindPart(*object, oid); part.table != nullptr) return part;
   }
   return {};
 }

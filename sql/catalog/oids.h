@@ -1,6 +1,6 @@
 // OIDs: the numbers by which PostgreSQL clients identify relations and constraints (pg_class.oid,
-// pg_constraint.oid). A table's OID is its id. The OIDs of its indexes and constraints are derived
-// from that id here, so that all views and functions agree.
+// pg_constraint.oid). A table's OID is its id. The OIDs of its indexes and constraints are read
+// here, so that all views and functions agree.
 #ifndef SQL_CATALOG_OIDS_H_
 #define SQL_CATALOG_OIDS_H_
 
@@ -19,17 +19,25 @@ uint32_t OidOf(const Table& table);
 uint32_t OidOf(const Table& table, const Index& index);
 // Returns the OID of table.checks[check].
 uint32_t OidOfCheck(const Table& table, size_t check);
+// Returns the OID of the array type of a user-defined type or a row type. The OID of the type itself
+// is the object's id.
+uint32_t OidOfArrayType(const Table& object);
 
-// The object that an OID refers to: a table, an index or a check. `table` is null for an unknown
-// OID.
+// Each id comes with a block of OIDs: the first for the array type, and the others for indexes and
+// constraints. A table that needs more takes unused ids.
+inline constexpr uint32_t kOidsPerObject = 64;
+
+// The object that an OID refers to: a catalog entry, or one of its indexes or constraints. `table`
+// is null for an unknown OID.
 struct CatalogObject {
   const Table* table = nullptr;
   const Index* index = nullptr;
   const Check* check = nullptr;
+  const ForeignKey* foreign_key = nullptr;
 };
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid);
 
-// A schema, as listed in pg_namespace.
+// A built-in schema. Catalog::schemas() also has those that users created.
 struct SchemaOid {
   uint32_t oid;
   absl::string_view name;
@@ -40,10 +48,10 @@ uint32_t OidOfSchema(absl::string_view name);
 // Returns an empty name if no schema has this OID.
 absl::string_view SchemaOfOid(uint32_t oid);
 
-// pg_authid: the built-in role that owns every object. Each session shows it under the name of the
-// session's user.
+// pg_authid: the built-in role that owns every object without a recorded owner. Each session shows
+// it under the name of the session's user.
 inline constexpr uint32_t kOwnerOid = 10;
-// pg_database: the one database of a cluster.
+// pg_database: the initial database.
 inline constexpr uint32_t kDatabaseOid = 5;
 
 }  // namespace sql

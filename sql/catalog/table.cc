@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runtime/check.h"
+
 namespace sql {
 
 std::optional<size_t> Table::FindColumn(std::string_view column) const {
@@ -21,6 +23,39 @@ const Index* Table::FindIndex(std::string_view index) const {
   const auto found = std::find_if(indexes.begin(), indexes.end(),
                                   [index](const Index& each) { return each.name == index; });
   return found == indexes.end() ? nullptr : &*found;
+}
+
+std::optional<size_t> Table::FindColumn(ColumnId column) const {
+  const auto found = std::ranges::find(columns, column, &Column::id);
+  if (found == columns.end()) return std::nullopt;
+  return static_cast<size_t>(found - columns.begin());
+}
+
+std::vector<size_t> Table::PositionsOf(const std::vector<ColumnId>& ids) const {
+  std::vector<size_t> positions;
+  for (const ColumnId column : ids) {
+    const std::optional<size_t> position = FindColumn(column);
+    CHECK(position.has_value()) << name << " has no column " << column;
+    positions.push_back(*position);
+  }
+  return positions;
+}
+
+const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
+  const auto listed = [this, &ids](const IndexColumn& key) {
+    return std::ranges::count(ids, columns[key.column].id) > 0;
+  };
+  for (const Index& index : indexes) {
+    if (!index.unique || index.partial() || index.state != Index::State::kPublic) continue;
+    if (index.columns.size() == ids.size() && std::ranges::all_of(index.columns, listed)) {
+      return &index;
+    }
+  }
+  return nullptr;
+}
+
+bool Table::temporary() const {
+  return (kind == Kind::kSchema ? name : schema).starts_with(kTemporarySchemaPrefix);
 }
 
 }  // namespace sql

@@ -1,4 +1,8 @@
-// Table definitions in the catalog: plain values that plans and codecs read.
+// The definitions in the catalog: plain values that plans and codecs read.
+//
+// As in pg_class, one record describes every kind of object: a Table is also a view, a sequence, a
+// type, a schema and so on. Expressions and queries are kept as SQL text. In that text, the names
+// of user-defined relations and types are qualified, so it means the same under any search path.
 #ifndef SQL_CATALOG_TABLE_H_
 #define SQL_CATALOG_TABLE_H_
 
@@ -21,6 +25,13 @@ using TableId = runtime::StrongId<struct TableIdTag, uint64_t>;
 using ColumnId = runtime::StrongId<struct ColumnIdTag, uint32_t>;
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
 
+// The two databases that a cluster starts with. Neither can be dropped.
+inline constexpr TableId kInitialDatabase = TableId(5);  // Named isochron.
+inline constexpr TableId kPostgresDatabase = TableId(4);
+
+// When a constraint is checked. SET CONSTRAINTS switches between the last two.
+enum class Deferral : uint8_t { kNotDeferrable, kInitiallyImmediate, kInitiallyDeferred };
+
 struct Column {
   // GENERATED ... AS IDENTITY. The default of such a column generates its values.
   enum class Identity : uint8_t { kNone, kByDefault, kAlways };
@@ -36,11 +47,19 @@ struct Column {
   // Its value in rows that were written before the column was added.
   Datum missing = {};
   Identity identity = Identity::kNone;
+  // The expression of a generated column. It is immutable and reads other columns of the row. Only
+  // an index expression may read a generated column, and that column comes before it.
+  std::string generated_text = {};
+
+  bool generated() const { return !generated_text.empty(); }
+  // An index expression is a hidden generated column. Only its index stores the value.
+  bool is_index_expression() const { return hidden && generated(); }
 };
 
 struct IndexColumn {
   size_t column = 0;  // Its position in Table::columns.
   SortOrder order = {};
+  std::string operator_class = {};  // As written. It does not affect the order.
 };
 
 struct Index {
@@ -63,12 +82,79 @@ struct Index {
   // Marks the replacement indexes while a table gets a new primary key. The first of them will be
   // the primary index, and the others point to its rows.
   bool next = false;
+  // The condition of a partial index, which has entries only for rows that satisfy it.
+  std::string predicate_text = {};
+  // A deferrable UNIQUE constraint tolerates duplicates until it is checked. Its index therefore
+  // has `constraint` set and `unique` unset.
+  Deferral deferral = Deferral::kNotDeferrable;
+  uint32_t oid = 0;  // Read it through oids.h.
+
+  bool partial() const { return !predicate_text.empty(); }
+  bool deferrable() const { return deferral != Deferral::kNotDeferrable; }
 };
 
 struct Check {
   std::string name;
   std::string text;  // The SQL text of the condition.
   bool no_inherit = false;
+  bool validated = true;  // False after NOT VALID: writes obey it, but older rows may not.
+  uint32_t oid = 0;       // Read it through oids.h.
+};
+
+// A foreign key. It is part of the referencing table's definition.
+struct ForeignKey {
+  enum class Action : uint8_t { kNoAction, kRestrict, kCascade, kSetNull, kSetDefault };
+
+  std::string name;
+  std::vector<ColumnId> columns;
+  TableId referenced_table;
+  // Parallel to `columns`. The types of each pair are comparable, but may differ.
+  std::vector<ColumnId> referenced_columns;
+  bool match_full = false;
+  Action on_update = Action::kNoAction;
+  Action on_delete = Action::kNoAction;
+  // The list of ON DELETE SET NULL (...) or SET DEFAULT (...). If empty, all of `columns`.
+  std::vector<ColumnId> on_delete_columns = {};
+  Deferral deferral = Deferral::kNotDeferrable;
+  bool validated = true;  // False after NOT VALID: writes obey it, but older rows may not.
+  uint32_t oid = 0;
+};
+
+// The parameters of a sequence. Its current value is stored outside the catalog.
+struct SequenceDefinition {
+  TypeId type = TypeId::kBigint;
+  int64_t start = 1;
+  int64_t increment = 1;
+  int64_t min = 1;
+  int64_t max = INT64_MAX;
+  int64_t cache = 1;
+  bool cycle = false;
+  // RESTART begins a new generation, whose first value is `first`. Each generation has its own
+  // stored value, so a restart can be rolled back.
+  uint32_t generation = 0;
+  int64_t first = 1;
+  // The column of OWNED BY, or the serial or identity column.
+  std::optional<TableId> owner_table = {};
+  ColumnId owner_column = {};
+  bool identity = false;
+
+  friend bool operator==(const SequenceDefinition&, const SequenceDefinition&) = default;
+};
+
+// An object that a view's query uses, with the columns that it reads.
+struct Dependency {
+  TableId object;
+  std::vector<ColumnId> columns = {};
+};
+
+// The query of a view or a materialized view. Its outputs are the visible Table::columns, in order.
+struct ViewDefinition {
+  enum class CheckOption : uint8_t { kNone, kLocal, kCascaded };
+
+  std::string query_text;
+  std::vector<Dependency> dependencies = {};
+  CheckOption check_option = CheckOption::kNone;
+  bool populated = true;  // False for a materialized view WITH NO DATA, which cannot be read.
 };
 
 // The state of a schema change that must scan all rows. The table's indexes in state kFilling also
@@ -90,9 +176,19 @@ struct PendingChange {
 
 struct Table {
   enum class Kind : uint8_t {
-    kStored,
+    kStored,      // A table or, if `view` is set, a materialized view.
     kSystemView,  // In pg_catalog, information_schema or isochron. Rows are computed on each read.
+    kView,
+    kSequence,   // Its columns are last_value, log_cnt and is_called.
+    kComposite,  // Its columns are the attributes.
+    kEnum,
+    // Its only column, "value", has the base type, NOT NULL and the default. `checks` read it.
+    kDomain,
+    kSchema,     // `schema` is empty.
+    kExtension,  // `schema` is the schema of CREATE EXTENSION.
+    kDatabase,   // `schema` is empty, and `database` is its own id.
   };
+  enum class OnCommit : uint8_t { kPreserveRows, kDeleteRows, kDrop };
 
   TableId id;
   std::string schema = "public";
@@ -113,13 +209,44 @@ struct Table {
   ColumnId next_column = ColumnId(1);
   IndexId next_index = IndexId(1);
 
-  // Must not be called on a system view, which has no indexes.
+  TableId database = kInitialDatabase;
+  std::string owner = {};  // A role's name. If empty, the built-in owner (oids.h).
+  std::vector<ForeignKey> foreign_keys = {};
+  std::optional<ViewDefinition> view = {};
+  std::optional<SequenceDefinition> sequence = {};
+  Type type = {};  // For a composite type, an enum or a domain: the type that it defines.
+  OnCommit on_commit = OnCommit::kPreserveRows;  // For a temporary table.
+  std::string extension_version = {};
+  // For a database: whether it still has the schema public that it started with.
+  bool initial_schema = true;
+  // Changes whenever a transaction changes the definition.
+  uint64_t revision = 0;
+  // The claim of a transaction that is working on the table's rows (sql/schema/claims.h), or 0.
+  uint64_t build_claim = 0;
+
+  bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }
+  // Whether pg_class lists the object.
+  bool is_relation() const { return kind <= Kind::kComposite; }
+  bool is_type() const { return kind >= Kind::kComposite && kind <= Kind::kDomain; }
+  // Whether the object is a session's temporary schema, or is in one.
+  bool temporary() const;
+
+  // Only stored tables have indexes.
   const Index& primary() const { return indexes.front(); }
   // These return nullopt or null if there is no such column or index.
   std::optional<size_t> FindColumn(std::string_view column) const;
   const Index* FindIndex(IndexId index) const;
   const Index* FindIndex(std::string_view index) const;
+  std::optional<size_t> FindColumn(ColumnId column) const;
+  // Returns the positions of columns. CHECKs that they exist.
+  std::vector<size_t> PositionsOf(const std::vector<ColumnId>& ids) const;
+  // Returns the first full, public, unique index on exactly these columns, in any order, or null.
+  // The referenced columns of a foreign key always have one.
+  const Index* FindUniqueKey(const std::vector<ColumnId>& ids) const;
 };
+
+// The name of a temporary schema is this prefix and a number.
+inline constexpr std::string_view kTemporarySchemaPrefix = "pg_temp_";
 
 }  // namespace sql
 

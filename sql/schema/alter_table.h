@@ -14,7 +14,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/schema/notices.h"
 #include "sql/schema/tables_editor.h"
-#include "sql/syntax/statement.h"
+#include "sql/syntax/schema_statement.h"
 
 namespace sql {
 

@@ -11,7 +11,7 @@
 #include "sql/schema/notices.h"
 #include "sql/schema/table_shards.h"
 #include "sql/schema/tables_editor.h"
-#include "sql/syntax/statement.h"
+#include "sql/syntax/schema_statement.h"
 #include "storage/key_range.h"
 
 namespace sql {

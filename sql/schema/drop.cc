@@ -15,22 +15,6 @@ namespace {
 
 using syntax::Drop;
 
-const char* NameOf(Drop::Kind kind) {
-  switch (kind) {
-    case Drop::Kind::kTable:
-      return "table";
-    case Drop::Kind::kIndex:
-      return "index";
-    case Drop::Kind::kView:
-      return "view";
-    case Drop::Kind::kSchema:
-      return "schema";
-    case Drop::Kind::kSequence:
-      return "sequence";
-  }
-  return "";
-}
-
 absl::Status NotThere(const Drop& written, const std::string& name, Notices* notices) {
   const std::string message = absl::StrCat(NameOf(written.kind), " \"", name, "\" does not exist");
   if (!written.if_exists) {

@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "sql/schema/notices.h"
 #include "sql/schema/tables_editor.h"
-#include "sql/syntax/statement.h"
+#include "sql/syntax/schema_statement.h"
 
 namespace sql {
 

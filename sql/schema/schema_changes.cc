@@ -38,22 +38,6 @@ namespace {
 constexpr runtime::Duration kClaimPoll = 100ms;
 constexpr runtime::Duration kRetryPause = 1000ms;
 
-std::string TagOfDrop(syntax::Drop::Kind kind) {
-  switch (kind) {
-    case syntax::Drop::Kind::kTable:
-      return "DROP TABLE";
-    case syntax::Drop::Kind::kIndex:
-      return "DROP INDEX";
-    case syntax::Drop::Kind::kView:
-      return "DROP VIEW";
-    case syntax::Drop::Kind::kSchema:
-      return "DROP SCHEMA";
-    case syntax::Drop::Kind::kSequence:
-      return "DROP SEQUENCE";
-  }
-  return "";
-}
-
 absl::Status TakenBack() {
   return SqlError(
       sqlstate::kNotInPrerequisiteState,
@@ -374,24 +358,24 @@ Task<absl::StatusOr<SchemaChanges::Result>> SchemaChanges::Core::Run(
   }
   Result result;
   absl::Status status;
-  if (const auto* const create = std::get_if<syntax::CreateTable>(&statement->node)) {
+  if (const auto* const create = syntax::CommandAs<syntax::CreateTable>(*statement)) {
     result.tag = "CREATE TABLE";
     status = co_await Create(create, &result.notices);
-  } else if (const auto* const index = std::get_if<syntax::CreateIndex>(&statement->node)) {
+  } else if (const auto* const index = syntax::CommandAs<syntax::CreateIndex>(*statement)) {
     result.tag = "CREATE INDEX";
     status = co_await CreateIndex(index, session, &result.notices);
-  } else if (const auto* const alter = std::get_if<syntax::AlterTable>(&statement->node)) {
+  } else if (const auto* const alter = syntax::CommandAs<syntax::AlterTable>(*statement)) {
     result.tag = "ALTER TABLE";
     status = co_await Alter(alter, session, &result.notices);
-  } else if (const auto* const drop = std::get_if<syntax::Drop>(&statement->node)) {
-    result.tag = TagOfDrop(drop->kind);
+  } else if (const auto* const drop = syntax::CommandAs<syntax::Drop>(*statement)) {
+    result.tag = std::get<syntax::SchemaChange>(statement->node).tag;
     status = (co_await Change([drop, &result](TablesEditor* tables) {
                result.notices = {};
                return DropRelations(*drop, tables, &result.notices);
              })).status();
     removals_.Wake();
   } else {
-    const auto* const truncate = std::get_if<syntax::Truncate>(&statement->node);
+    const auto* const truncate = syntax::CommandAs<syntax::Truncate>(*statement);
     CHECK(truncate != nullptr) << "the statement does not change the schema";
     result.tag = "TRUNCATE TABLE";
     status = (co_await Change([truncate](TablesEditor* tables) {

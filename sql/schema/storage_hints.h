@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "sql/syntax/statement.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/type.h"
 
 namespace sql {

@@ -11,23 +11,10 @@
 #include "absl/status/status.h"
 #include "runtime/task.h"
 #include "sql/catalog/table.h"
+#include "sql/define/table_placement.h"
 #include "storage/key_range.h"
 
 namespace sql {
-
-// The parameters of WITH (replicas = ..., zones = ..., ...). An unset field keeps the table's
-// current setting, or else the cluster's default.
-struct TablePlacement {
-  std::optional<uint32_t> replicas = {};  // 0 selects the cluster's default.
-  std::optional<std::vector<std::string>> zones = {};
-  std::optional<std::string> leader_zone = {};
-  std::optional<uint64_t> min_shard_size = {};  // In bytes; 0 selects the cluster's default.
-  std::optional<uint64_t> max_shard_size = {};
-
-  bool empty() const {
-    return !replicas && !zones && !leader_zone && !min_shard_size && !max_shard_size;
-  }
-};
 
 class TableShards {
  public:

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -99,20 +100,19 @@ absl::StatusOr<const Table*> ResolveTable(const Catalog& catalog, const syntax::
 
 absl::StatusOr<DdlTargets> ResolveDdlTargets(const Catalog& catalog,
                                              const syntax::Statement& statement) {
-  const syntax::Statement::Node* const node = &statement.node;
-  if (const auto* create = std::get_if<syntax::CreateTable>(node)) {
+  if (const auto* create = syntax::CommandAs<syntax::CreateTable>(statement)) {
     return ResolveNewTable(catalog, *create);
   }
-  if (const auto* alter = std::get_if<syntax::AlterTable>(node)) {
+  if (const auto* alter = syntax::CommandAs<syntax::AlterTable>(statement)) {
     return ResolveExisting(catalog, {alter->table}, alter->if_exists);
   }
-  if (const auto* index = std::get_if<syntax::CreateIndex>(node)) {
+  if (const auto* index = syntax::CommandAs<syntax::CreateIndex>(statement)) {
     return ResolveExisting(catalog, {index->table}, /*if_exists=*/false);
   }
-  if (const auto* truncate = std::get_if<syntax::Truncate>(node)) {
+  if (const auto* truncate = syntax::CommandAs<syntax::Truncate>(statement)) {
     return ResolveExisting(catalog, truncate->tables, /*if_exists=*/false);
   }
-  const auto* const drop = std::get_if<syntax::Drop>(node);
+  const auto* const drop = syntax::CommandAs<syntax::Drop>(statement);
   if (drop == nullptr || drop->kind == syntax::Drop::Kind::kSchema) return DdlTargets();
   return ResolveExisting(catalog, drop->names, drop->if_exists);
 }

@@ -9,6 +9,7 @@
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/session/setting_table.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -36,22 +37,6 @@ Task<absl::Status> Answer(absl::Status status, std::string tag, ResultSink* sink
   co_return co_await sink->Complete(std::move(tag));
 }
 
-const char* DropCommand(syntax::Drop::Kind kind) {
-  switch (kind) {
-    case syntax::Drop::Kind::kIndex:
-      return "DROP INDEX";
-    case syntax::Drop::Kind::kView:
-      return "DROP VIEW";
-    case syntax::Drop::Kind::kSchema:
-      return "DROP SCHEMA";
-    case syntax::Drop::Kind::kSequence:
-      return "DROP SEQUENCE";
-    case syntax::Drop::Kind::kTable:
-      break;
-  }
-  return "DROP TABLE";
-}
-
 absl::StatusOr<bool> IsOn(const SettingDefinition& setting,
                           const std::vector<std::string>& values) {
   ASSIGN_OR_RETURN(const std::string value, setting.check(setting, values));
@@ -75,7 +60,6 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
     };
     return Transact(work, writes, sink);
   };
-  const auto change = [&](const char* command) { return RunDdl(bound->statement, command, sink); };
   co_return co_await std::visit(
       Overloaded{
           [&](const syntax::Select& select) {
@@ -85,11 +69,11 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Update&) { return query(true); },
           [&](const syntax::Delete&) { return query(true); },
           [&](const syntax::Copy&) { return Copy(bound, sink); },
-          [&](const syntax::CreateTable&) { return change("CREATE TABLE"); },
-          [&](const syntax::AlterTable&) { return change("ALTER TABLE"); },
-          [&](const syntax::CreateIndex&) { return change("CREATE INDEX"); },
-          [&](const syntax::Drop& node) { return change(DropCommand(node.kind)); },
-          [&](const syntax::Truncate&) { return Truncate(bound, sink); },
+          [&](const syntax::SchemaChange& change) {
+            return syntax::CommandAs<syntax::Truncate>(*bound->statement) != nullptr
+                       ? Truncate(bound, sink)
+                       : RunDdl(bound->statement, change.tag, sink);
+          },
           [&](const Control& control) { return ControlTransaction(&control, sink); },
           [&](const syntax::Set& set) {
             return Answer(Set(set), set.reset ? "RESET" : "SET", sink);
@@ -364,7 +348,7 @@ absl::Status Session::Core::DiscardAll() {
 
 // Outside a block, the table gets new, empty indexes. Inside a block, TRUNCATE runs as a DELETE.
 Task<absl::Status> Session::Core::Truncate(const BoundStatement* bound, ResultSink* sink) {
-  const auto& truncate = std::get<syntax::Truncate>(bound->statement->node);
+  const auto& truncate = *syntax::CommandAs<syntax::Truncate>(*bound->statement);
   if (truncate.restart_identity) {
     Warn("00000", "RESTART IDENTITY has no effect: generated values are never reused");
   }

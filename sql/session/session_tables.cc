@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -78,8 +79,10 @@ Task<absl::Status> Session::Core::RunDdl(const syntax::Statement* statement, std
       Warn("00000", absl::StrCat("relation \"", name.back(), "\" does not exist, skipping"));
     }
     if (targets.found.empty()) co_return co_await sink->Complete(std::move(command));
-    rest.node.emplace<syntax::Drop>(std::get<syntax::Drop>(statement->node)).names =
-        std::move(targets.found);
+    syntax::Drop drop = *syntax::CommandAs<syntax::Drop>(*statement);
+    drop.names = std::move(targets.found);
+    rest.node =
+        syntax::SchemaChange{command, std::make_shared<syntax::SchemaCommand>(std::move(drop))};
     statement = &rest;
   }
   // The change runs in transactions of its own, which would wait for this block's table locks.

@@ -21,7 +21,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "sql/syntax/expression.h"
-#include "sql/syntax/statement.h"
+#include "sql/syntax/schema_statement.h"
 
 namespace sql::syntax {
 
@@ -93,11 +93,12 @@ absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& update, Conversion* c
 absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& remove, Conversion* conversion);
 absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& copy, absl::string_view text,
                             Conversion* conversion);
-absl::StatusOr<Statement::Node> ToCreateTable(const PgQuery__CreateStmt& create,
-                                              Conversion* conversion);
-absl::StatusOr<Statement::Node> ToAlterTable(const PgQuery__AlterTableStmt& alter,
+absl::StatusOr<SchemaCommand::Node> ToCreateTable(const PgQuery__CreateStmt& create,
+                                                  Conversion* conversion);
+absl::StatusOr<SchemaCommand::Node> ToAlterTable(const PgQuery__AlterTableStmt& alter,
+                                                 Conversion* conversion);
+absl::StatusOr<SchemaCommand::Node> ToRename(const PgQuery__RenameStmt& rename,
                                              Conversion* conversion);
-absl::StatusOr<Statement::Node> ToRename(const PgQuery__RenameStmt& rename, Conversion* conversion);
 absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& create, Conversion* conversion);
 absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& drop, absl::string_view text,
                             Conversion* conversion);

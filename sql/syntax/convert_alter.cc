@@ -76,8 +76,8 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
 
 }  // namespace
 
-absl::StatusOr<Statement::Node> ToAlterTable(const PgQuery__AlterTableStmt& written,
-                                             Conversion* conversion) {
+absl::StatusOr<SchemaCommand::Node> ToAlterTable(const PgQuery__AlterTableStmt& written,
+                                                 Conversion* conversion) {
   AlterTable alter{.table = ToName(*written.relation, conversion),
                    .if_exists = written.missing_ok != 0,
                    .actions = {},
@@ -90,8 +90,8 @@ absl::StatusOr<Statement::Node> ToAlterTable(const PgQuery__AlterTableStmt& writ
   return alter;
 }
 
-absl::StatusOr<Statement::Node> ToRename(const PgQuery__RenameStmt& written,
-                                         Conversion* conversion) {
+absl::StatusOr<SchemaCommand::Node> ToRename(const PgQuery__RenameStmt& written,
+                                             Conversion* conversion) {
   AlterTable alter{.table = ToName(*written.relation, conversion),
                    .if_exists = written.missing_ok != 0,
                    .actions = {},

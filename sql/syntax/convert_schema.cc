@@ -59,8 +59,8 @@ absl::Status CheckIncluded(const PgQuery__IndexElem& written, int position) {
 
 }  // namespace
 
-absl::StatusOr<Statement::Node> ToCreateTable(const PgQuery__CreateStmt& written,
-                                              Conversion* conversion) {
+absl::StatusOr<SchemaCommand::Node> ToCreateTable(const PgQuery__CreateStmt& written,
+                                                  Conversion* conversion) {
   CreateTable table{.table = ToName(*written.relation, conversion),
                     .if_not_exists = written.if_not_exists != 0,
                     .columns = {},

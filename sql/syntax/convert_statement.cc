@@ -88,27 +88,34 @@ Truncate ToTruncate(const PgQuery__TruncateStmt& written, Conversion* conversion
   return truncate;
 }
 
+Converted Tagged(std::string tag, absl::StatusOr<SchemaCommand::Node> command) {
+  RETURN_IF_ERROR(command.status());
+  return SchemaChange{std::move(tag), std::make_shared<SchemaCommand>(*std::move(command))};
+}
+
 Converted ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
                          Conversion* conversion) {
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
-      return ToCreateTable(*node.create_stmt, conversion);
+      return Tagged("CREATE TABLE", ToCreateTable(*node.create_stmt, conversion));
     case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
       if (node.alter_table_stmt->objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) break;
-      return ToAlterTable(*node.alter_table_stmt, conversion);
+      return Tagged("ALTER TABLE", ToAlterTable(*node.alter_table_stmt, conversion));
     case PG_QUERY__NODE__NODE_RENAME_STMT:
       if (node.rename_stmt->rename_type != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE &&
           (node.rename_stmt->rename_type != PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN ||
            node.rename_stmt->relation_type != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE)) {
         break;
       }
-      return ToRename(*node.rename_stmt, conversion);
+      return Tagged("ALTER TABLE", ToRename(*node.rename_stmt, conversion));
     case PG_QUERY__NODE__NODE_INDEX_STMT:
-      return ToCreateIndex(*node.index_stmt, conversion);
-    case PG_QUERY__NODE__NODE_DROP_STMT:
-      return ToDrop(*node.drop_stmt, text, conversion);
+      return Tagged("CREATE INDEX", ToCreateIndex(*node.index_stmt, conversion));
+    case PG_QUERY__NODE__NODE_DROP_STMT: {
+      ASSIGN_OR_RETURN(const Drop drop, ToDrop(*node.drop_stmt, text, conversion));
+      return Tagged("DROP " + absl::AsciiStrToUpper(NameOf(drop.kind)), drop);
+    }
     case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
-      return ToTruncate(*node.truncate_stmt, conversion);
+      return Tagged("TRUNCATE TABLE", ToTruncate(*node.truncate_stmt, conversion));
     default:
       break;
   }
@@ -164,6 +171,13 @@ std::unique_ptr<Statement> MakeInner(Statement::Node node, absl::string_view tex
   statement->parameters = conversion.parameters();
   statement->functions.assign(conversion.functions.begin(), conversion.functions.end());
   return statement;
+}
+
+const char* NameOf(ObjectKind kind) {
+  static constexpr const char* kNames[] = {
+      "table", "index",  "view",      "schema",  "sequence", "materialized view",
+      "type",  "domain", "extension", "database"};
+  return kNames[static_cast<size_t>(kind)];
 }
 
 std::vector<std::string> ToStrings(PgNodes nodes) {

@@ -182,7 +182,7 @@ struct Subscript {
   ExpressionPtr array;
   ExpressionPtr index;
 };
-// The selection of a row's field: `(row).name`.
+// The selection of a row's field: `(row).name`. The name is empty for `(row).*`.
 struct Field {
   ExpressionPtr row;
   std::string name;

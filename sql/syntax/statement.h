@@ -15,6 +15,7 @@ namespace sql::syntax {
 
 // --- Queries ---
 
+struct Statement;
 struct FromItem;
 using FromItemPtr = std::unique_ptr<FromItem>;
 
@@ -38,6 +39,8 @@ struct FunctionTable {
   bool with_ordinality = false;
   std::string alias = {};
   std::vector<std::string> column_aliases = {};
+  // The types of a column definition list, `AS t(a int, b text)`. Parallel to `column_aliases`.
+  std::vector<TypeName> column_types = {};
 };
 
 struct Join {
@@ -48,6 +51,8 @@ struct Join {
   ExpressionPtr on = {};
   std::vector<std::string> using_columns = {};
   bool natural = false;
+  std::string alias = {};
+  std::vector<std::string> column_aliases = {};
 };
 
 struct FromItem {
@@ -66,12 +71,15 @@ struct CommonTable {
   std::unique_ptr<Select> select;
   bool recursive = false;  // The query may refer to itself.
   int position = -1;
+  std::unique_ptr<Statement> change = {};  // An INSERT, UPDATE or DELETE in place of `select`.
+  bool materialized = false;
 };
 
 // A SELECT, a VALUES list, or a set operation (UNION, INTERSECT, EXCEPT) on two queries.
 struct Select {
   enum class SetOperation : uint8_t { kNone, kUnion, kIntersect, kExcept };
   enum class Locking : uint8_t { kNone, kShare, kUpdate };
+  enum class LockWait : uint8_t { kWait, kSkip, kError };  // SKIP LOCKED and NOWAIT.
 
   std::vector<CommonTable> with = {};
 
@@ -94,6 +102,8 @@ struct Select {
   ExpressionPtr limit = {};
   ExpressionPtr offset = {};
   Locking locking = Locking::kNone;
+  LockWait lock_wait = LockWait::kWait;
+  std::vector<std::string> locked_names = {};  // The list of FOR UPDATE OF.
   int position = -1;
 };
 
@@ -103,10 +113,16 @@ struct Assignment {
   std::string column;
   ExpressionPtr value;  // May be DefaultValue.
   int position = -1;
+  // For SET (a, b) = (SELECT ...), in which only the first assignment has a value.
+  size_t row_size = 0;
+  size_t row_position = 0;
 };
 
 struct OnConflict {
-  std::vector<std::string> columns = {};  // The conflict target. If empty, any unique index.
+  // The conflict target consists of columns and expressions. If it is empty, any unique index.
+  std::vector<std::string> columns = {};
+  Expressions expressions = {};
+  ExpressionPtr index_predicate = {};  // The WHERE of the conflict target.
   std::string constraint = {};
   bool update = false;  // True for DO UPDATE, false for DO NOTHING.
   std::vector<Assignment> assignments = {};
@@ -145,8 +161,6 @@ struct Delete {
   int position = -1;
 };
 
-struct Statement;
-
 struct Copy {
   TableName table = {};
   std::vector<std::string> columns = {};
@@ -161,137 +175,26 @@ struct Copy {
 
 // --- Changes of the schema ---
 
-// One storage parameter of a `WITH (name = value)` clause.
-struct StorageParameter {
-  std::string name;
-  std::string value;
-  int position = -1;
+enum class ObjectKind : uint8_t {
+  kTable,
+  kIndex,
+  kView,
+  kSchema,
+  kSequence,
+  kMaterializedView,
+  kType,
+  kDomain,
+  kExtension,
+  kDatabase,
 };
 
-struct ColumnDefinition {
-  std::string name;
-  TypeName type;
-  bool not_null = false;
-  ExpressionPtr default_value = {};
-  std::string default_text = {};  // The default's SQL text, which the catalog stores.
-  bool identity = false;          // The column is GENERATED ... AS IDENTITY.
-  bool generated_always = false;
-  bool collated = false;    // A COLLATE clause is present.
-  bool compressed = false;  // COMPRESSION names a method.
-  int position = -1;
-};
+struct SchemaCommand;  // Defined in schema_statement.h.
 
-struct ColumnOrder {
-  std::string column;
-  bool descending = false;
-  std::optional<bool> nulls_first = {};
-  bool collated = false;  // A COLLATE clause is present.
-  std::string operator_class = {};
-};
-
-struct Constraint {
-  enum class Kind : uint8_t { kPrimaryKey, kUnique, kCheck, kForeignKey };
-  Kind kind = Kind::kCheck;
-  std::string name = {};  // If empty, a name is generated.
-  std::vector<std::string> columns = {};
-  ExpressionPtr check = {};
-  std::string check_text = {};
-  Name referenced_table = {};
-  std::vector<std::string> referenced_columns = {};
-  bool no_inherit = false;
-  std::vector<StorageParameter> storage = {};  // The parameters of the constraint's index.
-  int position = -1;
-};
-
-struct CreateTable {
-  Name table;
-  bool if_not_exists = false;
-  std::vector<ColumnDefinition> columns;
-  // Both table constraints and column constraints.
-  std::vector<Constraint> constraints = {};
-  std::vector<StorageParameter> storage = {};
-  bool unlogged = false;
-  int position = -1;
-};
-
-struct AlterTable {
-  struct AddColumn {
-    ColumnDefinition column;
-    std::vector<Constraint> constraints = {};
-    bool if_not_exists = false;
-  };
-  struct DropColumn {
-    std::string column;
-    bool if_exists = false;
-  };
-  struct SetDefault {
-    std::string column;
-    ExpressionPtr value;  // Null for DROP DEFAULT.
-    std::string text = {};
-  };
-  struct SetNotNull {
-    std::string column;
-    bool not_null = true;
-  };
-  struct AddConstraint {
-    Constraint constraint;
-  };
-  struct DropConstraint {
-    std::string name;
-    bool if_exists = false;
-  };
-  struct RenameColumn {
-    std::string from;
-    std::string to;
-  };
-  struct RenameTable {
-    std::string to;
-  };
-  struct SetStorage {
-    std::vector<StorageParameter> storage;
-  };
-  struct SetGenerated {
-    std::string column;
-    bool always = false;
-  };
-  struct DropIdentity {
-    std::string column;
-    bool if_exists = false;
-  };
-  using Action =
-      std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
-                   RenameColumn, RenameTable, SetStorage, SetGenerated, DropIdentity>;
-
-  Name table;
-  bool if_exists = false;
-  std::vector<Action> actions;
-  int position = -1;
-};
-
-struct CreateIndex {
-  std::string name = {};  // If empty, a name is generated.
-  Name table;
-  std::vector<ColumnOrder> columns;
-  std::vector<std::string> include = {};
-  bool unique = false;
-  bool if_not_exists = false;
-  std::vector<StorageParameter> storage = {};
-  int position = -1;
-};
-
-struct Drop {
-  enum class Kind : uint8_t { kTable, kIndex, kView, kSchema, kSequence };
-  Kind kind = Kind::kTable;
-  std::vector<Name> names;
-  bool if_exists = false;
-  bool cascade = false;
-  int position = -1;
-};
-
-struct Truncate {
-  std::vector<Name> tables;
-  bool restart_identity = false;
-  int position = -1;
+// CREATE, ALTER or DROP of anything but a role; also TRUNCATE, REFRESH and SELECT INTO.
+struct SchemaChange {
+  std::string tag;  // The command's name, such as "CREATE TABLE".
+  std::shared_ptr<const SchemaCommand> command;
+  bool refused_in_block = false;  // The command cannot run in a transaction block.
 };
 
 // --- Transactions and sessions ---
@@ -401,10 +304,25 @@ struct SetConstraints {
 // --- Comments and maintenance ---
 
 struct Comment {
-  enum class Kind : uint8_t { kTable, kColumn, kIndex, kConstraint, kSchema, kDatabase, kRole };
+  enum class Kind : uint8_t {
+    kTable,
+    kColumn,
+    kIndex,
+    kConstraint,
+    kSchema,
+    kDatabase,
+    kRole,
+    kView,
+    kMaterializedView,
+    kSequence,
+    kType,
+    kDomain,
+    kDomainConstraint,
+    kExtension,
+  };
   Kind kind = Kind::kTable;
-  Name relation = {};
-  std::string name = {};  // The name of the column, constraint, schema, database or role.
+  Name relation = {};     // The relation or type.
+  std::string name = {};  // The column, constraint, schema, database, role or extension.
   std::string text = {};  // An empty text removes the comment.
 };
 
@@ -428,11 +346,10 @@ struct Maintenance {
 // --- One statement ---
 
 struct Statement {
-  using Node =
-      std::variant<Select, Insert, Update, Delete, Copy, CreateTable, AlterTable, CreateIndex, Drop,
-                   Truncate, TransactionControl, Set, Show, Prepare, Execute, Deallocate,
-                   DeclareCursor, Fetch, CloseCursor, Explain, Discard, Unlisten, LockTable,
-                   SetConstraints, Comment, Maintenance, ChangeRole, DropRole>;
+  using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
+                            Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
+                            CloseCursor, Explain, Discard, Unlisten, LockTable, SetConstraints,
+                            Comment, Maintenance, ChangeRole, DropRole>;
 
   Node node;
   // The source text of this statement alone. A nested statement has the whole text of the enclosing

@@ -106,11 +106,11 @@ std::string PlannerStory::Take(const syntax::Statement& statement) {
 }
 
 absl::StatusOr<std::string> PlannerStory::Tell(const syntax::Statement& statement) {
-  if (const auto* table = std::get_if<syntax::CreateTable>(&statement.node)) {
+  if (const auto* table = syntax::CommandAs<syntax::CreateTable>(statement)) {
     RETURN_IF_ERROR(Create(*table));
     return std::string();
   }
-  if (const auto* index = std::get_if<syntax::CreateIndex>(&statement.node)) {
+  if (const auto* index = syntax::CommandAs<syntax::CreateIndex>(statement)) {
     RETURN_IF_ERROR(Create(*index));
     return std::string();
   }

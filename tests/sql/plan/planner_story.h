@@ -13,7 +13,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/table_sizes.h"
-#include "sql/syntax/statement.h"
+#include "sql/syntax/schema_statement.h"
 
 namespace sql {
 

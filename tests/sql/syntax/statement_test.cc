@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "sql/syntax/parse.h"
+#include "sql/syntax/schema_statement.h"
 #include "tests/sql/syntax/print.h"
 
 namespace sql::syntax {
@@ -18,7 +19,11 @@ T Read(const char* text) {
   absl::StatusOr<std::vector<Statement>> statements = Parse(text);
   EXPECT_TRUE(statements.ok()) << text << ": " << statements.status();
   if (!statements.ok()) return T{};
-  return std::move(std::get<T>(statements->front().node));
+  if constexpr (std::is_constructible_v<SchemaCommand::Node, T>) {
+    return std::move(const_cast<T&>(*CommandAs<T>(statements->front())));
+  } else {
+    return std::move(std::get<T>(statements->front().node));
+  }
 }
 
 TEST(Statements, AreSeparatedBySemicolons) {

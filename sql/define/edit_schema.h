@@ -1,0 +1,92 @@
+// EditSchema: the meaning of a schema change, as a function from one catalog to the next.
+//
+// It reads and writes no rows. It returns the final definitions, and the work on rows that must
+// succeed before they hold. sql/schema does that work and commits the result.
+#ifndef SQL_DEFINE_EDIT_SCHEMA_H_
+#define SQL_DEFINE_EDIT_SCHEMA_H_
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/table.h"
+#include "sql/define/table_placement.h"
+#include "sql/expression/evaluate.h"
+#include "sql/syntax/statement.h"
+#include "sql/types/error.h"
+#include "storage/key_range.h"
+
+namespace sql {
+
+// The work on the existing rows of one table, in the order of the fields. Names and ids refer to
+// the new definition. An index with a new id that is not listed here starts empty, as after
+// TRUNCATE.
+struct RowWork {
+  TableId table;
+
+  // If set, all indexes have new ids, and every row is copied from the old primary index. A column
+  // takes the first of these that applies: its entry in `new_values`, its generation expression on
+  // the new row, the old column with the same id, Column::missing.
+  bool rewrite = false;
+  // Expressions on the old row, to be cast to the column's new type. They may be volatile.
+  std::map<ColumnId, std::string> new_values = {};
+  // New secondary indexes. Empty if `rewrite` is set.
+  std::vector<IndexId> fill = {};
+
+  // The constraints to validate.
+  std::vector<ColumnId> not_null = {};
+  std::vector<std::string> checks = {};
+  std::vector<std::string> foreign_keys = {};
+  // Conditions that no row may make false, such as a new constraint of a column's domain.
+  struct Condition {
+    std::string text;
+    ErrorReport violation;
+  };
+  std::vector<Condition> conditions = {};
+};
+
+struct SchemaEdit {
+  // All objects of the cluster, sorted by id. Unchanged objects keep their pointers.
+  Catalog::Objects objects;
+  std::vector<RowWork> row_work = {};
+
+  // Fills an empty table or materialized view from a query.
+  struct Population {
+    TableId table;
+    // An INSERT to run in the new catalog, with the parameters of the statement.
+    std::string insert_text;
+    bool reports_rows = false;  // The command tag is "SELECT n".
+  };
+  std::optional<Population> population = {};
+
+  // The dedicated shards of a new table, and the placement of a table's shards.
+  std::vector<storage::KeyRange> new_shards = {};
+  std::optional<std::pair<TableId, TablePlacement>> placement = {};
+  // Comments to copy from the first key to the second, before those of dropped objects are deleted.
+  std::vector<std::pair<storage::Key, storage::Key>> copied_comments = {};
+  // Roles that the statement names. It must fail with 42704 if one does not exist.
+  std::vector<std::string> required_roles = {};
+  std::vector<ErrorReport> notices = {};
+};
+
+struct EditContext {
+  // In the session's scope, which must name a temporary schema if the statement may create one.
+  const Catalog* catalog = nullptr;
+  const SessionFacts* session = nullptr;
+  // Returns an unused id. Its error is passed on, so the caller can fetch more ids and try again.
+  std::function<absl::StatusOr<TableId>(bool own_shards)> new_id = {};
+  std::vector<Type> parameter_types = {};  // For the query of CREATE TABLE AS.
+};
+
+// `statement` must hold a syntax::SchemaChange. Errors are those of PostgreSQL.
+absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
+                                      const EditContext& context);
+
+}  // namespace sql
+
+#endif  // SQL_DEFINE_EDIT_SCHEMA_H_
