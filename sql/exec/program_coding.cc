@@ -1,7 +1,6 @@
 #include "sql/exec/program_coding.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstdint>
 #include <utility>
 #include <variant>
@@ -12,7 +11,6 @@
 #include "sql/expression/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/registry.h"
-#include "sql/types/decimal.h"
 
 namespace sql {
 
@@ -170,106 +168,6 @@ struct PortableNode {
 };
 
 }  // namespace
-
-// --- Types and values ---
-
-void AppendType(const Type& type, std::string* out) {
-  out->push_back(static_cast<char>(type.id));
-  out->push_back(type.array ? 1 : 0);
-  storage::AppendFixed32(static_cast<uint32_t>(type.modifier), out);
-}
-
-Type TakeType(Decoder* in) {
-  Type type;
-  type.id =
-      static_cast<TypeId>(std::min<uint8_t>(in->TakeByte(), static_cast<uint8_t>(kLastTypeId)));
-  type.array = in->TakeByte() != 0;
-  type.modifier = static_cast<int32_t>(in->TakeFixed32());
-  return type;
-}
-
-void AppendDatum(const Datum& value, std::string* out) {
-  out->push_back(static_cast<char>(value.kind()));
-  switch (value.kind()) {
-    case Datum::Kind::kNull:
-      break;
-    case Datum::Kind::kBoolean:
-      out->push_back(value.boolean() ? 1 : 0);
-      break;
-    case Datum::Kind::kInteger:
-      storage::AppendFixed64(static_cast<uint64_t>(value.integer()), out);
-      break;
-    case Datum::Kind::kReal:
-      storage::AppendFixed64(std::bit_cast<uint64_t>(value.real()), out);
-      break;
-    case Datum::Kind::kText:
-      storage::AppendBytes(value.text(), out);
-      break;
-    case Datum::Kind::kUuid:
-      storage::AppendBytes({reinterpret_cast<const char*>(value.uuid().data()), sizeof(Uuid)}, out);
-      break;
-    case Datum::Kind::kInterval:
-      storage::AppendFixed32(static_cast<uint32_t>(value.interval().months), out);
-      storage::AppendFixed32(static_cast<uint32_t>(value.interval().days), out);
-      storage::AppendFixed64(static_cast<uint64_t>(value.interval().microseconds), out);
-      break;
-    case Datum::Kind::kDecimal:
-      storage::AppendBytes(value.decimal().ToText(), out);
-      break;
-    case Datum::Kind::kArray:
-      storage::AppendVarint(value.array().elements.size(), out);
-      for (const Datum& element : value.array().elements) AppendDatum(element, out);
-      break;
-  }
-}
-
-absl::StatusOr<Datum> TakeDatum(Decoder* in) {
-  const uint8_t kind = in->TakeByte();
-  if (in->failed()) return Garbage();
-  switch (static_cast<Datum::Kind>(kind)) {
-    case Datum::Kind::kNull:
-      return Datum();
-    case Datum::Kind::kBoolean:
-      return Datum(in->TakeByte() != 0);
-    case Datum::Kind::kInteger:
-      return Datum(static_cast<int64_t>(in->TakeFixed64()));
-    case Datum::Kind::kReal:
-      return Datum(std::bit_cast<double>(in->TakeFixed64()));
-    case Datum::Kind::kText:
-      return Datum(std::string(in->TakeBytes()));
-    case Datum::Kind::kUuid: {
-      const absl::string_view bytes = in->TakeBytes();
-      if (bytes.size() != sizeof(Uuid)) return Garbage();
-      Uuid uuid;
-      std::copy(bytes.begin(), bytes.end(), uuid.begin());
-      return Datum(uuid);
-    }
-    case Datum::Kind::kInterval: {
-      Interval interval;
-      interval.months = static_cast<int32_t>(in->TakeFixed32());
-      interval.days = static_cast<int32_t>(in->TakeFixed32());
-      interval.microseconds = static_cast<int64_t>(in->TakeFixed64());
-      return Datum(interval);
-    }
-    case Datum::Kind::kDecimal: {
-      absl::StatusOr<Decimal> decimal = Decimal::FromText(in->TakeBytes());
-      if (!decimal.ok()) return Garbage();
-      return Datum(*std::move(decimal));
-    }
-    case Datum::Kind::kArray: {
-      const uint64_t count = in->TakeVarint();
-      Array array;
-      for (uint64_t i = 0; i < count; ++i) {
-        ASSIGN_OR_RETURN(Datum element, TakeDatum(in));
-        array.elements.push_back(std::move(element));
-      }
-      return Datum(std::move(array));
-    }
-  }
-  return Garbage();
-}
-
-// --- Expressions ---
 
 bool IsPortable(const Expression& expression) {
   if (!std::visit(PortableNode{}, expression.node)) return false;

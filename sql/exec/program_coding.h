@@ -1,4 +1,4 @@
-// Serializes values and expressions for programs that run on other nodes (scan_program.h). The
+// Serializes expressions for programs that run on other nodes (scan_program.h). The
 // format is never stored on disk, and both nodes must run the same version.
 #ifndef SQL_EXEC_PROGRAM_CODING_H_
 #define SQL_EXEC_PROGRAM_CODING_H_
@@ -7,23 +7,16 @@
 
 #include "absl/status/statusor.h"
 #include "sql/expression/expression.h"
-#include "sql/types/datum.h"
-#include "sql/types/type.h"
+#include "sql/types/value_coding.h"
 #include "storage/coding.h"
 
 namespace sql {
-
-void AppendType(const Type& type, std::string* out);
-Type TakeType(storage::Decoder* in);
-
-void AppendDatum(const Datum& value, std::string* out);
-// TakeDatum() and TakeExpression() fail with DATA_LOSS on malformed input.
-absl::StatusOr<Datum> TakeDatum(storage::Decoder* in);
 
 // Whether an expression means the same on every node: it depends on nothing but its row.
 bool IsPortable(const Expression& expression);
 // CHECKs that the expression is portable.
 void AppendExpression(const Expression& expression, std::string* out);
+// Fails with DATA_LOSS on malformed input.
 absl::StatusOr<ExpressionPtr> TakeExpression(storage::Decoder* in);
 
 }  // namespace sql

@@ -65,7 +65,8 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
   function.evaluate = entry.evaluate;
   function.strict = (entry.traits & kTakesNulls) == 0;
   if (entry.traits & kStable) function.volatility = Volatility::kStable;
-  if (entry.traits & kVolatile) function.volatility = Volatility::kVolatile;
+  if (entry.traits & (kVolatile | kWaits)) function.volatility = Volatility::kVolatile;
+  function.waits = (entry.traits & kWaits) != 0;
   function.takes_json = (entry.traits & kTakesJson) != 0;
   function.is_operator = IsOperatorName(function.name);
   return function;

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -63,13 +64,17 @@ inline bool Satisfies(Comparison comparison, int order) {
 // copies.
 class Arguments {
  public:
-  explicit Arguments(absl::Span<const Datum* const> values) : values_(values) {}
+  explicit Arguments(absl::Span<const Datum* const> values, const Type* result_type = &kUnknownType)
+      : values_(values), result_type_(result_type) {}
 
   const Datum& operator[](size_t index) const { return *values_[index]; }
   size_t size() const { return values_.size(); }
+  // The type of the call. It has the definition that a polymorphic Function::result lacks.
+  const Type& result_type() const { return *result_type_; }
 
  private:
   absl::Span<const Datum* const> values_;
+  const Type* result_type_;
 };
 
 struct Function {
@@ -91,6 +96,11 @@ struct Function {
   bool takes_json = false;  // Arguments of type `any` are passed as JSON instead of text.
   // For an array cast, the cast that is applied to each element.
   const Function* element = nullptr;
+  // The function may wait, like nextval(). The executor runs it instead of `evaluate`.
+  bool waits = false;
+  // A set-returning function returns its rows as an array, which the planner expands.
+  bool returns_set = false;
+  std::string column = {};  // The name of its only result column, if that is not `name`.
 };
 
 // The state of one aggregate over one group of rows.
@@ -124,6 +134,13 @@ struct ParameterTypes {
   std::vector<Type> types;  // kUnknown until the type is determined.
 };
 
+// One pair of brackets: [upper], or the slice [lower:upper], in which either bound may be null.
+struct BoundSubscript {
+  bool slice = false;
+  ExpressionPtr lower = {};
+  ExpressionPtr upper = {};
+};
+
 // Builds bound expressions by PostgreSQL's type conversion rules (manual, chapter 10). It infers
 // the types of unknown literals and parameters, and inserts implicit casts.
 // Errors:      42883 (no match, listing the argument types), 42725 (ambiguous), 42804 (type
@@ -133,9 +150,22 @@ class Resolver {
   // `parameters` must outlive the resolver.
   explicit Resolver(ParameterTypes* parameters) : parameters_(*parameters) {}
 
+  // Binds the text of a domain's CHECK to a condition in which VALUE is `value`.
+  using CheckBinder = std::function<absl::StatusOr<ExpressionPtr>(const std::string& text,
+                                                                  const ExpressionPtr& value)>;
+  // Casts to domains need this.
+  void set_check_binder(CheckBinder binder) { check_binder_ = std::move(binder); }
+  // Checks the constraints of all domains in the value's type. Cast() and Parameter() do so
+  // themselves. This is for values that come from FromText() or FromBinary().
+  absl::StatusOr<ExpressionPtr> WithDomainChecks(ExpressionPtr value);
+
   absl::StatusOr<ExpressionPtr> Parameter(int number, int position);
   absl::StatusOr<ExpressionPtr> MakeCall(absl::string_view name,
                                          std::vector<ExpressionPtr> arguments, int position);
+  // `names` belong to the last arguments, as in make_interval(1, days => 2).
+  absl::StatusOr<ExpressionPtr> MakeNamedCall(absl::string_view name,
+                                              std::vector<ExpressionPtr> arguments,
+                                              const std::vector<std::string>& names, int position);
   // A unary operator has one argument. array[index] is the operator "[]".
   absl::StatusOr<ExpressionPtr> MakeOperator(absl::string_view name,
                                              std::vector<ExpressionPtr> arguments, int position);
@@ -161,14 +191,36 @@ class Resolver {
   absl::StatusOr<Type> CommonType(const std::vector<ExpressionPtr>& expressions,
                                   absl::string_view of_what, int position) const;
 
+  // Builds ROW(fields) as an anonymous record. Fields without `names` are called f1, f2 and so on.
+  absl::StatusOr<ExpressionPtr> MakeRow(std::vector<ExpressionPtr> fields,
+                                        const std::vector<std::string>& names, int position);
+  // Builds (record).name.
+  static absl::StatusOr<ExpressionPtr> MakeField(ExpressionPtr record, absl::string_view name,
+                                                 int position);
+  // Builds IS [NOT] NULL, which tests all fields of a record.
+  static ExpressionPtr MakeNullTest(ExpressionPtr operand, bool negated);
+  // Applies all consecutive subscripts to an array, a jsonb value or a name.
+  absl::StatusOr<ExpressionPtr> MakeSubscripts(ExpressionPtr container,
+                                               std::vector<BoundSubscript> subscripts,
+                                               int position);
+  // These yield the changed container for SET container[...] = value and SET record.name = value.
+  absl::StatusOr<ExpressionPtr> AssignSubscripts(ExpressionPtr container,
+                                                 std::vector<BoundSubscript> subscripts,
+                                                 ExpressionPtr value, int position);
+  absl::StatusOr<ExpressionPtr> AssignField(ExpressionPtr record, absl::string_view name,
+                                            ExpressionPtr value, int position);
+
   // An aggregate with its arguments cast to its argument types. `aggregate` is null if no aggregate
   // has the name.
   struct AggregateCall {
     const Aggregate* aggregate = nullptr;
     std::vector<ExpressionPtr> arguments;
+    Type result = {};  // Aggregate::result, with the definition of an enum or a record.
   };
+  // With `distinct`, the arguments start with the values that DISTINCT compares.
   absl::StatusOr<AggregateCall> MakeAggregate(absl::string_view name,
-                                              std::vector<ExpressionPtr> arguments, int position);
+                                              std::vector<ExpressionPtr> arguments, int position,
+                                              bool distinct = false);
 
  private:
   // Updates a parameter reference with the type that another use may have determined in the
@@ -181,9 +233,17 @@ class Resolver {
                              int position);
 
   ParameterTypes& parameters_;
+  CheckBinder check_binder_;
 };
 
 bool IsAggregate(absl::string_view name);
+// Whether the functions of this name have `returns_set`.
+bool ReturnsSet(absl::string_view name);
+
+// Builds a record of `type` from expressions that have the types of its fields.
+ExpressionPtr MakeRecord(const Type& type, std::vector<ExpressionPtr> fields);
+// Selects a field by its position in FieldsOf(record->type).
+ExpressionPtr MakeFieldAt(ExpressionPtr record, size_t index);
 
 // All built-in functions and aggregates, for pg_proc and the shell's completion.
 const std::vector<Function>& AllFunctions();

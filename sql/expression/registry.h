@@ -24,6 +24,7 @@ enum FunctionTrait : unsigned {
   kVolatile = 2,
   kTakesNulls = 4,
   kTakesJson = 8,  // Arguments of type `any` are passed as JSON.
+  kWaits = 16,     // See Function::waits. Implies kVolatile.
 };
 
 struct FunctionEntry {

@@ -263,7 +263,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
 }
 
 absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
-    absl::string_view name, std::vector<ExpressionPtr> arguments, int position) {
+    absl::string_view name, std::vector<ExpressionPtr> arguments, int position, bool /*distinct*/) {
   if (!IsAggregate(name)) return AggregateCall();
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
@@ -284,7 +284,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
     ASSIGN_OR_RETURN(arguments[i],
                      Cast(std::move(arguments[i]), taken, CastContext::kImplicit, position));
   }
-  return AggregateCall{aggregate, std::move(arguments)};
+  return AggregateCall{aggregate, std::move(arguments), aggregate->result};
 }
 
 }  // namespace sql

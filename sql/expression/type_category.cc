@@ -4,6 +4,7 @@ namespace sql {
 
 TypeCategory CategoryOf(const Type& type) {
   if (type.array) return TypeCategory::kArray;
+  if (IsRange(type.id)) return TypeCategory::kRange;
   switch (type.id) {
     case TypeId::kUnknown:
       return TypeCategory::kUnknown;
@@ -29,6 +30,7 @@ TypeCategory CategoryOf(const Type& type) {
       return TypeCategory::kString;
     case TypeId::kDate:
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
       return TypeCategory::kDateTime;
@@ -36,15 +38,26 @@ TypeCategory CategoryOf(const Type& type) {
       return TypeCategory::kTimespan;
     case TypeId::kBytea:
     case TypeId::kUuid:
+    case TypeId::kJson:
     case TypeId::kJsonb:
+    case TypeId::kJsonpath:
+    case TypeId::kMacaddr:
       return TypeCategory::kUserDefined;
     case TypeId::kChar:
       return TypeCategory::kInternal;
+    case TypeId::kEnum:
+      return TypeCategory::kEnum;
     case TypeId::kRecord:
-    case TypeId::kVoid:
+      return TypeCategory::kComposite;
+    case TypeId::kInet:
+    case TypeId::kCidr:
+      return TypeCategory::kNetwork;
+    case TypeId::kBit:
+    case TypeId::kVarbit:
+      return TypeCategory::kBitString;
+    default:
       return TypeCategory::kPseudo;
   }
-  return TypeCategory::kUnknown;
 }
 
 bool IsPreferred(const Type& type) {
@@ -56,12 +69,16 @@ bool IsPreferred(const Type& type) {
     case TypeId::kText:
     case TypeId::kTimestamptz:
     case TypeId::kInterval:
+    case TypeId::kInet:
+    case TypeId::kVarbit:
       return true;
     default:
       return false;
   }
 }
 
-std::string KindName(const Type& type) { return TypeName({type.id, type.array}); }
+std::string KindName(const Type& type) {
+  return TypeName({type.id, type.array, -1, type.definition});
+}
 
 }  // namespace sql

@@ -18,6 +18,11 @@ enum class TypeCategory : uint8_t {
   kDateTime,
   kTimespan,
   kUserDefined,
+  kEnum,
+  kComposite,
+  kNetwork,
+  kBitString,
+  kRange,
   kInternal,
   kPseudo,
 };

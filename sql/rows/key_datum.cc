@@ -71,10 +71,7 @@ KeyForm FormOf(const Type& type) {
       return KeyForm::kUuid;
     case TypeId::kInterval:
       return KeyForm::kInterval;
-    case TypeId::kUnknown:
-    case TypeId::kJsonb:
-    case TypeId::kRecord:
-    case TypeId::kVoid:
+    default:
       return KeyForm::kNone;
   }
   return KeyForm::kNone;

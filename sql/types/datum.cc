@@ -79,10 +79,26 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kName:
     case TypeId::kChar:
     case TypeId::kBytea:
+    case TypeId::kJson:
     case TypeId::kJsonb:
-    case TypeId::kRecord:
+    case TypeId::kJsonpath:
+    case TypeId::kEnum:
+    case TypeId::kInet:
+    case TypeId::kCidr:
+    case TypeId::kMacaddr:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
     case TypeId::kVoid:
       return Datum::Kind::kText;
+    case TypeId::kRecord:
+      return Datum::Kind::kRecord;
+    case TypeId::kInt4Range:
+    case TypeId::kInt8Range:
+    case TypeId::kNumRange:
+    case TypeId::kDateRange:
+    case TypeId::kTsRange:
+    case TypeId::kTstzRange:
+      return Datum::Kind::kArray;
     case TypeId::kInterval:
       return Datum::Kind::kInterval;
     case TypeId::kUuid:
@@ -92,6 +108,7 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kBigint:
     case TypeId::kDate:
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
     case TypeId::kOid:
@@ -108,6 +125,7 @@ Datum::Kind HeldKindOf(TypeId id) {
 }  // namespace
 
 Datum::Datum(Decimal value) : value_(std::make_shared<const Decimal>(std::move(value))) {}
+Datum::Datum(Record value) : value_(std::make_shared<const Record>(std::move(value))) {}
 
 template <typename T>
 const T& Datum::WrongKind() const {
@@ -129,6 +147,11 @@ template const Uuid& Datum::WrongKind() const;
 template const Interval& Datum::WrongKind() const;
 template const std::shared_ptr<const Decimal>& Datum::WrongKind() const;
 template const std::shared_ptr<const Array>& Datum::WrongKind() const;
+template const std::shared_ptr<const Record>& Datum::WrongKind() const;
+
+Datum::Kind RepresentationOf(const Type& type) {
+  return type.array ? Datum::Kind::kArray : HeldKindOf(type.id);
+}
 
 bool IsHeldAs(const Type& type, const Datum& value) {
   if (value.is_null() || type.id == TypeId::kVoid) return true;
@@ -148,6 +171,9 @@ size_t Datum::bytes() const {
   } else if (const auto* array = std::get_if<std::shared_ptr<const Array>>(&value_)) {
     heap = sizeof(Array);
     for (const Datum& element : (*array)->elements) heap += element.bytes();
+  } else if (const auto* record = std::get_if<std::shared_ptr<const Record>>(&value_)) {
+    heap = sizeof(Record);
+    for (const Datum& field : (*record)->fields) heap += field.bytes();
   }
   return sizeof(Datum) + heap;
 }

@@ -8,7 +8,12 @@
 //   timestamp, timestamptz (in UTC)         int64_t, microseconds since 2000-01-01
 //   real, double precision                  double
 //   numeric                                 Decimal
-//   string types, "char", bytea, jsonb      std::string (raw bytes for bytea)
+//   string types, "char", bytea, json       std::string (raw bytes for bytea)
+//   bit, varbit, jsonpath                   std::string, the text format
+//   jsonb, enums, inet, cidr, macaddr       std::string (jsonb.h, enum_value.h, network.h)
+//   timetz                                  int64_t (zoned_time.h)
+//   records, composite types                Record
+//   ranges                                  Array (range.h)
 //   uuid                                    Uuid
 //   interval                                Interval
 //   arrays                                  Array
@@ -41,9 +46,23 @@ struct Interval {
   friend bool operator==(const Interval&, const Interval&) = default;
 };
 
-// A one-dimensional array with a lower bound of 1.
+struct ArrayDimension {
+  int32_t length = 0;
+  int32_t lower = 1;  // The subscript of the first element.
+
+  friend bool operator==(const ArrayDimension&, const ArrayDimension&) = default;
+};
+
 struct Array {
-  std::vector<Datum> elements;
+  std::vector<Datum> elements;  // The last subscript varies fastest.
+  // Empty if there are no elements, or one dimension that starts at 1. See array_shape.h.
+  std::vector<ArrayDimension> shape = {};
+};
+
+// A record knows its type, because the values of one `record` expression may differ in their fields.
+struct Record {
+  Type type;  // Has a definition, and is not a domain.
+  std::vector<Datum> fields;
 };
 
 class Datum {
@@ -58,6 +77,7 @@ class Datum {
   explicit Datum(Interval value) : value_(value) {}
   explicit Datum(Decimal value);
   explicit Datum(Array value) : value_(std::make_shared<const Array>(std::move(value))) {}
+  explicit Datum(Record value);
 
   bool is_null() const { return value_.index() == 0; }
   // The representation, for code that serializes values without their types.
@@ -71,6 +91,7 @@ class Datum {
     kInterval,
     kDecimal,
     kArray,
+    kRecord,
   };
   Kind kind() const { return static_cast<Kind>(value_.index()); }
 
@@ -83,6 +104,7 @@ class Datum {
   const Interval& interval() const { return As<Interval>(); }
   const Decimal& decimal() const { return *As<std::shared_ptr<const Decimal>>(); }
   const Array& array() const { return *As<std::shared_ptr<const Array>>(); }
+  const Record& record() const { return *As<std::shared_ptr<const Record>>(); }
 
   // Returns the value's size in memory, for memory budgets.
   size_t bytes() const;
@@ -99,12 +121,14 @@ class Datum {
   [[gnu::cold]] const T& WrongKind() const;
 
   std::variant<std::monostate, bool, int64_t, double, std::string, Uuid, Interval,
-               std::shared_ptr<const Decimal>, std::shared_ptr<const Array>>
+               std::shared_ptr<const Decimal>, std::shared_ptr<const Array>,
+               std::shared_ptr<const Record>>
       value_;
 };
 
 using Row = std::vector<Datum>;
 
+Datum::Kind RepresentationOf(const Type& type);
 // Whether `value` is null or has the representation of `type`.
 bool IsHeldAs(const Type& type, const Datum& value);
 

@@ -34,7 +34,7 @@ std::string Encode(const ErrorReport& report) {
   const std::string position = absl::StrCat(report.position);
   for (const std::string* field :
        {&report.sqlstate, &position, &report.detail, &report.hint, &report.table, &report.column,
-        &report.constraint, &report.routine}) {
+        &report.constraint, &report.routine, &report.schema, &report.data_type, &report.context}) {
     fields.append(field->c_str()).push_back(kEnd);
   }
   return fields;
@@ -42,7 +42,7 @@ std::string Encode(const ErrorReport& report) {
 
 ErrorReport Decode(absl::string_view message, const std::string& fields) {
   const std::vector<std::string> parts = absl::StrSplit(fields, kEnd);
-  CHECK(parts.size() == 9) << fields.size() << " bytes";
+  CHECK(parts.size() == 12) << fields.size() << " bytes";
   ErrorReport report{.sqlstate = parts[0],
                      .message = std::string(message),
                      .detail = parts[2],
@@ -50,7 +50,10 @@ ErrorReport Decode(absl::string_view message, const std::string& fields) {
                      .table = parts[4],
                      .column = parts[5],
                      .constraint = parts[6],
-                     .routine = parts[7]};
+                     .routine = parts[7],
+                     .schema = parts[8],
+                     .data_type = parts[9],
+                     .context = parts[10]};
   CHECK(absl::SimpleAtoi(parts[1], &report.position)) << parts[1];
   return report;
 }

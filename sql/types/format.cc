@@ -136,8 +136,7 @@ void AppendText(const Type& type, const Datum& value, const FormatOptions& optio
     case TypeId::kRegnamespace:
       AppendRegistered(type, value.integer(), options, out);
       break;
-    case TypeId::kRecord:
-    case TypeId::kVoid:
+    default:
       break;
   }
 }
@@ -189,8 +188,7 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
     case TypeId::kRegnamespace:
       return RegisteredFromText(type, text, options);
     case TypeId::kJsonb:
-    case TypeId::kRecord:
-    case TypeId::kVoid:
+    default:
       break;
   }
   return NotSupported(absl::StrCat("input of a value of type ", TypeName(type)));

@@ -26,6 +26,8 @@ class ObjectNames {
   virtual absl::StatusOr<uint32_t> OidOf(TypeId registered, absl::string_view name) const = 0;
 };
 
+enum class IntervalStyle : uint8_t { kPostgres, kPostgresVerbose, kSqlStandard, kIso8601 };
+
 // The session settings that affect text formats.
 struct FormatOptions {
   const TimeZone* time_zone = nullptr;  // A null pointer means UTC.
@@ -34,6 +36,7 @@ struct FormatOptions {
   // The transaction's start time as a timestamptz, used for 'now' and 'today'.
   int64_t now = 0;
   const ObjectNames* names = nullptr;  // If null, the reg* types are plain numbers.
+  IntervalStyle interval_style = IntervalStyle::kPostgres;
 };
 
 // Formats a non-null value as text.

@@ -1,9 +1,11 @@
 #include "sql/types/type.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "runtime/check.h"
 #include "sql/types/modifier.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -48,6 +50,21 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kRecord, "record", "record", 2249, 2287, -1},
     {TypeId::kVoid, "void", "void", 2278, 0, 4},
     {TypeId::kRegprocedure, "regprocedure", "regprocedure", 2202, 2207, 4},
+    {TypeId::kJson, "json", "json", 114, 199, -1},
+    {TypeId::kJsonpath, "jsonpath", "jsonpath", 4072, 4073, -1},
+    {TypeId::kEnum, "anyenum", "anyenum", 3500, 0, 4},
+    {TypeId::kTimetz, "time with time zone", "timetz", 1266, 1270, 12},
+    {TypeId::kInet, "inet", "inet", 869, 1041, -1},
+    {TypeId::kCidr, "cidr", "cidr", 650, 651, -1},
+    {TypeId::kMacaddr, "macaddr", "macaddr", 829, 1040, 6},
+    {TypeId::kBit, "bit", "bit", 1560, 1561, -1},
+    {TypeId::kVarbit, "bit varying", "varbit", 1562, 1563, -1},
+    {TypeId::kInt4Range, "int4range", "int4range", 3904, 3905, -1},
+    {TypeId::kInt8Range, "int8range", "int8range", 3926, 3927, -1},
+    {TypeId::kNumRange, "numrange", "numrange", 3906, 3907, -1},
+    {TypeId::kDateRange, "daterange", "daterange", 3912, 3913, -1},
+    {TypeId::kTsRange, "tsrange", "tsrange", 3908, 3909, -1},
+    {TypeId::kTstzRange, "tstzrange", "tstzrange", 3910, 3911, -1},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -69,9 +86,22 @@ const TypeFacts& FactsOf(TypeId id) {
   return facts;
 }
 
+bool IsNamed(const Type& type) { return type.definition && type.definition->oid != 0; }
+
+std::string DefinedName(const Type& type) {
+  std::string name = type.definition->name;
+  if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz_0123456789") != std::string::npos) {
+    name = absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
+  }
+  return type.array && !IsDomain(type) ? name + "[]" : name;
+}
+
 }  // namespace
 
 uint32_t OidOf(const Type& type) {
+  if (IsNamed(type)) {
+    return type.array && !IsDomain(type) ? type.definition->array_oid : type.definition->oid;
+  }
   if (type == kInt2VectorType) return kInt2VectorOid;
   if (type == kOidVectorType) return kOidVectorOid;
   const TypeFacts& facts = FactsOf(type.id);
@@ -92,11 +122,12 @@ std::optional<Type> TypeOfOid(uint32_t oid) {
 int16_t LengthOf(const Type& type) { return type.array ? -1 : FactsOf(type.id).length; }
 
 std::string TypeName(const Type& type) {
+  if (IsNamed(type)) return DefinedName(type);
   if (IsVector(type)) return type.id == TypeId::kOid ? "oidvector" : "int2vector";
   const absl::string_view name = FactsOf(type.id).name;
   // The precision of a time follows the first word: "time(3) without time zone".
-  const bool is_time =
-      type.id == TypeId::kTime || type.id == TypeId::kTimestamp || type.id == TypeId::kTimestamptz;
+  const bool is_time = type.id == TypeId::kTime || type.id == TypeId::kTimetz ||
+                       type.id == TypeId::kTimestamp || type.id == TypeId::kTimestamptz;
   const size_t first = is_time ? name.find(' ') : name.size();
   return absl::StrCat(name.substr(0, first), ModifierText(type), name.substr(first),
                       type.array ? "[]" : "");
@@ -106,7 +137,7 @@ absl::string_view ShortTypeName(TypeId id) { return FactsOf(id).short_name; }
 
 std::optional<TypeId> FindType(absl::string_view name) {
   for (const TypeFacts& facts : kTypes) {
-    if (facts.id == TypeId::kJsonb) continue;
+    if (facts.id == TypeId::kEnum) continue;
     if (facts.short_name == name || facts.name == name) return facts.id;
   }
   for (const Alias& alias : kAliases) {
@@ -132,6 +163,8 @@ bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
          id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace;
 }
+
+bool IsRange(TypeId id) { return id >= TypeId::kInt4Range && id <= TypeId::kTstzRange; }
 
 std::ostream& operator<<(std::ostream& out, const Type& type) { return out << TypeName(type); }
 

@@ -3,6 +3,9 @@
 // It includes the type modifier (the 20 of varchar(20), or numeric's precision and scale). The
 // modifier uses PostgreSQL's encoding, because it is sent to clients. An array type is its element
 // type with `array` set.
+//
+// An enum, a composite type, a record and a domain also have a definition (type_definition.h). A
+// domain has the `id`, `array` and `modifier` of its base type, so most code can ignore domains.
 #ifndef SQL_TYPES_TYPE_H_
 #define SQL_TYPES_TYPE_H_
 
@@ -10,6 +13,7 @@
 #include <optional>
 #include <ostream>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 
@@ -42,24 +46,95 @@ enum class TypeId : uint8_t {
   kRegtype,
   kRegproc,
   kRegnamespace,
-  kRecord,
+  kRecord,  // A composite type, the row type of a table, or an anonymous record.
   kVoid,
   kRegprocedure,
+  kJson,
+  kJsonpath,
+  kEnum,
+  kTimetz,
+  kInet,
+  kCidr,
+  kMacaddr,
+  kBit,
+  kVarbit,
+  kInt4Range,
+  kInt8Range,
+  kNumRange,
+  kDateRange,
+  kTsRange,
+  kTstzRange,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kRegprocedure;
+inline constexpr TypeId kLastTypeId = TypeId::kTstzRange;
+
+struct TypeDefinition;  // Defined in type_definition.h.
+
+// Shares an immutable TypeDefinition between threads. Unlike std::shared_ptr it takes one word, and
+// it lets built-in types be constexpr.
+class DefinitionPtr {
+ public:
+  constexpr DefinitionPtr() = default;
+  explicit DefinitionPtr(TypeDefinition definition);
+  constexpr DefinitionPtr(const DefinitionPtr& other) : definition_(other.definition_) {
+    if (definition_ != nullptr) Retain();
+  }
+  constexpr DefinitionPtr(DefinitionPtr&& other) noexcept
+      : definition_(std::exchange(other.definition_, nullptr)) {}
+  constexpr DefinitionPtr& operator=(DefinitionPtr other) noexcept {
+    std::swap(definition_, other.definition_);
+    return *this;
+  }
+  constexpr ~DefinitionPtr() {
+    if (definition_ != nullptr) Release();
+  }
+
+  explicit operator bool() const { return definition_ != nullptr; }
+  const TypeDefinition& operator*() const { return *definition_; }
+  const TypeDefinition* operator->() const { return definition_; }
+
+  // Compares the definitions' contents.
+  bool operator==(const DefinitionPtr& other) const {
+    return definition_ == other.definition_ || HasSameContents(other);
+  }
+
+ private:
+  void Retain() const;
+  void Release() const;
+  bool HasSameContents(const DefinitionPtr& other) const;
+
+  const TypeDefinition* definition_ = nullptr;
+};
 
 struct Type {
   TypeId id = TypeId::kUnknown;
   bool array = false;
   // Encoded as in pg_attribute.atttypmod; -1 means no modifier.
   int32_t modifier = -1;
+  // Null for built-in types. Without it, kEnum and kRecord stand for any enum and any record.
+  DefinitionPtr definition = {};
 
   friend bool operator==(const Type&, const Type&) = default;
 };
 
-// Whether two types are equal, ignoring their modifiers.
-inline bool SameKind(const Type& a, const Type& b) { return a.id == b.id && a.array == b.array; }
+// Returns the OID of the enum or composite type under any arrays and domains, or 0 if there is none.
+uint32_t IdentityOf(const Type& type);
+
+// Whether two types are equal, ignoring modifiers, domains and the fields of anonymous records.
+inline bool SameKind(const Type& a, const Type& b) {
+  return a.id == b.id && a.array == b.array &&
+         ((!a.definition && !b.definition) || IdentityOf(a) == IdentityOf(b));
+}
+
+// These keep the modifier and the definition, which Type{array.id} would lose.
+Type ElementTypeOf(const Type& array);
+Type ArrayTypeOf(const Type& element);
+// Whether the type is a domain. An array of a domain is not one.
+bool IsDomain(const Type& type);
+// Returns the type under all domains. Clients see it as the type of a result column.
+Type BaseTypeOf(const Type& type);
+// Returns the type without a modifier and without domains, also those of an array's elements.
+Type PlainTypeOf(const Type& type);
 
 inline constexpr Type kUnknownType{TypeId::kUnknown};
 inline constexpr Type kBooleanType{TypeId::kBoolean};
@@ -68,6 +143,8 @@ inline constexpr Type kBigintType{TypeId::kBigint};
 inline constexpr Type kDoubleType{TypeId::kDouble};
 inline constexpr Type kNumericType{TypeId::kNumeric};
 inline constexpr Type kTextType{TypeId::kText};
+inline constexpr Type kJsonType{TypeId::kJson};
+inline constexpr Type kJsonbType{TypeId::kJsonb};
 
 // int2vector and oidvector occur only in the system catalog. They are arrays of smallint and oid
 // with their own type OIDs and the text format "1 2". Functions and operators treat them as
@@ -79,7 +156,7 @@ inline bool IsVector(const Type& type) { return type == kInt2VectorType || type 
 
 // Returns the type's pg_type.oid, by which drivers identify it.
 uint32_t OidOf(const Type& type);
-// Returns nullopt if no supported type has this OID. OID 0 is kUnknown.
+// Returns nullopt if no built-in type has this OID. OID 0 is kUnknown.
 std::optional<Type> TypeOfOid(uint32_t oid);
 
 // Returns pg_type.typlen: the size of a value in bytes, or -1 if it varies.
@@ -96,6 +173,9 @@ bool IsInteger(TypeId id);     // True for smallint, integer and bigint.
 bool IsNumber(TypeId id);      // The integers, real, double precision and numeric.
 bool IsText(TypeId id);        // True for text, varchar, char(n) and name.
 bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
+bool IsRange(TypeId id);       // int4range and the other range types.
+// Whether values can be compared, and therefore sorted and grouped. This is false for json.
+bool IsComparable(const Type& type);
 
 std::ostream& operator<<(std::ostream& out, const Type& type);
 

@@ -14,7 +14,7 @@
 
 namespace sql {
 
-inline constexpr size_t kValueBytesMax = size_t{128} << 20;
+inline constexpr size_t kValueBytesMax = size_t{256} << 20;
 
 // Fails with 54000 if `bytes` exceeds the limit.
 absl::Status CheckValueBytes(size_t bytes);

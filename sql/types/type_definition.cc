@@ -1,0 +1,127 @@
+#include "sql/types/type_definition.h"
+
+#include <atomic>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+
+namespace sql {
+namespace {
+
+struct CountedDefinition : TypeDefinition {
+  mutable std::atomic<size_t> references = 1;
+};
+
+const CountedDefinition* Counted(const TypeDefinition* definition) {
+  return static_cast<const CountedDefinition*>(definition);
+}
+
+bool HasDomain(const Type& type) {
+  return type.definition && type.definition->kind == TypeDefinition::Kind::kDomain;
+}
+
+// Returns the definition under all domains, or an empty one.
+const TypeDefinition& Innermost(const Type& type) {
+  if (HasDomain(type)) return Innermost(type.definition->base);
+  static const auto* const kNone = new TypeDefinition();
+  return type.definition ? *type.definition : *kNone;
+}
+
+template <typename Test>
+bool AnyDefinition(const Type& type, const Test& test) {
+  if (!type.definition) return false;
+  return test(*type.definition) || AnyDefinition(type.definition->base, test) ||
+         absl::c_any_of(type.definition->fields,
+                        [&](const RecordField& field) { return AnyDefinition(field.type, test); });
+}
+
+}  // namespace
+
+DefinitionPtr::DefinitionPtr(TypeDefinition definition)
+    : definition_(new CountedDefinition{std::move(definition)}) {}
+
+void DefinitionPtr::Retain() const {
+  Counted(definition_)->references.fetch_add(1, std::memory_order_relaxed);
+}
+
+void DefinitionPtr::Release() const {
+  const CountedDefinition* const counted = Counted(definition_);
+  if (counted->references.fetch_sub(1, std::memory_order_acq_rel) == 1) delete counted;
+}
+
+bool DefinitionPtr::HasSameContents(const DefinitionPtr& other) const {
+  return *this && other && *definition_ == *other;
+}
+
+uint32_t IdentityOf(const Type& type) { return Innermost(type).oid; }
+const std::vector<RecordField>& FieldsOf(const Type& type) { return Innermost(type).fields; }
+const std::vector<EnumLabel>& LabelsOf(const Type& type) { return Innermost(type).labels; }
+
+bool IsDomain(const Type& type) {
+  return HasDomain(type) && type.array == type.definition->base.array;
+}
+
+Type BaseTypeOf(const Type& type) {
+  return IsDomain(type) ? BaseTypeOf(type.definition->base) : type;
+}
+
+Type PlainTypeOf(const Type& type) {
+  return {type.id, type.array, -1,
+          HasDomain(type) ? PlainTypeOf(type.definition->base).definition : type.definition};
+}
+
+Type ElementTypeOf(const Type& array) {
+  if (!array.array) return array;
+  if (IsVector(array)) return {array.id};
+  Type element = BaseTypeOf(array);
+  element.array = false;
+  return element;
+}
+
+Type ArrayTypeOf(const Type& element) {
+  if (element.array) return BaseTypeOf(element);
+  return {element.id, /*array=*/true, element.modifier, element.definition};
+}
+
+Type DefinedType(TypeDefinition definition) {
+  Type type = definition.base;
+  if (definition.kind == TypeDefinition::Kind::kEnum) type.id = TypeId::kEnum;
+  if (definition.kind == TypeDefinition::Kind::kRecord) type.id = TypeId::kRecord;
+  type.definition = DefinitionPtr(std::move(definition));
+  return type;
+}
+
+Type AnonymousRecordType(std::vector<RecordField> fields) {
+  uint32_t id = 0;
+  for (RecordField& field : fields) field.id = ++id;
+  return DefinedType({.fields = std::move(fields)});
+}
+
+bool UsesType(const Type& type, uint32_t oid) {
+  return AnyDefinition(type, [oid](const TypeDefinition& used) { return used.oid == oid; });
+}
+
+Type Redefined(const Type& type, const Type& changed) {
+  const uint32_t oid = changed.definition->oid;
+  if (!UsesType(type, oid)) return type;
+  if (type.definition->oid == oid) return {type.id, type.array, type.modifier, changed.definition};
+  TypeDefinition definition = *type.definition;
+  definition.base = Redefined(definition.base, changed);
+  for (RecordField& field : definition.fields) field.type = Redefined(field.type, changed);
+  return {type.id, type.array, type.modifier, DefinitionPtr(std::move(definition))};
+}
+
+bool HasDomainChecks(const Type& type) {
+  return AnyDefinition(
+      type, [](const TypeDefinition& used) { return used.not_null || !used.checks.empty(); });
+}
+
+bool IsComparable(const Type& type) {
+  return type.id != TypeId::kJson && type.id != TypeId::kJsonpath &&
+         absl::c_all_of(FieldsOf(type),
+                        [](const RecordField& field) { return IsComparable(field.type); });
+}
+
+}  // namespace sql

@@ -1,0 +1,27 @@
+// Serializes types with their definitions, and values without the help of their types.
+//
+// The encoding of types is stable (docs/formats.md). That of values is only for messages and
+// temporary files.
+#ifndef SQL_TYPES_VALUE_CODING_H_
+#define SQL_TYPES_VALUE_CODING_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "sql/types/datum.h"
+#include "sql/types/type.h"
+#include "storage/coding.h"
+
+namespace sql {
+
+void AppendType(const Type& type, std::string* out);
+// The result is meaningless if `in` has failed.
+Type TakeType(storage::Decoder* in);
+
+void AppendDatum(const Datum& value, std::string* out);
+// Fails with DATA_LOSS on malformed input.
+absl::StatusOr<Datum> TakeDatum(storage::Decoder* in);
+
+}  // namespace sql
+
+#endif  // SQL_TYPES_VALUE_CODING_H_
