@@ -288,4 +288,24 @@ absl::Status ReadWrite::Delete(Key key) {
   return writes_.Set(std::move(key), std::nullopt);
 }
 
+Task<absl::StatusOr<std::vector<bool>>> ReadWrite::LockExistence(std::vector<Key> keys) {
+  CO_ASSIGN_OR_RETURN(const Values values, co_await Get(std::move(keys), LockMode::kShared));
+  std::vector<bool> exist;
+  for (const auto& value : values) exist.push_back(value.has_value());
+  co_return exist;
+}
+
+Task<absl::StatusOr<std::vector<bool>>> ReadWrite::TryLock(std::vector<Key> keys, LockMode mode) {
+  CO_ASSIGN_OR_RETURN(const Values values, co_await Get(std::move(keys), mode));
+  co_return std::vector<bool>(values.size(), true);
+}
+
+Task<absl::Status> ReadWrite::LockWrites() {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  const absl::StatusOr<Plan> plan = MakePlan();
+  if (!plan.ok()) co_return Fail(plan.status());
+  const absl::Status locked = co_await LockWrites(&*plan, core_.Deadline());
+  co_return locked.ok() ? locked : Fail(locked);
+}
+
 }  // namespace txn

@@ -42,6 +42,20 @@ class ReadWrite final : public Transaction {
 
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
+                                                           LockMode mode) override;
+  runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) override {
+    return Get(std::move(keys), mode);
+  }
+  runtime::Task<absl::Status> Flush() override { co_return CheckOpen(); }
+  runtime::Task<absl::Status> LockWrites() override;
+  runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override {
+    return Get(std::move(keys), LockMode::kShared);
+  }
+  runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) override {
+    return Scan(std::move(query), LockMode::kShared);
+  }
   absl::Status Put(Key key, std::string value) override;
   absl::Status Delete(Key key) override;
   Savepoint Save() override { return writes_.Save(); }

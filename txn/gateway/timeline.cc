@@ -33,6 +33,8 @@ const char* StepName(TimelineStep::Kind kind) {
       return "whole commit wait";
     case kSave:
       return "leader's disk";
+    case kParticipantPrepare:
+      return "participant prepare";
   }
   return "?";
 }

@@ -27,8 +27,9 @@ struct TimelineStep {
     kApply,        // Applying the commit until its rows were readable.
     kWay,          // Network and queueing between the gateway and the coordinator.
     // These overlap the steps above:
-    kWholeCommitWait,  // From the timestamp's assignment until it had passed (TX-COMMIT-WAIT).
-    kSave,             // Writing the entry to the coordinator's disk.
+    kWholeCommitWait,     // From the timestamp's assignment until it had passed (TX-COMMIT-WAIT).
+    kSave,                // Writing the entry to the coordinator's disk.
+    kParticipantPrepare,  // From sending a Prepare to another group until its reply.
   };
 
   Kind kind = Kind::kSession;
@@ -54,6 +55,12 @@ class Timeline {
   // Adds an overlapping step that started `before` ahead of the last step's end.
   void AddBeside(TimelineStep::Kind kind, runtime::Duration before, runtime::Duration length,
                  storage::GroupId group);
+
+  // Adds an overlapping step between two moments.
+  void AddBetween(TimelineStep::Kind kind, runtime::MonotonicTime from, runtime::MonotonicTime to,
+                  storage::GroupId group) {
+    AddBeside(kind, end_ - from, to - from, group);
+  }
 
   const std::vector<TimelineStep>& steps() const { return steps_; }
   runtime::Duration total() const { return end_ - begin_; }

@@ -7,7 +7,8 @@
 //
 // Reads:       lock their keys or ranges at the leaders, including gaps. They see the newest rows
 //              and this transaction's own writes.
-// Writes:      are buffered until Commit(), which locks their keys.
+// Writes:      are buffered until Commit(), which locks their keys. A large transaction buffers
+//              them in temporary files (TX-STAGE).
 // Isolation:   committed transactions are strictly serializable (TX-EXTERNAL). A transaction that
 //              fails to commit may have read an inconsistent state.
 // End:         call Commit() or Rollback(); otherwise the destructor releases the locks in the
@@ -58,7 +59,19 @@ class Transaction {
   // Returns one page of a range. Locks all keys from the scan's start up to `rest`, including gaps.
   virtual runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) = 0;
 
-  // A write over the size limit fails with RESOURCE_EXHAUSTED, but the transaction stays open.
+  // Returns which keys exist, and keeps the answer true. Others may still update an existing row.
+  virtual runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) = 0;
+  // Locks those keys that no open transaction holds or waits for, and returns which it got. It wounds no transaction, and waits only for commits in progress.
+  virtual runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
+                                                                   LockMode mode) = 0;
+  // Like Get(), but waits for younger holders instead of wounding them. To avoid a deadlock, every transaction must lock these keys last, after LockWrites().
+  virtual runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) = 0;
+
+  // These read the newest committed rows and this transaction's writes without locks. The result may be out of date at once, so it only serves to choose the keys to lock.
+  virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;
+  virtual runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) = 0;
+
+  // A write fails with RESOURCE_EXHAUSTED if the value is too large or the disk is full.
   virtual absl::Status Put(Key key, std::string value) = 0;
   virtual absl::Status Delete(Key key) = 0;
 
@@ -77,6 +90,10 @@ class Transaction {
   virtual void KeepTimeline() = 0;
   virtual const Timeline* timeline() const = 0;
 
+  // Does the part of a commit that can take long, so call it before CommitBy(). It sends a large transaction's writes to the shards. Afterwards, only one more buffer of writes is accepted, and RollBackTo() may end the transaction. Commit() calls it if necessary.
+  virtual runtime::Task<absl::Status> Flush() = 0;
+  // Like Flush(), but also takes all the locks that the writes so far need.
+  virtual runtime::Task<absl::Status> LockWrites() = 0;
   // Makes Commit() return ABORTED rather than commit above `latest`. Replaces any earlier limit.
   virtual void CommitBy(runtime::Timestamp latest) = 0;
   // Commits and returns the timestamp, which has certainly passed by then (TX-COMMIT-WAIT). A

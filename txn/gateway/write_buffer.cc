@@ -31,6 +31,7 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
                      " is the limit, so split it into smaller transactions"));
   }
   bytes_ = bytes;
+  saved_ = false;
   if (before) undo_.push_back(*std::move(before));
   if (is_new) {
     writes_.emplace(std::move(key), Written{std::move(value), layer});
@@ -42,9 +43,7 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
 
 WriteBuffer::Savepoint WriteBuffer::Save() {
   // Savepoints with no write between them share a number, so the writes bound their count.
-  if (savepoints_.empty() || savepoints_.back() != undo_.size()) {
-    savepoints_.push_back(undo_.size());
-  }
+  if (!std::exchange(saved_, true)) savepoints_.push_back(undo_.size());
   return savepoints_.size() - 1;
 }
 
@@ -64,6 +63,7 @@ void WriteBuffer::RollBackTo(Savepoint savepoint) {
     undo_.pop_back();
   }
   savepoints_.resize(savepoint + 1);
+  saved_ = true;
 }
 
 const WriteBuffer::Value* WriteBuffer::Find(const Key& key) const {

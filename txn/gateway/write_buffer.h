@@ -4,12 +4,15 @@
 // Savepoints:  are numbered from 0. A key's previous value is saved once per savepoint, so repeated
 //              writes to a key use no more memory.
 // Limit:       counts the bytes of keys and values, including those saved for undo.
+// Spilling:    WriteSpiller moves the writes from memory to runs in temporary files. A copy of the
+//              buffer shares the runs.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_WRITE_BUFFER_H_
 #define TXN_GATEWAY_WRITE_BUFFER_H_
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +22,16 @@
 #include "txn/kernel/lock.h"
 
 namespace txn {
+
+class WriteRun;  // Defined in write_run.h.
+
+// A run, without the writes that were rolled back since it was written.
+struct SpilledRun {
+  std::shared_ptr<const WriteRun> run;
+  size_t layer_max = 0;  // Writes of higher layers were rolled back.
+
+  friend bool operator==(const SpilledRun&, const SpilledRun&) = default;
+};
 
 class WriteBuffer {
  public:
@@ -42,13 +55,18 @@ class WriteBuffer {
   // Undoes the writes since `savepoint` and discards later savepoints. CHECKs that it exists.
   void RollBackTo(Savepoint savepoint);
 
-  // Returns null if the key was not written.
+  // Find() and writes() see only the writes in memory. Find() returns null for other keys.
   const Value* Find(const Key& key) const;
   const Writes& writes() const { return writes_; }
-  bool empty() const { return writes_.empty(); }
-  size_t bytes() const { return bytes_; }
+  // The runs, oldest first. All are older than the writes in memory.
+  const std::vector<SpilledRun>& runs() const { return runs_; }
+  bool empty() const { return writes_.empty() && runs_.empty(); }
+  // The size of the writes in memory and of all that were spilled.
+  size_t bytes() const { return bytes_ + spilled_bytes_; }
 
  private:
+  friend class WriteSpiller;
+
   // An undo record: a key's entry before it was written.
   struct Before {
     Key key;
@@ -63,6 +81,9 @@ class WriteBuffer {
   std::vector<Before> undo_;
   std::vector<size_t> savepoints_;  // The size of undo_ at each savepoint.
   size_t bytes_ = 0;                // Invariant: the cost of writes_ and undo_.
+  bool saved_ = false;              // Nothing was written since the last savepoint.
+  std::vector<SpilledRun> runs_;
+  size_t spilled_bytes_ = 0;
 };
 
 // Iterates over the buffered writes in a range, in scan order.

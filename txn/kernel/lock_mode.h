@@ -11,6 +11,9 @@
 // symmetric on purpose: if a held update lock excluded new readers, an older reader would wound a
 // transaction that has only read.
 //
+// Two more modes serve foreign keys. An existence lock only keeps a row from being deleted, so its
+// one conflict is with a delete lock. A delete lock is the exclusive lock that a deletion needs.
+//
 // Modes are ordered by strength, and each mode implies the weaker ones.
 #ifndef TXN_KERNEL_LOCK_MODE_H_
 #define TXN_KERNEL_LOCK_MODE_H_
@@ -19,21 +22,32 @@
 
 namespace txn {
 
-enum class LockMode : uint8_t { kShared, kUpdate, kExclusive };
+enum class LockMode : int8_t {
+  kExistence = -1,
+  kShared = 0,
+  kUpdate = 1,
+  kExclusive = 2,
+  kDelete = 3
+};
 
 // Whether two transactions cannot hold these modes on the same key at once.
 constexpr bool Conflicts(LockMode a, LockMode b) {
+  if (a == LockMode::kDelete || b == LockMode::kDelete) return true;
+  if (a == LockMode::kExistence || b == LockMode::kExistence) return false;
   if (a == LockMode::kExclusive || b == LockMode::kExclusive) return true;
   return a == LockMode::kUpdate && b == LockMode::kUpdate;
 }
 
 constexpr const char* LockModeName(LockMode mode) {
   switch (mode) {
+    case LockMode::kExistence:
+      return "existence";
     case LockMode::kShared:
       return "shared";
     case LockMode::kUpdate:
       return "update";
     case LockMode::kExclusive:
+    case LockMode::kDelete:
       return "exclusive";
   }
   return "?";
