@@ -2,7 +2,20 @@ add_floor(
   server
   SOURCES cluster_views.cc front.cc local_cluster.cc node.cc node_views.cc real_node.cc
           row_counts.cc shard_views.cc transaction_rows.cc admission.cc certificate_watch.cc
-          repair.cc shard_repair.cc
+          repair.cc shard_repair.cc slow_statements.cc experiments/faults.cc
+          experiments/network_switch.cc experiments/supervisor.cc console/guard.cc
+          console/console.cc console/logins.cc console/sql_box.cc
+  PROTOS experiments/faults.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/schema sql/session sql/wire cluster shardmaster server/http
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
+
+set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
+set(embed ${CMAKE_SOURCE_DIR}/cmake/Embed.cmake)
+file(GLOB page_files CONFIGURE_DEPENDS ${page}/*)
+add_custom_command(
+  OUTPUT page_files.cc
+  COMMAND ${CMAKE_COMMAND} -DFOLDER=${page} -DOUTPUT=page_files.cc -P ${embed}
+  DEPENDS ${page_files} ${embed}
+  COMMENT "Embedding the console's page")
+target_sources(server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)

@@ -15,14 +15,13 @@
 
 #include "cluster/shard_directory.h"
 #include "runtime/network.h"
+#include "server/experiments/faults.h"
 #include "server/node_views.h"
 #include "server/shard_views.h"
 #include "shardmaster/functions.h"
 #include "sql/exec/execute.h"
 
 namespace isochron::server {
-class SetEpsilonReply;
-class SetEpsilonRequest;
 class ShowReply;
 class ShowRequest;
 }  // namespace isochron::server
@@ -31,16 +30,17 @@ namespace server {
 
 class ClusterViews final : public sql::SystemViews {
  public:
-  // `experiments` allows SQL functions to change this node's clock uncertainty.
-  ClusterViews(runtime::World* world, truetime::TrueTime* truetime,
-               cluster::ShardDirectory* directory, shardmaster::ShardMaster* master, NodeViews* own,
-               bool experiments);
+  ClusterViews(runtime::World* world, cluster::ShardDirectory* directory,
+               shardmaster::ShardMaster* master, NodeViews* own, Faults* faults);
   // Stops serving, and cancels requests in progress.
   void Close() { answering_.clear(); }
 
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Read(
       const sql::Table* view, const sql::SessionFacts* session) override;
-  // Runs isochron.set_epsilon(node, '7ms') or a function of shardmaster/functions.h.
+  // Reads a view without a session. `catalog` only gives keys their names, so it may be outdated.
+  runtime::Task<absl::StatusOr<std::vector<sql::Row>>> ReadView(const sql::Table* view,
+                                                                const sql::Catalog* catalog);
+  // Runs a function of experiments/faults.h or shardmaster/functions.h.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Call(
       std::string function, sql::Row arguments, const sql::SessionFacts* session) override;
 
@@ -49,21 +49,16 @@ class ClusterViews final : public sql::SystemViews {
 
   runtime::Task<absl::StatusOr<Rows>> OfAllNodes(const sql::Table* view);
   runtime::Task<absl::StatusOr<Rows>> OfNode(runtime::NodeId node, const sql::Table* view);
-  runtime::Task<absl::StatusOr<Rows>> CallSetEpsilon(std::string node, std::string length);
-  runtime::Task<absl::Status> SetEpsilon(runtime::NodeId node, runtime::Duration epsilon);
 
   runtime::Task<absl::StatusOr<isochron::server::ShowReply>> AnswerShow(
       isochron::server::ShowRequest request);
-  runtime::Task<absl::StatusOr<isochron::server::SetEpsilonReply>> AnswerSetEpsilon(
-      isochron::server::SetEpsilonRequest request);
 
   runtime::World& world_;
-  truetime::TrueTime& truetime_;
   cluster::ShardDirectory& directory_;
   NodeViews& own_;
   ShardViews shard_views_;
   shardmaster::ShardFunctions shard_functions_;
-  const bool experiments_;
+  Faults& faults_;
   std::vector<runtime::Network::Registration> answering_;
 };
 

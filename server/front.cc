@@ -10,25 +10,49 @@ namespace server {
 
 using runtime::Task;
 
+namespace {
+
+sql::DatabaseOptions RecordingIn(NodeViews* views, sql::DatabaseOptions options) {
+  options.on_slow_statement = views->slow_statements().Recorder();
+  return options;
+}
+
+}  // namespace
+
 Front::Front(FrontBase base, FrontOptions options)
     : base_(std::move(base)),
       own_views_(base_.world, base_.truetime, base_.shards),
-      cluster_views_(base_.world, base_.truetime, base_.directory, base_.master, &own_views_,
-                     options.database.experiments),
-      database_(base_.world, base_.truetime, base_.gateway, &cluster_views_, options.database),
+      faults_(base_.network_switch, base_.truetime, base_.directory, options.database.experiments),
+      cluster_views_(base_.world, base_.directory, base_.master, &own_views_, &faults_),
+      database_(base_.world, base_.truetime, base_.gateway, &cluster_views_,
+                RecordingIn(&own_views_, options.database)),
+      console_(BaseOfConsole(), options.clients.access, options.clients.secret),
       clients_(base_.world, &database_, std::move(options.clients)),
       http_(options.http) {
   own_views_.SetDatabase(&database_);
   AddNodePages(&http_, {.metrics = &base_.world->metrics(), .ready = base_.ready, .status = [this] {
                           return StatusPage();
                         }});
+  if (options.console) console_.AddTo(&http_);
+}
+
+ConsoleBase Front::BaseOfConsole() {
+  return {.world = base_.world,
+          .directory = base_.directory,
+          .faults = &faults_,
+          .database = &database_,
+          .sql_loop = &base_.world->loop(0),
+          .read_view = std::bind_front(&ClusterViews::ReadView, &cluster_views_),
+          .ready = base_.ready};
 }
 
 Task<void> Front::Close(runtime::Duration grace) {
   co_await clients_.Close(grace);
   co_await http_.Close();
+  co_await console_.Close();
   co_await database_.Close();
   cluster_views_.Close();
+  faults_.Close();
 }
 
 Task<std::string> Front::StatusPage() {
@@ -56,6 +80,7 @@ Task<std::string> Front::StatusPage() {
   }
   nlohmann::ordered_json& shards = status["shards"] = nlohmann::ordered_json::array();
   for (const auto& [group, record] : base_.directory->known().shards()) {
+    if (record.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
     nlohmann::ordered_json on = nlohmann::ordered_json::array();
     for (const paxos::Member& member : record.configuration.members()) {
       on.push_back(member.node.value());

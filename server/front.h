@@ -12,6 +12,8 @@
 #include "runtime/byte_stream.h"
 #include "runtime/task.h"
 #include "server/cluster_views.h"
+#include "server/console/console.h"
+#include "server/experiments/faults.h"
 #include "server/http/http_server.h"
 #include "server/node_views.h"
 #include "sql/session/database.h"
@@ -24,6 +26,7 @@ struct FrontOptions {
   sql::DatabaseOptions database;
   sql::wire::ClientServerOptions clients;
   HttpServerOptions http;
+  bool console = true;
 };
 
 // The lower parts of the node that Front uses.
@@ -34,6 +37,7 @@ struct FrontBase {
   shardmaster::ShardMaster* master;
   txn::ShardServer* shards;
   txn::Gateway* gateway;
+  NetworkSwitch* network_switch;
   // Returns OK if the node is ready for clients.
   std::function<absl::Status()> ready;
 };
@@ -53,12 +57,15 @@ class Front {
   sql::Database& database() { return database_; }
 
  private:
+  ConsoleBase BaseOfConsole();
   runtime::Task<std::string> StatusPage();
 
   const FrontBase base_;
   NodeViews own_views_;
+  Faults faults_;
   ClusterViews cluster_views_;
   sql::Database database_;
+  Console console_;
   sql::wire::ClientServer clients_;
   HttpServer http_;
 };

@@ -76,7 +76,8 @@ FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter
 
 Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
            std::unique_ptr<cluster::DataDirectory> data, NodeOptions options)
-    : relay_(world),
+    : network_switch_(world),
+      relay_(options.front.database.experiments ? &network_switch_.world() : world),
       world_(relay_.world()),
       options_(std::move(options)),
       data_(std::move(data)),
@@ -103,6 +104,7 @@ FrontBase Node::Base() {
           .master = &master_,
           .shards = &shards_,
           .gateway = &gateway_,
+          .network_switch = &network_switch_,
           .ready = [this]() -> absl::Status {
             if (host_ == nullptr) return starting_;
             RETURN_IF_ERROR(truetime_.CheckSafe());

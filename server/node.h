@@ -26,6 +26,7 @@
 #include "runtime/relay/relay_network.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
+#include "server/experiments/network_switch.h"
 #include "server/front.h"
 #include "server/row_counts.h"
 #include "shardmaster/agent.h"
@@ -104,6 +105,7 @@ class Node {
   // Saves the directory after changes, and passes the node list to the components that use it.
   runtime::Task<void> FollowDirectory();
 
+  NetworkSwitch network_switch_;
   runtime::RelayNetwork relay_;
   runtime::World& world_;  // Uses `relay_` as its network.
   const NodeOptions options_;

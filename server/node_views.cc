@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
+#include "runtime/clocks.h"
 #include "runtime/executor.h"
 #include "server/sql_values.h"
 #include "txn/leader/shard.h"
@@ -38,6 +39,8 @@ std::string HeldBackBy(const txn::ShardMachine& machine, runtime::Timestamp paxo
 
 std::vector<Row> NodeViews::Show(const std::string& view) const {
   if (view == "truetime") return TrueTime();
+  if (view == "tainted_commits") return TaintedCommits();
+  if (view == "slow_statements") return slow_statements_.Rows();
   if (view == "sessions" && database_ != nullptr) return database_->ReadSessions();
   if (host_ == nullptr) return {};
   if (view == "groups") return Groups();
@@ -72,10 +75,26 @@ std::vector<Row> NodeViews::Groups() const {
 
 std::vector<Row> NodeViews::TrueTime() const {
   const truetime::Interval now = truetime_.Now();
+  const runtime::Timestamp system_clock = world_.clocks().Realtime();
+  sql::Array liars;
+  for (const runtime::NodeId liar : truetime_.peers().detector().liars()) {
+    liars.elements.emplace_back(int64_t{liar.value()});
+  }
+  const truetime::TaintList& taints = truetime_.peers().taints();
+  const auto tainted = static_cast<int64_t>(taints.tainted().size() + taints.dropped());
   const truetime::ClockStateChange& state = truetime_.history().back();
   return {{node(), Datum(std::string(truetime::ClockStateName(state.state))),
            ToTimestamptz(now.earliest), ToTimestamptz(now.latest), ToInterval(now.epsilon()),
-           Datum(truetime_.source().name()), Datum(state.why)}};
+           Datum(truetime_.source().name()), Datum(state.why), Datum(std::move(liars)),
+           Datum(tainted), ToTimestamptz(system_clock)}};
+}
+
+std::vector<Row> NodeViews::TaintedCommits() const {
+  std::vector<Row> rows;
+  for (const runtime::Timestamp commit : truetime_.peers().taints().tainted()) {
+    rows.push_back({node(), ToTimestamptz(commit)});
+  }
+  return rows;
 }
 
 template <typename Take>

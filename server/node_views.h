@@ -1,5 +1,5 @@
-// NodeViews: this node's rows in the views groups, truetime, locks, lock_waits, transactions and
-// sessions of schema isochron. sql/catalog/system_view_columns.h declares the columns.
+// NodeViews: this node's rows in the per-node views of schema isochron, such as groups, truetime
+// and locks. sql/catalog/system_view_columns.h declares the columns.
 //
 // Place:       one per node, on its loop. The objects that it reads outlive it, except the host,
 //              which SetHost(nullptr) detaches.
@@ -11,6 +11,7 @@
 
 #include "paxos/host.h"
 #include "runtime/world.h"
+#include "server/slow_statements.h"
 #include "sql/session/database.h"
 #include "sql/types/datum.h"
 #include "truetime/truetime.h"
@@ -22,11 +23,12 @@ namespace server {
 class NodeViews {
  public:
   NodeViews(runtime::World* world, truetime::TrueTime* truetime, txn::ShardServer* shards)
-      : world_(*world), truetime_(*truetime), shards_(*shards) {}
+      : world_(*world), truetime_(*truetime), shards_(*shards), slow_statements_(world) {}
 
   void SetHost(paxos::Host* host) { host_ = host; }
   // Sets the database whose sessions are listed.
   void SetDatabase(const sql::Database* database) { database_ = database; }
+  SlowStatements& slow_statements() { return slow_statements_; }
   // Returns this node's rows of the view, if it has any.
   std::vector<sql::Row> Show(const std::string& view) const;
 
@@ -35,6 +37,7 @@ class NodeViews {
 
   Rows Groups() const;
   Rows TrueTime() const;
+  Rows TaintedCommits() const;
   Rows Locks() const;
   Rows LockWaits() const;
   Rows Transactions() const;
@@ -47,6 +50,7 @@ class NodeViews {
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   txn::ShardServer& shards_;
+  SlowStatements slow_statements_;
   paxos::Host* host_ = nullptr;
   const sql::Database* database_ = nullptr;
 };

@@ -80,12 +80,12 @@ bool ShardViews::Has(const std::string& view) {
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Read(std::string view,
-                                                        const sql::SessionFacts* session) {
+                                                        const sql::Catalog* catalog) {
   if (view == "nodes") co_return co_await Nodes();
-  if (view == "shards") co_return co_await Shards(session);
-  if (view == "placements") co_return co_await Placements(session);
+  if (view == "shards") co_return co_await Shards(catalog);
+  if (view == "placements") co_return co_await Placements(catalog);
   CHECK(view == "operations") << view;
-  co_return co_await Operations(session);
+  co_return co_await Operations(catalog);
 }
 
 Task<wire::HealthReply> ShardViews::AskMaster(const Picture* picture) {
@@ -132,7 +132,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
   co_return rows;
 }
 
-Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::SessionFacts* session) {
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* catalog) {
   const Picture picture = co_await master_.TakePicture();
   std::map<storage::GroupId, const Picture::Shard*> led;
   for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
@@ -150,17 +150,16 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::SessionFact
     }
     const Picture::Shard* const now = led[group];
     rows.push_back(
-        {ToNumber(group.value()), Datum(Boundary(session->catalog(), range.start, "the first key")),
-         Datum(Boundary(session->catalog(), range.end, "the last key")),
-         Datum(TablesIn(session->catalog(), range)), Datum(std::move(nodes)),
-         now == nullptr ? Datum() : ToNumber(now->leader.value()),
+        {ToNumber(group.value()), Datum(Boundary(*catalog, range.start, "the first key")),
+         Datum(Boundary(*catalog, range.end, "the last key")), Datum(TablesIn(*catalog, range)),
+         Datum(std::move(nodes)), now == nullptr ? Datum() : ToNumber(now->leader.value()),
          now == nullptr ? Datum() : ToNumber(now->load.bytes),
          now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group])});
   }
   co_return rows;
 }
 
-Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::SessionFacts* session) {
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::Catalog* catalog) {
   CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
   const std::vector<shardmaster::Placement> placements = shardmaster::ListPlacements(picture);
   Rows rows;
@@ -168,21 +167,21 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::Session
     const shardmaster::Rules& rules = placements[i].rules;
     sql::Array zones;
     for (const std::string& zone : rules.zones) zones.elements.emplace_back(zone);
-    rows.push_back(
-        {ToNumber(placements[i].group.value()),
-         Datum(TablesIn(session->catalog(), picture.shards[i].range)), ToNumber(rules.replicas),
-         rules.zones.empty() ? Datum() : Datum(std::move(zones)), TextOrNull(rules.leader_zone),
-         ToNumber(rules.bytes_max), TextOrNull(placements[i].unmet)});
+    rows.push_back({ToNumber(placements[i].group.value()),
+                    Datum(TablesIn(*catalog, picture.shards[i].range)), ToNumber(rules.replicas),
+                    rules.zones.empty() ? Datum() : Datum(std::move(zones)),
+                    TextOrNull(rules.leader_zone), ToNumber(rules.bytes_max),
+                    TextOrNull(placements[i].unmet)});
   }
   co_return rows;
 }
 
-Task<absl::StatusOr<std::vector<Row>>> ShardViews::Operations(const sql::SessionFacts* session) {
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::Operations(const sql::Catalog* catalog) {
   CO_ASSIGN_OR_RETURN(const std::vector<wire::Operation> done,
                       co_await master_.rows().ReadOperations());
   Rows rows;
-  const auto add = [&rows, session](const wire::Operation& operation) {
-    rows.push_back(ToRow(session->catalog(), operation));
+  const auto add = [&rows, catalog](const wire::Operation& operation) {
+    rows.push_back(ToRow(*catalog, operation));
   };
   std::ranges::for_each(done, add);
   const Picture picture = co_await master_.TakePicture();

@@ -12,7 +12,8 @@
 #include "cluster/shard_directory.h"
 #include "runtime/task.h"
 #include "shardmaster/master.h"
-#include "sql/expression/evaluate.h"
+#include "sql/catalog/catalog.h"
+#include "sql/types/datum.h"
 
 namespace server {
 
@@ -25,15 +26,15 @@ class ShardViews {
   static bool Has(const std::string& view);
   // CHECKs that Has(view) is true.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Read(std::string view,
-                                                            const sql::SessionFacts* session);
+                                                            const sql::Catalog* catalog);
 
  private:
   using Rows = std::vector<sql::Row>;
 
   runtime::Task<absl::StatusOr<Rows>> Nodes();
-  runtime::Task<absl::StatusOr<Rows>> Shards(const sql::SessionFacts* session);
-  runtime::Task<absl::StatusOr<Rows>> Placements(const sql::SessionFacts* session);
-  runtime::Task<absl::StatusOr<Rows>> Operations(const sql::SessionFacts* session);
+  runtime::Task<absl::StatusOr<Rows>> Shards(const sql::Catalog* catalog);
+  runtime::Task<absl::StatusOr<Rows>> Placements(const sql::Catalog* catalog);
+  runtime::Task<absl::StatusOr<Rows>> Operations(const sql::Catalog* catalog);
   // Fetches the active shard master's status. Returns an empty reply if no master answers.
   runtime::Task<isochron::server::HealthReply> AskMaster(const shardmaster::Picture* picture);
 

@@ -19,6 +19,12 @@ constexpr size_t kReadBytesMax = 16384;
 // The delay before retrying a failed accept, as when file descriptors run out.
 constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
 
+HttpResponse OnlyAllows(const char* methods) {
+  return {.status = 405,
+          .body = absl::StrCat("This address answers ", methods, ".\n"),
+          .headers = {{"Allow", methods}}};
+}
+
 }  // namespace
 
 HttpServer::HttpServer(HttpServerOptions options)
@@ -27,6 +33,11 @@ HttpServer::HttpServer(HttpServerOptions options)
 void HttpServer::AddPage(std::string path, Page page) {
   const auto [place, added] = pages_.emplace(std::move(path), std::move(page));
   CHECK(added) << place->first << " has two pages";
+}
+
+void HttpServer::AddAction(std::string path, Page action) {
+  const auto [place, added] = actions_.emplace(std::move(path), std::move(action));
+  CHECK(added) << place->first << " has two actions";
 }
 
 void HttpServer::Serve(runtime::StreamListener* listener) { scope_.Spawn(Accept(listener)); }
@@ -50,7 +61,7 @@ Task<void> HttpServer::Talk(std::unique_ptr<ByteStream> stream) {
   }
   HttpRequestReader reader;
   while (true) {
-    const absl::StatusOr<HttpRequest> request =
+    absl::StatusOr<HttpRequest> request =
         co_await runtime::WithTimeout(options_.idle_timeout, NextRequest(stream.get(), &reader));
     if (absl::IsInvalidArgument(request.status())) {
       (void)co_await stream->Write(FormatHttpResponse(
@@ -58,6 +69,7 @@ Task<void> HttpServer::Talk(std::unique_ptr<ByteStream> stream) {
           {.status = 400, .body = absl::StrCat(request.status().message(), "\n")}));
     }
     if (!request.ok()) co_return;
+    request->client = stream.get();
     HttpResponse response = co_await Answer(*request);
     const absl::Status written = co_await runtime::WithTimeout(
         options_.idle_timeout, stream->Write(FormatHttpResponse(*request, std::move(response))));
@@ -77,9 +89,11 @@ Task<absl::StatusOr<HttpRequest>> HttpServer::NextRequest(ByteStream* stream,
 }
 
 Task<HttpResponse> HttpServer::Answer(HttpRequest request) {
-  if (request.method != "GET" && request.method != "HEAD") {
-    co_return HttpResponse{.status = 405, .body = "This server answers GET and HEAD.\n"};
+  if (const auto action = actions_.find(request.path); action != actions_.end()) {
+    if (request.method != "POST") co_return OnlyAllows("POST");
+    co_return co_await action->second(std::move(request));
   }
+  if (request.method != "GET" && request.method != "HEAD") co_return OnlyAllows("GET, HEAD");
   const auto page = pages_.find(request.path);
   if (page == pages_.end()) {
     HttpResponse response{.status = 404, .body = "There is no such page. There are:\n"};

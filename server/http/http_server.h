@@ -6,7 +6,7 @@
 //   ...
 //   co_await http.Close();
 //
-// Supports only GET and HEAD. The listener limits the number of connections.
+// Pages answer GET and HEAD, and actions POST. The listener limits the number of connections.
 //
 // Place:       one loop, which outlives it, as does the listener.
 #ifndef SERVER_HTTP_HTTP_SERVER_H_
@@ -44,6 +44,8 @@ class HttpServer {
 
   // Call before Serve(). CHECKs that the path has no page yet.
   void AddPage(std::string path, Page page);
+  // Like AddPage(), for POST. An action sets its own time limit.
+  void AddAction(std::string path, Page action);
   void Serve(runtime::StreamListener* listener);
   // Closes all connections immediately.
   runtime::Task<void> Close() { return scope_.Close(); }
@@ -58,6 +60,7 @@ class HttpServer {
 
   const HttpServerOptions options_;
   std::map<std::string, Page> pages_;
+  std::map<std::string, Page> actions_;
   runtime::TaskScope scope_;
 };
 

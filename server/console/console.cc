@@ -1,0 +1,267 @@
+#include "server/console/console.h"
+
+#include <nlohmann/json.hpp>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "runtime/deadline.h"
+#include "runtime/log.h"
+#include "runtime/run_on.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "server/console/guard.h"
+#include "server/console/page_files.h"
+#include "server/experiments/supervisor.h"
+#include "sql/catalog/system_views.h"
+#include "sql/session/database.h"
+#include "sql/types/error.h"
+#include "sql/types/utf8.h"
+
+namespace server {
+
+using nlohmann::json;
+using runtime::Task;
+using namespace std::chrono_literals;
+
+// A request that has passed the guard.
+struct Console::Call {
+  std::map<std::string, std::string> fields;
+  ConsoleAccess access;
+  std::string client_address;
+  Login* login;  // Null only for LogIn().
+};
+
+namespace {
+
+constexpr runtime::Duration kViewTimeout = 2s;
+constexpr runtime::Duration kCatalogTimeout = 500ms;
+
+Task<HttpResponse> ServeFile(PageFile file) {
+  const char* const type = file.name.ends_with(".js")    ? "text/javascript"
+                           : file.name.ends_with(".css") ? "text/css"
+                           : file.name.ends_with(".svg") ? "image/svg+xml"
+                                                         : "text/html";
+  // The policy forbids foreign files, framing, and every way to turn a string into markup.
+  co_return HttpResponse{.type = absl::StrCat(type, "; charset=utf-8"),
+                         .body = std::string(file.text),
+                         .headers = {{"Content-Security-Policy",
+                                      "default-src 'self'; base-uri 'none'; form-action 'none'; "
+                                      "frame-ancestors 'none'; require-trusted-types-for 'script'"},
+                                     {"X-Content-Type-Options", "nosniff"}}};
+}
+
+absl::StatusOr<std::map<std::string, std::string>> ParseFields(const std::string& body) {
+  const absl::Status malformed =
+      absl::InvalidArgumentError("The request must be a JSON object of strings.");
+  const json object = json::parse(body, nullptr, /*allow_exceptions=*/false);
+  if (!object.is_object()) return malformed;
+  std::map<std::string, std::string> fields;
+  for (const auto& [name, value] : object.items()) {
+    if (!value.is_string()) return malformed;
+    fields[name] = value.get<std::string>();
+    RETURN_IF_ERROR(sql::CheckText(fields[name]));
+  }
+  return fields;
+}
+
+int HttpStatusOf(const absl::Status& status) {
+  if (status.ok()) return 200;
+  if (absl::IsUnauthenticated(status)) return 401;
+  if (absl::IsPermissionDenied(status)) return 403;
+  if (absl::IsAborted(status)) return 409;
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ? 503 : 400;
+}
+
+// Converts a value of a view. Times become JavaScript's milliseconds.
+json ValueToJson(const sql::Type& type, const sql::Datum& value) {
+  constexpr double kYear2000 = 946'684'800'000;
+  if (value.is_null()) return nullptr;
+  if (type.array) {
+    json elements = json::array();
+    for (const sql::Datum& element : value.array().elements)
+      elements.push_back(ValueToJson({.id = type.id}, element));
+    return elements;
+  }
+  switch (type.id) {
+    case sql::TypeId::kBoolean:
+      return value.boolean();
+    case sql::TypeId::kInteger:
+    case sql::TypeId::kBigint:
+      return value.integer();
+    case sql::TypeId::kDouble:
+      return value.real();
+    case sql::TypeId::kTimestamptz:
+      return kYear2000 + static_cast<double>(value.integer()) / 1000;
+    case sql::TypeId::kInterval:
+      return static_cast<double>(value.interval().microseconds) / 1000;
+    default:
+      return sql::ToText(type, value, {});
+  }
+}
+
+void CancelStatement(Login* login) {
+  if (login->busy == nullptr) return;
+  login->busy->Cancel(
+      sql::SqlError(sql::sqlstate::kQueryCancelled, "canceling statement due to user request"));
+}
+
+}  // namespace
+
+Console::Console(ConsoleBase base, sql::wire::AccessRules access, const std::string& secret)
+    : base_(std::move(base)),
+      access_(std::move(access)),
+      logins_(base_.world, base_.database, base_.sql_loop, secret),
+      catalog_(
+          std::make_shared<sql::Catalog>(0, std::vector<std::shared_ptr<const sql::Table>>())) {}
+
+void Console::AddTo(HttpServer* http) {
+  const std::string folder = "/console/";
+  for (const PageFile& file : PageFiles()) {
+    http->AddPage(file.name == "index.html" ? "/" : folder + std::string(file.name),
+                  [file](const HttpRequest&) { return ServeFile(file); });
+  }
+  const auto add = [&](const char* name, Action action) {
+    http->AddAction(folder + name, [this, action](HttpRequest request) {
+      return Answer(action, std::move(request));
+    });
+  };
+  add("login", &Console::LogIn);
+  add("logout", &Console::LogOut);
+  add("node", &Console::Describe);
+  add("views", &Console::ReadViews);
+  add("sql", &Console::RunSql);
+  add("cancel", &Console::Cancel);
+  add("reset", &Console::Reset);
+  add("experiment", &Console::Experiment);
+}
+
+Task<HttpResponse> Console::Answer(Action action, HttpRequest request) {
+  absl::StatusOr<json> reply = co_await Dispatch(action, std::move(request));
+  const int status = HttpStatusOf(reply.status());
+  const json body =
+      reply.ok() ? *std::move(reply) : json{{"message", std::string(reply.status().message())}};
+  co_return HttpResponse{.status = status,
+                         .type = "application/json",
+                         .body = body.dump(-1, ' ', false, json::error_handler_t::replace)};
+}
+
+Console::Reply Console::Dispatch(Action action, HttpRequest request) {
+  CO_ASSIGN_OR_RETURN(const ConsoleAccess access,
+                      CheckConsoleAccess(request, access_, base_.directory->self()));
+  Login* const login = logins_.Find(request.Header("x-isochron-token"));
+  const bool admitted =
+      login != nullptr && (login->gave_password || access == ConsoleAccess::kTrusted);
+  if (!admitted && action != &Console::LogIn) co_return absl::UnauthenticatedError("Log in first.");
+  CO_ASSIGN_OR_RETURN(auto fields, ParseFields(request.body));
+  co_return co_await (this->*action)({std::move(fields), access, request.client->peer(), login});
+}
+
+// --- Logins and SQL ---
+
+Console::Reply Console::LogIn(Call call) {
+  const std::string user = call.fields["user"].empty() ? "isochron" : call.fields["user"];
+  const bool needs_password = call.access == ConsoleAccess::kWithPassword;
+  if (needs_password) {
+    if (call.fields["password"].empty())
+      co_return absl::UnauthenticatedError("A password is required.");
+    const absl::Status checked = co_await logins_.CheckPassword(user, call.fields["password"]);
+    if (!checked.ok()) {
+      base_.world->log().Write(runtime::Severity::kInfo, "console.login_refused",
+                               {{"client", call.client_address}, {"error", checked.message()}});
+      co_return checked;
+    }
+  }
+  CO_ASSIGN_OR_RETURN(const std::string token,
+                      logins_.Add(user, call.client_address, needs_password));
+  co_return json{{"token", token}};
+}
+
+Console::Reply Console::LogOut(Call call) {
+  call.login->ended = true;
+  return Cancel(std::move(call));
+}
+
+Console::Reply Console::RunSql(Call call) {
+  return logins_.RunSql(call.login, call.fields["text"], call.fields["in_transaction"] == "true");
+}
+
+Console::Reply Console::Cancel(Call call) {
+  CancelStatement(call.login);
+  co_return json::object();
+}
+
+Console::Reply Console::Reset(Call call) {
+  CancelStatement(call.login);
+  co_await logins_.ResetSession(call.login);
+  co_return json::object();
+}
+
+// --- The state of the cluster ---
+
+Console::Reply Console::Describe(Call call) {
+  json reply = {{"node", base_.world->node().value()},
+                {"not_ready", std::string(base_.ready().message())},
+                {"gave_password", call.login->gave_password},
+                {"experiments", base_.faults->allowed()},
+                {"faults", json::object()}};
+  for (const auto& [node, record] : base_.directory->known().nodes()) {
+    reply["consoles"][absl::StrCat(node.value())] = record.http_address;
+  }
+  if (!base_.faults->allowed()) co_return reply;
+  for (const Faults::Injected& fault : co_await base_.faults->List()) {
+    reply["faults"][absl::StrCat(fault.node.value())] = {{"offset", fault.offset / 1.0ms},
+                                                         {"cut_for", fault.cut_for / 1.0ms}};
+  }
+  co_return reply;
+}
+
+Console::Reply Console::ReadViews(Call call) {
+  const std::set<std::string> names = absl::StrSplit(call.fields["names"], ',');
+  std::vector<Task<json>> reads;
+  for (const std::string& name : names) {
+    const sql::Table* const view = sql::FindSystemView("isochron", name);
+    if (view == nullptr) co_return absl::NotFoundError("There is no view isochron." + name);
+    reads.push_back(ReadView(view));
+  }
+  if (base_.ready().ok()) {
+    const auto newest = co_await runtime::WithTimeout(
+        kCatalogTimeout, runtime::RunOn(base_.sql_loop, base_.database->NewestCatalog()));
+    if (newest.ok()) catalog_ = *newest;
+  }
+  std::vector<json> views = co_await runtime::WhenAll(std::move(reads));
+  json reply;
+  for (size_t i = 0; const std::string& name : names) reply[name] = std::move(views[i++]);
+  co_return reply;
+}
+
+// Returns an object for each row, or null if the view cannot be read at the moment.
+Task<json> Console::ReadView(const sql::Table* view) {
+  const std::shared_ptr<const sql::Catalog> catalog = catalog_;
+  const auto rows =
+      co_await runtime::WithTimeout(kViewTimeout, base_.read_view(view, catalog.get()));
+  if (!rows.ok()) co_return json();
+  json objects = json::array();
+  for (const sql::Row& row : *rows) {
+    json& object = objects.emplace_back();
+    for (size_t i = 0; i < row.size(); ++i)
+      object[view->columns[i].name] = ValueToJson(view->columns[i].type, row[i]);
+  }
+  co_return objects;
+}
+
+Console::Reply Console::Experiment(Call call) {
+  if (!base_.faults->allowed())
+    co_return absl::PermissionDeniedError("This node runs without --experiments.");
+  const std::string& name = call.fields["name"];
+  const std::string& node = call.fields["node"];
+  Task<absl::StatusOr<std::string>> experiment =
+      Faults::Has(name)
+          ? base_.faults->Call(name, node, call.fields["value"])
+          : AskSupervisor(base_.world, base_.directory->self().sql_address, name + " " + node);
+  CO_ASSIGN_OR_RETURN(const std::string message, co_await std::move(experiment));
+  co_return json{{"message", message}};
+}
+
+}  // namespace server

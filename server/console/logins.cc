@@ -1,0 +1,128 @@
+#include "server/console/logins.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "runtime/blocking.h"
+#include "runtime/deadline.h"
+#include "runtime/executor.h"
+#include "runtime/run_on.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/roles/scram.h"
+#include "sql/session/database.h"
+
+namespace server {
+
+using runtime::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr size_t kLoginsMax = 1000;
+constexpr runtime::Duration kLoginIdleMax = 1h;
+constexpr runtime::Duration kTransactionIdleMax = 5min;
+constexpr runtime::Duration kStatementMax = 1h;
+constexpr runtime::Duration kRoleTimeout = 10s;
+
+}  // namespace
+
+// The secret is derived anew, because the SQL port shows nonces of the original one to any client.
+Logins::Logins(runtime::World* world, sql::Database* database, runtime::Executor* sql_loop,
+               const std::string& secret)
+    : world_(*world),
+      database_(*database),
+      sql_loop_(*sql_loop),
+      secrets_(sql::HmacSha256(secret, "console tokens")),
+      scope_(runtime::Executor::Current()) {}
+
+Task<void> Logins::Close() {
+  co_await scope_.Close();
+  for (const auto& [hash, login] : std::exchange(logins_, {})) co_await ResetSession(login.get());
+}
+
+Task<absl::Status> Logins::CheckPassword(std::string user, std::string password) {
+  CO_ASSIGN_OR_RETURN(const std::optional<sql::Role> role,
+                      co_await runtime::WithTimeout(
+                          kRoleTimeout, runtime::RunOn(&sql_loop_, database_.FindRole(user))));
+  // An unknown user costs the same time as a known one.
+  const sql::ScramVerifier stored =
+      sql::ParseScramVerifier(role ? role->verifier : "").value_or(secrets_.VerifierOfNobody(user));
+  CO_ASSIGN_OR_RETURN(
+      const sql::ScramVerifier given,
+      co_await runtime::RunBlocking(
+          &world_.blocking(), [stored, password]() -> absl::StatusOr<sql::ScramVerifier> {
+            return sql::MakeScramVerifier(password, stored.salt, stored.iterations);
+          }));
+  if (role && role->can_login && given.stored_key == stored.stored_key) co_return absl::OkStatus();
+  co_return absl::UnauthenticatedError("The user or the password is wrong.");
+}
+
+absl::StatusOr<std::string> Logins::Add(std::string user, std::string client_address,
+                                        bool gave_password) {
+  if (logins_.size() >= kLoginsMax)
+    return absl::ResourceExhaustedError("This node has too many console logins.");
+  std::string token = secrets_.Nonce();
+  logins_[sql::Sha256(token)] =
+      std::make_unique<Login>(SqlBox(&database_, std::move(user), std::move(client_address)),
+                              gave_password, runtime::Now());
+  if (!std::exchange(expiring_, true)) scope_.Spawn(Expire());
+  return token;
+}
+
+Login* Logins::Find(const std::string& token) {
+  const auto found = logins_.find(sql::Sha256(token));
+  if (found == logins_.end() || found->second->ended) return nullptr;
+  found->second->last_request = runtime::Now();
+  return found->second.get();
+}
+
+Task<absl::StatusOr<nlohmann::json>> Logins::RunSql(Login* login, std::string text,
+                                                    bool in_transaction) {
+  if (login->busy != nullptr)
+    co_return absl::FailedPreconditionError("A statement is still running in this session.");
+  if (in_transaction && !login->in_transaction) {
+    co_return absl::AbortedError(
+        "The open transaction has ended with its session. This statement was not run.");
+  }
+  // A reloaded page does not know of the transaction that its predecessor left open.
+  if (!in_transaction && login->in_transaction) co_await ResetSession(login);
+  runtime::CancelScope statement(co_await runtime::CurrentCancelScope());
+  login->busy = &statement;
+  nlohmann::json reply = co_await runtime::Under(
+      &statement, runtime::WithTimeout(
+                      kStatementMax, runtime::RunOn(&sql_loop_, login->box.Run(std::move(text)))));
+  login->busy = nullptr;
+  login->in_transaction = reply["in_transaction"] == true;
+  login->last_statement = runtime::Now();
+  co_return reply;
+}
+
+Task<void> Logins::ResetSession(Login* login) {
+  if (login->busy != nullptr) co_return;
+  runtime::CancelScope closing;
+  login->busy = &closing;
+  co_await runtime::Shielded(runtime::RunOn(&sql_loop_, login->box.Close()));
+  login->busy = nullptr;
+  login->in_transaction = false;
+}
+
+Task<void> Logins::Expire() {
+  while (!logins_.empty() && (co_await runtime::SleepFor(1s)).ok()) {
+    // The iterator survives the wait, because only this task erases logins.
+    for (auto entry = logins_.begin(); entry != logins_.end();) {
+      Login& login = *entry->second;
+      const runtime::MonotonicTime now = runtime::Now();
+      login.ended = login.ended || now - login.last_request > kLoginIdleMax;
+      const bool abandoned =
+          login.in_transaction && now - login.last_statement > kTransactionIdleMax;
+      if (login.ended || abandoned) co_await ResetSession(&login);
+      entry = login.ended && login.busy == nullptr ? logins_.erase(entry) : std::next(entry);
+    }
+  }
+  expiring_ = false;
+}
+
+}  // namespace server

@@ -1,0 +1,69 @@
+// Logins: the console's logged-in tabs, each with a secret token and an SQL session.
+//
+// The page sends the token in a header. There is no cookie, so a forged request has no authority.
+// A login ends an hour after its last request, and an idle transaction after five minutes.
+//
+// Place:       one per console, on loop 0. It uses `database` only on `sql_loop`.
+#ifndef SERVER_CONSOLE_LOGINS_H_
+#define SERVER_CONSOLE_LOGINS_H_
+
+#include <map>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/cancel_scope.h"
+#include "runtime/task_scope.h"
+#include "runtime/world.h"
+#include "server/console/sql_box.h"
+#include "sql/wire/secrets.h"
+
+namespace server {
+
+struct Login {
+  SqlBox box;
+  bool gave_password = false;
+  runtime::MonotonicTime last_request = {};
+  runtime::MonotonicTime last_statement = {};
+  bool in_transaction = false;
+  runtime::CancelScope* busy = nullptr;  // Set while a task of `box` runs.
+  bool ended = false;                    // The token is void, and the session awaits its removal.
+};
+
+class Logins {
+ public:
+  Logins(runtime::World* world, sql::Database* database, runtime::Executor* sql_loop,
+         const std::string& secret);
+  // Ends all sessions. No other call may be in progress.
+  runtime::Task<void> Close();
+
+  // Fails with UNAUTHENTICATED unless the role exists, may log in and has this password.
+  runtime::Task<absl::Status> CheckPassword(std::string user, std::string password);
+  // Returns the token of a new login.
+  absl::StatusOr<std::string> Add(std::string user, std::string client_address, bool gave_password);
+  // Returns null for an unknown token. The result is valid until the caller's next wait.
+  Login* Find(const std::string& token);
+
+  // `in_transaction` is the page's belief. A statement for a lost transaction must not run alone.
+  runtime::Task<absl::StatusOr<nlohmann::json>> RunSql(Login* login, std::string text,
+                                                       bool in_transaction);
+  // Rolls back the login's transaction and drops its settings, unless a statement is running.
+  runtime::Task<void> ResetSession(Login* login);
+
+ private:
+  runtime::Task<void> Expire();
+
+  runtime::World& world_;
+  sql::Database& database_;
+  runtime::Executor& sql_loop_;
+  sql::wire::Secrets secrets_;
+  std::map<std::string, std::unique_ptr<Login>> logins_;  // Keyed by the hash of the token.
+  bool expiring_ = false;                                 // Whether Expire() runs.
+  runtime::TaskScope scope_;
+};
+
+}  // namespace server
+
+#endif  // SERVER_CONSOLE_LOGINS_H_

@@ -1,0 +1,134 @@
+#include "server/console/sql_box.h"
+
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "runtime/executor.h"
+#include "runtime/sleep.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+
+namespace server {
+
+using nlohmann::json;
+using runtime::Task;
+
+namespace {
+
+// Rows beyond these limits are only counted, and the page says so. The first limit is for one
+// result, and the second for all results of a text.
+constexpr size_t kShownRowsMax = 1000;
+constexpr size_t kShownBytesMax = 4 << 20;
+
+absl::Status NoCopy() { return sql::NotSupported("COPY in the console"); }
+
+// Collects one object with "tag", "columns", "rows" and "count" for each statement.
+class JsonResults final : public sql::ResultSink {
+ public:
+  explicit JsonResults(const sql::Session* session) : session_(*session) {}
+  json Take() { return std::move(results_); }
+
+  Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
+    columns_ = std::move(columns);
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
+    count_ += rows.size();
+    for (const sql::Row& row : rows) {
+      if (rows_.size() < kShownRowsMax && bytes_ < kShownBytesMax) Add(row);
+    }
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Complete(std::string tag) override {
+    json names = json::array();
+    for (const sql::OutputColumn& column : std::exchange(columns_, {}))
+      names.push_back(column.name);
+    results_.push_back({{"tag", tag},
+                        {"columns", std::move(names)},
+                        {"rows", std::exchange(rows_, json::array())},
+                        {"count", std::exchange(count_, 0)}});
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return NoCopy(); }
+  Task<absl::StatusOr<std::optional<std::string>>> CopyData() override { co_return NoCopy(); }
+  Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return NoCopy(); }
+  Task<absl::Status> PutCopyData(std::string) override { co_return NoCopy(); }
+  Task<absl::Status> EndCopyOut() override { co_return NoCopy(); }
+
+ private:
+  void Add(const sql::Row& row) {
+    json& values = rows_.emplace_back(json::array());
+    for (size_t i = 0; i < columns_.size(); ++i) {
+      json& value = values.emplace_back();
+      bytes_ += sizeof(value);
+      if (row[i].is_null()) continue;
+      std::string text = sql::ToText(columns_[i].type, row[i], session_.format());
+      bytes_ += text.size();
+      value = std::move(text);
+    }
+  }
+
+  const sql::Session& session_;
+  json results_ = json::array();
+  size_t bytes_ = 0;
+  // The current statement's result.
+  std::vector<sql::OutputColumn> columns_;
+  json rows_ = json::array();
+  size_t count_ = 0;
+};
+
+json ReportToJson(const sql::ErrorReport& report) {
+  return {{"sqlstate", report.sqlstate},
+          {"message", report.message},
+          {"detail", report.detail},
+          {"hint", report.hint}};
+}
+
+}  // namespace
+
+SqlBox::SqlBox(sql::Database* database, std::string user, std::string client_address)
+    : database_(*database),
+      options_{.user = std::move(user),
+               .application_name = "console",
+               .client_address = std::move(client_address),
+               .settings = {{"isochron.keep_timeline", "on"}}} {}
+
+Task<json> SqlBox::Run(std::string text) {
+  if (session_ == nullptr) session_ = std::make_unique<sql::Session>(&database_, options_);
+  JsonResults results(session_.get());
+  const runtime::MonotonicTime start = runtime::Now();
+  absl::Status status = session_->opened();
+  if (status.ok()) status = co_await session_->Run(std::move(text), &results);
+  const std::chrono::duration<double, std::milli> elapsed = runtime::Now() - start;
+  const bool idle = session_->state() == sql::TransactionState::kIdle;
+  json reply = {{"results", results.Take()},
+                {"notices", json::array()},
+                {"elapsed_ms", elapsed.count()},
+                {"in_transaction", !idle}};
+  for (const sql::ErrorReport& notice : session_->TakeNotices())
+    reply["notices"].push_back(ReportToJson(notice));
+  if (!status.ok()) {
+    const sql::ErrorReport report = sql::ReportOf(status);
+    session_->RecordError(report);
+    reply["error"] = ReportToJson(report);
+  } else if (idle) {
+    reply["timeline"] = co_await NewTimeline();
+  }
+  co_return reply;
+}
+
+Task<json> SqlBox::NewTimeline() {
+  JsonResults results(session_.get());
+  if (!(co_await session_->Run("SELECT * FROM isochron.timeline", &results)).ok()) co_return json();
+  json timeline = results.Take().front();
+  const std::string text = timeline.dump(-1, ' ', false, json::error_handler_t::replace);
+  if (timeline["rows"].empty() || std::exchange(last_timeline_, text) == text) co_return json();
+  co_return timeline;
+}
+
+Task<bool> SqlBox::Close() { co_return std::exchange(session_, nullptr) != nullptr; }
+
+}  // namespace server

@@ -1,0 +1,40 @@
+// SqlBox: the SQL session of one console tab. It returns results as JSON.
+//
+// Concurrency: the tasks run on the loop of the database, one at a time. Close() must complete
+//              before the destructor, which may run on any loop.
+#ifndef SERVER_CONSOLE_SQL_BOX_H_
+#define SERVER_CONSOLE_SQL_BOX_H_
+
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "sql/session/session.h"
+
+namespace server {
+
+class SqlBox {
+ public:
+  SqlBox(sql::Database* database, std::string user, std::string client_address);
+
+  // Runs `text`, and opens the session first if necessary. The reply has "results", "notices",
+  // "elapsed_ms", "in_transaction", and perhaps "error" and "timeline".
+  runtime::Task<nlohmann::json> Run(std::string text);
+  // Ends the session and rolls back its transaction. Returns false if there was no session.
+  runtime::Task<bool> Close();
+
+ private:
+  // Returns isochron.timeline if a transaction has committed since the last call, or else null.
+  runtime::Task<nlohmann::json> NewTimeline();
+
+  sql::Database& database_;
+  const sql::SessionOptions options_;
+  std::unique_ptr<sql::Session> session_;
+  std::string last_timeline_;
+};
+
+}  // namespace server
+
+#endif  // SERVER_CONSOLE_SQL_BOX_H_

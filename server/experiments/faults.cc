@@ -1,0 +1,185 @@
+#include "server/experiments/faults.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "cluster/calls.h"
+#include "runtime/executor.h"
+#include "runtime/format.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "server/experiments/faults.pb.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "truetime/fixed_source.h"
+
+namespace server {
+
+namespace wire = ::isochron::server;
+
+using runtime::Duration;
+using runtime::NodeId;
+using runtime::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr runtime::Method<wire::NodeFaults, wire::NodeFaults> kInject{
+    "/isochron.server.Node/Inject"};
+constexpr Duration kInjectTimeout = 2s;
+// The time for a new epsilon to take effect. An interval narrows only gradually, because its bounds
+// never move back (TT-MONOTONE).
+constexpr Duration kSettles = 2s;
+
+struct FaultFunction {
+  std::string_view name;
+  const char* argument;
+  std::chrono::microseconds min;
+  std::chrono::microseconds max;
+};
+constexpr FaultFunction kFaultFunctions[] = {
+    {"set_epsilon", "epsilon", 0ms, 200ms},
+    {"set_offset", "an offset", -1s, 1s},
+    {"cut_off", "the length of a cut", 0s, 600s},
+};
+
+const FaultFunction* FindFault(const std::string& name) {
+  const auto* const found = std::ranges::find(kFaultFunctions, name, &FaultFunction::name);
+  return found == std::end(kFaultFunctions) ? nullptr : found;
+}
+
+absl::StatusOr<Duration> ParseArgument(const FaultFunction& function, const std::string& text) {
+  ASSIGN_OR_RETURN(const sql::Datum datum, sql::FromText({.id = sql::TypeId::kInterval}, text, {}));
+  const sql::Interval interval = datum.interval();
+  const std::chrono::microseconds length(interval.microseconds);
+  if (interval.days == 0 && interval.months == 0 && length >= function.min &&
+      length <= function.max)
+    return Duration(length);
+  return sql::SqlError(
+      sql::sqlstate::kInvalidParameter,
+      absl::StrCat(function.argument, " is from ",
+                   function.min == 0s ? "0" : runtime::FormatDuration(function.min), " to ",
+                   runtime::FormatDuration(function.max), ", not ", text));
+}
+
+}  // namespace
+
+Faults::Faults(NetworkSwitch* network, truetime::TrueTime* truetime,
+               cluster::ShardDirectory* directory, bool allowed)
+    : network_(*network), truetime_(*truetime), directory_(*directory), allowed_(allowed) {
+  runtime::Executor* const loop = &runtime::Executor::Current();
+  answering_.push_back(runtime::Serve<wire::SetEpsilonRequest, wire::SetEpsilonReply>(
+      &network_.uncut(), cluster::kSetEpsilon, loop,
+      [this](NodeId, const wire::SetEpsilonRequest& request) {
+        return SetEpsilon(Duration(request.epsilon()));
+      }));
+  answering_.push_back(runtime::Serve<wire::NodeFaults, wire::NodeFaults>(
+      &network_.uncut(), kInject, loop,
+      [this](NodeId, wire::NodeFaults faults) { return Inject(std::move(faults)); }));
+}
+
+// --- At the caller's node ---
+
+bool Faults::Has(const std::string& function) { return FindFault(function) != nullptr; }
+
+Task<absl::StatusOr<std::string>> Faults::Call(std::string function, std::string node,
+                                               std::string interval) {
+  const FaultFunction* const fault = FindFault(function);
+  if (fault == nullptr) co_return absl::InvalidArgumentError("there is no such experiment");
+  CO_ASSIGN_OR_RETURN(const Duration length, ParseArgument(*fault, interval));
+  uint32_t number = 0;
+  if (!absl::SimpleAtoi(node, &number)) {
+    co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
+                            absl::StrCat("a node is a number, not \"", node, "\""));
+  }
+  if (!directory_.known().nodes().contains(NodeId(number))) {
+    co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
+                            absl::StrCat("there is no node ", number));
+  }
+  const absl::Status sent = co_await Send(std::move(function), NodeId(number), length);
+  if (absl::IsPermissionDenied(sent)) {
+    co_return sql::SqlError({.sqlstate = sql::sqlstate::kInsufficientPrivilege,
+                             .message = std::string(sent.message()),
+                             .hint = "Start the cluster with --experiments."});
+  }
+  CO_RETURN_IF_ERROR(sent);
+  co_return runtime::FormatDuration(length);
+}
+
+Task<absl::Status> Faults::Send(std::string function, NodeId node, Duration length) {
+  runtime::Network* const network = &network_.uncut();
+  if (function == "set_epsilon") {
+    wire::SetEpsilonRequest request;
+    request.set_epsilon(length.count());
+    co_return (co_await runtime::Call(network, cluster::kSetEpsilon, node, request,
+                                      kSettles + kInjectTimeout))
+        .status();
+  }
+  wire::NodeFaults faults;
+  if (function == "set_offset") faults.set_offset(length.count());
+  if (function == "cut_off") faults.set_cut_for(length.count());
+  co_return (co_await runtime::Call(network, kInject, node, faults, kInjectTimeout)).status();
+}
+
+Task<std::vector<Faults::Injected>> Faults::List() {
+  std::vector<NodeId> nodes;
+  std::vector<Task<absl::StatusOr<wire::NodeFaults>>> calls;
+  for (const auto& [node, record] : directory_.known().nodes()) {
+    nodes.push_back(node);
+    calls.push_back(
+        runtime::Call(&network_.uncut(), kInject, node, wire::NodeFaults(), kInjectTimeout));
+  }
+  const auto replies = co_await runtime::WhenAll(std::move(calls));
+  std::vector<Injected> all;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (!replies[i].ok()) continue;
+    all.push_back({nodes[i], Duration(replies[i]->offset()), Duration(replies[i]->cut_for())});
+  }
+  co_return all;
+}
+
+// --- At the degraded node ---
+
+absl::Status Faults::CheckAllowed() const {
+  if (allowed_) return absl::OkStatus();
+  return absl::PermissionDeniedError(absl::StrCat("the clock and the network of node ",
+                                                  network_.self().value(),
+                                                  " cannot be changed without --experiments"));
+}
+
+Task<absl::StatusOr<wire::SetEpsilonReply>> Faults::SetEpsilon(Duration epsilon) {
+  CO_RETURN_IF_ERROR(CheckAllowed());
+  if (epsilon < 0ns) co_return absl::InvalidArgumentError("epsilon cannot be negative");
+  if (auto* const fixed = dynamic_cast<truetime::FixedSource*>(&truetime_.source())) {
+    fixed->SetEpsilon(epsilon);
+    truetime_.PollSoon();
+  } else {
+    truetime_.Inject({.epsilon = epsilon, .offset = truetime_.injection().offset});
+  }
+  // The wait is bounded: a real time source may be unable to reach the requested epsilon.
+  const runtime::MonotonicTime until = runtime::Now() + kSettles;
+  while (runtime::Now() < until) {
+    const Duration now = truetime_.Now().epsilon();
+    if (now >= epsilon && now <= epsilon + epsilon / 10 + 1us) break;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(1ms));
+  }
+  co_return wire::SetEpsilonReply();
+}
+
+Task<absl::StatusOr<wire::NodeFaults>> Faults::Inject(wire::NodeFaults faults) {
+  CO_RETURN_IF_ERROR(CheckAllowed());
+  if (faults.has_offset()) {
+    truetime_.Inject(
+        {.epsilon = truetime_.injection().epsilon, .offset = Duration(faults.offset())});
+  }
+  if (faults.has_cut_for()) network_.CutFor(Duration(faults.cut_for()));
+  faults.set_offset(truetime_.injection().offset.count());
+  faults.set_cut_for(network_.CutRemaining().count());
+  co_return faults;
+}
+
+}  // namespace server

@@ -1,0 +1,65 @@
+// Faults: isochron.set_epsilon(), set_offset() and cut_off(), which degrade one node on purpose.
+//
+// Any node passes the request on, but only a node that runs with --experiments obeys it. Requests
+// bypass cuts and need no majority. Faults are not stored, so a restart removes them.
+//
+// Place:       one per node, on loop 0. The constructor's arguments outlive it.
+#ifndef SERVER_EXPERIMENTS_FAULTS_H_
+#define SERVER_EXPERIMENTS_FAULTS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cluster/shard_directory.h"
+#include "server/experiments/network_switch.h"
+#include "truetime/truetime.h"
+
+namespace isochron::server {
+class NodeFaults;
+class SetEpsilonReply;
+}  // namespace isochron::server
+
+namespace server {
+
+class Faults {
+ public:
+  Faults(NetworkSwitch* network, truetime::TrueTime* truetime, cluster::ShardDirectory* directory,
+         bool allowed);
+  // Stops serving, and cancels requests in progress.
+  void Close() { answering_.clear(); }
+  bool allowed() const { return allowed_; }
+
+  static bool Has(const std::string& function);
+  // Runs a function whose arguments are a node's number and an SQL interval. Returns the interval.
+  runtime::Task<absl::StatusOr<std::string>> Call(std::string function, std::string node,
+                                                  std::string interval);
+
+  struct Injected {
+    runtime::NodeId node;
+    runtime::Duration offset;
+    runtime::Duration cut_for;
+  };
+  // Returns the faults of each node that answers.
+  runtime::Task<std::vector<Injected>> List();
+
+ private:
+  runtime::Task<absl::Status> Send(std::string function, runtime::NodeId node,
+                                   runtime::Duration length);
+  absl::Status CheckAllowed() const;
+  runtime::Task<absl::StatusOr<isochron::server::SetEpsilonReply>> SetEpsilon(
+      runtime::Duration epsilon);
+  runtime::Task<absl::StatusOr<isochron::server::NodeFaults>> Inject(
+      isochron::server::NodeFaults faults);
+
+  NetworkSwitch& network_;
+  truetime::TrueTime& truetime_;
+  cluster::ShardDirectory& directory_;
+  const bool allowed_;
+  std::vector<runtime::Network::Registration> answering_;
+};
+
+}  // namespace server
+
+#endif  // SERVER_EXPERIMENTS_FAULTS_H_
