@@ -2,8 +2,8 @@
 // StreamListener: accepts such connections.
 //
 // Place:       created by a listener (runtime/real/client_listener.h).
-// Concurrency: the executor that called Accept(). One Read() and one Write() may be in progress at
-//              the same time.
+// Concurrency: the executor that called Accept() or JoinLoop(). One Read() and one Write() may be
+//              in progress at the same time.
 #ifndef RUNTIME_BYTE_STREAM_H_
 #define RUNTIME_BYTE_STREAM_H_
 
@@ -39,6 +39,15 @@ class ByteStream {
 
   // Until this is called, a full listener may close the connection to make room for another one.
   virtual void MarkAuthenticated() {}
+
+  // Waits until the client has closed its side or the connection broke, without reading. A stream
+  // that cannot tell returns UNIMPLEMENTED.
+  virtual Task<absl::Status> WaitForHangUp() { co_return absl::UnimplementedError("no hang-ups"); }
+
+  // To move an idle stream, call LeaveLoop() on its executor and then JoinLoop() on the new one.
+  // Move it back before destroying it. After an error, the stream can only be moved or destroyed.
+  virtual void LeaveLoop() {}
+  virtual absl::Status JoinLoop() { return absl::OkStatus(); }
 
   // The client's address, such as "127.0.0.1:50312".
   virtual const std::string& peer() const = 0;

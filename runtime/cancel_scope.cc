@@ -3,11 +3,13 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "runtime/pacer.h"
 
 namespace runtime {
 
 bool Waiter::Suspend(std::coroutine_handle<> coroutine, CancelScope* cancel) {
   CHECK(!waiting_);
+  if (cancel != nullptr && cancel->self_contained()) ReturnToLoop();
   if (cancel != nullptr) {
     if (cancel->cancelled()) {
       wait_hook.unlink();
@@ -33,6 +35,7 @@ void Waiter::Wake(absl::Status status) {
 
 CancelScope::CancelScope(CancelScope* parent) {
   if (parent == nullptr) return;
+  if (parent->self_contained()) ReturnToLoop();
   reason_ = parent->reason_;
   parent->children_.push_back(*this);
 }

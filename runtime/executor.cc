@@ -1,6 +1,7 @@
 #include "runtime/executor.h"
 
 #include "runtime/check.h"
+#include "runtime/pacer.h"
 #include "runtime/task_scope.h"
 
 namespace runtime {
@@ -22,6 +23,7 @@ Executor::~Executor() {
 }
 
 Executor& Executor::Current() {
+  if (current_executor == nullptr) ReturnToLoop();
   CHECK(current_executor != nullptr) << "called outside any event loop";
   return *current_executor;
 }

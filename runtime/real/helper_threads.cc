@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "runtime/pacer.h"
 #include "runtime/real/loop.h"
 #include "runtime/real/remote_waiter.h"
 #include "runtime/real/thread_name.h"
@@ -35,6 +36,20 @@ int64_t Waits() {
   return usage.ru_nvcsw;
 }
 
+// Lets the interrupt checks of blocking work see that its caller is cancelled.
+class HelperPacer final : private runtime::Pacer {
+ public:
+  HelperPacer(const std::atomic<bool>* cancelled, const absl::Status* reason)
+      : cancelled_(*cancelled), reason_(*reason) {}
+
+ private:
+  bool Interrupted() override { return cancelled_.load(std::memory_order_acquire); }
+  absl::Status Reason() override { return reason_; }
+
+  const std::atomic<bool>& cancelled_;
+  const absl::Status& reason_;
+};
+
 }  // namespace
 
 // One queued or running job. It lives in its caller's coroutine frame.
@@ -50,8 +65,12 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
   }
 
   bool await_ready() const noexcept { return false; }
-  bool await_suspend(std::coroutine_handle<> coroutine) {
-    Suspend(coroutine, /*cancel=*/nullptr);
+  template <typename Promise>
+  bool await_suspend(std::coroutine_handle<Promise> coroutine) {
+    if (!Suspend(coroutine, coroutine.promise().cancel)) {
+      Cancelled(status());
+      Suspend(coroutine, /*cancel=*/nullptr);
+    }
     HelperThreads* const threads = threads_;  // *this may be destroyed once the lock is released.
     Condition* rested = nullptr;
     {
@@ -72,9 +91,21 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
   friend class HelperThreads;
   enum class State { kNew, kInLine, kRunning, kEnded };
 
+  // The caller keeps waiting, because the work uses its frame.
+  void Cancelled(const absl::Status& reason) override {
+    reason_ = reason;
+    cancelled_.store(true, std::memory_order_release);
+  }
+  void Work() {
+    const HelperPacer pacer(&cancelled_, &reason_);
+    work_();
+  }
+
   HelperThreads* const threads_;
   Line* const line_;  // The queue is guarded by threads_->mutex_.
   absl::AnyInvocable<void()> work_;
+  std::atomic<bool> cancelled_ = false;
+  absl::Status reason_;        // Written before `cancelled_`.
   State state_ = State::kNew;  // Guarded by threads_->mutex_.
 };
 
@@ -146,7 +177,7 @@ void HelperThreads::ThreadMain(Line* line, Condition* rested) {
   NameThisThread("helper");
   LetOthersFinish();
   while (Call* const call = NextCall(line, rested)) {
-    call->work_();
+    call->Work();
     const std::shared_ptr<RemoteWaiter::Link> home = call->link();
     {
       MutexLock lock(&mutex_);

@@ -14,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/real/session_thread.h"
 #include "runtime/real/socket_watch.h"
 #include "runtime/real/thread_name.h"
 
@@ -48,7 +49,7 @@ bool AddToEpoll(int epoll, int fd, uint64_t tag, uint32_t events) {
 
 }  // namespace
 
-Loop::~Loop() { CHECK(!thread_.joinable()) << "a loop was not stopped"; }
+Loop::~Loop() { CHECK(threads_.empty()) << "a loop was not stopped"; }
 
 Loop& Loop::Current() {
   Executor& current = Executor::Current();
@@ -68,21 +69,21 @@ absl::Status Loop::Start() {
     return absl::ResourceExhaustedError(
         absl::StrCat("cannot make an event loop: ", strerror(errno)));
   }
-  thread_ = std::thread([this] {
-    NameThisThread("loop");
-    ThreadMain();
-  });
-  return absl::OkStatus();
+  return ReplaceResident();
 }
 
 void Loop::Stop() {
+  std::vector<pthread_t> threads;
   {
     MutexLock lock(&mutex_);
     stopping_ = true;
     WakeThread();
+    vacated_.NotifyAll();
+    if (!owned_ && !returning_.empty()) HandOver();
     while (owned_) released_.Wait(&mutex_);
+    threads.swap(threads_);
   }
-  if (thread_.joinable()) thread_.join();
+  for (const pthread_t thread : threads) pthread_join(thread, nullptr);
 }
 
 void Loop::DropAll(absl::FunctionRef<void()> drop_more) {
@@ -105,11 +106,27 @@ void Loop::Post(Work work) {
   MutexLock lock(&mutex_);
   if (stopping_) return;
   inbox_.push_back(std::move(work));
+  if (owned_) return;
+  SessionThread* const caller = cores_ == nullptr ? SessionThread::Running() : nullptr;
+  if (caller == nullptr || !caller->PlanVisit(this)) WakeThread();
+}
+
+void Loop::Visit() {
+  {
+    MutexLock lock(&mutex_);
+    if (stopping_ || owned_ || inbox_.empty()) return;
+    owned_ = true;
+  }
+  RunAndRelease(kGuestTurn);
+}
+
+void Loop::Wake() {
+  MutexLock lock(&mutex_);
   if (!owned_) WakeThread();
 }
 
 void Loop::Deliver(Work work) {
-  if (CurrentOrNull() != nullptr) return Post(std::move(work));
+  if (CurrentOrNull() != nullptr || cores_ != nullptr) return Post(std::move(work));
   {
     MutexLock lock(&mutex_);
     if (stopping_) return;
@@ -131,26 +148,99 @@ MonotonicTime Loop::Now() {
   return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
 }
 
-void Loop::ThreadMain() {
-  while (true) {
-    bool work = false;
-    {
-      MutexLock lock(&mutex_);
-      if (stopping_) return;
-      work = !owned_ && (!inbox_.empty() || HasLocalWork());
-      if (work) {
-        owned_ = true;
-      } else {
-        asleep_ = true;
-        if (!owned_) ArmTimer();
-      }
+absl::Status Loop::ReplaceResident() {
+  MutexLock lock(&mutex_);
+  if (spare_threads_ == 0 && !stopping_) {
+    // std::thread would stop the process at the system's limit on threads.
+    const auto run = [](void* loop) -> void* {
+      static_cast<Loop*>(loop)->ThreadMain();
+      return nullptr;
+    };
+    pthread_t thread{};
+    if (const int error = pthread_create(&thread, nullptr, run, this); error != 0) {
+      return absl::ResourceExhaustedError(absl::StrCat("cannot start a thread: ", strerror(error)));
     }
+    threads_.push_back(thread);
+  }
+  vacant_ = true;
+  vacated_.NotifyOne();
+  return absl::OkStatus();
+}
+
+void Loop::Leave() {
+  EndGathering();
+  MutexLock lock(&mutex_);
+  // While the loop runs, the resident has a turn first, so returning threads cannot starve it.
+  if (stopping_ && !returning_.empty()) return HandOver();
+  owned_ = false;
+  ArmTimer();
+  if (HasWork()) WakeThread();
+  if (stopping_) released_.NotifyAll();
+}
+
+void Loop::Return() {
+  MutexLock lock(&mutex_);
+  if (!owned_ && (stopping_ || !HasWork())) {
+    owned_ = true;
+    return;
+  }
+  Returning self;
+  returning_.push_back(&self);
+  if (!owned_) WakeThread();
+  while (!self.owns) self.changed.Wait(&mutex_);
+}
+
+void Loop::HandOver() {
+  owned_ = true;
+  returning_.front()->owns = true;
+  returning_.front()->changed.NotifyOne();
+  returning_.pop_front();
+}
+
+void Loop::ThreadMain() {
+  NameThisThread(cores_ == nullptr ? "loop" : "sessions");
+  if (cores_ == nullptr) {
+    while (RunOrSleep(nullptr)) continue;
+    return;
+  }
+  SessionThread thread(this, cores_);
+  while (WaitForVacancy()) {
+    thread.BecomeResident();
+    while (thread.resident() && RunOrSleep(&thread)) continue;
+  }
+}
+
+bool Loop::WaitForVacancy() {
+  MutexLock lock(&mutex_);
+  ++spare_threads_;
+  while (!vacant_ && !stopping_) vacated_.Wait(&mutex_);
+  --spare_threads_;
+  vacant_ = false;
+  if (stopping_) return false;
+  lock.Unlock();
+  PollDescriptors(0);  // The previous resident may never have reached the end of a turn.
+  return true;
+}
+
+bool Loop::RunOrSleep(const SessionThread* thread) {
+  bool work = false;
+  {
+    MutexLock lock(&mutex_);
+    if (stopping_) return false;
+    work = !owned_ && HasWork();
     if (work) {
-      if (RunAndRelease(kOwnTurn)) PollDescriptors(0);
+      owned_ = true;
     } else {
-      PollDescriptors(-1);
+      asleep_ = true;
+      if (!owned_) ArmTimer();
     }
   }
+  if (!work) {
+    PollDescriptors(-1);
+  } else if (RunAndRelease(kOwnTurn) && (thread == nullptr || thread->resident())) {
+    PollDescriptors(0);
+  }
+  return true;
 }
 
 void Loop::PollDescriptors(int timeout_ms) {
@@ -197,7 +287,11 @@ bool Loop::RunAndRelease(Duration at_most) {
   while (true) {
     RunTurn();
     MutexLock lock(&mutex_);
-    bool more = !inbox_.empty() || HasLocalWork();
+    if (!returning_.empty()) {
+      HandOver();
+      return true;
+    }
+    bool more = HasWork();
     if (!more) more = EndGathering();
     if (more && !stopping_) {
       const MonotonicTime now = Now();
@@ -214,6 +308,7 @@ bool Loop::RunAndRelease(Duration at_most) {
 }
 
 void Loop::RunTurn() {
+  SessionThread* const thread = cores_ == nullptr ? nullptr : SessionThread::Running();
   if (next_ == batch_.size()) {
     batch_.clear();
     next_ = 0;
@@ -224,9 +319,14 @@ void Loop::RunTurn() {
     // Move the closure out, so that its captures are destroyed before the next one runs.
     Work work = std::move(batch_[next_++]);
     work();
+    if (thread != nullptr && !thread->EndItem()) break;
   }
   if (TimerDue()) FireTimers(Now());
-  for (int i = 0; i < kPiecesPerTurn && has_ready(); ++i) RunOne();
+  for (int i = 0; i < kPiecesPerTurn && has_ready(); ++i) {
+    RunOne();
+    if (thread != nullptr && !thread->EndItem()) break;
+  }
+  if (thread != nullptr) thread->EndTurn();
 }
 
 void Loop::ArmTimer() {

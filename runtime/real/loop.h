@@ -6,6 +6,8 @@
 //              event (Deliver) runs an idle loop inline for a bounded time, and leaves the rest to
 //              the loop's thread. This saves a wake-up, which costs a fifth of a network call.
 //              Ownership passes under `mutex_`, so each owner sees the previous owner's writes.
+// Sessions:    a *session loop* runs work that may compute for long. It has several threads
+//              (session_thread.h), and no other thread runs it inline.
 // Order:       posts and ready work each run first in, first out. One turn runs a bounded number of
 //              each, so no kind of work starves.
 // Wake-ups:    an owner checks the inbox under `mutex_` before it releases the loop, and the loop's
@@ -16,9 +18,11 @@
 #ifndef RUNTIME_REAL_LOOP_H_
 #define RUNTIME_REAL_LOOP_H_
 
+#include <pthread.h>
+
 #include <cstddef>
 #include <cstdint>
-#include <thread>
+#include <deque>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -34,14 +38,16 @@
 
 namespace real {
 
-class SocketWatch;  // Defined in socket_watch.h.
+class Cores;          // Defined in cores.h.
+class SessionThread;  // Defined in session_thread.h.
+class SocketWatch;    // Defined in socket_watch.h.
 
 class Loop final : public runtime::Executor {
  public:
   using Work = absl::AnyInvocable<void()>;
 
-  // `seed` seeds the loop's random number stream.
-  explicit Loop(uint64_t seed) : random_(seed) {}
+  // `seed` seeds the loop's random number stream. With `cores`, this is a session loop.
+  explicit Loop(uint64_t seed, Cores* cores = nullptr) : cores_(cores), random_(seed) {}
   ~Loop() override;
 
   // The loop whose work this thread is running. CHECKs that there is one.
@@ -74,14 +80,35 @@ class Loop final : public runtime::Executor {
   runtime::Random& random() { return random_; }
 
  private:
+  friend class SessionThread;
   friend class SocketWatch;
+
+  // A thread that waits in Return().
+  struct Returning {
+    Condition changed;
+    bool owns = false;
+  };
+
+  // Makes a spare or new thread poll the descriptors. Fails if no thread can be started.
+  absl::Status ReplaceResident();
+  // The owner releases the loop within an item of work, and later blocks until it owns it again.
+  void Leave();
+  void Return();
+  // Gives the loop to the thread that has waited longest in Return().
+  void HandOver() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // One of these follows a Post() that left the wake-up to its caller.
+  void Visit();
+  void Wake();
 
   // Reports the epoll events of `fd` to `watch`, and returns an id for Unwatch(). Owner only.
   absl::StatusOr<uint64_t> Watch(int fd, SocketWatch* watch);
   void Unwatch(uint64_t number, int fd);
 
-  // The main function of the loop's thread.
   void ThreadMain();
+  // Blocks until this thread is to be the resident. Returns false if the loop is stopping.
+  bool WaitForVacancy();
+  // Runs the loop if it has work and no owner, and sleeps otherwise. False if it is stopping.
+  bool RunOrSleep(const SessionThread* thread);
   // Sleeps until a descriptor, timer or wake-up is ready, and posts the socket events. Sleeps for
   // at most `timeout_ms`; -1 means no limit.
   void PollDescriptors(int timeout_ms);
@@ -93,12 +120,17 @@ class Loop final : public runtime::Executor {
   void RunTurn();
   // Moves the work deferred by ReadyLast() to the ready queue. Returns true if there was any.
   bool EndGathering();
+  bool HasWork() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return !inbox_.empty() || !returning_.empty() || HasLocalWork();
+  }
   bool HasLocalWork() { return next_ < batch_.size() || has_ready() || TimerDue(); }
   bool TimerDue() { return NextTimer() != runtime::MonotonicTime::Max() && NextTimer() <= Now(); }
 
   // Makes the kernel wake the thread when the first timer is due.
   void ArmTimer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WakeThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  Cores* const cores_;  // Null unless this is a session loop.
 
   Mutex mutex_;
   Condition released_;
@@ -110,6 +142,12 @@ class Loop final : public runtime::Executor {
   // When the kernel will wake the thread. Invariant: while no thread owns the loop, this is not
   // later than NextTimer().
   runtime::MonotonicTime armed_ ABSL_GUARDED_BY(mutex_) = runtime::MonotonicTime::Max();
+  // A session loop has one thread more than the most items that have ever been off it together.
+  std::vector<pthread_t> threads_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Returning*> returning_ ABSL_GUARDED_BY(mutex_);
+  int spare_threads_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool vacant_ ABSL_GUARDED_BY(mutex_) = false;  // No thread is the resident.
+  Condition vacated_;
 
   // Accessed only by the current owner:
   std::vector<Work> batch_;  // Taken from the inbox; those before next_ have been run.
@@ -123,7 +161,6 @@ class Loop final : public runtime::Executor {
   FileDescriptor epoll_fd_;
   FileDescriptor wake_fd_;
   FileDescriptor timer_fd_;
-  std::thread thread_;
 };
 
 }  // namespace real

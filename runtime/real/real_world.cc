@@ -3,12 +3,12 @@
 #include <leveldb/env.h>
 
 #include <random>
-#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/metrics.h"
 #include "runtime/real/chosen_experiments.h"
+#include "runtime/real/cores.h"
 #include "runtime/real/helper_threads.h"
 #include "runtime/real/host_clocks.h"
 #include "runtime/real/host_files.h"
@@ -23,8 +23,7 @@ namespace real {
 namespace {
 
 int LoopCount(const RealWorldOptions& options) {
-  if (options.loops > 0) return options.loops;
-  return static_cast<int>(std::max(1u, std::thread::hardware_concurrency()));
+  return options.loops > 0 ? options.loops : CoreCount();
 }
 
 }  // namespace
@@ -52,6 +51,7 @@ struct RealWorld::Parts {
   LocalDatagrams datagrams;
   std::unique_ptr<TextLog> log;
   std::unique_ptr<ChosenExperiments> experiments;
+  Cores cores{CoreCount()};
   std::vector<std::unique_ptr<Loop>> loops;
   std::unique_ptr<HelperThreads> helpers;
   std::unique_ptr<RealNetwork> network;
@@ -111,6 +111,7 @@ absl::StatusOr<std::unique_ptr<RealNetwork>> RealWorld::MakeNetwork(Parts* parts
       {}, parts->helpers.get(), &parts->clocks, parts->log.get(), &parts->metrics};
   for (auto& loop : parts->loops) world.loops.push_back(loop.get());
   const RealWorldOptions& options = parts->options;
+  world.loops.resize(world.loops.size() - static_cast<size_t>(options.session_loops));
   return RealNetwork::Create({options.node, options.listen_address, options.tls, options.calls_max,
                               options.queue_bytes_max, options.batch_bytes_max, options.cluster,
                               options.edition, options.connections_max},
@@ -131,8 +132,9 @@ absl::StatusOr<std::unique_ptr<RealWorld>> RealWorld::Create(RealWorldOptions op
   parts->experiments = std::make_unique<ChosenExperiments>(parts->options.without_rules);
   const int loops = LoopCount(parts->options);
   runtime::Random seeds(parts->options.seed.value_or(SeedFromSystem()));
-  for (int i = 0; i < loops; ++i) {
-    parts->loops.push_back(std::make_unique<Loop>(seeds.Next()));
+  for (int i = 0; i < loops + parts->options.session_loops; ++i) {
+    parts->loops.push_back(
+        std::make_unique<Loop>(seeds.Next(), i < loops ? nullptr : &parts->cores));
     RETURN_IF_ERROR(parts->loops.back()->Start());
   }
   parts->helpers = std::make_unique<HelperThreads>(parts->options.helper_threads);

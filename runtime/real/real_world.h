@@ -46,6 +46,8 @@ struct RealWorldOptions {
 
   // The number of event loops; 0 means one per core.
   int loops = 0;
+  // The number of session loops (loop.h), which follow the others. They serve no calls.
+  int session_loops = 0;
   // The number of threads for blocking work.
   int helper_threads = 8;
   // Seeds all random streams. If unset, the operating system provides a seed.

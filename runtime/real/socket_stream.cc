@@ -50,7 +50,7 @@ SocketStream::SocketStream(FileDescriptor socket, SocketPeer peer, SocketTls tls
       socket_(std::move(socket)),
       peer_(std::move(peer)),
       tls_(std::move(tls)),
-      watch_(&Loop::Current(), socket_.number()) {}
+      watch_(std::in_place, &Loop::Current(), socket_.number()) {}
 
 SocketStream::~SocketStream() {
   if (session_.has_value() && !cut_off_) {
@@ -83,8 +83,8 @@ Task<absl::StatusOr<std::unique_ptr<SocketStream>>> SocketStream::Connect(Socket
   auto stream = std::make_unique<SocketStream>(std::move(socket), std::move(peer), std::move(tls));
   CO_RETURN_IF_ERROR(stream->status());
   // The socket becomes writable when connect() has succeeded or failed.
-  stream->watch_.Filled();
-  CO_RETURN_IF_ERROR(co_await stream->watch_.Writable());
+  stream->watch_->Filled();
+  CO_RETURN_IF_ERROR(co_await stream->watch_->Writable());
   int error = 0;
   socklen_t size = sizeof(error);
   getsockopt(connecting, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -100,6 +100,12 @@ Task<absl::StatusOr<std::string>> SocketStream::Read(size_t bytes_max) {
 
 Task<absl::Status> SocketStream::Write(std::string bytes) {
   return tls() ? WriteTls(std::move(bytes)) : Send(std::move(bytes));
+}
+
+Task<absl::Status> SocketStream::WaitForHangUp() { co_return co_await watch_->HungUp(); }
+
+absl::Status SocketStream::JoinLoop() {
+  return watch_.emplace(&Loop::Current(), socket_.number()).status();
 }
 
 Task<absl::Status> SocketStream::StartTls() {
@@ -143,7 +149,7 @@ Task<absl::Status> SocketStream::WriteTls(std::string bytes) {
 
 Task<absl::StatusOr<std::string>> SocketStream::Receive(size_t bytes_max) {
   while (true) {
-    CO_RETURN_IF_ERROR(co_await watch_.Readable());
+    CO_RETURN_IF_ERROR(co_await watch_->Readable());
     std::optional<absl::StatusOr<std::string>> received = TryReceive(bytes_max);
     if (received.has_value()) co_return *std::move(received);
   }
@@ -155,10 +161,10 @@ std::optional<absl::StatusOr<std::string>> SocketStream::TryReceive(size_t bytes
   const ssize_t got = recv(socket_.number(), buffer.data(), asked, 0);
   if (got >= 0) {
     const size_t size = static_cast<size_t>(got);
-    if (size < asked) watch_.Drained();
+    if (size < asked) watch_->Drained();
     return std::string(buffer.data(), size);
   }
-  if (errno == EAGAIN) watch_.Drained();
+  if (errno == EAGAIN) watch_->Drained();
   if (errno == EAGAIN || errno == EINTR) return std::nullopt;
   return Broken(peer_.text, std::strerror(errno));
 }
@@ -170,7 +176,7 @@ Task<absl::Status> SocketStream::Send(std::string bytes) {
     const absl::StatusOr<size_t> now = TrySend(absl::string_view(bytes).substr(sent));
     absl::Status status = now.status();
     if (status.ok()) sent += *now;
-    if (status.ok() && *now == 0) status = co_await watch_.Writable();
+    if (status.ok() && *now == 0) status = co_await watch_->Writable();
     if (!status.ok()) {
       cut_off_ = true;
       co_return status;
@@ -182,7 +188,7 @@ Task<absl::Status> SocketStream::Send(std::string bytes) {
 absl::StatusOr<size_t> SocketStream::TrySend(absl::string_view bytes) {
   const ssize_t sent = send(socket_.number(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (sent >= 0) return static_cast<size_t>(sent);
-  if (errno == EAGAIN) watch_.Filled();
+  if (errno == EAGAIN && watch_) watch_->Filled();
   if (errno == EAGAIN || errno == EINTR) return 0;
   return Broken(peer_.text, std::strerror(errno));
 }

@@ -1,8 +1,8 @@
 // SocketStream: a TCP connection with optional TLS.
 //
 // Place:       wraps an accepted socket (client_listener, peer_listener) or is created by
-//              Connect(). It stays on the loop that created it. The destructor shuts the connection
-//              down gracefully, without waiting for the peer.
+//              Connect(). The destructor shuts the connection down gracefully, without waiting for
+//              the peer.
 #ifndef RUNTIME_REAL_SOCKET_STREAM_H_
 #define RUNTIME_REAL_SOCKET_STREAM_H_
 
@@ -58,7 +58,7 @@ class SocketStream final : public runtime::ByteStream {
                                                                               SilenceLimits limits);
 
   // An error if the socket could not be added to epoll. The stream is then unusable.
-  const absl::Status& status() const { return watch_.status(); }
+  const absl::Status& status() const { return watch_->status(); }
   // Must be called before StartTls().
   void set_tls(SocketTls tls) { tls_ = std::move(tls); }
 
@@ -73,6 +73,9 @@ class SocketStream final : public runtime::ByteStream {
   void MarkAuthenticated() override {
     if (slot_ != nullptr) slot_->MarkAuthenticated();
   }
+  runtime::Task<absl::Status> WaitForHangUp() override;
+  void LeaveLoop() override { watch_.reset(); }
+  absl::Status JoinLoop() override;
   const std::string& peer() const override { return peer_.text; }
   bool local() const override { return peer_.local; }
 
@@ -92,7 +95,7 @@ class SocketStream final : public runtime::ByteStream {
   const FileDescriptor socket_;
   const SocketPeer peer_;
   SocketTls tls_;
-  SocketWatch watch_;
+  std::optional<SocketWatch> watch_;  // Empty while the stream moves between loops.
   std::optional<TlsSession> session_;
   bool cut_off_ = false;  // Whether a write was interrupted part-way.
 };

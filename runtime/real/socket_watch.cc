@@ -17,8 +17,8 @@ SocketWatch::~SocketWatch() {
 }
 
 void SocketWatch::Told(uint32_t events) {
-  if ((events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) hung_up_ = true;
-  if (hung_up_ || (events & EPOLLIN) != 0) readable_.Set();
+  if ((events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) hung_up_.Set();
+  if (hung_up_.is_set() || (events & EPOLLIN) != 0) readable_.Set();
   if ((events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) != 0) writable_.Set();
 }
 

@@ -33,11 +33,12 @@ class SocketWatch {
   // Awaiting these returns OK or the cancellation reason, like Event::Wait().
   [[nodiscard]] runtime::Event::Awaiter Readable() { return readable_.Wait(); }
   [[nodiscard]] runtime::Event::Awaiter Writable() { return writable_.Wait(); }
+  [[nodiscard]] runtime::Event::Awaiter HungUp() { return hung_up_.Wait(); }
 
   // Call this after a short read or EAGAIN. After a hang-up the socket stays readable, because
   // epoll may report the last data and the end of the stream in one event.
   void Drained() {
-    if (!hung_up_) readable_.Reset();
+    if (!hung_up_.is_set()) readable_.Reset();
   }
   // Call this after a write returned EAGAIN.
   void Filled() { writable_.Reset(); }
@@ -52,7 +53,7 @@ class SocketWatch {
   const int fd_;
   absl::Status status_;
   uint64_t number_ = 0;
-  bool hung_up_ = false;
+  runtime::Event hung_up_;
   runtime::Event readable_;
   runtime::Event writable_;
 };

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 
@@ -78,11 +79,15 @@ Task<Reply> RelayNetwork::Call(NodeId peer, std::string method, std::string requ
                 .lane = lane,
                 .method = std::move(method),
                 .payload = std::move(request)};
-  return routes_.Covers(peer) ? CallMember(std::move(call)) : CallThrough(peer, std::move(call));
+  if (peer == self()) return CallThrough(peer, std::move(call));
+  if (Executor::CurrentOrNull() == &loop(0)) return CallPeer(std::move(call));
+  return RunOn(&loop(0), CallPeer(std::move(call)));
 }
 
-Task<Reply> RelayNetwork::CallMember(Envelope call) {
-  Routes::PendingCall pending(&routes_, call.target, co_await CurrentCancelScope());
+Task<Reply> RelayNetwork::CallPeer(Envelope call) {
+  const NodeId peer = call.target;
+  if (!routes_.Covers(peer)) co_return co_await CallThrough(peer, std::move(call));
+  Routes::PendingCall pending(&routes_, peer, co_await CurrentCancelScope());
   Reply reply = co_await Under(&pending.scope(), CallThrough(pending.hop(), std::move(call)));
   pending.Ended(reply.status());
   co_return reply;

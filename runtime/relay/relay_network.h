@@ -8,7 +8,8 @@
 // Forwarding:  a relay uses only its direct link, so nothing circles. It has no queue of its own.
 //              Clock stamps cover one hop each.
 // Cost:        traffic on a working link is unchanged, byte for byte.
-// Concurrency: one loop. Close() comes before the destructor, unless the node crashes.
+// Concurrency: loop 0, but Call() works on any loop. Close() comes before the destructor, unless
+//              the node crashes.
 #ifndef RUNTIME_RELAY_RELAY_NETWORK_H_
 #define RUNTIME_RELAY_RELAY_NETWORK_H_
 
@@ -53,7 +54,7 @@ class RelayNetwork final : public Network, private ForwardingWorld {
  private:
   Network& network() override { return *this; }
 
-  Task<absl::StatusOr<std::string>> CallMember(Envelope call);
+  Task<absl::StatusOr<std::string>> CallPeer(Envelope call);
   Task<absl::StatusOr<std::string>> CallThrough(NodeId hop, Envelope call);
   Task<bool> Ping(NodeId peer, NodeId hop, Duration timeout);
   // Decodes an envelope that `sender` asks this node to forward.

@@ -1,0 +1,128 @@
+// Long computations on session loops. No test measures time: a loop that is held up hangs it.
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include "runtime/blocking.h"
+#include "runtime/deadline.h"
+#include "runtime/interrupt.h"
+#include "runtime/real/cores.h"
+#include "runtime/run_on.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "tests/runtime/real/test_world.h"
+
+namespace real {
+namespace {
+
+using runtime::Executor;
+using runtime::Task;
+using runtime::operator""ms;
+
+std::unique_ptr<RealWorld> WorldWithSessionLoops() {
+  RealWorldOptions options = TestOptions();
+  options.loops = 1;
+  options.session_loops = 2;
+  return TestWorld(options);
+}
+
+template <typename T>
+Task<T> Independently(Task<T> task) {
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  scope.MarkSelfContained();
+  co_return co_await runtime::Under(&scope, std::move(task));
+}
+
+absl::Status Spin() {
+  while (true) RETURN_IF_ERROR(runtime::CheckInterrupt());
+}
+
+Task<absl::Status> SpinAfterWaiting() {
+  CO_RETURN_IF_ERROR(co_await runtime::Yield());
+  co_return Spin();
+}
+
+void SpinUntilOffLoop() {
+  while (Executor::CurrentOrNull() != nullptr) EXPECT_FALSE(runtime::Interrupted());
+}
+
+TEST(SessionLoopTest, TimersEndMoreComputationsThanThereAreCores) {
+  const auto world = WorldWithSessionLoops();
+  std::vector<Task<absl::Status>> tasks;
+  for (int i = 0; i < CoreCount() + 3; ++i) tasks.push_back(Independently(SpinAfterWaiting()));
+  for (int i = 0; i < 3; ++i) tasks.push_back(SpinAfterWaiting());
+  auto all = runtime::WhenAll(std::move(tasks));
+  const auto results = world->RunUntilDone(runtime::RunOn(
+      &world->loop(1), runtime::WithDeadline(world->loop(1).Now() + 150ms, std::move(all))));
+  for (const absl::Status& result : results) EXPECT_TRUE(absl::IsDeadlineExceeded(result));
+}
+
+// Waits without checks, so it ends only if the other task runs at the same time.
+Task<Executor*> Meet(std::atomic<int>* arrived) {
+  SpinUntilOffLoop();
+  ++*arrived;
+  while (*arrived < 2) runtime::GiveWay();
+  co_return &Executor::Current();
+}
+
+TEST(SessionLoopTest, SelfContainedTasksOfOneLoopRunInParallel) {
+  const auto world = WorldWithSessionLoops();
+  std::atomic<int> arrived = 0;
+  std::vector<Task<Executor*>> tasks;
+  for (int i = 0; i < 2; ++i) tasks.push_back(Independently(Meet(&arrived)));
+  Executor* const loop = &world->loop(1);
+  EXPECT_EQ(world->RunUntilDone(runtime::RunOn(loop, runtime::WhenAll(std::move(tasks)))),
+            std::vector({loop, loop}));
+}
+
+constexpr int kRounds = 50;
+
+// Loses updates unless the caller owns the counter's loop.
+void IncrementSlowly(int* counter) {
+  const int before = *counter;
+  runtime::GiveWay();
+  *counter = before + 1;
+}
+
+Task<bool> IncrementHere(int* counter) {
+  IncrementSlowly(counter);
+  co_return true;
+}
+
+Task<bool> CountOnBothLoops(Executor* first, int* of_first, int* own) {
+  for (int i = 0; i < kRounds; ++i) {
+    SpinUntilOffLoop();
+    {
+      const runtime::OnLoop on_loop;
+      IncrementSlowly(own);
+    }
+    co_await runtime::RunOn(first, IncrementHere(of_first));
+    co_await runtime::RunOn(first, IncrementHere(of_first));
+  }
+  co_return true;
+}
+
+TEST(SessionLoopTest, EachLoopHasOneOwnerAtATime) {
+  const auto world = WorldWithSessionLoops();
+  std::vector<int> counters(3);
+  std::vector<Task<bool>> tasks;
+  for (const size_t loop : {1, 1, 1, 2, 2, 2}) {
+    tasks.push_back(runtime::RunOn(
+        &world->loop(static_cast<int>(loop)),
+        Independently(CountOnBothLoops(&world->loop(0), counters.data(), &counters[loop]))));
+  }
+  world->RunUntilDone(runtime::WhenAll(std::move(tasks)));
+  EXPECT_EQ(counters, std::vector({12 * kRounds, 3 * kRounds, 3 * kRounds}));
+}
+
+TEST(SessionLoopTest, BlockingWorkSeesThatItsCallerIsCancelled) {
+  const auto world = WorldWithSessionLoops();
+  EXPECT_TRUE(absl::IsDeadlineExceeded(world->RunUntilDone(runtime::WithDeadline(
+      world->loop(0).Now() + 10ms,
+      runtime::RunBlocking(&world->blocking(), &Spin, runtime::Blocks::kLong)))));
+}
+
+}  // namespace
+}  // namespace real
