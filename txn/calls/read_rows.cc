@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 
 namespace txn {
@@ -34,7 +35,10 @@ absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted) {
                                                                 : storage::ScanOrder::kForward,
                                  .rows_max = wanted.scan->rows_max,
                                  .bytes_max = wanted.scan->bytes_max}));
-    if (wanted.program != nullptr) RunProgram(*wanted.program, &found.scanned);
+    if (wanted.program != nullptr) {
+      RunProgram(*wanted.program, &found.scanned);
+      RETURN_IF_ERROR(runtime::CheckInterrupt());  // The program may have stopped early.
+    }
   }
   return found;
 }
@@ -51,8 +55,9 @@ std::vector<KeyRange> RowsWanted::ranges() const {
 
 runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,
                                                   RowsWanted wanted) {
-  const bool few =
-      wanted.get.size() <= kFewRows && (!wanted.scan || wanted.scan->rows_max <= kFewRows);
+  // A program may compute for any length of time, even on one row.
+  const bool few = wanted.program == nullptr && wanted.get.size() <= kFewRows &&
+                   (!wanted.scan || wanted.scan->rows_max <= kFewRows);
   auto shared =
       std::make_shared<std::pair<ShardRead, RowsWanted>>(std::move(read), std::move(wanted));
   co_return co_await runtime::RunBlocking(

@@ -9,6 +9,7 @@
 #include "runtime/deadline.h"
 #include "runtime/event.h"
 #include "runtime/random.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
@@ -96,7 +97,12 @@ struct ReplicaCaller::Race {
   runtime::Event changed = {};
 };
 
-bool ReplicaCaller::Leads(GroupId group) const { return local_ != nullptr && local_->Leads(group); }
+bool ReplicaCaller::Leads(GroupId group) const {
+  if (local_ == nullptr) return false;
+  // The shards belong to loop 0. Another loop uses its hint, and the replica refuses a wrong one.
+  if (&Executor::Current() != &world_.loop(0)) return leaders_.LeaderOf(group) == world_.node();
+  return local_->Leads(group);
+}
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
   if (read.at == ReplicaRead::At::kNewest) {
@@ -146,7 +152,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
                                                             MonotonicTime deadline) {
   if (Leads(read.group)) {
     read.wait_max = deadline - Now();
-    absl::StatusOr<ReplicaRows> rows = co_await local_->Read(read);
+    absl::StatusOr<ReplicaRows> rows = co_await runtime::RunOn(&world_.loop(0), local_->Read(read));
     if (rows.ok() || IsFinal(map_, read.group, rows.status())) co_return rows;
   }
   CO_ASSIGN_OR_RETURN(proto::ReadReply reply,
@@ -209,8 +215,8 @@ Task<void> ReplicaCaller::Run(Race* race, Nearest::Candidate candidate, Monotoni
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Ask(NodeId node, ReplicaRead read,
                                                      Duration timeout) {
   if (node == world_.node() && local_ != nullptr) {
-    absl::StatusOr<ReplicaRows> rows =
-        co_await runtime::WithTimeout(timeout, local_->Read(std::move(read)));
+    absl::StatusOr<ReplicaRows> rows = co_await runtime::WithTimeout(
+        timeout, runtime::RunOn(&world_.loop(0), local_->Read(std::move(read))));
     if (!rows.ok()) co_return ToStatus(Translate(rows.status()));
     co_return rows;
   }
