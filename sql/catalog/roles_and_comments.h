@@ -14,11 +14,15 @@ namespace sql {
 
 // The oids of the system catalogs that list objects: pg_description.classoid.
 enum class ObjectClass : uint16_t {
+  kType = 1247,
   kRelation = 1259,
   kRole = 1260,
   kDatabase = 1262,
+  kDefault = 2604,
   kConstraint = 2606,
   kSchema = 2615,
+  kRule = 2618,
+  kExtension = 3079,
 };
 
 // Whether comments of this class are in pg_shdescription rather than pg_description.

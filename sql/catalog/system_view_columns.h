@@ -284,6 +284,82 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "schemaname name, tablename name, policyname name, permissive text, roles name[], cmd "
      "text, qual text, with_check text"},
     {12025, "pg_catalog", "pg_group", "groname name, grosysid oid, grolist oid[]"},
+    {12026, "pg_catalog", "pg_seclabels",
+     "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, "
+     "provider text, label text"},
+    {12027, "pg_catalog", "pg_locks",
+     "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, "
+     "transactionid int8, classid oid, objid oid, objsubid int2, virtualtransaction text, pid "
+     "int4, mode text, granted bool, fastpath bool, waitstart timestamptz"},
+    {12028, "pg_catalog", "pg_available_extensions",
+     "name name, default_version text, installed_version text, comment text"},
+    {12029, "pg_catalog", "pg_prepared_xacts",
+     "transaction int8, gid text, prepared timestamptz, owner name, database name"},
+    {12030, "information_schema", "domains",
+     "domain_catalog name, domain_schema name, domain_name name, data_type text, "
+     "character_maximum_length int4, character_octet_length int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, "
+     "collation_schema name, collation_name name, numeric_precision int4, "
+     "numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, interval_type "
+     "text, interval_precision int4, domain_default text, udt_catalog name, udt_schema name, "
+     "udt_name name, scope_catalog name, scope_schema name, scope_name name, "
+     "maximum_cardinality int4, dtd_identifier name"},
+    {12031, "information_schema", "element_types",
+     "object_catalog name, object_schema name, object_name name, object_type text, "
+     "collection_type_identifier name, data_type text, character_maximum_length int4, "
+     "character_octet_length int4, character_set_catalog name, character_set_schema name, "
+     "character_set_name name, collation_catalog name, collation_schema name, collation_name "
+     "name, numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "datetime_precision int4, interval_type text, interval_precision int4, domain_default "
+     "text, udt_catalog name, udt_schema name, udt_name name, scope_catalog name, scope_schema "
+     "name, scope_name name, maximum_cardinality int4, dtd_identifier name"},
+    {12032, "information_schema", "triggers",
+     "trigger_catalog name, trigger_schema name, trigger_name name, event_manipulation text, "
+     "event_object_catalog name, event_object_schema name, event_object_table name, "
+     "action_order int4, action_condition text, action_statement text, action_orientation "
+     "text, action_timing text, action_reference_old_table name, action_reference_new_table "
+     "name, action_reference_old_row name, action_reference_new_row name, created timestamptz"},
+    {12033, "information_schema", "routines",
+     "specific_catalog name, specific_schema name, specific_name name, routine_catalog name, "
+     "routine_schema name, routine_name name, routine_type text, module_catalog name, "
+     "module_schema name, module_name name, udt_catalog name, udt_schema name, udt_name name, "
+     "data_type text, character_maximum_length int4, character_octet_length int4, "
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "collation_catalog name, collation_schema name, collation_name name, numeric_precision "
+     "int4, numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, "
+     "interval_type text, interval_precision int4, type_udt_catalog name, type_udt_schema "
+     "name, type_udt_name name, scope_catalog name, scope_schema name, scope_name name, "
+     "maximum_cardinality int4, dtd_identifier name, routine_body text, routine_definition "
+     "text, external_name text, external_language text, parameter_style text, is_deterministic "
+     "text, sql_data_access text, is_null_call text, sql_path text, schema_level_routine text, "
+     "max_dynamic_result_sets int4, is_user_defined_cast text, is_implicitly_invocable text, "
+     "security_type text, to_sql_specific_catalog name, to_sql_specific_schema name, "
+     "to_sql_specific_name name, as_locator text, created timestamptz, last_altered "
+     "timestamptz, new_savepoint_level text, is_udt_dependent text, result_cast_from_data_type "
+     "text, result_cast_as_locator text, result_cast_char_max_length int4, "
+     "result_cast_char_octet_length int4, result_cast_char_set_catalog name, "
+     "result_cast_char_set_schema name, result_cast_char_set_name name, "
+     "result_cast_collation_catalog name, result_cast_collation_schema name, "
+     "result_cast_collation_name name, result_cast_numeric_precision int4, "
+     "result_cast_numeric_precision_radix int4, result_cast_numeric_scale int4, "
+     "result_cast_datetime_precision int4, result_cast_interval_type text, "
+     "result_cast_interval_precision int4, result_cast_type_udt_catalog name, "
+     "result_cast_type_udt_schema name, result_cast_type_udt_name name, "
+     "result_cast_scope_catalog name, result_cast_scope_schema name, result_cast_scope_name "
+     "name, result_cast_maximum_cardinality int4, result_cast_dtd_identifier name"},
+    {12034, "information_schema", "parameters",
+     "specific_catalog name, specific_schema name, specific_name name, ordinal_position int4, "
+     "parameter_mode text, is_result text, as_locator text, parameter_name name, data_type "
+     "text, character_maximum_length int4, character_octet_length int4, character_set_catalog "
+     "name, character_set_schema name, character_set_name name, collation_catalog name, "
+     "collation_schema name, collation_name name, numeric_precision int4, "
+     "numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, interval_type "
+     "text, interval_precision int4, udt_catalog name, udt_schema name, udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name, parameter_default text"},
+    {12035, "information_schema", "view_table_usage",
+     "view_catalog name, view_schema name, view_name name, table_catalog name, table_schema "
+     "name, table_name name"},
     {15001, "isochron", "nodes",
      "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8"},

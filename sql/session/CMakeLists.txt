@@ -7,5 +7,5 @@ add_floor(
           transaction_block.cc copy_options.cc portal.cc search_path.cc session_fetch.cc
           session_tables.cc table_lock.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
-         sql/plan sql/exec sql/schema sql/roles sql/views
+         sql/plan sql/exec sql/schema sql/roles sql/views sql/coordination
   PACKAGES absl::span absl::status absl::statusor absl::strings)

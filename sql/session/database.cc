@@ -22,6 +22,7 @@ Task<void> Database::Close() {
   CHECK(core_->sessions().empty());
   co_await core_->sizes().Close();
   co_await core_->schema().Close();
+  if (core_->options().coordination == nullptr) co_await core_->coordination().Close();
   co_await core_->catalogs().Close();
 }
 

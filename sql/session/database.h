@@ -32,6 +32,7 @@ class Gateway;
 namespace sql {
 
 class Catalog;
+class Coordination;
 class RowCounter;
 class SystemViews;
 class TableShards;
@@ -62,6 +63,8 @@ struct DatabaseOptions {
   // If set, this is called on the session's loop after each slow statement.
   std::function<void(SlowStatement)> on_slow_statement = nullptr;
   runtime::Duration slow_after = std::chrono::milliseconds(100);
+  // The node's sequences and advisory locks. If it is null, the database makes its own.
+  Coordination* coordination = nullptr;
 };
 
 class Database {

@@ -13,6 +13,7 @@
 #include "runtime/time.h"
 #include "runtime/world.h"
 #include "sql/catalog/versioned_catalog.h"
+#include "sql/coordination/coordination.h"
 #include "sql/exec/execute.h"
 #include "sql/expression/row_ids.h"
 #include "sql/roles/roles.h"
@@ -54,7 +55,9 @@ class Database::Core {
         sizes_(options.row_counter, &catalogs_),
         internal_errors_(world->metrics().GetCounter(
             "isochron_sql_internal_errors_total",
-            "Statements that ended with an internal error (XX000)", {})) {}
+            "Statements that ended with an internal error (XX000)", {})) {
+    if (options.coordination == nullptr) own_coordination_.emplace(world, truetime, gateway);
+  }
 
   runtime::World& world() { return world_; }
   txn::Gateway& gateway() { return gateway_; }
@@ -62,6 +65,9 @@ class Database::Core {
   SchemaChanges& schema() { return schema_; }
   StatementCache& statements() { return statements_; }
   CountedTables& sizes() { return sizes_; }
+  Coordination& coordination() {
+    return own_coordination_ ? *own_coordination_ : *options_.coordination;
+  }
   RowIds& row_ids() { return row_ids_; }
   // Returns the provider of the cluster's system views, or null if there is none.
   SystemViews* cluster_views() { return cluster_views_; }
@@ -102,6 +108,7 @@ class Database::Core {
   SchemaChanges schema_;
   StatementCache statements_;
   CountedTables sizes_;
+  std::optional<Coordination> own_coordination_;
   runtime::Counter& internal_errors_;
   std::map<int32_t, const SessionRecord*> sessions_;
   int32_t last_process_id_ = 0;

@@ -1,0 +1,349 @@
+#include "sql/coordination/advisory_locks.h"
+
+#include <algorithm>
+#include <atomic>
+#include <set>
+#include <utility>
+
+#include "runtime/deadline.h"
+#include "runtime/random.h"
+#include "runtime/run_on.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/world.h"
+#include "sql/catalog/key_space.h"
+#include "sql/types/error.h"
+#include "storage/coding.h"
+#include "storage/key_encoding.h"
+#include "truetime/truetime.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+using runtime::Duration;
+using runtime::Task;
+using runtime::Timestamp;
+
+struct AdvisoryLocks::Lease {
+  uint64_t id = 0;
+  size_t tickets = 0;
+  runtime::Event written;  // Set once the row exists.
+  // Sessions on other loops read these two.
+  std::atomic<int64_t> until = 0;
+  std::atomic<bool> revoked = false;
+};
+
+namespace {
+
+constexpr Duration kRenewEvery = std::chrono::seconds(2);
+constexpr Duration kPollMin = std::chrono::milliseconds(4);
+constexpr Duration kPollMax = std::chrono::milliseconds(100);
+constexpr Duration kDeadlockCheckEvery = std::chrono::seconds(1);
+// Bounds the clean-up that a cancelled statement or a stopping node waits for.
+constexpr Duration kCleanUpMax = std::chrono::seconds(2);
+
+storage::Key LeaseKey(uint64_t id) { return SystemKey(SystemRows::kAdvisoryLeases, id); }
+
+Task<absl::Status> WaitFor(runtime::Event* event) { co_return co_await event->Wait(); }
+
+absl::StatusOr<AdvisoryQueue> QueueOf(const std::optional<std::string>& row) {
+  return DecodeAdvisoryQueue(row.value_or(""));
+}
+
+absl::Status WriteQueue(txn::Transaction* transaction, const AdvisoryKey& key,
+                        const AdvisoryQueue& queue) {
+  if (queue.empty()) return transaction->Delete(EncodeAdvisoryKey(key));
+  return transaction->Put(EncodeAdvisoryKey(key), EncodeAdvisoryQueue(queue));
+}
+
+Task<absl::StatusOr<AdvisoryQueue>> LockQueue(txn::Transaction* transaction, AdvisoryKey key) {
+  CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await transaction->Get({EncodeAdvisoryKey(key)},
+                                                                        txn::LockMode::kExclusive));
+  co_return QueueOf(rows.front());
+}
+
+std::set<uint64_t> LeasesOf(const AdvisoryQueue& queue) {
+  std::set<uint64_t> leases;
+  for (const AdvisoryRequest& request : queue) leases.insert(request.lease);
+  return leases;
+}
+
+absl::StatusOr<bool> HasExpired(const std::optional<std::string>& lease,
+                                const truetime::TrueTime& truetime) {
+  if (!lease) return true;
+  storage::Decoder record(*lease);
+  const Timestamp until(static_cast<int64_t>(record.TakeFixed64()));
+  RETURN_IF_ERROR(record.Finish("the lease of advisory locks"));
+  return truetime.After(until);
+}
+
+void EraseLease(uint64_t lease, AdvisoryQueue* queue) {
+  std::erase_if(*queue, [lease](const AdvisoryRequest& request) { return request.lease == lease; });
+}
+
+// Removes the requests under expired leases from `queue`, and deletes these leases.
+Task<absl::Status> RevokeExpired(txn::Transaction* transaction, const truetime::TrueTime* truetime,
+                                 AdvisoryQueue* queue) {
+  for (const uint64_t lease : LeasesOf(*queue)) {
+    CO_ASSIGN_OR_RETURN(const txn::Values rows,
+                        co_await transaction->Get({LeaseKey(lease)}, txn::LockMode::kShared));
+    CO_ASSIGN_OR_RETURN(const bool expired, HasExpired(rows.front(), *truetime));
+    if (!expired) continue;
+    CO_RETURN_IF_ERROR(transaction->Delete(LeaseKey(lease)));
+    EraseLease(lease, queue);
+  }
+  co_return absl::OkStatus();
+}
+
+// Like RevokeExpired(), but changes nothing that is stored.
+Task<absl::Status> HideExpired(txn::ReadOnly* reads, const truetime::TrueTime* truetime,
+                               AdvisoryQueues* queues) {
+  std::set<uint64_t> leases;
+  for (const auto& [key, queue] : *queues) leases.merge(LeasesOf(queue));
+  for (const uint64_t lease : leases) {
+    CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await reads->Get({LeaseKey(lease)}));
+    CO_ASSIGN_OR_RETURN(const bool expired, HasExpired(rows.front(), *truetime));
+    if (!expired) continue;
+    for (auto& [key, queue] : *queues) EraseLease(lease, &queue);
+  }
+  co_return absl::OkStatus();
+}
+
+// Reads the queues whose keys start with `prefix`. A queue is empty if all its leases have expired.
+Task<absl::StatusOr<AdvisoryQueues>> ReadQueues(txn::Gateway* gateway,
+                                                const truetime::TrueTime* truetime,
+                                                storage::Key prefix) {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
+  AdvisoryQueues queues;
+  for (std::optional<storage::KeyRange> rest = storage::PrefixRange(prefix); rest;) {
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan({.range = *rest}));
+    for (const txn::ScannedRow& row : page.rows) {
+      CO_ASSIGN_OR_RETURN(const AdvisoryKey key, DecodeAdvisoryKey(row.key));
+      CO_ASSIGN_OR_RETURN(queues[key], DecodeAdvisoryQueue(row.value));
+    }
+    rest = page.rest;
+  }
+  CO_RETURN_IF_ERROR(co_await HideExpired(reads.get(), truetime, &queues));
+  co_return queues;
+}
+
+Task<absl::Status> Withdraw(txn::Transaction* transaction,
+                            const std::vector<AdvisoryLocks::Ticket>* tickets) {
+  for (const AdvisoryLocks::Ticket& ticket : *tickets) {
+    CO_ASSIGN_OR_RETURN(AdvisoryQueue queue, co_await LockQueue(transaction, ticket.key));
+    std::erase_if(queue, std::bind_front(&AdvisoryRequest::Is, ticket.request));
+    CO_RETURN_IF_ERROR(WriteQueue(transaction, ticket.key, queue));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Purge(txn::Transaction* transaction, const truetime::TrueTime* truetime,
+                         AdvisoryKey key) {
+  CO_ASSIGN_OR_RETURN(AdvisoryQueue queue, co_await LockQueue(transaction, key));
+  CO_RETURN_IF_ERROR(co_await RevokeExpired(transaction, truetime, &queue));
+  co_return WriteQueue(transaction, key, queue);
+}
+
+// An expired lease can still be renewed as long as no other node has revoked it.
+Task<absl::Status> Renew(txn::Transaction* transaction, AdvisoryLocks::Lease* lease,
+                         Timestamp until) {
+  CO_ASSIGN_OR_RETURN(const txn::Values rows,
+                      co_await transaction->Get({LeaseKey(lease->id)}, txn::LockMode::kExclusive));
+  if (lease->written.is_set() && !rows.front()) {
+    lease->revoked = true;
+    co_return absl::FailedPreconditionError("the lease was revoked");
+  }
+  std::string record;
+  storage::AppendFixed64(static_cast<uint64_t>(until.nanoseconds()), &record);
+  co_return transaction->Put(LeaseKey(lease->id), std::move(record));
+}
+
+}  // namespace
+
+std::optional<Timestamp> AdvisoryLocks::Ticket::HeldUntil() const {
+  return lease->revoked ? std::nullopt : std::optional(Timestamp(lease->until));
+}
+
+AdvisoryLocks::AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime,
+                             txn::Gateway* gateway)
+    : world_(*world),
+      truetime_(*truetime),
+      gateway_(*gateway),
+      home_(runtime::Executor::Current()),
+      scope_(home_) {}
+
+Task<void> AdvisoryLocks::Close() {
+  *open_ = nullptr;
+  co_await scope_.Close();
+  if (lease_ == nullptr) co_return;
+  (co_await runtime::Shielded(runtime::WithTimeout(kCleanUpMax, EndLease(lease_->id))))
+      .IgnoreError();
+}
+
+// --- Acquiring ---
+
+Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquire(Wanted wanted) {
+  return runtime::RunOn(&home_, AcquireAtHome(wanted));
+}
+
+Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::AcquireAtHome(
+    Wanted wanted) {
+  if (lease_ == nullptr || lease_->revoked) {
+    lease_ = std::make_shared<Lease>();
+    lease_->id = world_.random().Next();
+    scope_.Spawn(KeepLease(lease_));
+    scope_.Spawn(Sweep());
+  }
+  const Ticket ticket{.key = wanted.key,
+                      .request = {.since = truetime_.Now().latest.nanoseconds(),
+                                  .lease = lease_->id,
+                                  .number = ++requests_made_,
+                                  .process_id = wanted.process_id,
+                                  .shared = wanted.shared},
+                      .lease = lease_};
+  ++ticket.lease->tickets;
+  const absl::StatusOr<bool> granted = co_await Obtain(&ticket, wanted.wait);
+  if (granted.ok()) {
+    if (*granted) co_return ticket;
+    --ticket.lease->tickets;
+    co_return std::nullopt;
+  }
+  // The request may be queued or even granted. Withdrawing it makes the outcome certain.
+  (co_await ReleaseAtHome({ticket})).IgnoreError();
+  if (!absl::IsUnknown(granted.status())) co_return granted.status();
+  co_return absl::AbortedError("the request for an advisory lock was interrupted");
+}
+
+Task<absl::StatusOr<bool>> AdvisoryLocks::Obtain(const Ticket* ticket, bool wait) {
+  const absl::Status leased =
+      co_await runtime::WithTimeout(gateway_.options().call_max, WaitFor(&ticket->lease->written));
+  if (absl::IsDeadlineExceeded(leased)) {
+    co_return absl::UnavailableError("the shard that stores advisory locks does not answer");
+  }
+  CO_RETURN_IF_ERROR(leased);
+  bool granted = false;
+  const txn::Gateway::Body request = [&](txn::Transaction* transaction) {
+    return Request(transaction, ticket, wait, &granted);
+  };
+  for (;;) {
+    CO_RETURN_IF_ERROR((co_await gateway_.Run(request)).status());
+    if (granted || !wait) co_return granted;
+    CO_RETURN_IF_ERROR(co_await WaitForTurn(ticket));
+  }
+}
+
+Task<absl::Status> AdvisoryLocks::Request(txn::Transaction* transaction, const Ticket* ticket,
+                                          bool wait, bool* granted) {
+  const auto is_own = std::bind_front(&AdvisoryRequest::Is, ticket->request);
+  CO_ASSIGN_OR_RETURN(AdvisoryQueue queue, co_await LockQueue(transaction, ticket->key));
+  if (std::ranges::none_of(queue, is_own)) queue.push_back(ticket->request);
+  CO_RETURN_IF_ERROR(co_await RevokeExpired(transaction, &truetime_, &queue));
+  const auto own = std::ranges::find_if(queue, is_own);
+  if (own == queue.end())
+    co_return absl::UnavailableError("this node's lease for advisory locks has expired");
+  *granted = own->granted = BlockersOf(*own, queue).empty();
+  if (!*granted && !wait) co_return absl::OkStatus();
+  co_return WriteQueue(transaction, ticket->key, queue);
+}
+
+Task<absl::Status> AdvisoryLocks::WaitForTurn(const Ticket* ticket) {
+  runtime::MonotonicTime checked = home_.Now();
+  for (Duration pause = kPollMin;; pause = std::min(2 * pause, kPollMax)) {
+    (co_await runtime::WithTimeout(pause, WaitFor(&released_))).IgnoreError();
+    CO_RETURN_IF_ERROR(co_await runtime::Yield());  // Reports a cancellation.
+    CO_ASSIGN_OR_RETURN(AdvisoryQueues queues,
+                        co_await ReadQueues(&gateway_, &truetime_, EncodeAdvisoryKey(ticket->key)));
+    if (BlockersOf(ticket->request, queues[ticket->key]).empty()) co_return absl::OkStatus();
+    if (home_.Now() - checked < kDeadlockCheckEvery) continue;
+    checked = home_.Now();
+    CO_ASSIGN_OR_RETURN(queues, co_await ListAtHome());
+    if (ClosesDeadlock(ticket->request, queues)) {
+      co_return SqlError({.sqlstate = "40P01",
+                          .message = "deadlock detected",
+                          .detail = "Sessions wait for each other's advisory locks."});
+    }
+  }
+}
+
+// --- Releasing ---
+
+Task<absl::Status> AdvisoryLocks::Release(std::vector<Ticket> tickets) {
+  return runtime::RunOn(&home_, ReleaseAtHome(std::move(tickets)));
+}
+
+void AdvisoryLocks::ReleaseLater(std::vector<Ticket> tickets) {
+  home_.Post([open = open_, released = std::move(tickets)] {
+    if (AdvisoryLocks* const self = *open) self->scope_.Spawn(self->KeepReleasing(released));
+  });
+}
+
+Task<absl::Status> AdvisoryLocks::ReleaseAtHome(std::vector<Ticket> tickets) {
+  const absl::Status released =
+      co_await runtime::Shielded(runtime::WithTimeout(kCleanUpMax, TryRelease(&tickets)));
+  if (!released.ok()) scope_.Spawn(KeepReleasing(std::move(tickets)));
+  co_return released;
+}
+
+Task<absl::Status> AdvisoryLocks::TryRelease(const std::vector<Ticket>* tickets) {
+  const txn::Gateway::Body withdraw = [tickets](txn::Transaction* transaction) {
+    return Withdraw(transaction, tickets);
+  };
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(withdraw)).status());
+  for (const Ticket& ticket : *tickets) --ticket.lease->tickets;
+  released_.Set();
+  released_.Reset();
+  co_return absl::OkStatus();
+}
+
+Task<void> AdvisoryLocks::KeepReleasing(std::vector<Ticket> tickets) {
+  while (!(co_await TryRelease(&tickets)).ok()) {
+    if (!(co_await runtime::SleepFor(kPollMax)).ok()) co_return;
+  }
+}
+
+// --- Listing ---
+
+Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::List() {
+  return runtime::RunOn(&home_, ListAtHome());
+}
+
+Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::ListAtHome() {
+  return ReadQueues(&gateway_, &truetime_, SystemPrefix(SystemRows::kAdvisoryLocks));
+}
+
+// --- The lease ---
+
+Task<void> AdvisoryLocks::KeepLease(std::shared_ptr<Lease> lease) {
+  while (lease->tickets > 0 && !lease->revoked) {
+    const Timestamp until = std::max(Timestamp(lease->until), truetime_.Now().latest + kLease);
+    const absl::StatusOr<Timestamp> renewed = co_await gateway_.Run(
+        [&](txn::Transaction* transaction) { return Renew(transaction, lease.get(), until); });
+    if (renewed.ok()) {
+      lease->until = until.nanoseconds();
+      lease->written.Set();
+    }
+    if (!(co_await runtime::SleepFor(renewed.ok() ? kRenewEvery : kPollMax)).ok()) co_return;
+  }
+  if (lease_ == lease) lease_ = nullptr;
+  (co_await EndLease(lease->id)).IgnoreError();
+}
+
+Task<absl::Status> AdvisoryLocks::EndLease(uint64_t id) {
+  const std::unique_ptr<txn::Transaction> transaction = gateway_.Begin();
+  CO_RETURN_IF_ERROR(transaction->Delete(LeaseKey(id)));
+  co_return (co_await transaction->Commit()).status();
+}
+
+Task<void> AdvisoryLocks::Sweep() {
+  const absl::StatusOr<AdvisoryQueues> queues = co_await ListAtHome();
+  if (!queues.ok()) co_return;
+  for (const auto& [key, queue] : *queues) {
+    if (!queue.empty()) continue;
+    const txn::Gateway::Body purge = [&](txn::Transaction* transaction) {
+      return Purge(transaction, &truetime_, key);
+    };
+    if (!(co_await gateway_.Run(purge)).ok()) co_return;
+  }
+}
+
+}  // namespace sql

@@ -1,0 +1,106 @@
+// AdvisoryLocks: takes and releases cluster-wide advisory locks for the sessions of one node.
+//
+// Storage:     a lock's queue is a row, changed in separate transactions. Unlike a row lock, an
+//              advisory lock therefore survives a change of leader and is never wounded.
+// Lease:       while a node has requests, it renews one lease row. Another node that finds the
+//              lease expired deletes that row, which revokes all its locks for good.
+// Fencing:     a revocation commits after the lease's end. A holder commits only up to that time
+//              (Ticket::HeldUntil()), so its writes come before those of the next holder.
+// Waiting:     first come, first served. Waiters poll the row; a local release wakes them at once.
+// Concurrency: Close() on the loop that created the object; all else on any loop.
+#ifndef SQL_COORDINATION_ADVISORY_LOCKS_H_
+#define SQL_COORDINATION_ADVISORY_LOCKS_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/event.h"
+#include "runtime/task.h"
+#include "runtime/task_scope.h"
+#include "runtime/time.h"
+#include "sql/coordination/advisory_queue.h"
+
+namespace runtime {
+class World;
+}
+namespace truetime {
+class TrueTime;
+}
+namespace txn {
+class Gateway;
+class Transaction;
+}  // namespace txn
+
+namespace sql {
+
+class AdvisoryLocks {
+ public:
+  static constexpr runtime::Duration kLease = std::chrono::seconds(15);
+
+  struct Lease;
+  // A request of this node. Each granted ticket must be released once.
+  struct Ticket {
+    AdvisoryKey key;
+    AdvisoryRequest request;
+    std::shared_ptr<Lease> lease;
+
+    // Returns the time until which the lock is certainly held, or nullopt if it was revoked.
+    std::optional<runtime::Timestamp> HeldUntil() const;
+  };
+  struct Wanted {
+    AdvisoryKey key;
+    int32_t process_id = 0;
+    bool shared = false;
+    bool wait = false;
+  };
+
+  // The arguments must outlive this object.
+  AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
+  runtime::Task<void> Close();
+
+  // Returns nullopt if the lock is taken and the caller does not wait. Fails with 40P01 on a deadlock.
+  runtime::Task<absl::StatusOr<std::optional<Ticket>>> Acquire(Wanted wanted);
+  // After a failure, the release continues in the background.
+  runtime::Task<absl::Status> Release(std::vector<Ticket> tickets);
+  void ReleaseLater(std::vector<Ticket> tickets);
+  // Returns the requests of all nodes whose leases have not expired.
+  runtime::Task<absl::StatusOr<AdvisoryQueues>> List();
+
+ private:
+  // These run on `home_`.
+  runtime::Task<absl::StatusOr<std::optional<Ticket>>> AcquireAtHome(Wanted wanted);
+  runtime::Task<absl::StatusOr<bool>> Obtain(const Ticket* ticket, bool wait);
+  // Grants the request if possible. Otherwise queues it if `wait` is set.
+  runtime::Task<absl::Status> Request(txn::Transaction* transaction, const Ticket* ticket,
+                                      bool wait, bool* granted);
+  runtime::Task<absl::Status> WaitForTurn(const Ticket* ticket);
+  runtime::Task<absl::Status> ReleaseAtHome(std::vector<Ticket> tickets);
+  runtime::Task<absl::Status> TryRelease(const std::vector<Ticket>* tickets);
+  runtime::Task<void> KeepReleasing(std::vector<Ticket> tickets);
+  runtime::Task<absl::StatusOr<AdvisoryQueues>> ListAtHome();
+
+  runtime::Task<void> KeepLease(std::shared_ptr<Lease> lease);
+  runtime::Task<absl::Status> EndLease(uint64_t id);
+  // Deletes the requests that dead nodes have left on locks that no one has asked for since.
+  runtime::Task<void> Sweep();
+
+  runtime::World& world_;
+  truetime::TrueTime& truetime_;
+  txn::Gateway& gateway_;
+  runtime::Executor& home_;
+  std::shared_ptr<Lease> lease_;  // Null while the node has no requests.
+  uint64_t requests_made_ = 0;
+  runtime::Event released_;
+  runtime::TaskScope scope_;
+  // Work that is posted to `home_` may arrive after Close(), which makes the pointee null.
+  const std::shared_ptr<AdvisoryLocks*> open_ = std::make_shared<AdvisoryLocks*>(this);
+};
+
+}  // namespace sql
+
+#endif  // SQL_COORDINATION_ADVISORY_LOCKS_H_

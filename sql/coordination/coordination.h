@@ -1,0 +1,34 @@
+// Coordination: a node's sequences and advisory locks, which the sessions of all its loops share.
+//
+// Place:       one per node, created and closed on the gateway's loop. The constructor's arguments
+//              must outlive it, and all sessions must end before Close().
+#ifndef SQL_COORDINATION_COORDINATION_H_
+#define SQL_COORDINATION_COORDINATION_H_
+
+#include "runtime/task.h"
+#include "sql/coordination/advisory_locks.h"
+#include "sql/coordination/sequences.h"
+
+namespace sql {
+
+class Coordination {
+ public:
+  Coordination(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway)
+      : sequences_(world, truetime, gateway), advisory_locks_(world, truetime, gateway) {}
+
+  runtime::Task<void> Close() {
+    co_await sequences_.Close();
+    co_await advisory_locks_.Close();
+  }
+
+  Sequences& sequences() { return sequences_; }
+  AdvisoryLocks& advisory_locks() { return advisory_locks_; }
+
+ private:
+  Sequences sequences_;
+  AdvisoryLocks advisory_locks_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_COORDINATION_COORDINATION_H_

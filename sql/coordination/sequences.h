@@ -1,0 +1,90 @@
+// Sequences: hands out the values of sequences on one node.
+//
+// Counter:     one row per sequence, changed in separate transactions. As in PostgreSQL, a rollback
+//              returns no values, and nextval() never waits for another session's transaction.
+// Blocks:      a node reserves a block of values, which all its sessions share. The first block has
+//              one value, so a sequence that is used slowly counts 1, 2, 3 over the whole cluster.
+//              Blocks grow with the demand.
+// Leases:      a block is valid for kLease. Set() waits for the other nodes' leases to expire, so
+//              no node hands out an old value after it returns, even a node that is cut off.
+// Gaps:        the unused rest of a block is returned, unless another node has reserved since.
+// Concurrency: Close() on the loop that created the object; all else on any loop.
+#ifndef SQL_COORDINATION_SEQUENCES_H_
+#define SQL_COORDINATION_SEQUENCES_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/task_scope.h"
+#include "sql/coordination/sequence_counter.h"
+
+namespace runtime {
+class World;
+}
+namespace truetime {
+class TrueTime;
+}
+namespace txn {
+class Gateway;
+class Transaction;
+}  // namespace txn
+
+namespace sql {
+
+class Sequences {
+ public:
+  static constexpr runtime::Duration kLease = std::chrono::seconds(1);
+
+  class Block;
+  // A session keeps the block of its last value. It then draws without leaving its loop.
+  struct Drawn {
+    int64_t value = 0;
+    std::shared_ptr<Block> block = {};
+  };
+
+  // The arguments must outlive this object.
+  Sequences(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
+  runtime::Task<void> Close() { return scope_.Close(); }
+
+  // Implements nextval(). `block` is from an earlier result, or null.
+  runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, std::shared_ptr<Block> block);
+  // Implements setval(). Fails with 22003 if the value is out of bounds.
+  runtime::Task<absl::Status> Set(SequenceRules rules, SequencePosition position);
+  // Returns a position at or after every value handed out. It is exact unless another node holds a block.
+  runtime::Task<absl::StatusOr<SequencePosition>> Read(SequenceRules rules);
+
+ private:
+  struct Supply;
+  using Edit = std::function<absl::Status(SequenceCounter*)>;
+
+  std::optional<int64_t> Take(const SequenceRules& rules, Block* block) const;
+
+  // These run on `home_`.
+  runtime::Task<absl::StatusOr<Drawn>> NextAtHome(SequenceRules rules);
+  runtime::Task<absl::Status> SetAtHome(SequenceRules rules, SequencePosition position);
+  runtime::Task<absl::StatusOr<SequencePosition>> ReadAtHome(SequenceRules rules);
+  // Waits until this node is not changing the sequence's counter.
+  runtime::Task<absl::StatusOr<std::shared_ptr<Supply>>> IdleSupply(const SequenceRules* rules);
+  runtime::Task<absl::StatusOr<Drawn>> Reserve(const SequenceRules* rules, Supply* supply);
+  // Gives up the block of an idle supply and applies `edit` to the counter, in one transaction.
+  runtime::Task<absl::Status> Change(const SequenceRules* rules, Supply* supply, Edit edit);
+  // Returns the rest of the last block when the demand ends, and then forgets the supply.
+  runtime::Task<void> Retire(SequenceRules rules, std::shared_ptr<Supply> supply);
+
+  const uint64_t node_;
+  truetime::TrueTime& truetime_;
+  txn::Gateway& gateway_;
+  runtime::Executor& home_;
+  std::map<storage::Key, std::shared_ptr<Supply>> supplies_;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_COORDINATION_SEQUENCES_H_
