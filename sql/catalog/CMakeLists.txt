@@ -14,4 +14,4 @@ add_floor(
     comments.cc
   PROTOS catalog.proto
   FLOORS runtime truetime storage txn sql/types
-  PACKAGES absl::status absl::statusor absl::strings)
+  PACKAGES absl::flat_hash_map absl::status absl::statusor absl::strings)

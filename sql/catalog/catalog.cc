@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "absl/container/flat_hash_map.h"
 #include "runtime/check.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/system_views.h"
@@ -51,6 +52,7 @@ enum class Catalog::Space : uint8_t { kRelation, kIndex, kType, kSchema, kExtens
 // The objects and their lookup tables, which all scopes share.
 struct Catalog::Contents {
   explicit Contents(Objects all) : objects(std::move(all)) {
+    by_name.reserve(4 * objects.size());
     for (const auto& object : objects) {
       CHECK(FindById(objects, object->id) == object.get())
           << "objects are ascending by id, not so " << object->id;
@@ -84,7 +86,7 @@ struct Catalog::Contents {
 
   const Objects objects;
   Objects tables;
-  std::map<Name, const Table*> by_name;
+  absl::flat_hash_map<Name, const Table*> by_name;
   std::map<TableId, Objects> by_database;
   std::map<TableId, std::vector<Reference>> references;
   std::map<TableId, std::vector<const Table*>> owned_sequences;
@@ -185,7 +187,7 @@ std::vector<const Table*> Catalog::schemas() const {
 }
 
 const Table* Catalog::Find(Space space, std::string_view schema, std::string_view name) const {
-  const auto found = contents_->by_name.find({scope_.database, space, name, schema});
+  const auto found = contents_->by_name.find(Contents::Name(scope_.database, space, name, schema));
   if (found != contents_->by_name.end()) return found->second;
   return space == Space::kRelation ? FindSystemView(schema, name) : nullptr;
 }

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.pb.h"
 #include "sql/types/format.h"
+#include "sql/types/value_coding.h"
 
 namespace sql {
 namespace {
@@ -27,7 +28,53 @@ absl::StatusOr<Message> Parse(absl::string_view bytes) {
   return message;
 }
 
+using ColumnNumbers = google::protobuf::RepeatedField<uint32_t>;
+
 // --- Writing. Columns are named by their ids. ---
+
+void Encode(const std::vector<ColumnId>& columns, ColumnNumbers* out) {
+  for (const ColumnId column : columns) out->Add(column.value());
+}
+
+void Encode(const ForeignKey& key, proto::ForeignKey* out) {
+  out->set_name(key.name);
+  Encode(key.columns, out->mutable_columns());
+  out->set_referenced_table(key.referenced_table.value());
+  Encode(key.referenced_columns, out->mutable_referenced_columns());
+  out->set_match_full(key.match_full);
+  out->set_on_update(static_cast<uint32_t>(key.on_update));
+  out->set_on_delete(static_cast<uint32_t>(key.on_delete));
+  Encode(key.on_delete_columns, out->mutable_on_delete_columns());
+  out->set_deferral(static_cast<uint32_t>(key.deferral));
+  out->set_not_valid(!key.validated);
+  out->set_oid(key.oid);
+}
+
+void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
+  out->set_type(OidOf(Type{sequence.type}));
+  out->set_start(sequence.start);
+  out->set_increment(sequence.increment);
+  out->set_min(sequence.min);
+  out->set_max(sequence.max);
+  out->set_cache(sequence.cache);
+  out->set_cycle(sequence.cycle);
+  out->set_generation(sequence.generation);
+  out->set_first(sequence.first);
+  out->set_identity(sequence.identity);
+  if (sequence.owner_table) out->set_owner_table(sequence.owner_table->value());
+  out->set_owner_column(sequence.owner_column.value());
+}
+
+void Encode(const ViewDefinition& view, proto::View* out) {
+  out->set_query_text(view.query_text);
+  for (const Dependency& dependency : view.dependencies) {
+    proto::View::Dependency* const out_dependency = out->add_dependencies();
+    out_dependency->set_object(dependency.object.value());
+    Encode(dependency.columns, out_dependency->mutable_columns());
+  }
+  out->set_check_option(static_cast<uint32_t>(view.check_option));
+  out->set_populated(view.populated);
+}
 
 void Encode(const Column& column, proto::Column* out) {
   out->set_id(column.id.value());
@@ -39,6 +86,8 @@ void Encode(const Column& column, proto::Column* out) {
   out->set_default_text(column.default_text);
   out->set_identity(column.identity != Column::Identity::kNone);
   out->set_generated_always(column.identity == Column::Identity::kAlways);
+  out->set_generated_text(column.generated_text);
+  if (column.type.definition) AppendType(column.type, out->mutable_defined_type());
   if (!column.missing.is_null()) out->set_missing(ToText(column.type, column.missing, {}));
 }
 
@@ -51,11 +100,15 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
     out_column->set_column(table.columns[column.column].id.value());
     out_column->set_descending(column.order.descending);
     out_column->set_nulls_first(column.order.nulls_first);
+    out_column->set_operator_class(column.operator_class);
   }
   for (const size_t column : index.include) out->add_include(table.columns[column].id.value());
   out->set_filling(index.state == Index::State::kFilling);
   out->set_constraint(index.constraint);
   out->set_next(index.next);
+  out->set_predicate_text(index.predicate_text);
+  out->set_deferral(static_cast<uint32_t>(index.deferral));
+  out->set_oid(index.oid);
 }
 
 void Encode(const PendingChange& pending, proto::PendingChange* out) {
@@ -80,25 +133,124 @@ void Encode(const Table& table, proto::Table* out) {
     out_check->set_name(check.name);
     out_check->set_text(check.text);
     out_check->set_no_inherit(check.no_inherit);
+    out_check->set_not_valid(!check.validated);
+    out_check->set_oid(check.oid);
   }
   if (table.interleave_in) out->set_interleave_in(table.interleave_in->value());
   out->set_split_at(table.split_at);
   out->set_next_column(table.next_column.value());
   out->set_next_index(table.next_index.value());
   if (table.pending.claim != 0) Encode(table.pending, out->mutable_pending());
+  out->set_kind(static_cast<uint32_t>(table.kind));
+  if (table.database != kInitialDatabase) out->set_database(table.database.value());
+  out->set_owner(table.owner);
+  for (const ForeignKey& key : table.foreign_keys) Encode(key, out->add_foreign_keys());
+  if (table.view) Encode(*table.view, out->mutable_view());
+  if (table.sequence) Encode(*table.sequence, out->mutable_sequence());
+  if (table.type.definition) AppendType(table.type, out->mutable_defined_type());
+  out->set_on_commit(static_cast<uint32_t>(table.on_commit));
+  out->set_extension_version(table.extension_version);
+  out->set_initial_schema_dropped(!table.initial_schema);
+  out->set_revision(table.revision);
+  out->set_build_claim(table.build_claim);
 }
 
 // --- Reading ---
 
-absl::StatusOr<Column> Decode(const proto::Column& in) {
+template <typename Enum>
+absl::StatusOr<Enum> DecodeEnum(uint32_t value, Enum last) {
+  if (value > static_cast<uint32_t>(last)) return Garbage("an unknown option");
+  return static_cast<Enum>(value);
+}
+
+absl::StatusOr<Type> DecodeDefinedType(absl::string_view bytes) {
+  storage::Decoder in(bytes);
+  Type type = TakeType(&in);
+  RETURN_IF_ERROR(in.Finish("a type in the catalog"));
+  return type;
+}
+
+std::vector<ColumnId> Decode(const ColumnNumbers& in) {
+  std::vector<ColumnId> columns;
+  for (const uint32_t column : in) columns.emplace_back(column);
+  return columns;
+}
+
+absl::StatusOr<ForeignKey> Decode(const proto::ForeignKey& in) {
+  ForeignKey key{.name = in.name(),
+                 .columns = Decode(in.columns()),
+                 .referenced_table = TableId(in.referenced_table()),
+                 .referenced_columns = Decode(in.referenced_columns()),
+                 .match_full = in.match_full(),
+                 .on_delete_columns = Decode(in.on_delete_columns()),
+                 .validated = !in.not_valid(),
+                 .oid = in.oid()};
+  if (key.columns.size() != key.referenced_columns.size()) return Garbage("an invalid foreign key");
+  ASSIGN_OR_RETURN(key.on_update, DecodeEnum(in.on_update(), ForeignKey::Action::kSetDefault));
+  ASSIGN_OR_RETURN(key.on_delete, DecodeEnum(in.on_delete(), ForeignKey::Action::kSetDefault));
+  ASSIGN_OR_RETURN(key.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
+  return key;
+}
+
+absl::StatusOr<SequenceDefinition> Decode(const proto::Sequence& in) {
   const std::optional<Type> type = TypeOfOid(in.type());
+  if (!type || !IsInteger(type->id) || in.increment() == 0) return Garbage("an invalid sequence");
+  SequenceDefinition sequence{.type = type->id,
+                              .start = in.start(),
+                              .increment = in.increment(),
+                              .min = in.min(),
+                              .max = in.max(),
+                              .cache = in.cache(),
+                              .cycle = in.cycle(),
+                              .generation = in.generation(),
+                              .first = in.first(),
+                              .owner_column = ColumnId(in.owner_column()),
+                              .identity = in.identity()};
+  if (in.has_owner_table()) sequence.owner_table = TableId(in.owner_table());
+  return sequence;
+}
+
+absl::StatusOr<ViewDefinition> Decode(const proto::View& in) {
+  ViewDefinition view{.query_text = in.query_text(), .populated = in.populated()};
+  for (const proto::View::Dependency& dependency : in.dependencies()) {
+    view.dependencies.push_back({TableId(dependency.object()), Decode(dependency.columns())});
+  }
+  ASSIGN_OR_RETURN(view.check_option,
+                   DecodeEnum(in.check_option(), ViewDefinition::CheckOption::kCascaded));
+  return view;
+}
+
+// Decodes the kind of object, and the fields that only some kinds have.
+absl::Status DecodeKind(const proto::Table& in, Table* table) {
+  ASSIGN_OR_RETURN(table->kind, DecodeEnum(in.kind(), Table::Kind::kDatabase));
+  ASSIGN_OR_RETURN(table->on_commit, DecodeEnum(in.on_commit(), Table::OnCommit::kDrop));
+  if (in.has_view() || table->kind == Table::Kind::kView) {
+    ASSIGN_OR_RETURN(table->view, Decode(in.view()));
+  }
+  if (table->kind == Table::Kind::kSequence) {
+    ASSIGN_OR_RETURN(table->sequence, Decode(in.sequence()));
+  }
+  if (table->is_type()) {
+    ASSIGN_OR_RETURN(table->type, DecodeDefinedType(in.defined_type()));
+  }
+  table->extension_version = in.extension_version();
+  table->initial_schema = !in.initial_schema_dropped();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Column> Decode(const proto::Column& in) {
+  std::optional<Type> type = TypeOfOid(in.type());
+  if (!in.defined_type().empty()) {
+    ASSIGN_OR_RETURN(type, DecodeDefinedType(in.defined_type()));
+  }
   if (!type || type->id == TypeId::kUnknown) return Garbage("a column of an unknown type");
   Column column{.id = ColumnId(in.id()),
                 .name = in.name(),
                 .type = *type,
                 .not_null = in.not_null(),
                 .hidden = in.hidden(),
-                .default_text = in.default_text()};
+                .default_text = in.default_text(),
+                .generated_text = in.generated_text()};
   column.type.modifier = in.modifier();
   if (in.identity()) {
     column.identity =
@@ -126,10 +278,14 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .columns = {},
               .state = in.filling() ? Index::State::kFilling : Index::State::kPublic,
               .constraint = in.constraint(),
-              .next = in.next()};
+              .next = in.next(),
+              .predicate_text = in.predicate_text(),
+              .oid = in.oid()};
+  ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));
-    index.columns.push_back({position, {column.descending(), column.nulls_first()}});
+    index.columns.push_back(
+        {position, {column.descending(), column.nulls_first()}, column.operator_class()});
   }
   for (const uint32_t column : in.include()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column));
@@ -154,7 +310,12 @@ absl::StatusOr<Table> Decode(const proto::Table& in) {
               .columns = {},
               .split_at = in.split_at(),
               .next_column = ColumnId(in.next_column()),
-              .next_index = IndexId(in.next_index())};
+              .next_index = IndexId(in.next_index()),
+              .database = in.has_database() ? TableId(in.database()) : kInitialDatabase,
+              .owner = in.owner(),
+              .revision = in.revision(),
+              .build_claim = in.build_claim()};
+  RETURN_IF_ERROR(DecodeKind(in, &table));
   for (const proto::Column& column : in.columns()) {
     ASSIGN_OR_RETURN(Column decoded, Decode(column));
     if (!table.columns.empty() && decoded.id <= table.columns.back().id) {
@@ -166,9 +327,15 @@ absl::StatusOr<Table> Decode(const proto::Table& in) {
     ASSIGN_OR_RETURN(Index decoded, Decode(index, table));
     table.indexes.push_back(std::move(decoded));
   }
-  if (table.indexes.empty()) return Garbage("a table without a primary key");
-  for (const proto::Check& check : in.checks())
-    table.checks.push_back({check.name(), check.text(), check.no_inherit()});
+  if (table.kind == Table::Kind::kStored && table.indexes.empty())
+    return Garbage("a table without a primary key");
+  for (const proto::Check& check : in.checks()) {
+    table.checks.push_back(
+        {check.name(), check.text(), check.no_inherit(), !check.not_valid(), check.oid()});
+  }
+  for (const proto::ForeignKey& key : in.foreign_keys()) {
+    ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));
+  }
   if (in.has_pending()) table.pending = Decode(in.pending());
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
   return table;
@@ -192,6 +359,9 @@ std::string EncodeVersion(const CatalogVersion& version) {
   out.set_version(version.version);
   out.set_in_force_from(version.in_force_from.nanoseconds());
   out.set_before(version.before.nanoseconds());
+  if (version.frozen_through != runtime::Timestamp::Min()) {
+    out.set_frozen_through(version.frozen_through.nanoseconds());
+  }
   return out.SerializeAsString();
 }
 
@@ -199,7 +369,10 @@ absl::StatusOr<CatalogVersion> DecodeVersion(absl::string_view bytes) {
   ASSIGN_OR_RETURN(const proto::Version in, Parse<proto::Version>(bytes));
   return CatalogVersion{.version = in.version(),
                         .in_force_from = runtime::Timestamp(in.in_force_from()),
-                        .before = runtime::Timestamp(in.before())};
+                        .before = runtime::Timestamp(in.before()),
+                        .frozen_through = in.has_frozen_through()
+                                              ? runtime::Timestamp(in.frozen_through())
+                                              : runtime::Timestamp::Min()};
 }
 
 std::string EncodeRemoved(const RemovedIndex& removed) {
@@ -208,6 +381,7 @@ std::string EncodeRemoved(const RemovedIndex& removed) {
   out.set_table(removed.table.value());
   out.set_index(removed.index.value());
   out.set_from(removed.from.nanoseconds());
+  out.set_claim(removed.claim);
   return out.SerializeAsString();
 }
 
@@ -216,8 +390,9 @@ absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes) {
   RemovedIndex removed{.tables = {},
                        .table = TableId(in.table()),
                        .index = IndexId(in.index()),
-                       .from = runtime::Timestamp(in.from())};
-  bool found = false;
+                       .from = runtime::Timestamp(in.from()),
+                       .claim = in.claim()};
+  bool found = in.tables().empty();  // Without a definition, the record stands for a key range.
   for (const proto::Table& table : in.tables()) {
     ASSIGN_OR_RETURN(Table decoded, Decode(table));
     found |= decoded.id == removed.table && decoded.FindIndex(removed.index) != nullptr;

@@ -18,5 +18,7 @@ add_floor(
     convert_utility.cc
     convert_maintenance.cc
     feature_names.cc
+    tokens.cc
+    stored_text.cc
   FLOORS sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -1,0 +1,26 @@
+// Splits SQL text into tokens with PostgreSQL's scanner.
+#ifndef SQL_SYNTAX_TOKENS_H_
+#define SQL_SYNTAX_TOKENS_H_
+
+#include <pg_query/pg_query.pb-c.h>
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+namespace sql::syntax {
+
+struct SourceToken {
+  PgQuery__Token kind;
+  size_t begin;  // Byte offsets in the text.
+  size_t end;
+};
+
+// Omits comments.
+absl::StatusOr<std::vector<SourceToken>> Tokenize(const std::string& text);
+
+}  // namespace sql::syntax
+
+#endif  // SQL_SYNTAX_TOKENS_H_
