@@ -10,6 +10,7 @@ add_floor(
           operators_text.cc operators_time.cc regex.cc regex_pattern.cc registered.cc resolver.cc
           resolver_common.cc type_category.cc regex_automaton.cc number_format.cc
           functions_privilege.cc object_lookup.cc
+          functions_waiting.cc object_text.cc
   FLOORS runtime sql/types sql/syntax sql/catalog
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr)

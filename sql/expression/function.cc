@@ -78,8 +78,8 @@ std::vector<Function> BuildFunctions() {
        {TextFunctions(), TextFormatFunctions(), JsonFunctions(), RegexFunctions(),
         NumberFunctions(), TimeFunctions(), MomentTextFunctions(), MomentReadingFunctions(),
         NumberTextFunctions(), ArrayFunctions(), SystemFunctions(), CatalogFunctions(),
-        PrivilegeFunctions(), RowIdFunctions(), ComparisonFunctions(), NumberOperators(),
-        TextOperators(), TimeOperators()}) {
+        PrivilegeFunctions(), WaitingFunctions(), RowIdFunctions(), ComparisonFunctions(),
+        NumberOperators(), TextOperators(), TimeOperators()}) {
     for (const FunctionEntry& entry : entries) {
       std::vector<Function> some = FunctionsOf(entry);
       std::move(some.begin(), some.end(), std::back_inserter(functions));

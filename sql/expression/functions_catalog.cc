@@ -10,8 +10,11 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/roles_and_comments.h"
+#include "sql/catalog/system_views.h"
 #include "sql/expression/identifier.h"
 #include "sql/expression/numbered_functions.h"
+#include "sql/expression/object_lookup.h"
+#include "sql/expression/object_text.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -26,11 +29,12 @@ CatalogObject ObjectOf(const Evaluation& in, int64_t oid) {
 
 // --- Types and roles ---
 
-Datum FormatType(const Datum& oid, const Datum& modifier) {
+Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) {
   if (oid.is_null()) return Datum();
   if (oid.integer() == 0) return Datum("-");
-  std::optional<Type> type = TypeOfOid(static_cast<uint32_t>(oid.integer()));
+  std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid.integer()));
   if (!type) return Datum("???");
+  if (type->definition) return Datum(ShownName(in.session->catalog(), *type));
   if (modifier.is_null() || IsVector(*type)) return Datum(TypeName(*type));
   type->modifier = static_cast<int32_t>(modifier.integer());
   // "character" would be read back as character(1).
@@ -51,6 +55,30 @@ std::string UserOfId(const Evaluation& in, int64_t oid) {
   return absl::StrCat("unknown (OID=", oid, ")");
 }
 
+// Implements acldefault(): the privileges on an object for which nothing was granted or revoked.
+absl::StatusOr<Array> DefaultPrivileges(const Evaluation& in, const std::string& kind,
+                                        int64_t role) {
+  struct Privileges {
+    absl::string_view kind, of_owner, of_public;
+  };
+  constexpr Privileges kDefaults[] = {
+      {"c", "", ""},   {"r", "arwdDxt", ""}, {"s", "rwU", ""}, {"d", "CTc", "Tc"}, {"f", "X", "X"},
+      {"l", "U", "U"}, {"L", "rw", ""},      {"n", "UC", ""},  {"p", "sA", ""},    {"t", "C", ""},
+      {"F", "U", ""},  {"S", "U", ""},       {"T", "U", "U"},
+  };
+  const std::string owner = QuoteIdentifier(UserOfId(in, role));
+  for (const Privileges& known : kDefaults) {
+    if (known.kind != kind) continue;
+    Array items;
+    if (!known.of_public.empty())
+      items.elements.emplace_back(absl::StrCat("=", known.of_public, "/", owner));
+    if (!known.of_owner.empty())
+      items.elements.emplace_back(absl::StrCat(owner, "=", known.of_owner, "/", owner));
+    return items;
+  }
+  return SqlError(sqlstate::kInvalidParameter, absl::StrCat("unrecognized object type: ", kind));
+}
+
 std::string EncodingName(int64_t encoding) {
   constexpr int64_t kUtf8 = 6;
   return encoding == kUtf8 ? "UTF8" : encoding == 0 ? "SQL_ASCII" : "";
@@ -63,11 +91,29 @@ int64_t EncodingOfName(const std::string& name) {
 
 std::optional<bool> TableIsVisible(const Evaluation& in, int64_t oid) {
   const CatalogObject object = ObjectOf(in, oid);
-  if (object.table == nullptr || object.check != nullptr) return std::nullopt;
-  if (object.index != nullptr) return object.table->schema == "public";
-  return in.session->catalog().FindTable("", object.table->name) == object.table;
+  if (!IsInPgClass(object)) return std::nullopt;
+  return IsOnSearchPath(in.session->catalog(), object);
 }
-// All types, functions and operators are in pg_catalog.
+
+std::optional<bool> TypeIsVisible(const Evaluation& in, int64_t oid) {
+  const std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid));
+  if (!type) return std::nullopt;
+  return IsOnSearchPath(in.session->catalog(), *type);
+}
+
+int64_t OwnTemporarySchema(const Evaluation& in) {
+  const Catalog& catalog = in.session->catalog();
+  const Table* const schema = catalog.FindSchema(catalog.scope().temporary_schema);
+  return schema == nullptr ? 0 : OidOf(*schema);
+}
+
+bool IsOtherTemporarySchema(const Evaluation& in, int64_t oid) {
+  const Table* const schema = ObjectOf(in, oid).table;
+  return schema != nullptr && schema->kind == Table::Kind::kSchema && schema->temporary() &&
+         oid != OwnTemporarySchema(in);
+}
+
+// All functions and operators are in pg_catalog.
 bool IsVisible(int64_t) { return true; }
 
 // --- Functions ---
@@ -96,80 +142,73 @@ absl::StatusOr<Datum> FunctionDefinition(int64_t oid) {
 
 // --- Definitions ---
 
-std::string ColumnNames(const Table& table, const Index& index) {
-  return absl::StrJoin(index.columns, ", ", [&](std::string* out, const IndexColumn& column) {
-    absl::StrAppend(out, QuoteIdentifier(table.columns[column.column].name));
-  });
-}
-
-std::string OrderText(const SortOrder& order) {
-  const char* const nulls = order.nulls_first == order.descending ? ""
-                            : order.nulls_first                   ? " NULLS FIRST"
-                                                                  : " NULLS LAST";
-  return absl::StrCat(order.descending ? " DESC" : "", nulls);
-}
-
-std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
-  const auto [table, index, check] = ObjectOf(in, oid);
-  if (index == nullptr) return std::nullopt;
-  std::string text = absl::StrCat(
-      "CREATE ", index->unique ? "UNIQUE " : "", "INDEX ", QuoteIdentifier(index->name), " ON ",
-      QuoteIdentifier(table->schema), ".", QuoteIdentifier(table->name), " USING btree (",
-      absl::StrJoin(index->columns, ", ",
-                    [&](std::string* out, const IndexColumn& column) {
-                      absl::StrAppend(out, QuoteIdentifier(table->columns[column.column].name),
-                                      OrderText(column.order));
-                    }),
-      ")");
-  if (!index->include.empty()) {
-    absl::StrAppend(&text, " INCLUDE (",
-                    absl::StrJoin(index->include, ", ",
-                                  [&](std::string* out, size_t column) {
-                                    absl::StrAppend(out,
-                                                    QuoteIdentifier(table->columns[column].name));
-                                  }),
-                    ")");
-  }
-  return text;
-}
-
 // Returns the definition of one index column, or of the whole index if `number` is 0.
 std::optional<std::string> IndexColumnDefinition(const Evaluation& in, int64_t oid, int64_t number,
-                                                 bool) {
-  if (number == 0) return IndexDefinition(in, oid);
-  const auto [table, index, check] = ObjectOf(in, oid);
-  if (index == nullptr) return std::nullopt;
+                                                 bool pretty) {
+  const CatalogObject object = ObjectOf(in, oid);
+  if (object.index == nullptr) return std::nullopt;
+  const Index& index = *object.index;
+  if (number == 0) return ShownIndex(in.session->catalog(), *object.table, index, pretty);
   const size_t position = static_cast<size_t>(number) - 1;
-  const size_t keys = index->columns.size();
-  if (number < 0 || position >= keys + index->include.size()) return "";
+  const size_t keys = index.columns.size();
+  if (number < 0 || position >= keys + index.include.size()) return "";
   const size_t column =
-      position < keys ? index->columns[position].column : index->include[position - keys];
-  return QuoteIdentifier(table->columns[column].name);
+      position < keys ? index.columns[position].column : index.include[position - keys];
+  return ShownIndexColumn(in.session->catalog(), *object.table, column);
+}
+std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
+  return IndexColumnDefinition(in, oid, 0, /*pretty=*/false);
 }
 
-// `pretty` omits redundant parentheses.
 std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int64_t oid,
                                                       bool pretty) {
-  const auto [table, index, check] = ObjectOf(in, oid);
-  if (check != nullptr) {
-    return absl::StrCat(pretty ? "CHECK (" : "CHECK ((", check->text, pretty ? ")" : "))",
-                        check->no_inherit ? " NO INHERIT" : "");
-  }
-  if (index == nullptr) return std::nullopt;
-  const bool is_primary = index == &table->primary();
-  return absl::StrCat(is_primary ? "PRIMARY KEY (" : "UNIQUE (", ColumnNames(*table, *index), ")");
+  const CatalogObject object = ObjectOf(in, oid);
+  const bool is_key = object.index != nullptr && object.index->constraint;
+  if (!is_key && object.check == nullptr && object.foreign_key == nullptr) return std::nullopt;
+  return ShownConstraint(in.session->catalog(), object, pretty);
 }
 std::optional<std::string> ConstraintDefinition(const Evaluation& in, int64_t oid) {
   return ConstraintDefinitionPretty(in, oid, /*pretty=*/false);
 }
 
-// The catalog keeps expressions as they were written.
-std::string ExpressionText(const std::string& expression, int64_t) { return expression; }
-std::string ExpressionTextPretty(const std::string& expression, int64_t, bool) {
-  return expression;
+std::optional<std::string> QueryOfView(const Evaluation& in, int64_t oid) {
+  const Table* const view = in.session->catalog().FindTable(TableId(static_cast<uint64_t>(oid)));
+  if (view == nullptr || !view->view) return std::nullopt;
+  return ShownViewQuery(in.session->catalog(), *view->view);
+}
+absl::StatusOr<std::optional<std::string>> QueryOfNamedView(const Evaluation& in,
+                                                            const std::string& name) {
+  ASSIGN_OR_RETURN(const int64_t oid, ReadRegistered(TypeId::kRegclass, name, in));
+  return QueryOfView(in, oid);
 }
 
-// --- Unavailable information: sequences of columns, and immediately known sizes ---
+// The only rules are those of views, and they have their view's OID.
+std::optional<std::string> RuleDefinition(const Evaluation& in, int64_t oid) {
+  const std::optional<std::string> query = QueryOfView(in, oid);
+  if (!query) return std::nullopt;
+  return absl::StrCat("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO ",
+                      NameWithSchema(*ObjectOf(in, oid).table), " DO INSTEAD ", *query);
+}
+
+absl::StatusOr<Datum> SerialSequence(const Evaluation& in, const std::string& relation,
+                                     const std::string& column) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(relation));
+  ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(name, *in.session));
+  const std::optional<size_t> position = found.table->FindColumn(column);
+  if (!position) {
+    return SqlError(
+        sqlstate::kUndefinedColumn,
+        absl::StrCat("column \"", column, "\" of relation \"", name.back(), "\" does not exist"));
+  }
+  const Table* const sequence =
+      in.session->catalog().FindOwnedSequence(found.table->id, found.table->columns[*position].id);
+  return sequence == nullptr ? Datum() : Datum(NameWithSchema(*sequence));
+}
+
+// The system views already hold expressions as text.
+std::string ExpressionText(const std::string& expression) { return expression; }
+
+// --- Kinds of objects that do not exist ---
 
 Datum Unknown(Arguments) { return Datum(); }
 
@@ -190,20 +229,18 @@ Datum ColumnComment(const Evaluation& in, int64_t table, int64_t column) {
   return CommentOf(in, ObjectClass::kRelation, table, column);
 }
 
+template <bool kShared>
 Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalog) {
-  if (catalog == "pg_class") return CommentOf(in, ObjectClass::kRelation, oid);
-  if (catalog == "pg_constraint") return CommentOf(in, ObjectClass::kConstraint, oid);
-  return catalog == "pg_namespace" ? CommentOf(in, ObjectClass::kSchema, oid) : Datum();
-}
-
-Datum SharedObjectComment(const Evaluation& in, int64_t oid, const std::string& catalog) {
-  if (catalog == "pg_database") return CommentOf(in, ObjectClass::kDatabase, oid);
-  return catalog == "pg_authid" ? CommentOf(in, ObjectClass::kRole, oid) : Datum();
+  const Table* const listing = FindSystemView("pg_catalog", catalog);
+  if (listing == nullptr) return Datum();
+  const auto kind = static_cast<ObjectClass>(OidOf(*listing));
+  return IsShared(kind) == kShared ? CommentOf(in, kind, oid) : Datum();
 }
 
 Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
   for (const ObjectClass kind :
-       {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema}) {
+       {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema, ObjectClass::kType,
+        ObjectClass::kExtension}) {
     Datum comment = CommentOf(in, kind, oid);
     if (!comment.is_null()) return comment;
   }
@@ -227,11 +264,14 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable},
+    {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable},
     {"pg_encoding_to_char(int4) name", Wrap<EncodingName>, kStable},
     {"pg_char_to_encoding(name) int4", Wrap<EncodingOfName>, kStable},
 
     {"pg_table_is_visible(oid) bool", Wrap<TableIsVisible>, kStable},
-    {"pg_type_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_type_is_visible(oid) bool", Wrap<TypeIsVisible>, kStable},
+    {"pg_my_temp_schema() oid", Wrap<OwnTemporarySchema>, kStable},
+    {"pg_is_other_temp_schema(oid) bool", Wrap<IsOtherTemporarySchema>, kStable},
     {"pg_function_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_operator_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
@@ -245,16 +285,19 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_ts_template_is_visible(oid) bool", Wrap<IsVisible>, kStable},
 
     {"pg_get_expr(text, oid) text", Wrap<ExpressionText>, kStable},
-    {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionTextPretty>, kStable},
+    {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionText>, kStable},
     {"pg_get_indexdef(oid) text", Wrap<IndexDefinition>, kStable},
     {"pg_get_indexdef(oid, int4, bool) text", Wrap<IndexColumnDefinition>, kStable},
     {"pg_get_constraintdef(oid) text", Wrap<ConstraintDefinition>, kStable},
     {"pg_get_constraintdef(oid, bool) text", Wrap<ConstraintDefinitionPretty>, kStable},
-    {"pg_get_serial_sequence(text, text) text", Wrap<Unknown>, kStable},
-    {"pg_get_viewdef(oid) text", Wrap<Unknown>, kStable},
-    {"pg_get_viewdef(oid, bool) text", Wrap<Unknown>, kStable},
-    {"pg_get_ruledef(oid) text", Wrap<Unknown>, kStable},
-    {"pg_get_ruledef(oid, bool) text", Wrap<Unknown>, kStable},
+    {"pg_get_serial_sequence(text, text) text", Wrap<SerialSequence>, kStable},
+    {"pg_get_viewdef(oid) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(oid, bool) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(oid, int4) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(text) text", Wrap<QueryOfNamedView>, kStable},
+    {"pg_get_viewdef(text, bool) text", Wrap<QueryOfNamedView>, kStable},
+    {"pg_get_ruledef(oid) text", Wrap<RuleDefinition>, kStable},
+    {"pg_get_ruledef(oid, bool) text", Wrap<RuleDefinition>, kStable},
     {"pg_get_triggerdef(oid) text", Wrap<Unknown>, kStable},
     {"pg_get_triggerdef(oid, bool) text", Wrap<Unknown>, kStable},
     {"pg_get_partkeydef(oid) text", Wrap<Unknown>, kStable},
@@ -267,18 +310,10 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_function_sqlbody(oid) text", Wrap<Unknown>, kStable},
     {"pg_relation_is_publishable(regclass) bool", Wrap<IsVisible>, kStable},
     {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable},
-    {"obj_description(oid, name) text", Wrap<ObjectComment>, kStable},
-    {"shobj_description(oid, name) text", Wrap<SharedObjectComment>, kStable},
+    {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable},
+    {"shobj_description(oid, name) text", Wrap<ObjectComment<true>>, kStable},
     {"col_description(oid, int4) text", Wrap<ColumnComment>, kStable},
 
-    {"pg_relation_size(regclass) int8", Wrap<Unknown>, kVolatile},
-    {"pg_relation_size(regclass, text) int8", Wrap<Unknown>, kVolatile},
-    {"pg_table_size(regclass) int8", Wrap<Unknown>, kVolatile},
-    {"pg_indexes_size(regclass) int8", Wrap<Unknown>, kVolatile},
-    {"pg_total_relation_size(regclass) int8", Wrap<Unknown>, kVolatile},
-    {"pg_database_size(name) int8", Wrap<Unknown>, kVolatile},
-    {"pg_database_size(oid) int8", Wrap<Unknown>, kVolatile},
-    {"pg_tablespace_size(oid) int8", Wrap<Unknown>, kVolatile},
     {"pg_tablespace_location(oid) text", Wrap<Unknown>, kStable},
 };
 

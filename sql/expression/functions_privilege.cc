@@ -16,6 +16,7 @@
 #include "sql/expression/identifier.h"
 #include "sql/expression/numbered_functions.h"
 #include "sql/expression/object_lookup.h"
+#include "sql/expression/object_text.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -96,7 +97,7 @@ absl::StatusOr<CatalogObject> RelationGiven(const NameOrNumber& relation,
 
 // Checks that a named object other than a relation exists.
 absl::Status RequireSecurable(Securable kind, const std::string& name, const Evaluation& in) {
-  if (kind == Securable::kSchema) return RequireSchema(name);
+  if (kind == Securable::kSchema) return RequireSchema(name, in.session->catalog());
   if (kind == Securable::kDatabase) return RequireDatabase(name, *in.session);
   if (kind == Securable::kRole) return RequireRole(name, *in.session);
   const TypeId type = kind == Securable::kType ? TypeId::kRegtype : TypeId::kRegprocedure;
@@ -109,10 +110,13 @@ absl::StatusOr<bool> SecurableExists(Securable kind, const NameOrNumber& object,
     RETURN_IF_ERROR(RequireSecurable(kind, *object.name, in));
     return true;
   }
-  if (kind == Securable::kSchema) return !SchemaOfOid(object.number).empty();
-  if (kind == Securable::kDatabase) return object.number == kDatabaseOid;
+  const Catalog& catalog = in.session->catalog();
+  const auto is_given = [&object](const Table* entry) { return OidOf(*entry) == object.number; };
+  if (kind == Securable::kSchema) return std::ranges::any_of(catalog.schemas(), is_given);
+  if (kind == Securable::kDatabase) return std::ranges::any_of(catalog.databases(), is_given);
   if (kind == Securable::kFunction) return FindNumberedFunction(object.number) != nullptr;
-  if (kind == Securable::kType) return object.number != 0 && TypeOfOid(object.number).has_value();
+  if (kind == Securable::kType)
+    return object.number != 0 && TypeOfOid(catalog, object.number).has_value();
   return true;  // PostgreSQL does not look up a role's oid for a superuser.
 }
 
@@ -155,8 +159,8 @@ absl::StatusOr<Datum> HasPrivilege(const Function& self, const Evaluation& in,
   bool exists = false;
   if (kind == Securable::kTable || kind == Securable::kColumn || kind == Securable::kSequence) {
     ASSIGN_OR_RETURN(const CatalogObject found, RelationGiven(given(object), *in.session));
-    exists = found.table != nullptr && found.check == nullptr;
-    if (exists && kind == Securable::kSequence) {
+    exists = IsInPgClass(found);
+    if (exists && kind == Securable::kSequence && !found.table->sequence) {
       const std::string& name = found.index != nullptr ? found.index->name : found.table->name;
       return SqlError(sqlstate::kWrongObjectType, absl::StrCat("\"", name, "\" is not a sequence"));
     }

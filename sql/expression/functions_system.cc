@@ -39,10 +39,8 @@ std::optional<std::string> CurrentSchema(const Evaluation& in) {
 }
 
 Array CurrentSchemas(const Evaluation& in, bool implicit) {
-  std::vector<std::string> schemas = in.session->catalog().search_path();
-  if (implicit && std::find(schemas.begin(), schemas.end(), "pg_catalog") == schemas.end()) {
-    schemas.insert(schemas.begin(), "pg_catalog");
-  }
+  const Catalog& catalog = in.session->catalog();
+  std::vector<std::string> schemas = implicit ? catalog.lookup_path() : catalog.search_path();
   Array names;
   for (std::string& schema : schemas) names.elements.emplace_back(std::move(schema));
   return names;
@@ -112,7 +110,6 @@ absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
 }
 absl::StatusOr<std::string> PrettySize(int64_t bytes) { return PrettyDecimalSize(Decimal(bytes)); }
 
-std::string Nothing() { return ""; }
 bool No() { return false; }
 
 constexpr FunctionEntry kSystemFunctions[] = {
@@ -129,8 +126,6 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_client_encoding() name", Wrap<ClientEncoding>, kStable},
     {"getdatabaseencoding() name", Wrap<ClientEncoding>, kStable},
     {"pg_is_in_recovery() bool", Wrap<No>, kStable},
-    // Advisory locks do not exist, so there is nothing to release.
-    {"pg_advisory_unlock_all() void", Wrap<Nothing>, kVolatile},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<TypeOf>, kTakesNulls},

@@ -13,63 +13,51 @@
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
 
 // Built-in types of PostgreSQL 15, by pg_type.typname.
-constexpr absl::string_view kUnsupportedTypes[] = {"aclitem",
-                                                   "bit",
-                                                   "box",
-                                                   "cid",
-                                                   "cidr",
-                                                   "circle",
-                                                   "cstring",
-                                                   "datemultirange",
-                                                   "daterange",
-                                                   "inet",
-                                                   "int2vector",
-                                                   "int4multirange",
-                                                   "int4range",
-                                                   "int8multirange",
-                                                   "int8range",
-                                                   "json",
-                                                   "jsonb",
-                                                   "jsonpath",
-                                                   "line",
-                                                   "lseg",
-                                                   "macaddr",
-                                                   "macaddr8",
-                                                   "money",
-                                                   "nummultirange",
-                                                   "numrange",
-                                                   "oidvector",
-                                                   "path",
-                                                   "pg_lsn",
-                                                   "pg_node_tree",
-                                                   "pg_snapshot",
-                                                   "point",
-                                                   "polygon",
-                                                   "refcursor",
-                                                   "regcollation",
-                                                   "regconfig",
-                                                   "regdictionary",
-                                                   "regoper",
-                                                   "regoperator",
-                                                   "regrole",
-                                                   "tid",
-                                                   "timetz",
-                                                   "tsmultirange",
-                                                   "tsquery",
-                                                   "tsrange",
-                                                   "tstzmultirange",
-                                                   "tstzrange",
-                                                   "tsvector",
-                                                   "txid_snapshot",
-                                                   "varbit",
-                                                   "xid",
-                                                   "xid8",
-                                                   "xml"};
+constexpr absl::string_view kUnsupportedTypes[] = {
+    "aclitem",
+    "box",
+    "cid",
+    "circle",
+    "cstring",
+    "datemultirange",
+    "int2vector",
+    "int4multirange",
+    "int8multirange",
+    "line",
+    "lseg",
+    "macaddr8",
+    "money",
+    "nummultirange",
+    "oidvector",
+    "path",
+    "pg_lsn",
+    "pg_node_tree",
+    "pg_snapshot",
+    "point",
+    "polygon",
+    "refcursor",
+    "regcollation",
+    "regconfig",
+    "regdictionary",
+    "regoper",
+    "regoperator",
+    "regrole",
+    "tid",
+    "tsmultirange",
+    "tsquery",
+    "tstzmultirange",
+    "tsvector",
+    "txid_snapshot",
+    "xid",
+    "xid8",
+    "xml",
+};
 
 absl::Status NoSuchObject(absl::string_view state, absl::string_view kind, absl::string_view name) {
   return SqlError(state, absl::StrCat(kind, " \"", name, "\" does not exist"));
@@ -97,7 +85,7 @@ absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
                                               const SessionFacts& session) {
   RETURN_IF_ERROR(CheckQualifiedName(name, session));
   const std::string schema = SchemaPart(name);
-  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema));
+  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, session.catalog()));
   if (const Table* const table = session.catalog().FindTable(schema, name.back())) {
     return CatalogObject{.table = table};
   }
@@ -107,13 +95,19 @@ absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
   return NoSuchObject(sqlstate::kUndefinedTable, "relation", absl::StrJoin(name, "."));
 }
 
+absl::Status RequireSchema(absl::string_view name, const Catalog& catalog) {
+  if (catalog.HasSchema(std::string(name))) return absl::OkStatus();
+  return NoSuchObject(sqlstate::kInvalidSchema, "schema", name);
+}
+
 absl::Status RequireSchema(absl::string_view name) {
   if (OidOfSchema(name) != 0) return absl::OkStatus();
   return NoSuchObject(sqlstate::kInvalidSchema, "schema", name);
 }
 
 absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session) {
-  if (name == session.database()) return absl::OkStatus();
+  if (name == session.database() || session.catalog().FindDatabase(std::string(name)) != nullptr)
+    return absl::OkStatus();
   return NoSuchObject(sqlstate::kInvalidDatabase, "database", name);
 }
 
@@ -125,35 +119,73 @@ absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
   return NoSuchObject(sqlstate::kUndefinedObject, "role", name);
 }
 
-absl::StatusOr<Type> RequireType(const syntax::TypeName& name) {
+absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog) {
   const std::string schema = SchemaPart(name.name);
-  if (schema.empty() || schema == "pg_catalog") {
-    absl::string_view element = name.name.back();
-    // "_int4" is the internal name of int4[].
-    const bool array = name.array || absl::ConsumePrefix(&element, "_");
-    if (const std::optional<TypeId> id = FindType(element)) return Type{*id, array};
-    if (absl::c_linear_search(kUnsupportedTypes, element)) {
-      return NotSupported(absl::StrCat("type ", element));
-    }
+  const bool may_be_built_in = schema.empty() || schema == "pg_catalog";
+  const auto find = [&](absl::string_view wanted) -> std::optional<Type> {
+    if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) return Type{*id};
+    const Table* const object =
+        catalog != nullptr ? catalog->FindType(schema, std::string(wanted)) : nullptr;
+    return object != nullptr ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
+  };
+  absl::string_view element = name.name.back();
+  if (const std::optional<Type> type = find(element))
+    return name.array ? ArrayTypeOf(*type) : *type;
+  // "_int4" is the internal name of int4[].
+  if (absl::ConsumePrefix(&element, "_")) {
+    if (const std::optional<Type> type = find(element)) return ArrayTypeOf(*type);
   }
+  if (may_be_built_in && absl::c_linear_search(kUnsupportedTypes, element)) {
+    return NotSupported(absl::StrCat("type ", element));
+  }
+  if (catalog != nullptr && !schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, *catalog));
   return NoSuchObject(sqlstate::kUndefinedObject, "type", absl::StrJoin(name.name, "."));
 }
 
-absl::StatusOr<Type> ParseTypeName(absl::string_view text) {
+bool DefinesType(const Table& object) {
+  return object.is_type() || object.kind == Table::Kind::kStored ||
+         object.kind == Table::Kind::kView;
+}
+
+Type TypeDefinedBy(const Table& object) {
+  if (object.is_type()) return object.type;
+  TypeDefinition row{.oid = OidOf(object),
+                     .array_oid = OidOfArrayType(object),
+                     .schema = object.schema,
+                     .name = object.name};
+  for (const Column& column : object.columns) {
+    if (!column.hidden) row.fields.push_back({column.name, column.type, column.id.value()});
+  }
+  return DefinedType(std::move(row));
+}
+
+std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid) {
+  if (std::optional<Type> built_in = TypeOfOid(oid)) return built_in;
+  if (const Table* const object = catalog.FindTable(TableId(oid))) {
+    return DefinesType(*object) ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
+  }
+  for (const auto& object : catalog.database_objects()) {
+    if (DefinesType(*object) && OidOfArrayType(*object) == oid)
+      return ArrayTypeOf(TypeDefinedBy(*object));
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalog) {
   const absl::StatusOr<syntax::ExpressionPtr> parsed =
       syntax::ParseExpression(absl::StrCat("CAST(NULL AS ", text, "\n)"));
   const auto* const cast = parsed.ok() ? std::get_if<syntax::Cast>(&(*parsed)->node) : nullptr;
   if (cast == nullptr || !std::holds_alternative<syntax::Literal>(cast->operand->node)) {
     return SqlError(sqlstate::kSyntaxError, absl::StrCat("invalid type name \"", text, "\""));
   }
-  ASSIGN_OR_RETURN(const Type type, RequireType(cast->type));
+  ASSIGN_OR_RETURN(const Type type, RequireType(cast->type, catalog));
   RETURN_IF_ERROR(MakeModifier(type.id, cast->type.modifiers).status());
   return type;
 }
 
 bool NeedsRolesOrComments(absl::string_view function) {
   return absl::EndsWith(function, "_description") || absl::EndsWith(function, "_privilege") ||
-         function == "pg_has_role" || function == "pg_get_userbyid";
+         function == "acldefault" || function == "pg_has_role" || function == "pg_get_userbyid";
 }
 
 }  // namespace sql

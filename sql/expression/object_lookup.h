@@ -2,6 +2,8 @@
 #ifndef SQL_EXPRESSION_OBJECT_LOOKUP_H_
 #define SQL_EXPRESSION_OBJECT_LOOKUP_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -21,6 +23,8 @@ absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& se
 absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
                                               const SessionFacts& session);
 // Fails with 3F000 if the schema does not exist.
+absl::Status RequireSchema(absl::string_view name, const Catalog& catalog);
+// The same for the built-in schemas only.
 absl::Status RequireSchema(absl::string_view name);
 // Fails with 3D000 if the database does not exist.
 absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session);
@@ -28,11 +32,17 @@ absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session
 absl::Status RequireRole(const std::string& name, const SessionFacts& session);
 
 // Returns the type without its modifier. Fails with 0A000 for a PostgreSQL type that Isochron
-// lacks, and with 42704 for an unknown type.
-absl::StatusOr<Type> RequireType(const syntax::TypeName& name);
+// lacks, and with 42704 for an unknown type. Without a catalog, it finds only built-in types.
+absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog = nullptr);
 // Like RequireType(), but parses text such as "character varying(10)[]". Bad syntax fails with
 // 42601.
-absl::StatusOr<Type> ParseTypeName(absl::string_view text);
+absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalog = nullptr);
+// Whether the object is a user-defined type, or a table or view, which has a row type.
+bool DefinesType(const Table& object);
+// Requires DefinesType(object).
+Type TypeDefinedBy(const Table& object);
+// Finds a built-in or user-defined type.
+std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid);
 
 // Whether the function with this name reads SessionFacts::roles_and_comments().
 bool NeedsRolesOrComments(absl::string_view function);

@@ -16,6 +16,7 @@
 #include "sql/expression/identifier.h"
 #include "sql/expression/numbered_functions.h"
 #include "sql/expression/object_lookup.h"
+#include "sql/expression/object_text.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -28,13 +29,16 @@ struct KnownFunction {
 
 // pg_type.typinput, by which drivers tell arrays from other types.
 constexpr KnownFunction kFunctions[] = {
-    {34, "namein"},       {38, "int2in"},     {42, "int4in"},           {44, "regprocin"},
-    {46, "textin"},       {109, "unknownin"}, {200, "float4in"},        {214, "float8in"},
-    {460, "int8in"},      {750, "array_in"},  {1044, "bpcharin"},       {1046, "varcharin"},
-    {1084, "date_in"},    {1143, "time_in"},  {1150, "timestamptz_in"}, {1160, "interval_in"},
-    {1242, "boolin"},     {1244, "byteain"},  {1245, "charin"},         {1312, "timestamp_in"},
-    {1701, "numeric_in"}, {1798, "oidin"},    {2218, "regclassin"},     {2220, "regtypein"},
-    {2290, "record_in"},  {2298, "void_in"},  {2952, "uuid_in"},        {3806, "jsonb_in"},
+    {34, "namein"},       {38, "int2in"},      {42, "int4in"},           {44, "regprocin"},
+    {46, "textin"},       {109, "unknownin"},  {200, "float4in"},        {214, "float8in"},
+    {460, "int8in"},      {750, "array_in"},   {1044, "bpcharin"},       {1046, "varcharin"},
+    {1084, "date_in"},    {1143, "time_in"},   {1150, "timestamptz_in"}, {1160, "interval_in"},
+    {1242, "boolin"},     {1244, "byteain"},   {1245, "charin"},         {1312, "timestamp_in"},
+    {1701, "numeric_in"}, {1798, "oidin"},     {2218, "regclassin"},     {2220, "regtypein"},
+    {2290, "record_in"},  {2298, "void_in"},   {2952, "uuid_in"},        {3806, "jsonb_in"},
+    {321, "json_in"},     {436, "macaddr_in"}, {910, "inet_in"},         {1267, "cidr_in"},
+    {1350, "timetz_in"},  {1564, "bit_in"},    {1579, "varbit_in"},      {2597, "domain_in"},
+    {3506, "enum_in"},    {3834, "range_in"},  {4001, "jsonpath_in"},
 };
 
 absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_view text) {
@@ -43,8 +47,8 @@ absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_v
   return found.index == nullptr ? OidOf(*found.table) : OidOf(*found.table, *found.index);
 }
 
-absl::StatusOr<int64_t> FindTypeOid(absl::string_view text) {
-  ASSIGN_OR_RETURN(const Type type, ParseTypeName(text));
+absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text) {
+  ASSIGN_OR_RETURN(const Type type, ParseTypeName(text, &catalog));
   return OidOf(type);
 }
 
@@ -73,22 +77,22 @@ absl::StatusOr<int64_t> FindFunction(absl::string_view text) {
   return FindFunctionOid(text);
 }
 
-absl::StatusOr<int64_t> FindSchema(absl::string_view text) {
+absl::StatusOr<int64_t> FindSchema(const Catalog& catalog, absl::string_view text) {
   ASSIGN_OR_RETURN(const std::vector<std::string> parts, SplitIdentifiers(text));
-  const uint32_t oid = parts.size() == 1 ? OidOfSchema(parts[0]) : 0;
-  if (oid != 0) return oid;
+  const Table* const schema = parts.size() == 1 ? catalog.FindSchema(parts[0]) : nullptr;
+  if (schema != nullptr) return OidOf(*schema);
   return SqlError(sqlstate::kInvalidSchema, absl::StrCat("schema \"", text, "\" does not exist"));
 }
 
 std::string RelationName(const Catalog& catalog, int64_t oid) {
   const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
-  if (object.table == nullptr || object.check != nullptr) return absl::StrCat(oid);
-  const Table& table = *object.table;
-  const std::string& name = object.index != nullptr ? object.index->name : table.name;
-  const bool visible =
-      object.index != nullptr ? table.schema == "public" : catalog.FindTable("", name) == &table;
-  const std::string quoted = QuoteIdentifier(name);
-  return visible ? quoted : absl::StrCat(QuoteIdentifier(table.schema), ".", quoted);
+  return IsInPgClass(object) ? ShownName(catalog, object) : absl::StrCat(oid);
+}
+
+// Without a session, only the built-in objects have names.
+const Catalog& NamingCatalog(const Evaluation& in) {
+  static const Catalog* const built_in = new Catalog(0, {});
+  return in.session != nullptr ? in.session->catalog() : *built_in;
 }
 
 }  // namespace
@@ -97,22 +101,24 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   uint32_t number = 0;
   if (text == "-") return 0;
   if (absl::SimpleAtoi(text, &number)) return number;
-  if (type == TypeId::kRegtype) return FindTypeOid(text);
+  if (type == TypeId::kRegtype) return FindTypeOid(NamingCatalog(in), text);
   if (type == TypeId::kRegproc) return FindFunction(text);
   if (type == TypeId::kRegprocedure) return FindProcedure(text);
-  if (type == TypeId::kRegnamespace) return FindSchema(text);
+  if (type == TypeId::kRegnamespace) return FindSchema(NamingCatalog(in), text);
   return FindRelation(*in.session, text);
 }
 
 std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
   if (oid == 0) return "-";
   if (type == TypeId::kRegtype) {
-    const std::optional<Type> named = TypeOfOid(static_cast<uint32_t>(oid));
-    return named ? TypeName(*named) : absl::StrCat(oid);
+    const std::optional<Type> named = TypeOfOid(NamingCatalog(in), static_cast<uint32_t>(oid));
+    return named ? ShownName(NamingCatalog(in), *named) : absl::StrCat(oid);
   }
   if (type == TypeId::kRegnamespace) {
-    const absl::string_view schema = SchemaOfOid(static_cast<uint32_t>(oid));
-    return schema.empty() ? absl::StrCat(oid) : QuoteIdentifier(schema);
+    for (const Table* const schema : NamingCatalog(in).schemas()) {
+      if (OidOf(*schema) == oid) return QuoteIdentifier(schema->name);
+    }
+    return absl::StrCat(oid);
   }
   if (type == TypeId::kRegproc || type == TypeId::kRegprocedure) {
     const auto* const found =

@@ -47,6 +47,7 @@ FunctionEntries ArrayFunctions();
 FunctionEntries SystemFunctions();
 FunctionEntries CatalogFunctions();
 FunctionEntries PrivilegeFunctions();
+FunctionEntries WaitingFunctions();
 FunctionEntries RowIdFunctions();
 FunctionEntries ComparisonFunctions();
 FunctionEntries NumberOperators();

@@ -6,6 +6,7 @@ add_floor(
           session_views.cc setting_table.cc settings.cc sql_transaction.cc statement_cache.cc
           transaction_block.cc copy_options.cc portal.cc search_path.cc session_fetch.cc
           session_tables.cc table_lock.cc
+          relation_sizes.cc waiting_calls.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/schema sql/roles sql/views sql/coordination
   PACKAGES absl::span absl::status absl::statusor absl::strings)

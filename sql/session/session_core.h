@@ -44,6 +44,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> Sync();
   runtime::Task<absl::Status> EndBatch();
   void Failed();
+  runtime::Task<void> ReleaseLocks() { return calls_.ReleaseLocks(); }
   void RecordError(const ErrorReport& report);
   void Cancel();
   TransactionState state() const;
@@ -257,6 +258,7 @@ class Session::Core final : public SessionFacts {
     uint64_t rows_copied = 0;     // Committed by a COPY that has not finished.
   };
   Progress progress_;
+  WaitingCalls calls_{&database_, &settings_, &block_, &notices_};
   SessionViews views_;
 
   // The catalog of the current or most recent statement.

@@ -11,7 +11,6 @@
 #include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
-#include "sql/views/comment_views.h"
 
 namespace sql {
 
@@ -119,9 +118,11 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
     // The statement looked like a plain read, but a query nested in it locks rows.
     if (options.read_only && !read_only() && HasState(status, sqlstate::kReadOnlyTransaction)) {
       options = WriteOptions();
+      calls_.locks().UndoAttempt();
       continue;
     }
     if (!absl::IsAborted(status)) co_return status;
+    calls_.locks().UndoAttempt();
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
   }
 }
@@ -136,6 +137,7 @@ Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
     if (status.ok()) co_return co_await held.Release();
     if (!absl::IsAborted(status) || held.seen()) co_return status;
     held.Forget();
+    calls_.locks().UndoAttempt();
     block_.Restart();
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
   }
@@ -168,8 +170,7 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
   if (plan->writes && transaction->read_only()) co_return ReadOnlyViolation(NameOf(plan->kind));
   if (plan->kind != PlannedStatement::Kind::kSelect) HideWritesFromPortals(*transaction);
   if (std::ranges::any_of(query->statement->functions, NeedsRolesOrComments)) {
-    CO_ASSIGN_OR_RETURN(roles_and_comments_,
-                        co_await ReadRolesAndComments(&database_.gateway(), this));
+    CO_RETURN_IF_ERROR(co_await views_.LoadRolesAndComments(this));
   }
   if (plan->single_read && !block_.open()) transaction->ExpectOneRead();
   auto run =

@@ -93,6 +93,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           },
           [&](const syntax::Explain&) { return Explain(bound, sink); },
           [&](const syntax::Discard& discard) {
+            if (discard.kind == syntax::Discard::Kind::kSequences) calls_.ForgetSequences();
             const bool all = discard.kind == syntax::Discard::Kind::kAll;
             return Answer(all ? DiscardAll() : absl::OkStatus(), discard.tag, sink);
           },
@@ -184,6 +185,7 @@ Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control
     RollBackBlock();
   }
   if (control->chain) {
+    calls_.locks().EndTransaction();
     block_.Open(/*is_explicit=*/true, read_only ? ReadOptions() : WriteOptions());
   }
   co_return commits ? "COMMIT" : "ROLLBACK";
@@ -217,6 +219,7 @@ void Session::Core::RollBackBlock() {
 
 absl::Status Session::Core::RollBackTo(const std::string& savepoint) {
   ASSIGN_OR_RETURN(const uint64_t number, block_.RollBackTo(savepoint));
+  calls_.locks().RollBackTo(number);
   std::erase_if(portals_, [number](const auto& entry) { return entry.second.savepoint >= number; });
   if (block_.SchemaChangedSince(number)) WarnOfKeptDdl();
   return absl::OkStatus();
@@ -340,6 +343,8 @@ absl::Status Session::Core::DiscardAll() {
   }
   portals_.clear();
   statements_.clear();
+  calls_.ForgetSequences();
+  calls_.locks().UnlockAll();
   settings_.ResetAll();
   return absl::OkStatus();
 }

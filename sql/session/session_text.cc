@@ -35,7 +35,8 @@ Session::Core::Core(Database::Core* database, SessionOptions options)
               .application_name = std::move(options.application_name),
               .client_address = std::move(options.client_address),
               .connected = database->Now()},
-      views_(database, &settings_, &timeline_, &statements_, &portals_, &progress_.lasting) {
+      views_(database, &settings_, &timeline_, &statements_, &portals_, &block_, &calls_,
+             &roles_and_comments_, &progress_.lasting) {
   record_.process_id = database_.Register(&record_);
   SetState("idle");
   settings_.Fix("session_authorization", record_.user);
@@ -67,6 +68,7 @@ void Session::Core::UpdateFormat() {
   record_.application_name = effects.application_name;
   format_.time_zone = &time_zone_;
   format_.names = &names_;
+  format_.interval_style = effects.interval_style;
   format_.bytea_escape = effects.bytea_escape;
   format_.extra_float_digits = effects.extra_float_digits;
 }
@@ -123,6 +125,7 @@ Task<absl::Status> Session::Core::Run(std::string text, ResultSink* sink) {
     status = co_await RunAll(*std::move(statements), sink);
   }
   if (!status.ok()) Failed();
+  if (!calls_.locks().empty()) co_await ReleaseLocks();
   if (!block_.open()) ClosePortals();
   progress_ = {};
   EndStatement();
@@ -164,8 +167,10 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
                       .sqlstate = sqlstate::kQueryCancelled,
                       .message = "canceling statement due to statement timeout"});
   running_ = &scope;
+  calls_.locks().BeginAttempt();
   absl::Status status = co_await runtime::Under(&scope, std::move(statement));
   running_ = nullptr;
+  if (!calls_.locks().empty()) co_await ReleaseLocks();
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
   if (!status.ok() && scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
@@ -220,6 +225,7 @@ Task<absl::Status> Session::Core::Sync() {
 Task<absl::Status> Session::Core::EndBatch() {
   const absl::Status status = co_await Sync();
   if (!status.ok()) Failed();
+  if (!calls_.locks().empty()) co_await ReleaseLocks();
   progress_ = {};
   if (record_.state == "active") EndStatement();  // The batch only prepared statements.
   co_return status;
@@ -313,7 +319,7 @@ Task<absl::Status> Session::Sync() { return core_->EndBatch(); }
 
 Task<void> Session::Failed() {
   core_->Failed();
-  co_return;
+  co_await core_->ReleaseLocks();
 }
 
 void Session::RecordError(const ErrorReport& report) { core_->RecordError(report); }

@@ -5,13 +5,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/oids.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/setting_table.h"
+#include "sql/session/transaction_block.h"
 #include "sql/types/error.h"
+#include "sql/views/catalog_rows.h"
 #include "sql/views/comment_views.h"
 #include "sql/views/role_views.h"
 #include "sql/views/system_catalog.h"
@@ -78,6 +81,67 @@ std::vector<Row> ReadPgCursors(const Table& view, const Portals& portals) {
   return rows.Take();
 }
 
+Task<absl::StatusOr<std::vector<Row>>> ReadPgSequences(const Table* view, WaitingCalls* calls,
+                                                       const SessionFacts* session) {
+  ViewRows rows(*view);
+  const Catalog::Objects objects = session->catalog().database_objects();
+  for (const auto& object : objects) {
+    if (!object->sequence) continue;
+    const SequenceDefinition& sequence = *object->sequence;
+    CO_ASSIGN_OR_RETURN(const SequencePosition position,
+                        co_await calls->ReadSequence(object.get()));
+    rows.Add({{"schemaname", Text(object->schema)},
+              {"sequencename", Text(object->name)},
+              {"sequenceowner", OwnerNameOf(*session, *object)},
+              {"data_type", Number(OidOf(Type{sequence.type}))},
+              {"start_value", Number(sequence.start)},
+              {"min_value", Number(sequence.min)},
+              {"max_value", Number(sequence.max)},
+              {"increment_by", Number(sequence.increment)},
+              {"cycle", Datum(sequence.cycle)},
+              {"cache_size", Number(sequence.cache)},
+              {"last_value", position.called ? Number(position.value) : Datum()}});
+  }
+  co_return rows.Take();
+}
+
+// Lists the cluster's advisory locks. Row locks are in isochron.locks.
+Task<absl::StatusOr<std::vector<Row>>> ReadPgLocks(const Table* view, AdvisoryLocks* locks) {
+  CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues, co_await locks->List());
+  ViewRows rows(*view);
+  for (const auto& [key, queue] : queues) {
+    for (const AdvisoryRequest& request : queue) {
+      const Datum since(ToTimestamptz(runtime::Timestamp(request.since)));
+      rows.Add({{"locktype", Datum("advisory")},
+                {"database", Number(key.database)},
+                {"relation", Datum()},
+                {"page", Datum()},
+                {"tuple", Datum()},
+                {"transactionid", Datum()},
+                {"classid", Number(static_cast<uint32_t>(key.number >> 32))},
+                {"objid", Number(static_cast<uint32_t>(key.number))},
+                {"objsubid", Number(key.is_pair ? 2 : 1)},
+                {"pid", Number(request.process_id)},
+                {"mode", Datum(request.shared ? "ShareLock" : "ExclusiveLock")},
+                {"granted", Datum(request.granted)},
+                {"waitstart", request.granted ? Datum() : since}});
+    }
+  }
+  co_return rows.Take();
+}
+
+// Whether the view may name a role other than the session's own.
+bool ShowsOtherOwners(const Table& view, const SessionFacts& session) {
+  const auto is_owner = [](const Column& column) {
+    return column.name.ends_with("owner") || column.name == "datdba";
+  };
+  const auto has_other_owner = [&session](const auto& object) {
+    return !object->owner.empty() && object->owner != session.user();
+  };
+  return std::ranges::any_of(view.columns, is_owner) &&
+         std::ranges::any_of(session.catalog().objects(), has_other_owner);
+}
+
 }  // namespace
 
 // Builds pg_stat_activity, which monitoring tools read.
@@ -126,19 +190,44 @@ std::vector<Row> SessionViews::Timeline() const {
   return rows;
 }
 
-Task<absl::StatusOr<std::vector<Row>>> SessionViews::Read(const Table* view,
-                                                          const SessionFacts* session) {
+Task<absl::Status> SessionViews::LoadRolesAndComments(const SessionFacts* session) {
+  const SqlTransaction* const transaction = block_.transaction();
+  const auto uncommitted =
+      transaction != nullptr && transaction->id() ? transaction->CopyWrites() : nullptr;
+  CO_ASSIGN_OR_RETURN(roles_and_comments_, co_await ReadRolesAndComments(
+                                               &database_.gateway(), session, uncommitted.get()));
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Table* view,
+                                                                      const SessionFacts* session) {
   if (view->name == "pg_stat_activity") co_return Activity(*view, *session);
   if (view->name == "pg_settings") co_return ReadPgSettings(*view, settings_, *session);
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);
   if (view->name == "pg_cursors") co_return ReadPgCursors(*view, portals_);
-  if (IsCommentView(*view)) co_return co_await ReadCommentView(view, &database_.gateway(), session);
+  if (view->name == "pg_locks") {
+    co_return co_await ReadPgLocks(view, &database_.coordination().advisory_locks());
+  }
+  if (IsCommentView(*view) || ShowsOtherOwners(*view, *session)) {
+    CO_RETURN_IF_ERROR(co_await LoadRolesAndComments(session));
+  }
+  if (IsCommentView(*view)) co_return ReadCommentView(*view, roles_and_comments_);
+  if (view->name == "pg_sequences") co_return co_await ReadPgSequences(view, &calls_, session);
   if (IsRoleView(*view)) {
     CO_ASSIGN_OR_RETURN(std::vector<Role> roles, co_await database_.Roles());
     co_return ReadRoleView(*view, std::move(roles), session->user());
   }
-  if (view->schema != "isochron") co_return ReadSystemCatalog(*view, *session);
+  co_return ReadSystemCatalog(*view, *session);
+}
+
+Task<absl::StatusOr<std::vector<Row>>> SessionViews::Read(const Table* view,
+                                                          const SessionFacts* session) {
+  if (view->sequence) {
+    CO_ASSIGN_OR_RETURN(const SequencePosition position, co_await calls_.ReadSequence(view));
+    co_return std::vector<Row>{{Number(position.value), Number(0), Datum(position.called)}};
+  }
+  if (view->schema != "isochron") co_return co_await ReadStandardView(view, session);
   if (view->name == "settings") co_return Settings(*session);
   if (view->name == "timeline") co_return Timeline();
   if (database_.cluster_views() != nullptr) {
@@ -156,6 +245,11 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Call(std::string function, 
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(
         std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(seconds))));
     co_return std::vector<Row>{{Datum("")}};
+  }
+  if (absl::string_view name = function; absl::ConsumePrefix(&name, "pg_catalog.")) {
+    CO_ASSIGN_OR_RETURN(Datum value,
+                        co_await calls_.Call(std::string(name), std::move(arguments), session));
+    co_return std::vector<Row>{{std::move(value)}};
   }
   if (database_.cluster_views() != nullptr) {
     cluster_called_ = true;

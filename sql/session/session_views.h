@@ -7,10 +7,12 @@
 
 #include <vector>
 
+#include "sql/catalog/roles_and_comments.h"
 #include "sql/exec/execute.h"
 #include "sql/session/database_core.h"
 #include "sql/session/portal.h"
 #include "sql/session/settings.h"
+#include "sql/session/waiting_calls.h"
 #include "txn/gateway/timeline.h"
 
 namespace sql {
@@ -21,12 +23,16 @@ class SessionViews final : public SystemViews {
   // because no rollback undoes its effects.
   SessionViews(Database::Core* database, const Settings* settings,
                const std::vector<txn::TimelineStep>* timeline, const PreparedStatements* statements,
-               const Portals* portals, bool* cluster_called)
+               const Portals* portals, const TransactionBlock* block, WaitingCalls* calls,
+               RolesAndComments* roles_and_comments, bool* cluster_called)
       : database_(*database),
         settings_(*settings),
         timeline_(*timeline),
         statements_(*statements),
         portals_(*portals),
+        block_(*block),
+        calls_(*calls),
+        roles_and_comments_(*roles_and_comments),
         cluster_called_(*cluster_called) {}
 
   runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
@@ -34,7 +40,12 @@ class SessionViews final : public SystemViews {
   runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
                                                        const SessionFacts* session) override;
 
+  // Refreshes the session's roles and comments.
+  runtime::Task<absl::Status> LoadRolesAndComments(const SessionFacts* session);
+
  private:
+  runtime::Task<absl::StatusOr<std::vector<Row>>> ReadStandardView(const Table* view,
+                                                                   const SessionFacts* session);
   std::vector<Row> Activity(const Table& view, const SessionFacts& facts) const;
   std::vector<Row> Settings(const SessionFacts& session) const;
   std::vector<Row> Timeline() const;
@@ -44,6 +55,9 @@ class SessionViews final : public SystemViews {
   const std::vector<txn::TimelineStep>& timeline_;
   const PreparedStatements& statements_;
   const Portals& portals_;
+  const TransactionBlock& block_;
+  WaitingCalls& calls_;
+  RolesAndComments& roles_and_comments_;
   bool& cluster_called_;
 };
 

@@ -32,6 +32,12 @@ std::optional<runtime::Duration> TimeoutOf(const std::vector<std::string>& value
   return timeout == runtime::Duration::zero() ? std::nullopt : timeout;
 }
 
+IntervalStyle IntervalStyleOf(absl::string_view name) {
+  if (name == "iso_8601") return IntervalStyle::kIso8601;
+  if (name == "sql_standard") return IntervalStyle::kSqlStandard;
+  return name == "postgres" ? IntervalStyle::kPostgres : IntervalStyle::kPostgresVerbose;
+}
+
 // The values must already have been validated.
 SettingEffects EffectsOf(const std::vector<std::string>& values) {
   SettingEffects effects;
@@ -44,6 +50,7 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   const std::string& level = Known(values, "client_min_messages");
   effects.send_warnings = level != "error";
   effects.send_notices = effects.send_warnings && level != "warning";
+  effects.interval_style = IntervalStyleOf(Known(values, "IntervalStyle"));
   effects.bytea_escape = Known(values, "bytea_output") == "escape";
   CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
   effects.read_only = Known(values, "default_transaction_read_only") == "on";

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
+#include "sql/types/format.h"
 #include "sql/types/time_zone.h"
 
 namespace sql {
@@ -28,6 +29,7 @@ struct SettingEffects {
   bool send_notices = true;  // Derived from the setting client_min_messages.
   bool send_warnings = true;
   bool bytea_escape = false;
+  IntervalStyle interval_style = IntervalStyle::kPostgres;
   int extra_float_digits = 1;
   bool read_only = false;  // The setting default_transaction_read_only.
   bool keep_timeline = false;

@@ -9,5 +9,8 @@ add_floor(
     type_views.cc
     view_rows.cc
     comment_views.cc
-  FLOORS runtime storage txn sql/types sql/catalog sql/expression sql/plan sql/exec sql/roles
+    constraint_views.cc
+    dependency_views.cc
+  FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/expression sql/plan sql/exec
+         sql/roles
   PACKAGES absl::span absl::strings)

@@ -9,6 +9,7 @@
 #include "sql/roles/roles.h"
 #include "sql/views/catalog_rows.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -16,14 +17,27 @@ using runtime::Task;
 
 namespace {
 
-void AddComments(const CommentRows& rows, const SessionFacts& session, RolesAndComments* result) {
+void AddComments(const CommentRows& rows, const txn::WriteBuffer* uncommitted,
+                 const SessionFacts& session, RolesAndComments* result) {
   const auto add = [&](const storage::Key& key, const ObjectAddress& object) {
+    if (const auto* const written = uncommitted != nullptr ? uncommitted->Find(key) : nullptr) {
+      if (*written) result->comments[object] = **written;
+      return;
+    }
     const auto row = rows.find(key);
     if (row != rows.end()) result->comments[object] = row->second;
   };
-  ForEachTable(session, [&add](const Table& table) {
-    for (const auto& [key, object] : CommentableObjects(table)) add(key, object);
-  });
+  const auto add_all = [&add](const Table& entry) {
+    for (auto [key, object] : CommentableObjects(entry)) {
+      if (object.oid == OidOf(entry) && object.column == 0) object.kind = ListingOf(entry);
+      add(key, object);
+    }
+  };
+  const Catalog& catalog = session.catalog();
+  for (const auto& view : catalog.system_views()) add_all(*view);
+  for (const auto& object : catalog.database_objects()) add_all(*object);
+  for (const Table* const schema : catalog.schemas()) add_all(*schema);
+  for (const Table* const database : catalog.databases()) add_all(*database);
   for (const SchemaOid& schema : Schemas()) {
     add(CommentKey(TableId(0), CommentOn::kSchema, schema.name),
         {ObjectClass::kSchema, schema.oid});
@@ -37,7 +51,8 @@ void AddComments(const CommentRows& rows, const SessionFacts& session, RolesAndC
 }  // namespace
 
 Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gateway,
-                                                            const SessionFacts* session) {
+                                                            const SessionFacts* session,
+                                                            const txn::WriteBuffer* uncommitted) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
   SnapshotRows snapshot(reads.get());
   CO_ASSIGN_OR_RETURN(const std::vector<Role> roles,
@@ -46,7 +61,7 @@ Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gatewa
   RolesAndComments result;
   for (const Role& role : roles) result.role_oids[role.name] = role.oid;
   result.role_oids[session->user()] = kOwnerOid;
-  if (!rows.empty()) AddComments(rows, *session, &result);
+  if (!rows.empty() || uncommitted != nullptr) AddComments(rows, uncommitted, *session, &result);
   co_return result;
 }
 
@@ -55,12 +70,9 @@ bool IsCommentView(const Table& view) {
          (view.name == "pg_description" || view.name == "pg_shdescription");
 }
 
-Task<absl::StatusOr<std::vector<Row>>> ReadCommentView(const Table* view, txn::Gateway* gateway,
-                                                       const SessionFacts* session) {
-  CO_ASSIGN_OR_RETURN(const RolesAndComments stored,
-                      co_await ReadRolesAndComments(gateway, session));
-  const bool shared = view->name == "pg_shdescription";
-  ViewRows rows(*view);
+std::vector<Row> ReadCommentView(const Table& view, const RolesAndComments& stored) {
+  const bool shared = view.name == "pg_shdescription";
+  ViewRows rows(view);
   for (const auto& [object, text] : stored.comments) {
     if (IsShared(object.kind) != shared) continue;
     const ViewRows::Field oid{"objoid", Number(object.oid)};
@@ -71,7 +83,7 @@ Task<absl::StatusOr<std::vector<Row>>> ReadCommentView(const Table* view, txn::G
       rows.Add({oid, kind, {"objsubid", Number(object.column)}, {"description", Text(text)}});
     }
   }
-  co_return rows.Take();
+  return rows.Take();
 }
 
 }  // namespace sql

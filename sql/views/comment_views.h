@@ -12,19 +12,20 @@
 
 namespace txn {
 class Gateway;
-}
+class WriteBuffer;
+}  // namespace txn
 
 namespace sql {
 
 // Reads the latest committed state in a separate snapshot, so it takes no locks and does not start
 // the session's transaction. Omits comments on objects that the session's catalog lacks.
-runtime::Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gateway,
-                                                                     const SessionFacts* session);
+// `uncommitted` holds the writes of the session's transaction, or is null.
+runtime::Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(
+    txn::Gateway* gateway, const SessionFacts* session,
+    const txn::WriteBuffer* uncommitted = nullptr);
 
 bool IsCommentView(const Table& view);
-runtime::Task<absl::StatusOr<std::vector<Row>>> ReadCommentView(const Table* view,
-                                                                txn::Gateway* gateway,
-                                                                const SessionFacts* session);
+std::vector<Row> ReadCommentView(const Table& view, const RolesAndComments& stored);
 
 }  // namespace sql
 

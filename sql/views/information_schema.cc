@@ -7,43 +7,74 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/numbered_functions.h"
+#include "sql/expression/object_text.h"
+#include "sql/plan/planner.h"
+#include "sql/syntax/parse.h"
 #include "sql/types/modifier.h"
+#include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {
 
+// The standard knows neither materialized views nor the temporary tables of other sessions.
+void ForEachStandardTable(const SessionFacts& session,
+                          const std::function<void(const Table&)>& visit) {
+  ForEachTable(session, [&](const Table& table) {
+    if (table.sequence || table.is_type() || table.is_materialized_view()) return;
+    if (!table.temporary() || table.schema == session.catalog().scope().temporary_schema)
+      visit(table);
+  });
+}
+
+// The planner decides which views are simple enough to be updatable.
+Datum TakesWrites(const Catalog& catalog, const Table& table) {
+  if (table.kind != Table::Kind::kView) return YesOrNo(table.kind == Table::Kind::kStored);
+  const auto deletion = syntax::Parse("DELETE FROM " + NameWithSchema(table));
+  const auto copy = std::make_shared<const Catalog>(catalog, catalog.scope());
+  return YesOrNo(deletion.ok() && PlanStatement(deletion->front(), copy, {}).ok());
+}
+
 void FillSchemata(const SessionFacts& session, ViewRows* rows) {
-  for (const SchemaOid& schema : Schemas()) {
+  for (const Table* const schema : session.catalog().schemas()) {
     rows->Add({{"catalog_name", Text(session.database())},
-               {"schema_name", Text(schema.name)},
-               {"schema_owner", Text(session.user())}});
+               {"schema_name", Text(schema->name)},
+               {"schema_owner", OwnerNameOf(session, *schema)}});
   }
 }
 
 void FillSchemaTables(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, [&](const Table& table) {
     rows->Add({{"table_catalog", Text(session.database())},
                {"table_schema", Text(table.schema)},
                {"table_name", Text(table.name)},
-               {"table_type", Datum(IsView(table) ? "VIEW" : "BASE TABLE")},
-               {"is_insertable_into", YesOrNo(table.kind == Table::Kind::kStored)},
+               {"table_type", Datum(table.temporary() ? "LOCAL TEMPORARY"
+                                    : IsView(table)   ? "VIEW"
+                                                      : "BASE TABLE")},
+               {"is_insertable_into", TakesWrites(session.catalog(), table)},
                {"is_typed", Datum("NO")}});
   });
 }
 
 void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, [&](const Table& table) {
     if (!IsView(table)) return;
+    const Datum takes_writes = TakesWrites(session.catalog(), table);
     rows->Add({{"table_catalog", Text(session.database())},
                {"table_schema", Text(table.schema)},
                {"table_name", Text(table.name)},
                {"check_option", Datum("NONE")},
-               {"is_updatable", Datum("NO")},
-               {"is_insertable_into", Datum("NO")},
+               {"is_updatable", takes_writes},
+               {"is_insertable_into", takes_writes},
                {"is_trigger_updatable", Datum("NO")},
                {"is_trigger_deletable", Datum("NO")},
                {"is_trigger_insertable_into", Datum("NO")}});
+    if (!table.view) return;
+    constexpr const char* kCheckOptions[] = {"NONE", "LOCAL", "CASCADED"};
+    rows->Amend(
+        {{"view_definition", Text(ShownViewQuery(session.catalog(), *table.view))},
+         {"check_option", Datum(kCheckOptions[static_cast<size_t>(table.view->check_option)])}});
   });
 }
 
@@ -89,9 +120,13 @@ Measures MeasuresOf(const Type& type) {
       if (length < 0) return {.bytes = Number(kTextBytes)};
       return {.characters = Number(length), .bytes = Number(length * kCharacterBytes)};
     }
+    case TypeId::kBit:
+    case TypeId::kVarbit:
+      return {.characters = type.modifier < 0 ? Datum() : Number(type.modifier)};
     case TypeId::kDate:
       return {.second_digits = Number(0)};
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
     case TypeId::kInterval:
@@ -106,122 +141,150 @@ Datum IdentityGeneration(const Column& column) {
   return Datum(column.identity == Column::Identity::kAlways ? "ALWAYS" : "BY DEFAULT");
 }
 
+// Sets the columns that the views columns, domains and element_types have in common.
+void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows) {
+  const Measures measures = MeasuresOf(type);
+  rows->Amend({{"data_type", Text(type.array        ? "ARRAY"
+                                  : type.definition ? "USER-DEFINED"
+                                                    : TypeName({type.id}))},
+               {"character_maximum_length", measures.characters},
+               {"character_octet_length", measures.bytes},
+               {"numeric_precision", measures.precision},
+               {"numeric_precision_radix", measures.radix},
+               {"numeric_scale", measures.scale},
+               {"datetime_precision", measures.second_digits},
+               {"udt_catalog", Text(session.database())},
+               {"udt_schema", Text(type.definition ? type.definition->schema : "pg_catalog")},
+               {"udt_name", Text(InternalNameOf(type))}});
+}
+
+void AmendWithDomain(const SessionFacts& session, const TypeDefinition& domain, ViewRows* rows) {
+  rows->Amend({{"domain_catalog", Text(session.database())},
+               {"domain_schema", Text(domain.schema)},
+               {"domain_name", Text(domain.name)}});
+  AmendWithType(session, domain.base, rows);
+}
+
+Datum Digits(int64_t number) { return Datum(absl::StrCat(number)); }
+
 void AddColumn(const SessionFacts& session, const Table& table, const Column& column,
                ViewRows* rows) {
-  const Type& type = column.type;
-  const Measures measures = MeasuresOf(type);
-  const std::string short_name(ShortTypeName(type.id));
+  const Datum expression = TextOrNull(ShownDefault(session.catalog(), column));
+  const bool not_null =
+      column.not_null || (IsDomain(column.type) && column.type.definition->not_null);
   rows->Add({{"table_catalog", Text(session.database())},
              {"table_schema", Text(table.schema)},
              {"table_name", Text(table.name)},
              {"column_name", Text(column.name)},
              {"ordinal_position", Number(column.id.value())},
-             {"column_default", ShowsDefault(column) ? Text(column.default_text) : Datum()},
-             {"is_nullable", YesOrNo(!column.not_null)},
-             {"data_type", type.array ? Datum("ARRAY") : Text(TypeName({type.id}))},
-             {"character_maximum_length", measures.characters},
-             {"character_octet_length", measures.bytes},
-             {"numeric_precision", measures.precision},
-             {"numeric_precision_radix", measures.radix},
-             {"numeric_scale", measures.scale},
-             {"datetime_precision", measures.second_digits},
-             {"interval_precision", Datum()},
-             {"udt_catalog", Text(session.database())},
-             {"udt_schema", Datum("pg_catalog")},
-             {"udt_name", Text(absl::StrCat(type.array ? "_" : "", short_name))},
-             {"maximum_cardinality", Datum()},
-             {"dtd_identifier", Text(absl::StrCat(column.id.value()))},
+             {"column_default", column.generated() ? Datum() : expression},
+             {"is_nullable", YesOrNo(!not_null)},
+             {"dtd_identifier", Digits(column.id.value())},
              {"is_self_referencing", Datum("NO")},
              {"is_identity", YesOrNo(column.identity != Column::Identity::kNone)},
              {"identity_generation", IdentityGeneration(column)},
              {"identity_cycle", Datum("NO")},
-             {"is_generated", Datum("NEVER")},
-             {"is_updatable", YesOrNo(table.kind == Table::Kind::kStored)}});
+             {"is_generated", Datum(column.generated() ? "ALWAYS" : "NEVER")},
+             {"generation_expression", column.generated() ? expression : Datum()}});
+  if (IsDomain(column.type)) {
+    AmendWithDomain(session, *column.type.definition, rows);
+  } else {
+    AmendWithType(session, column.type, rows);
+  }
+  if (column.identity == Column::Identity::kNone) return;
+  if (const Table* const owned = session.catalog().FindOwnedSequence(table.id, column.id)) {
+    const SequenceDefinition& sequence = *owned->sequence;
+    rows->Amend({{"identity_start", Digits(sequence.start)},
+                 {"identity_increment", Digits(sequence.increment)},
+                 {"identity_maximum", Digits(sequence.max)},
+                 {"identity_minimum", Digits(sequence.min)},
+                 {"identity_cycle", YesOrNo(sequence.cycle)}});
+  }
 }
 
 void FillColumns(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, [&](const Table& table) {
+    const Datum takes_writes = TakesWrites(session.catalog(), table);
     for (const Column& column : table.columns) {
-      if (!column.hidden) AddColumn(session, table, column, rows);
+      if (column.hidden) continue;
+      AddColumn(session, table, column, rows);
+      rows->Amend({{"is_updatable", takes_writes}});
     }
   });
 }
 
-void AddConstraint(const SessionFacts& session, const Table& table, const std::string& name,
-                   const char* type, ViewRows* rows) {
-  rows->Add({{"constraint_catalog", Text(session.database())},
-             {"constraint_schema", Text(table.schema)},
-             {"constraint_name", Text(name)},
-             {"table_catalog", Text(session.database())},
-             {"table_schema", Text(table.schema)},
-             {"table_name", Text(table.name)},
-             {"constraint_type", Datum(type)},
-             {"is_deferrable", Datum("NO")},
-             {"initially_deferred", Datum("NO")},
-             {"enforced", Datum("YES")},
-             {"nulls_distinct", std::string_view(type) == "UNIQUE" ? Datum("YES") : Datum()}});
-}
-
-void ForEachKey(const SessionFacts& session,
-                const std::function<void(const Table&, const Index&)>& visit) {
-  ForEachIndex(session, [&visit](const Table& table, const Index& index) {
-    if (index.constraint) visit(table, index);
-  });
-}
-
-void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
-  ForEachKey(session, [&](const Table& table, const Index& index) {
-    const bool is_primary = IsPrimary(table, index);
-    AddConstraint(session, table, index.name, is_primary ? "PRIMARY KEY" : "UNIQUE", rows);
-  });
-  for (const auto& table : session.catalog().tables()) {
-    for (const Check& check : table->checks) {
-      AddConstraint(session, *table, check.name, "CHECK", rows);
+void FillElementTypes(const SessionFacts& session, ViewRows* rows) {
+  ForEachStandardTable(session, [&](const Table& table) {
+    for (const Column& column : table.columns) {
+      if (column.hidden || !column.type.array) continue;
+      rows->Add({{"object_catalog", Text(session.database())},
+                 {"object_schema", Text(table.schema)},
+                 {"object_name", Text(table.name)},
+                 {"object_type", Datum("TABLE")},
+                 {"collection_type_identifier", Digits(column.id.value())},
+                 {"dtd_identifier", Text(absl::StrCat("a", column.id.value()))}});
+      AmendWithType(session, ElementTypeOf(column.type), rows);
     }
+  });
+}
+
+void FillDomains(const SessionFacts& session, ViewRows* rows) {
+  for (const auto& object : session.catalog().database_objects()) {
+    if (object->kind != Table::Kind::kDomain) continue;
+    rows->Add(
+        {{"domain_default", TextOrNull(ShownDefault(session.catalog(), object->columns.front()))},
+         {"dtd_identifier", Digits(1)}});
+    AmendWithDomain(session, *object->type.definition, rows);
   }
 }
 
-void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
-  for (const auto& table : session.catalog().tables()) {
-    for (const Check& check : table->checks) {
-      rows->Add({{"constraint_catalog", Text(session.database())},
-                 {"constraint_schema", Text(table->schema)},
-                 {"constraint_name", Text(check.name)},
-                 {"check_clause", Text(absl::StrCat("((", check.text, "))"))}});
-    }
+void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
+  ForEachTable(session, [&](const Table& table) {
+    if (!table.sequence || table.sequence->identity) return;
+    const SequenceDefinition& sequence = *table.sequence;
+    const Measures measures = MeasuresOf({sequence.type});
+    rows->Add({{"sequence_catalog", Text(session.database())},
+               {"sequence_schema", Text(table.schema)},
+               {"sequence_name", Text(table.name)},
+               {"data_type", Text(TypeName({sequence.type}))},
+               {"numeric_precision", measures.precision},
+               {"numeric_precision_radix", measures.radix},
+               {"numeric_scale", measures.scale},
+               {"start_value", Digits(sequence.start)},
+               {"minimum_value", Digits(sequence.min)},
+               {"maximum_value", Digits(sequence.max)},
+               {"increment", Digits(sequence.increment)},
+               {"cycle_option", YesOrNo(sequence.cycle)}});
+  });
+}
+
+void FillRoutines(const SessionFacts& session, ViewRows* rows) {
+  for (const NumberedFunction& function : NumberedFunctions()) {
+    rows->Add({{"specific_catalog", Text(session.database())},
+               {"specific_schema", Datum("pg_catalog")},
+               {"specific_name", Text(absl::StrCat(function.name, "_", function.oid))},
+               {"routine_catalog", Text(session.database())},
+               {"routine_schema", Datum("pg_catalog")},
+               {"routine_name", Text(function.name)},
+               {"routine_type", function.function != nullptr ? Datum("FUNCTION") : Datum()},
+               {"data_type", Text(function.result.array ? "ARRAY" : TypeName(function.result))},
+               {"type_udt_name", Text(InternalNameOf(function.result))},
+               {"routine_body", Datum("EXTERNAL")},
+               {"external_language", Datum("INTERNAL")}});
   }
 }
 
-// Fills key_column_usage, which unlike constraint_column_usage has each column's key position.
-void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
-  ForEachKey(session, [&](const Table& table, const Index& index) {
-    int64_t position = 0;
-    for (const IndexColumn& part : index.columns) {
-      rows->Add({{"constraint_catalog", Text(session.database())},
-                 {"constraint_schema", Text(table.schema)},
-                 {"constraint_name", Text(index.name)},
-                 {"table_catalog", Text(session.database())},
-                 {"table_schema", Text(table.schema)},
-                 {"table_name", Text(table.name)},
-                 {"column_name", Text(table.columns[part.column].name)},
+void FillParameters(const SessionFacts& session, ViewRows* rows) {
+  for (const NumberedFunction& function : NumberedFunctions()) {
+    for (int64_t position = 0; const Type& type : function.arguments) {
+      rows->Add({{"specific_catalog", Text(session.database())},
+                 {"specific_schema", Datum("pg_catalog")},
+                 {"specific_name", Text(absl::StrCat(function.name, "_", function.oid))},
                  {"ordinal_position", Number(++position)},
-                 {"position_in_unique_constraint", Datum()}});
+                 {"parameter_mode", Datum("IN")}});
+      AmendWithType(session, type, rows);
     }
-  });
-}
-
-void FillConstraintColumns(const SessionFacts& session, ViewRows* rows) {
-  ForEachKey(session, [&](const Table& table, const Index& index) {
-    for (const IndexColumn& part : index.columns) {
-      rows->Add({{"table_catalog", Text(session.database())},
-                 {"table_schema", Text(table.schema)},
-                 {"table_name", Text(table.name)},
-                 {"column_name", Text(table.columns[part.column].name)},
-                 {"constraint_catalog", Text(session.database())},
-                 {"constraint_schema", Text(table.schema)},
-                 {"constraint_name", Text(index.name)}});
-    }
-  });
+  }
 }
 
 }  // namespace
@@ -232,10 +295,11 @@ absl::Span<const CatalogView> InformationSchema() {
       {"information_schema", "tables", FillSchemaTables},
       {"information_schema", "views", FillSchemaViews},
       {"information_schema", "columns", FillColumns},
-      {"information_schema", "table_constraints", FillTableConstraints},
-      {"information_schema", "check_constraints", FillCheckConstraints},
-      {"information_schema", "key_column_usage", FillKeyColumns},
-      {"information_schema", "constraint_column_usage", FillConstraintColumns},
+      {"information_schema", "element_types", FillElementTypes},
+      {"information_schema", "domains", FillDomains},
+      {"information_schema", "sequences", FillSchemaSequences},
+      {"information_schema", "routines", FillRoutines},
+      {"information_schema", "parameters", FillParameters},
   };
   return kViews;
 }

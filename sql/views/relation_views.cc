@@ -1,31 +1,21 @@
-// pg_class and the related views, which describe tables, columns, indexes and constraints.
-#include <set>
+// pg_class and the related views, which describe tables, columns, indexes, views and sequences.
 #include <string>
 #include <vector>
 
-#include "runtime/check.h"
+#include "absl/strings/str_join.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
-#include "sql/expression/function.h"
-#include "sql/plan/planner.h"
+#include "sql/expression/object_lookup.h"
+#include "sql/expression/object_text.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {
 
-// PostgreSQL's OIDs of the access methods, as in pg_am.
-constexpr int64_t kHeap = 2, kBtree = 403;
+constexpr double kNotCounted = -1;  // A value of pg_class.reltuples.
 
 // A column's id serves as pg_attribute.attnum, because it never changes and is never reused.
 int64_t NumberOf(const Column& column) { return column.id.value(); }
-
-std::vector<int64_t> KeyNumbers(const Table& table, const Index& index) {
-  std::vector<int64_t> numbers;
-  for (const IndexColumn& part : index.columns) {
-    numbers.push_back(NumberOf(table.columns[part.column]));
-  }
-  return numbers;
-}
 
 int64_t ShownColumns(const Table& table) {
   int64_t shown = 0;
@@ -33,43 +23,60 @@ int64_t ShownColumns(const Table& table) {
   return shown;
 }
 
-// Calls a SQL function on an oid, so that a view shows the same text as that function.
-Datum Describe(const SessionFacts& session, absl::string_view function, uint32_t oid) {
-  ParameterTypes none;
-  const absl::StatusOr<ExpressionPtr> call = Resolver(&none).MakeCall(
-      function, {MakeConstant({TypeId::kOid}, Number(oid))}, /*position=*/-1);
-  CHECK(call.ok()) << call.status();
-  absl::StatusOr<Datum> text = Evaluate(**call, {.session = &session});
-  return text.ok() ? *std::move(text) : Datum();
+// Returns the value of pg_class.relkind.
+const char* KindCode(const Table& table) {
+  if (IsView(table)) return "v";
+  if (table.sequence) return "S";
+  if (table.is_type()) return "c";
+  return table.view ? "m" : "r";
+}
+
+// PostgreSQL enforces foreign keys with triggers, and psql looks for keys only if there are some.
+bool HasTriggers(const Catalog& catalog, const Table& table) {
+  return !table.foreign_keys.empty() || !catalog.ReferencesTo(table.id).empty();
+}
+
+Datum RelationOptions(const Table& table) {
+  using CheckOption = ViewDefinition::CheckOption;
+  if (!table.view || table.view->check_option == CheckOption::kNone) return Datum();
+  Array options;
+  options.elements.emplace_back(table.view->check_option == CheckOption::kLocal
+                                    ? "check_option=local"
+                                    : "check_option=cascaded");
+  return Datum(std::move(options));
 }
 
 void FillClass(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& table) {
-    const bool is_view = IsView(table);
+    const bool has_rows = !IsView(table) && !table.sequence && !table.is_type();
     rows->Add({{"oid", Number(OidOf(table))},
                {"relname", Text(table.name)},
-               {"relnamespace", Number(OidOfSchema(table.schema))},
-               {"relowner", Number(kOwnerOid)},
-               {"relam", Number(is_view ? 0 : kHeap)},
-               {"relfilenode", Number(is_view ? 0 : OidOf(table))},
-               {"reltuples", Datum(-1.0)},  // -1 means unknown.
+               {"relnamespace", SchemaOidOf(session, table)},
+               {"reltype", Number(DefinesType(table) ? OidOf(table) : 0)},
+               {"relowner", OwnerOidOf(session, table)},
+               {"relam", Number(has_rows ? kHeap : 0)},
+               {"relfilenode", Number(has_rows ? OidOf(table) : 0)},
+               {"reltuples", Datum(kNotCounted)},
                {"relhasindex", Datum(!table.indexes.empty())},
-               {"relpersistence", Datum("p")},
-               {"relkind", Datum(is_view ? "v" : "r")},
+               {"relpersistence", Datum(table.temporary() ? "t" : "p")},
+               {"relkind", Datum(KindCode(table))},
                {"relnatts", Number(ShownColumns(table))},
                {"relchecks", Number(static_cast<int64_t>(table.checks.size()))},
-               {"relispopulated", Datum(true)},
-               {"relreplident", Datum(is_view ? "n" : "d")}});
+               {"relhasrules", Datum(table.view.has_value())},
+               {"relhastriggers", Datum(HasTriggers(session.catalog(), table))},
+               {"relispopulated", Datum(!table.view || table.view->populated)},
+               {"relreplident", Datum(has_rows ? "d" : "n")},
+               {"reloptions", RelationOptions(table)}});
   });
   ForEachIndex(session, [&](const Table& table, const Index& index) {
     rows->Add(
         {{"oid", Number(OidOf(table, index))},
          {"relname", Text(index.name)},
-         {"relnamespace", Number(OidOfSchema(table.schema))},
-         {"relowner", Number(kOwnerOid)},
+         {"relnamespace", SchemaOidOf(session, table)},
+         {"relowner", OwnerOidOf(session, table)},
          {"relam", Number(kBtree)},
          {"relfilenode", Number(OidOf(table, index))},
-         {"relpersistence", Datum("p")},
+         {"relpersistence", Datum(table.temporary() ? "t" : "p")},
          {"relkind", Datum("i")},
          {"relnatts", Number(static_cast<int64_t>(index.columns.size() + index.include.size()))},
          {"relispopulated", Datum(true)},
@@ -87,19 +94,21 @@ void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool 
                   ViewRows* rows) {
   const int16_t length = LengthOf(column.type);
   rows->Add({{"attrelid", Number(relation)},
-             {"attname", Text(column.name)},
+             {"attname", Text(column.is_index_expression() ? "expr" : column.name)},
              {"atttypid", Number(OidOf(column.type))},
              {"attstattarget", Number(-1)},
              {"attlen", Number(length)},
              {"attnum", Number(number)},
              {"attndims", Number(column.type.array ? 1 : 0)},
              {"attcacheoff", Number(-1)},
-             {"atttypmod", Number(IsVector(column.type) ? -1 : column.type.modifier)},
+             {"atttypmod",
+              Number(IsVector(column.type) || column.type.definition ? -1 : column.type.modifier)},
              {"attbyval", Datum(length > 0 && length <= 8)},
              {"attstorage", Datum(StorageOf(column.type))},
              {"attnotnull", Datum(of_table && column.not_null)},
              {"atthasdef", Datum(of_table && ShowsDefault(column))},
              {"attidentity", Datum(of_table ? IdentityCode(column) : "")},
+             {"attgenerated", Datum(of_table && column.generated() ? "s" : "")},
              {"attislocal", Datum(true)},
              {"attcollation", Number(CollationOf(column.type))}});
 }
@@ -123,98 +132,61 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDefaults(const SessionFacts& session, ViewRows* rows) {
-  for (const auto& table : session.catalog().tables()) {
-    for (const Column& column : table->columns) {
-      if (!ShowsDefault(column)) continue;
-      rows->Add({{"oid", Number(OidOf(*table))},
-                 {"adrelid", Number(OidOf(*table))},
-                 {"adnum", Number(NumberOf(column))},
-                 {"adbin", Text(column.default_text)}});
-    }
-  }
+  ForEachDefault(session, [&](const Table& table, const Column& column, uint32_t oid) {
+    rows->Add({{"oid", Number(oid)},
+               {"adrelid", Number(OidOf(table))},
+               {"adnum", Number(NumberOf(column))},
+               {"adbin", Text(ShownDefault(session.catalog(), column))}});
+  });
 }
 
 void FillIndex(const SessionFacts& session, ViewRows* rows) {
   constexpr int64_t kDescending = 1, kNullsFirst = 2;  // The flag bits of pg_index.indoption.
   ForEachIndex(session, [&](const Table& table, const Index& index) {
-    std::vector<int64_t> keys = KeyNumbers(table, index);
-    std::vector<int64_t> collations, options;
+    std::vector<size_t> keys;
+    std::vector<int64_t> collations, classes, options;
+    std::vector<std::string> expressions;
     for (const IndexColumn& part : index.columns) {
-      collations.push_back(CollationOf(table.columns[part.column].type));
+      const Column& column = table.columns[part.column];
+      keys.push_back(part.column);
+      if (column.is_index_expression()) {
+        expressions.push_back(ShownIndexColumn(session.catalog(), table, part.column));
+      }
+      collations.push_back(CollationOf(column.type));
+      classes.push_back(OperatorClassOf(column.type, part.operator_class));
       options.push_back((part.order.descending ? kDescending : 0) +
                         (part.order.nulls_first ? kNullsFirst : 0));
     }
-    for (const size_t column : index.include) keys.push_back(NumberOf(table.columns[column]));
-    const bool is_public = index.state == Index::State::kPublic;
+    keys.insert(keys.end(), index.include.begin(), index.include.end());
     rows->Add({{"indexrelid", Number(OidOf(table, index))},
                {"indrelid", Number(OidOf(table))},
                {"indnatts", Number(static_cast<int64_t>(keys.size()))},
                {"indnkeyatts", Number(static_cast<int64_t>(index.columns.size()))},
-               {"indisunique", Datum(index.unique)},
+               {"indisunique", Datum(index.unique || index.constraint)},
                {"indisprimary", Datum(IsPrimary(table, index))},
-               {"indimmediate", Datum(true)},
-               {"indisvalid", Datum(is_public)},
+               {"indimmediate", Datum(!index.deferrable())},
+               {"indisvalid", Datum(true)},
                {"indisready", Datum(true)},
                {"indislive", Datum(true)},
-               {"indkey", Numbers(keys)},
+               {"indkey", AttributeNumbers(table, keys)},
                {"indcollation", Numbers(collations)},
-               {"indclass", Numbers(std::vector<int64_t>(index.columns.size(), 0))},
-               {"indoption", Numbers(options)}});
+               {"indclass", Numbers(classes)},
+               {"indoption", Numbers(options)},
+               {"indexprs", TextOrNull(absl::StrJoin(expressions, ", "))}});
+    if (!index.partial()) return;
+    rows->Amend(
+        {{"indpred", Text("(" + ShownText(session.catalog(), index.predicate_text) + ")")}});
   });
-}
-
-void AddColumns(const Table& table, const ExpressionPtr& expression, std::set<int64_t>* numbers) {
-  if (const auto* const column = As<ColumnRef>(expression)) {
-    numbers->insert(NumberOf(table.columns[column->slot]));
-  }
-  for (const ExpressionPtr& part : PartsOf(*expression)) AddColumns(table, part, numbers);
-}
-
-// Returns the numbers of the columns that a CHECK constraint uses.
-std::vector<int64_t> CheckedNumbers(const Table& table, const Check& check) {
-  const absl::StatusOr<ExpressionPtr> bound = BindTableExpression(check.text, &table, kBooleanType);
-  std::set<int64_t> numbers;
-  if (bound.ok()) AddColumns(table, *bound, &numbers);
-  return {numbers.begin(), numbers.end()};
-}
-
-void FillConstraint(const SessionFacts& session, ViewRows* rows) {
-  ForEachIndex(session, [&](const Table& table, const Index& index) {
-    if (!index.constraint) return;
-    rows->Add({{"oid", Number(OidOf(table, index))},
-               {"conname", Text(index.name)},
-               {"connamespace", Number(OidOfSchema(table.schema))},
-               {"contype", Datum(IsPrimary(table, index) ? "p" : "u")},
-               {"convalidated", Datum(true)},
-               {"conrelid", Number(OidOf(table))},
-               {"conindid", Number(OidOf(table, index))},
-               {"conislocal", Datum(true)},
-               {"connoinherit", Datum(true)},
-               {"conkey", Numbers(KeyNumbers(table, index))}});
-  });
-  for (const auto& table : session.catalog().tables()) {
-    for (size_t i = 0; i < table->checks.size(); ++i) {
-      rows->Add({{"oid", Number(OidOfCheck(*table, i))},
-                 {"conname", Text(table->checks[i].name)},
-                 {"connamespace", Number(OidOfSchema(table->schema))},
-                 {"contype", Datum("c")},
-                 {"convalidated", Datum(true)},
-                 {"conrelid", Number(OidOf(*table))},
-                 {"conislocal", Datum(true)},
-                 {"connoinherit", Datum(table->checks[i].no_inherit)},
-                 {"conkey", Numbers(CheckedNumbers(*table, table->checks[i]))},
-                 {"conbin", Text(table->checks[i].text)}});
-    }
-  }
 }
 
 void FillTables(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& table) {
-    if (IsView(table)) return;
+    if (*KindCode(table) != 'r') return;
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
-               {"tableowner", Text(session.user())},
-               {"hasindexes", Datum(table.kind == Table::Kind::kStored)}});
+               {"tableowner", OwnerNameOf(session, table)},
+               {"hasindexes", Datum(table.kind == Table::Kind::kStored)},
+               {"hastriggers", Datum(HasTriggers(session.catalog(), table))}});
   });
 }
 
@@ -223,7 +195,50 @@ void FillViews(const SessionFacts& session, ViewRows* rows) {
     if (!IsView(table)) return;
     rows->Add({{"schemaname", Text(table.schema)},
                {"viewname", Text(table.name)},
-               {"viewowner", Text(session.user())}});
+               {"viewowner", OwnerNameOf(session, table)},
+               {"definition",
+                table.view ? Text(ShownViewQuery(session.catalog(), *table.view)) : Datum()}});
+  });
+}
+
+void FillMaterializedViews(const SessionFacts& session, ViewRows* rows) {
+  ForEachTable(session, [&](const Table& table) {
+    if (!table.is_materialized_view()) return;
+    rows->Add({{"schemaname", Text(table.schema)},
+               {"matviewname", Text(table.name)},
+               {"matviewowner", OwnerNameOf(session, table)},
+               {"hasindexes", Datum(table.indexes.size() > 1)},
+               {"ispopulated", Datum(table.view->populated)},
+               {"definition", Text(ShownViewQuery(session.catalog(), *table.view))}});
+  });
+}
+
+// In PostgreSQL a view's query is a rule. Clients find the dependencies of views through it.
+void FillRewrite(const SessionFacts& session, ViewRows* rows) {
+  ForEachTable(session, [&](const Table& table) {
+    if (!table.view) return;
+    rows->Add({{"oid", Number(OidOf(table))},
+               {"rulename", Datum("_RETURN")},
+               {"ev_class", Number(OidOf(table))},
+               {"ev_type", Datum("1")},
+               {"ev_enabled", Datum("O")},
+               {"is_instead", Datum(true)},
+               {"ev_action", Text(table.view->query_text)}});
+  });
+}
+
+void FillSequence(const SessionFacts& session, ViewRows* rows) {
+  ForEachTable(session, [&](const Table& table) {
+    if (!table.sequence) return;
+    const SequenceDefinition& sequence = *table.sequence;
+    rows->Add({{"seqrelid", Number(OidOf(table))},
+               {"seqtypid", Number(OidOf(Type{sequence.type}))},
+               {"seqstart", Number(sequence.start)},
+               {"seqincrement", Number(sequence.increment)},
+               {"seqmax", Number(sequence.max)},
+               {"seqmin", Number(sequence.min)},
+               {"seqcache", Number(sequence.cache)},
+               {"seqcycle", Datum(sequence.cycle)}});
   });
 }
 
@@ -232,7 +247,7 @@ void FillIndexes(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
                {"indexname", Text(index.name)},
-               {"indexdef", Describe(session, "pg_get_indexdef", OidOf(table, index))}});
+               {"indexdef", Text(ShownIndex(session.catalog(), table, index, /*pretty=*/false))}});
   });
 }
 
@@ -244,7 +259,9 @@ absl::Span<const CatalogView> RelationViews() {
       {"pg_catalog", "pg_attribute", FillAttribute},
       {"pg_catalog", "pg_attrdef", FillDefaults},
       {"pg_catalog", "pg_index", FillIndex},
-      {"pg_catalog", "pg_constraint", FillConstraint},
+      {"pg_catalog", "pg_rewrite", FillRewrite},
+      {"pg_catalog", "pg_sequence", FillSequence},
+      {"pg_catalog", "pg_matviews", FillMaterializedViews},
       {"pg_catalog", "pg_tables", FillTables},
       {"pg_catalog", "pg_views", FillViews},
       {"pg_catalog", "pg_indexes", FillIndexes},

@@ -1,8 +1,10 @@
-// The system views of schemas, databases and tablespaces.
+// The system views of schemas, databases, tablespaces and extensions.
 #include <optional>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/identifier.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -10,26 +12,69 @@ namespace {
 
 constexpr int64_t kDefaultTablespace = 1663, kUtf8 = 6;
 
-void FillNamespace(const SessionFacts&, ViewRows* rows) {
-  for (const SchemaOid& schema : Schemas()) {
-    rows->Add({{"oid", Number(schema.oid)},
-               {"nspname", Text(schema.name)},
-               {"nspowner", Number(kOwnerOid)}});
+// Every role may use the schema public. Without this list, pg_dump would revoke that right.
+Datum PublicSchemaPrivileges(const std::string& owner) {
+  const std::string role = QuoteIdentifier(owner);
+  Array items;
+  items.elements = {Datum(absl::StrCat(role, "=UC/", role)), Datum(absl::StrCat("=U/", role))};
+  return Datum(std::move(items));
+}
+
+void FillNamespace(const SessionFacts& session, ViewRows* rows) {
+  for (const Table* const schema : session.catalog().schemas()) {
+    rows->Add({{"oid", Number(OidOf(*schema))},
+               {"nspname", Text(schema->name)},
+               {"nspowner", OwnerOidOf(session, *schema)}});
+    if (schema->name != "public") continue;
+    rows->Amend({{"nspacl", PublicSchemaPrivileges(OwnerNameOf(session, *schema).text())}});
   }
 }
 
-// A cluster has one database. It is listed under the name that the session connected with.
 void FillDatabase(const SessionFacts& session, ViewRows* rows) {
-  rows->Add({{"oid", Number(kDatabaseOid)},
-             {"datname", Text(session.database())},
-             {"datdba", Number(kOwnerOid)},
-             {"encoding", Number(kUtf8)},
-             {"datlocprovider", Datum("c")},
-             {"datallowconn", Datum(true)},
-             {"datconnlimit", Number(-1)},
-             {"dattablespace", Number(kDefaultTablespace)},
-             {"datcollate", Datum("C")},
-             {"datctype", Text(session.Setting("lc_ctype").value_or("C"))}});
+  for (const Table* const database : session.catalog().databases()) {
+    // A session may have reached its database under another name.
+    const bool is_own = database->id == session.catalog().scope().database;
+    if (!is_own && database->name == session.database()) continue;
+    rows->Add({{"oid", Number(OidOf(*database))},
+               {"datname", Text(is_own ? session.database() : database->name)},
+               {"datdba", OwnerOidOf(session, *database)},
+               {"encoding", Number(kUtf8)},
+               {"datlocprovider", Datum("c")},
+               {"datallowconn", Datum(true)},
+               {"datconnlimit", Number(-1)},
+               {"dattablespace", Number(kDefaultTablespace)},
+               {"datcollate", Datum("C")},
+               {"datctype", Text(session.Setting("lc_ctype").value_or("C"))}});
+  }
+}
+
+void FillExtension(const SessionFacts& session, ViewRows* rows) {
+  rows->Add({{"oid", Number(kIsochronExtension)},
+             {"extname", Datum("isochron")},
+             {"extowner", Number(kOwnerOid)},
+             {"extnamespace", Number(OidOfSchema("pg_catalog"))},
+             {"extversion", Datum("1.0")}});
+  for (const auto& object : session.catalog().database_objects()) {
+    if (object->kind != Table::Kind::kExtension) continue;
+    rows->Add({{"oid", Number(OidOf(*object))},
+               {"extname", Text(object->name)},
+               {"extowner", OwnerOidOf(session, *object)},
+               {"extnamespace", SchemaOidOf(session, *object)},
+               {"extversion", Text(object->extension_version)}});
+  }
+}
+
+void FillAvailableExtensions(const SessionFacts& session, ViewRows* rows) {
+  const auto add = [&](const char* name, const char* version, const char* comment) {
+    const Table* const installed = session.catalog().FindExtension(name);
+    rows->Add(
+        {{"name", Datum(name)},
+         {"default_version", Datum(version)},
+         {"installed_version", installed != nullptr ? Text(installed->extension_version) : Datum()},
+         {"comment", Datum(comment)}});
+  };
+  add("pgcrypto", "1.3", "digests and random UUIDs");
+  add("uuid-ossp", "1.1", "functions that generate UUIDs");
 }
 
 void FillTablespace(const SessionFacts&, ViewRows* rows) {
@@ -45,6 +90,8 @@ absl::Span<const CatalogView> ServerViews() {
       {"pg_catalog", "pg_namespace", FillNamespace},
       {"pg_catalog", "pg_database", FillDatabase},
       {"pg_catalog", "pg_tablespace", FillTablespace},
+      {"pg_catalog", "pg_extension", FillExtension},
+      {"pg_catalog", "pg_available_extensions", FillAvailableExtensions},
   };
   return kViews;
 }

@@ -1,13 +1,17 @@
-// pg_type, pg_proc and the related views of built-in objects.
+// pg_type, pg_proc and the related views of types, functions and operators.
 #include <algorithm>
 #include <string>
 #include <vector>
 
+#include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/numbered_functions.h"
+#include "sql/expression/object_lookup.h"
+#include "sql/expression/object_text.h"
 #include "sql/expression/registry.h"
+#include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -60,7 +64,33 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kRegnamespace, {"N", false, 4084}},
     {TypeId::kRecord, {"P", false, 2290}},
     {TypeId::kVoid, {"P", false, 2298}},
+    {TypeId::kJson, {"U", false, 321}},
+    {TypeId::kJsonb, {"U", false, 3806}},
+    {TypeId::kJsonpath, {"U", false, 4001}},
+    {TypeId::kTimetz, {"D", false, 1350}},
+    {TypeId::kInet, {"I", true, 910}},
+    {TypeId::kCidr, {"I", false, 1267}},
+    {TypeId::kMacaddr, {"U", false, 436}},
+    {TypeId::kBit, {"V", false, 1564}},
+    {TypeId::kVarbit, {"V", true, 1579}},
+    {TypeId::kInt4Range, {"R", false, 3834}},
+    {TypeId::kInt8Range, {"R", false, 3834}},
+    {TypeId::kNumRange, {"R", false, 3834}},
+    {TypeId::kDateRange, {"R", false, 3834}},
+    {TypeId::kTsRange, {"R", false, 3834}},
+    {TypeId::kTstzRange, {"R", false, 3834}},
 };
+
+// The operator classes that an index can name. Each type also has a default class.
+struct NamedClass {
+  const char* name;
+  TypeId type;
+};
+constexpr NamedClass kNamedClasses[] = {{"text_pattern_ops", TypeId::kText},
+                                        {"varchar_pattern_ops", TypeId::kText},
+                                        {"varchar_ops", TypeId::kText},
+                                        {"bpchar_pattern_ops", TypeId::kBpchar}};
+constexpr int64_t kFirstDefaultClass = 10'000, kFirstNamedClass = 10'500;
 
 // Returns the type's alignment code for pg_type.typalign.
 const char* AlignmentOf(const Type& type) {
@@ -72,6 +102,10 @@ const char* AlignmentOf(const Type& type) {
       return "c";
     case TypeId::kRecord:
     case TypeId::kInterval:
+    case TypeId::kTimetz:
+    case TypeId::kInt8Range:
+    case TypeId::kTsRange:
+    case TypeId::kTstzRange:
       return "d";
     default:
       break;
@@ -96,7 +130,9 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typowner", Number(kOwnerOid)},
              {"typlen", Number(length)},
              {"typbyval", Datum(length > 0 && length <= 8)},
-             {"typtype", Datum(IsPseudo(type.id) ? "p" : "b")},
+             {"typtype", Datum(IsPseudo(type.id)                 ? "p"
+                               : IsRange(type.id) && !type.array ? "r"
+                                                                 : "b")},
              {"typcategory", Datum(use.category)},
              {"typispreferred", Datum(use.preferred)},
              {"typisdefined", Datum(true)},
@@ -110,7 +146,48 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typcollation", Number(CollationOf(type))}});
 }
 
-void FillType(const SessionFacts&, ViewRows* rows) {
+const char* CategoryCode(const Type& type) {
+  if (type.array) return "A";
+  if (type.id == TypeId::kRecord) return "C";
+  const auto* const row = std::ranges::find(kTypes, type.id, &TypeRow::id);
+  return row != std::end(kTypes) ? row->use.category : "E";
+}
+
+// Adds the type that `object` defines, and its array type.
+void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* rows) {
+  constexpr int64_t kRecordInput = 2290, kDomainInput = 2597, kEnumInput = 3506;
+  const Type type = object.is_type() ? object.type : Type{TypeId::kRecord};
+  const std::initializer_list<ViewRows::Field> place = {
+      {"typnamespace", SchemaOidOf(session, object)}, {"typowner", OwnerOidOf(session, object)}};
+  AddType(type, object.name, {CategoryCode(type), false, kRecordInput}, rows);
+  rows->Amend(place);
+  rows->Amend({{"oid", Number(OidOf(object))},
+               {"typelem", Number(0)},
+               {"typarray", Number(OidOfArrayType(object))}});
+  if (object.is_relation()) {
+    rows->Amend({{"typtype", Datum("c")}, {"typrelid", Number(OidOf(object))}});
+  } else if (object.kind == Table::Kind::kEnum) {
+    rows->Amend({{"typtype", Datum("e")}, {"typinput", Number(kEnumInput)}});
+  } else {
+    const Column& value = object.columns.front();
+    const Datum initial = TextOrNull(ShownDefault(session.catalog(), value));
+    rows->Amend({{"typtype", Datum("d")},
+                 {"typinput", Number(kDomainInput)},
+                 {"typnotnull", Datum(value.not_null)},
+                 {"typbasetype", Number(OidOf(value.type))},
+                 {"typtypmod", Number(value.type.definition ? -1 : value.type.modifier)},
+                 {"typndims", Number(value.type.array ? 1 : 0)},
+                 {"typdefaultbin", initial},
+                 {"typdefault", initial}});
+  }
+  AddType({type.id, /*array=*/true}, "_" + object.name, {"A", false, kArrayInput}, rows);
+  rows->Amend(place);
+  rows->Amend({{"oid", Number(OidOfArrayType(object))},
+               {"typtype", Datum("b")},
+               {"typelem", Number(OidOf(object))}});
+}
+
+void FillType(const SessionFacts& session, ViewRows* rows) {
   for (const TypeRow& row : kTypes) {
     const std::string name(ShortTypeName(row.id));
     AddType({row.id}, name, row.use, rows);
@@ -120,6 +197,55 @@ void FillType(const SessionFacts&, ViewRows* rows) {
   }
   AddType(kInt2VectorType, "int2vector", {"A", false, 40}, rows);
   AddType(kOidVectorType, "oidvector", {"A", false, 54}, rows);
+  for (const auto& object : session.catalog().database_objects()) {
+    if (DefinesType(*object)) AddDefinedType(session, *object, rows);
+  }
+}
+
+void FillEnum(const SessionFacts& session, ViewRows* rows) {
+  int64_t oid = kFirstTableId;
+  for (const auto& object : session.catalog().database_objects()) {
+    if (object->kind != Table::Kind::kEnum) continue;
+    double order = 0;
+    for (const EnumLabel& label : LabelsOf(object->type)) {
+      rows->Add({{"oid", Number(oid++)},
+                 {"enumtypid", Number(OidOf(*object))},
+                 {"enumsortorder", Datum(++order)},
+                 {"enumlabel", Text(label.name)}});
+    }
+  }
+}
+
+void FillRange(const SessionFacts&, ViewRows* rows) {
+  constexpr std::pair<TypeId, TypeId> kRanges[] = {
+      {TypeId::kInt4Range, TypeId::kInteger}, {TypeId::kInt8Range, TypeId::kBigint},
+      {TypeId::kNumRange, TypeId::kNumeric},  {TypeId::kDateRange, TypeId::kDate},
+      {TypeId::kTsRange, TypeId::kTimestamp}, {TypeId::kTstzRange, TypeId::kTimestamptz}};
+  for (const auto& [range, bound] : kRanges) {
+    rows->Add({{"rngtypid", Number(OidOf(Type{range}))},
+               {"rngsubtype", Number(OidOf(Type{bound}))},
+               {"rngsubopc", Number(OperatorClassOf({bound}, ""))}});
+  }
+}
+
+void FillOperatorClasses(const SessionFacts&, ViewRows* rows) {
+  const auto add = [rows](const std::string& name, const Type& type) {
+    const int64_t oid = OperatorClassOf(type, name);
+    rows->Add({{"oid", Number(oid)},
+               {"opcmethod", Number(kBtree)},
+               {"opcname", Text(name)},
+               {"opcnamespace", Number(OidOfSchema("pg_catalog"))},
+               {"opcowner", Number(kOwnerOid)},
+               {"opcintype", Number(OidOf(type))},
+               {"opcdefault", Datum(oid < kFirstNamedClass)}});
+  };
+  for (const TypeRow& row : kTypes) {
+    if (IsPseudo(row.id) || row.id == TypeId::kVarchar || !IsComparable({row.id})) continue;
+    add(InternalNameOf({row.id}) + "_ops", {row.id});
+  }
+  add("enum_ops", {TypeId::kEnum});
+  add("array_ops", kUnknownType);
+  for (const NamedClass& named : kNamedClasses) add(named.name, {named.type});
 }
 
 // Returns the function's volatility code for pg_proc.provolatile.
@@ -221,8 +347,8 @@ void FillCollation(const SessionFacts&, ViewRows* rows) {
 }
 
 void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
-  rows->Add({{"oid", Number(2)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
-  rows->Add({{"oid", Number(403)}, {"amname", Datum("btree")}, {"amtype", Datum("i")}});
+  rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
+  rows->Add({{"oid", Number(kBtree)}, {"amname", Datum("btree")}, {"amtype", Datum("i")}});
 }
 
 void FillLanguages(const SessionFacts&, ViewRows* rows) {
@@ -232,6 +358,21 @@ void FillLanguages(const SessionFacts&, ViewRows* rows) {
 }
 
 }  // namespace
+
+std::string InternalNameOf(const Type& type) {
+  if (!type.definition) return (type.array ? "_" : "") + std::string(ShortTypeName(type.id));
+  return (OidOf(type) == type.definition->oid ? "" : "_") + type.definition->name;
+}
+
+int64_t OperatorClassOf(const Type& type, const std::string& name) {
+  for (int64_t oid = kFirstNamedClass; const NamedClass& named : kNamedClasses) {
+    if (name == named.name) return oid;
+    ++oid;
+  }
+  if (type.array) return kFirstDefaultClass;
+  return kFirstDefaultClass +
+         static_cast<int64_t>(type.id == TypeId::kVarchar ? TypeId::kText : type.id);
+}
 
 int64_t CollationOf(const Type& type) {
   if (type.id == TypeId::kName) return kBytesCollation;
@@ -245,10 +386,16 @@ const char* StorageOf(const Type& type) {
 
 absl::Span<const CatalogView> TypeViews() {
   static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_type", FillType},           {"pg_catalog", "pg_proc", FillProc},
-      {"pg_catalog", "pg_collation", FillCollation}, {"pg_catalog", "pg_am", FillAccessMethods},
-      {"pg_catalog", "pg_language", FillLanguages},  {"pg_catalog", "pg_operator", FillOperator},
+      {"pg_catalog", "pg_type", FillType},
+      {"pg_catalog", "pg_proc", FillProc},
+      {"pg_catalog", "pg_collation", FillCollation},
+      {"pg_catalog", "pg_am", FillAccessMethods},
+      {"pg_catalog", "pg_language", FillLanguages},
+      {"pg_catalog", "pg_operator", FillOperator},
       {"pg_catalog", "pg_cast", FillCast},
+      {"pg_catalog", "pg_enum", FillEnum},
+      {"pg_catalog", "pg_range", FillRange},
+      {"pg_catalog", "pg_opclass", FillOperatorClasses},
   };
   return kViews;
 }

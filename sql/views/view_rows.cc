@@ -28,12 +28,18 @@ ViewRows::ViewRows(const Table& view) : view_(view) {
   for (const Column& column : view.columns) {
     positions_.emplace(column.name, blank_.size());
     // The hidden column is `tableoid`, which holds the view's own OID.
-    blank_.push_back(column.hidden ? Number(OidOf(view)) : BlankOf(column.type));
+    const Datum blank = view.schema == "information_schema" ? Datum() : BlankOf(column.type);
+    blank_.push_back(column.hidden ? Number(OidOf(view)) : blank);
   }
 }
 
 void ViewRows::Add(std::initializer_list<Field> fields) {
-  Row& row = rows_.emplace_back(blank_);
+  rows_.push_back(blank_);
+  Amend(fields);
+}
+
+void ViewRows::Amend(std::initializer_list<Field> fields) {
+  Row& row = rows_.back();
   for (const Field& field : fields) {
     const auto found = positions_.find(field.column);
     CHECK(found != positions_.end()) << view_.name << " has no column " << field.column;

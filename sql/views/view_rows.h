@@ -4,7 +4,7 @@
 //   rows.Add({{"oid", Number(2)}, {"amname", Datum("heap")}});
 //
 // Omitted columns get a blank value: 0, false or "" where PostgreSQL never has null, and null for
-// texts, arrays and times.
+// texts, arrays and times. In information_schema they are all null.
 #ifndef SQL_VIEWS_VIEW_ROWS_H_
 #define SQL_VIEWS_VIEW_ROWS_H_
 
@@ -35,6 +35,8 @@ class ViewRows {
 
   // CHECKs that the view has these columns.
   void Add(std::initializer_list<Field> fields);
+  // Sets more columns of the row that was added last.
+  void Amend(std::initializer_list<Field> fields);
   std::vector<Row> Take() { return std::move(rows_); }
 
  private:
@@ -47,6 +49,7 @@ class ViewRows {
 // Builds an integer or oid value.
 inline Datum Number(int64_t value) { return Datum(value); }
 inline Datum Text(absl::string_view value) { return Datum(std::string(value)); }
+inline Datum TextOrNull(absl::string_view value) { return value.empty() ? Datum() : Text(value); }
 // information_schema represents booleans as YES and NO.
 inline Datum YesOrNo(bool value) { return Datum(value ? "YES" : "NO"); }
 // Builds an array of integers.

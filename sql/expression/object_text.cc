@@ -1,0 +1,196 @@
+#include "sql/expression/object_text.h"
+
+#include <variant>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sql/expression/identifier.h"
+#include "sql/syntax/parse.h"
+#include "sql/syntax/stored_text.h"
+#include "sql/types/format.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+namespace {
+
+std::string QuotedPair(const std::string& schema, const std::string& name) {
+  return absl::StrCat(QuoteIdentifier(schema), ".", QuoteIdentifier(name));
+}
+
+bool PathFinds(const Catalog& catalog, bool is_type, const std::string& schema,
+               const std::string& name) {
+  if (is_type && FindType(name)) return schema == "pg_catalog";
+  const Table* const found = is_type ? catalog.FindType("", name) : catalog.FindTable("", name);
+  return found != nullptr && found->schema == schema;
+}
+
+template <typename Node>
+bool ParsesAs(const std::string& text) {
+  const absl::StatusOr<syntax::ExpressionPtr> parsed = syntax::ParseExpression(text);
+  return parsed.ok() && std::holds_alternative<Node>((*parsed)->node);
+}
+
+std::string ColumnListText(const Table& table, const std::vector<size_t>& positions) {
+  std::vector<std::string> names;
+  for (const size_t position : positions)
+    names.push_back(QuoteIdentifier(table.columns[position].name));
+  return absl::StrCat("(", absl::StrJoin(names, ", "), ")");
+}
+
+std::string IncludeClause(const Table& table, const Index& index) {
+  return index.include.empty() ? "" : " INCLUDE " + ColumnListText(table, index.include);
+}
+
+std::string OrderClause(const SortOrder& order) {
+  const char* const nulls = order.nulls_first ? " NULLS FIRST" : " NULLS LAST";
+  return absl::StrCat(order.descending ? " DESC" : "",
+                      order.nulls_first == order.descending ? "" : nulls);
+}
+
+const char* DeferralClause(Deferral deferral) {
+  if (deferral == Deferral::kNotDeferrable) return "";
+  return deferral == Deferral::kInitiallyDeferred ? " DEFERRABLE INITIALLY DEFERRED"
+                                                  : " DEFERRABLE";
+}
+
+std::string ConditionText(const Catalog& catalog, const std::string& stored, bool pretty) {
+  const std::string text = ShownText(catalog, stored);
+  return pretty ? text : absl::StrCat("(", text, ")");
+}
+
+std::string ForeignKeyText(const Catalog& catalog, const Table& table, const ForeignKey& key) {
+  const Table& parent = *catalog.FindTable(key.referenced_table);
+  std::string text =
+      absl::StrCat("FOREIGN KEY ", ColumnListText(table, table.PositionsOf(key.columns)),
+                   " REFERENCES ", ShownName(catalog, CatalogObject{.table = &parent}),
+                   ColumnListText(parent, parent.PositionsOf(key.referenced_columns)),
+                   key.match_full ? " MATCH FULL" : "");
+  if (key.on_update != ForeignKey::Action::kNoAction) {
+    absl::StrAppend(&text, " ON UPDATE ", ShownAction(key.on_update));
+  }
+  if (key.on_delete != ForeignKey::Action::kNoAction) {
+    absl::StrAppend(&text, " ON DELETE ", ShownAction(key.on_delete));
+  }
+  if (!key.on_delete_columns.empty()) {
+    absl::StrAppend(&text, " ", ColumnListText(table, table.PositionsOf(key.on_delete_columns)));
+  }
+  return absl::StrCat(text, DeferralClause(key.deferral), key.validated ? "" : " NOT VALID");
+}
+
+}  // namespace
+
+bool IsInPgClass(const CatalogObject& object) {
+  return object.table != nullptr && object.table->is_relation() && object.check == nullptr &&
+         object.foreign_key == nullptr;
+}
+
+bool IsOnSearchPath(const Catalog& catalog, const CatalogObject& relation) {
+  if (relation.index == nullptr)
+    return catalog.FindTable("", relation.table->name) == relation.table;
+  return catalog.FindIndexOwner("", relation.index->name) == relation.table;
+}
+
+std::string ShownName(const Catalog& catalog, const CatalogObject& relation) {
+  const std::string& name = relation.index != nullptr ? relation.index->name : relation.table->name;
+  return IsOnSearchPath(catalog, relation) ? QuoteIdentifier(name)
+                                           : QuotedPair(relation.table->schema, name);
+}
+
+bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
+  if (!type.definition || type.definition->oid == 0) return true;
+  return PathFinds(catalog, /*is_type=*/true, type.definition->schema, type.definition->name);
+}
+
+std::string ShownName(const Catalog& catalog, const Type& type) {
+  if (!type.definition || type.definition->oid == 0) return TypeName(type);
+  const TypeDefinition& defined = *type.definition;
+  return absl::StrCat(IsOnSearchPath(catalog, type) ? QuoteIdentifier(defined.name)
+                                                    : QuotedPair(defined.schema, defined.name),
+                      OidOf(type) == defined.oid ? "" : "[]");
+}
+
+std::string NameWithSchema(const Table& object) { return QuotedPair(object.schema, object.name); }
+
+std::string ShownText(const Catalog& catalog, const std::string& stored) {
+  if (!absl::StrContains(stored, '.')) return stored;
+  return syntax::ShortenNames(
+      stored, [&catalog](bool is_type, const std::string& schema, const std::string& name) {
+        return PathFinds(catalog, is_type, schema, name);
+      });
+}
+
+std::string ShownDefault(const Catalog& catalog, const Column& column) {
+  if (column.hidden || column.identity != Column::Identity::kNone) return "";
+  if (column.generated()) {
+    return ConditionText(catalog, column.generated_text,
+                         ParsesAs<syntax::FunctionCall>(column.generated_text));
+  }
+  const std::string& text = column.default_text;
+  if (!text.starts_with('\'') || !ParsesAs<syntax::Literal>(text)) return ShownText(catalog, text);
+  // ORMs read defaults in PostgreSQL's form, in which a quoted literal has the column's type.
+  const Type type = PlainTypeOf(column.type);
+  const absl::StatusOr<Datum> value = FromText(type, text.substr(1, text.size() - 2), {});
+  if (value.ok() && type == kBooleanType) return value->boolean() ? "true" : "false";
+  if (value.ok() && type == kIntegerType && value->integer() >= 0)
+    return absl::StrCat(value->integer());
+  // "character" and "bit" would be read back with length 1.
+  if (type.id == TypeId::kBpchar || type.id == TypeId::kBit) {
+    return absl::StrCat(text, type.id == TypeId::kBit ? "::\"bit\"" : "::bpchar",
+                        type.array ? "[]" : "");
+  }
+  return absl::StrCat(text, "::", ShownName(catalog, type));
+}
+
+std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t column) {
+  const Column& shown = table.columns[column];
+  if (!shown.is_index_expression()) return QuoteIdentifier(shown.name);
+  // Only a call with parentheses can stand alone; AT TIME ZONE, for example, parses as a call too.
+  const bool is_call =
+      shown.generated_text.ends_with(')') && ParsesAs<syntax::FunctionCall>(shown.generated_text);
+  return ConditionText(catalog, shown.generated_text, is_call);
+}
+
+std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& index,
+                       bool pretty) {
+  std::vector<std::string> parts;
+  for (const IndexColumn& part : index.columns) {
+    parts.push_back(absl::StrCat(ShownIndexColumn(catalog, table, part.column),
+                                 part.operator_class.empty() ? "" : " ", part.operator_class,
+                                 OrderClause(part.order)));
+  }
+  return absl::StrCat(
+      "CREATE ", index.unique || index.constraint ? "UNIQUE " : "", "INDEX ",
+      QuoteIdentifier(index.name), " ON ",
+      pretty ? ShownName(catalog, CatalogObject{.table = &table}) : NameWithSchema(table),
+      " USING btree (", absl::StrJoin(parts, ", "), ")", IncludeClause(table, index),
+      index.partial() ? " WHERE " + ConditionText(catalog, index.predicate_text, pretty) : "");
+}
+
+std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constraint, bool pretty) {
+  const auto [table, index, check, foreign_key] = constraint;
+  if (foreign_key != nullptr) return ForeignKeyText(catalog, *table, *foreign_key);
+  if (check != nullptr) {
+    return absl::StrCat("CHECK (", ConditionText(catalog, check->text, pretty), ")",
+                        check->no_inherit ? " NO INHERIT" : "",
+                        check->validated ? "" : " NOT VALID");
+  }
+  std::vector<size_t> columns;
+  for (const IndexColumn& part : index->columns) columns.push_back(part.column);
+  return absl::StrCat(index == &table->primary() ? "PRIMARY KEY " : "UNIQUE ",
+                      ColumnListText(*table, columns), IncludeClause(*table, *index),
+                      DeferralClause(index->deferral));
+}
+
+std::string ShownViewQuery(const Catalog& catalog, const ViewDefinition& view) {
+  return absl::StrCat(" ", ShownText(catalog, view.query_text), ";");
+}
+
+const char* ShownAction(ForeignKey::Action action) {
+  constexpr const char* kNames[] = {"NO ACTION", "RESTRICT", "CASCADE", "SET NULL", "SET DEFAULT"};
+  return kNames[static_cast<size_t>(action)];
+}
+
+}  // namespace sql

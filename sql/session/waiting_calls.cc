@@ -1,0 +1,161 @@
+#include "sql/session/waiting_calls.h"
+
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/oids.h"
+#include "sql/coordination/coordination.h"
+#include "sql/expression/object_text.h"
+#include "sql/session/database_core.h"
+#include "sql/session/relation_sizes.h"
+#include "sql/session/timeout_scope.h"
+#include "sql/session/transaction_block.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+SequenceRules RulesOf(const Table& sequence) {
+  const SequenceDefinition& defined = *sequence.sequence;
+  return {.key = absl::StrCat(TableRange(sequence.id).start, defined.generation),
+          .name = sequence.name,
+          .first = defined.first,
+          .increment = defined.increment,
+          .min = defined.min,
+          .max = defined.max,
+          .cache = defined.cache,
+          .cycle = defined.cycle};
+}
+
+absl::StatusOr<const Table*> SequenceOfOid(const Catalog& catalog, int64_t oid) {
+  const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
+  if (!IsInPgClass(object)) {
+    return SqlError(sqlstate::kUndefinedTable,
+                    absl::StrCat("relation with OID ", oid, " does not exist"));
+  }
+  if (object.table->sequence && object.table->database == catalog.scope().database)
+    return object.table;
+  const std::string& name = object.index != nullptr ? object.index->name : object.table->name;
+  return SqlError(sqlstate::kWrongObjectType, absl::StrCat("\"", name, "\" is not a sequence"));
+}
+
+absl::Status NotYetDefined(absl::string_view what) {
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  absl::StrCat(what, " is not yet defined in this session"));
+}
+
+AdvisoryKey AdvisoryKeyOf(const Row& arguments, const Catalog& catalog) {
+  AdvisoryKey key{.database = static_cast<uint32_t>(catalog.scope().database.value()),
+                  .number = static_cast<uint64_t>(arguments[0].integer()),
+                  .is_pair = arguments.size() == 2};
+  if (key.is_pair) key.number = key.number << 32 | static_cast<uint32_t>(arguments[1].integer());
+  return key;
+}
+
+}  // namespace
+
+WaitingCalls::WaitingCalls(Database::Core* database, const Settings* settings,
+                           const TransactionBlock* block, std::vector<ErrorReport>* notices)
+    : database_(*database),
+      settings_(*settings),
+      block_(*block),
+      notices_(*notices),
+      locks_(&database->coordination().advisory_locks()) {}
+
+Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
+                                               const SessionFacts* session) {
+  if (absl::StrContains(name, "_advisory_"))
+    return CallOnLock(std::move(name), std::move(arguments), session);
+  if (name.ends_with("_size"))
+    return CallSizeFunction(&database_, std::move(name), std::move(arguments), session);
+  return CallOnSequence(std::move(name), std::move(arguments), session);
+}
+
+// --- Sequences ---
+
+Task<absl::StatusOr<SequencePosition>> WaitingCalls::ReadSequence(const Table* sequence) {
+  return database_.coordination().sequences().Read(RulesOf(*sequence));
+}
+
+Task<absl::StatusOr<Datum>> WaitingCalls::CallOnSequence(std::string name, Row arguments,
+                                                         const SessionFacts* session) {
+  if (name == "lastval") co_return LastValue(session->catalog());
+  CO_ASSIGN_OR_RETURN(const Table* const sequence,
+                      SequenceOfOid(session->catalog(), arguments.at(0).integer()));
+  const TableId id = sequence->id;
+  if (name == "currval") {
+    if (drawn_.contains(id)) co_return Datum(drawn_.at(id).value);
+    co_return NotYetDefined(absl::StrCat("currval of sequence \"", sequence->name, "\""));
+  }
+  if (name == "pg_sequence_last_value") {
+    CO_ASSIGN_OR_RETURN(const SequencePosition position, co_await ReadSequence(sequence));
+    co_return position.called ? Datum(position.value) : Datum();
+  }
+  const bool read_only = block_.open() ? block_.read_only() : settings_.effects().read_only;
+  if (read_only && !sequence->temporary()) co_return ReadOnlyViolation(name + "()");
+  Sequences& sequences = database_.coordination().sequences();
+  if (name == "setval") {
+    const SequencePosition position{.value = arguments[1].integer(),
+                                    .called = arguments.size() < 3 || arguments[2].boolean()};
+    CO_RETURN_IF_ERROR(co_await sequences.Set(RulesOf(*sequence), position));
+    if (position.called) drawn_[id] = {.value = position.value};
+    co_return Datum(position.value);
+  }
+  const auto block = drawn_.contains(id) ? drawn_.at(id).block : nullptr;
+  CO_ASSIGN_OR_RETURN(const Sequences::Drawn drawn,
+                      co_await sequences.Next(RulesOf(*sequence), block));
+  drawn_[id] = drawn;
+  last_sequence_ = id;
+  co_return Datum(drawn.value);
+}
+
+absl::StatusOr<Datum> WaitingCalls::LastValue(const Catalog& catalog) const {
+  const auto found = drawn_.find(last_sequence_);
+  if (found == drawn_.end() || catalog.FindTable(last_sequence_) == nullptr)
+    return NotYetDefined("lastval");
+  return Datum(found->second.value);
+}
+
+// --- Advisory locks ---
+
+Task<absl::StatusOr<Datum>> WaitingCalls::CallOnLock(std::string name, Row arguments,
+                                                     const SessionFacts* session) {
+  const Datum nothing("");  // The value of type void.
+  if (name == "pg_advisory_unlock_all") {
+    locks_.UnlockAll();
+    co_return nothing;
+  }
+  const AdvisoryLocks::Wanted wanted{.key = AdvisoryKeyOf(arguments, session->catalog()),
+                                     .process_id = session->process_id(),
+                                     .shared = name.ends_with("_shared"),
+                                     .wait = !name.starts_with("pg_try_")};
+  if (name.starts_with("pg_advisory_unlock")) {
+    if (locks_.Unlock(wanted.key, wanted.shared)) co_return Datum(true);
+    notices_.push_back({.sqlstate = "01000",
+                        .message = absl::StrCat("you don't own a lock of type ",
+                                                wanted.shared ? "ShareLock" : "ExclusiveLock")});
+    co_return Datum(false);
+  }
+  std::optional<uint64_t> savepoint;
+  if (absl::StrContains(name, "_xact_")) savepoint = block_.last_savepoint();
+  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
+                     {.after = wanted.wait ? settings_.effects().lock_timeout : std::nullopt,
+                      .sqlstate = sqlstate::kLockNotAvailable,
+                      .message = "canceling statement due to lock timeout"});
+  const absl::StatusOr<bool> granted =
+      co_await runtime::Under(&scope, locks_.Lock(wanted, savepoint));
+  if (!granted.ok()) co_return scope.cancelled() ? scope.reason() : granted.status();
+  co_return wanted.wait ? nothing : Datum(*granted);
+}
+
+Task<void> WaitingCalls::ReleaseLocks() {
+  if (block_.transaction() == nullptr) locks_.EndTransaction();
+  return locks_.Flush();
+}
+
+}  // namespace sql

@@ -1,0 +1,64 @@
+// WaitingCalls: runs a session's calls of nextval(), pg_advisory_lock(), pg_relation_size() and
+// their relatives, and keeps the session's state for them.
+//
+// Concurrency: the session's loop, one call at a time.
+#ifndef SQL_SESSION_WAITING_CALLS_H_
+#define SQL_SESSION_WAITING_CALLS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/catalog/table.h"
+#include "sql/coordination/held_locks.h"
+#include "sql/coordination/sequences.h"
+#include "sql/expression/evaluate.h"
+#include "sql/session/database.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+class Settings;
+class TransactionBlock;
+
+class WaitingCalls {
+ public:
+  // The arguments must outlive this object.
+  WaitingCalls(Database::Core* database, const Settings* settings, const TransactionBlock* block,
+               std::vector<ErrorReport>* notices);
+
+  // `name` has no schema, and no argument is null.
+  runtime::Task<absl::StatusOr<Datum>> Call(std::string name, Row arguments,
+                                            const SessionFacts* session);
+  runtime::Task<absl::StatusOr<SequencePosition>> ReadSequence(const Table* sequence);
+  // Implements DISCARD SEQUENCES.
+  void ForgetSequences() { drawn_.clear(); }
+
+  HeldLocks& locks() { return locks_; }
+  // Releases the advisory locks whose scope has ended. Call it before the client is answered.
+  runtime::Task<void> ReleaseLocks();
+
+ private:
+  runtime::Task<absl::StatusOr<Datum>> CallOnSequence(std::string name, Row arguments,
+                                                      const SessionFacts* session);
+  absl::StatusOr<Datum> LastValue(const Catalog& catalog) const;
+  runtime::Task<absl::StatusOr<Datum>> CallOnLock(std::string name, Row arguments,
+                                                  const SessionFacts* session);
+
+  Database::Core& database_;
+  const Settings& settings_;
+  const TransactionBlock& block_;
+  std::vector<ErrorReport>& notices_;
+  std::map<TableId, Sequences::Drawn> drawn_;  // The results of currval().
+  TableId last_sequence_;                      // The sequence of the latest nextval().
+  HeldLocks locks_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_SESSION_WAITING_CALLS_H_

@@ -1,0 +1,222 @@
+// pg_constraint, and information_schema's views of constraints.
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "sql/expression/object_text.h"
+#include "sql/syntax/stored_text.h"
+#include "sql/views/catalog_rows.h"
+
+namespace sql {
+
+namespace {
+
+std::vector<size_t> CheckedColumns(const Table& table, const Check& check) {
+  if (!table.is_relation()) return {};
+  const auto names = syntax::FindNames(check.text);
+  if (!names.ok()) return {};
+  std::set<size_t> positions;
+  for (const syntax::NameInText& used : *names) {
+    if (used.kind != syntax::NameInText::Kind::kColumn) continue;
+    if (const auto position = table.FindColumn(used.name.back())) positions.insert(*position);
+  }
+  return {positions.begin(), positions.end()};
+}
+
+// The table and the unique index that a foreign key references.
+CatalogObject ReferencedKey(const SessionFacts& session, const ForeignKey& key) {
+  const Table* const parent = session.catalog().FindTable(key.referenced_table);
+  return {.table = parent, .index = parent->FindUniqueKey(key.referenced_columns)};
+}
+
+// --- pg_catalog ---
+
+Datum ActionCode(ForeignKey::Action action) {
+  constexpr const char* kCodes[] = {"a", "r", "c", "n", "d"};
+  return Datum(kCodes[static_cast<size_t>(action)]);
+}
+
+void AmendWithReference(const SessionFacts& session, const Table& table, const ForeignKey& key,
+                        ViewRows* rows) {
+  const CatalogObject parent = ReferencedKey(session, key);
+  rows->Amend({{"conindid", Number(OidOf(*parent.table, *parent.index))},
+               {"confrelid", Number(OidOf(*parent.table))},
+               {"confupdtype", ActionCode(key.on_update)},
+               {"confdeltype", ActionCode(key.on_delete)},
+               {"confmatchtype", Datum(key.match_full ? "f" : "s")},
+               {"confkey", AttributeNumbers(*parent.table,
+                                            parent.table->PositionsOf(key.referenced_columns))}});
+  if (key.on_delete_columns.empty()) return;
+  rows->Amend(
+      {{"confdelsetcols", AttributeNumbers(table, table.PositionsOf(key.on_delete_columns))}});
+}
+
+void FillConstraint(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(session)) {
+    const auto [table, index, check, foreign_key] = listed.object;
+    rows->Add(
+        {{"oid", Number(listed.oid)},
+         {"conname", Text(listed.name)},
+         {"connamespace", SchemaOidOf(session, *table)},
+         {"contype", Datum(std::string(1, listed.type))},
+         {"condeferrable", Datum(listed.deferral != Deferral::kNotDeferrable)},
+         {"condeferred", Datum(listed.deferral == Deferral::kInitiallyDeferred)},
+         {"convalidated", Datum(listed.validated)},
+         {"conrelid", Number(table->is_relation() ? OidOf(*table) : 0)},
+         {"contypid", Number(table->is_relation() ? 0 : OidOf(*table))},
+         {"conindid", Number(index != nullptr ? listed.oid : 0)},
+         {"confupdtype", Datum(" ")},
+         {"confdeltype", Datum(" ")},
+         {"confmatchtype", Datum(" ")},
+         {"conislocal", Datum(true)},
+         {"connoinherit", Datum(check == nullptr || check->no_inherit)},
+         {"conkey", listed.columns.empty() ? Datum() : AttributeNumbers(*table, listed.columns)},
+         {"conbin", check != nullptr ? Text(ShownText(session.catalog(), check->text)) : Datum()}});
+    if (foreign_key != nullptr) AmendWithReference(session, *table, *foreign_key, rows);
+  }
+}
+
+// --- information_schema ---
+
+void AddNamed(const SessionFacts& session, const ListedConstraint& listed, ViewRows* rows) {
+  rows->Add({{"constraint_catalog", Text(session.database())},
+             {"constraint_schema", Text(listed.object.table->schema)},
+             {"constraint_name", Text(listed.name)}});
+}
+
+void AddWithTable(const SessionFacts& session, const ListedConstraint& listed, const Table& table,
+                  ViewRows* rows) {
+  AddNamed(session, listed, rows);
+  rows->Amend({{"table_catalog", Text(session.database())},
+               {"table_schema", Text(table.schema)},
+               {"table_name", Text(table.name)}});
+}
+
+const char* ConstraintTypeName(char type) {
+  if (type == 'p') return "PRIMARY KEY";
+  if (type == 'f') return "FOREIGN KEY";
+  return type == 'u' ? "UNIQUE" : "CHECK";
+}
+
+void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(session)) {
+    if (!listed.object.table->is_relation()) continue;
+    AddWithTable(session, listed, *listed.object.table, rows);
+    rows->Amend({{"constraint_type", Datum(ConstraintTypeName(listed.type))},
+                 {"is_deferrable", YesOrNo(listed.deferral != Deferral::kNotDeferrable)},
+                 {"initially_deferred", YesOrNo(listed.deferral == Deferral::kInitiallyDeferred)},
+                 {"enforced", Datum("YES")},
+                 {"nulls_distinct", listed.type == 'u' ? Datum("YES") : Datum()}});
+  }
+}
+
+void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(session)) {
+    if (listed.object.check == nullptr) continue;
+    const std::string condition = ShownText(session.catalog(), listed.object.check->text);
+    AddNamed(session, listed, rows);
+    rows->Amend({{"check_clause", Text(absl::StrCat("((", condition, "))"))}});
+  }
+}
+
+void FillReferentialConstraints(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(session)) {
+    const ForeignKey* const key = listed.object.foreign_key;
+    if (key == nullptr) continue;
+    AddNamed(session, listed, rows);
+    rows->Amend({{"match_option", Datum(key->match_full ? "FULL" : "NONE")},
+                 {"update_rule", Datum(ShownAction(key->on_update))},
+                 {"delete_rule", Datum(ShownAction(key->on_delete))}});
+    const CatalogObject parent = ReferencedKey(session, *key);
+    if (!parent.index->constraint) continue;
+    rows->Amend({{"unique_constraint_catalog", Text(session.database())},
+                 {"unique_constraint_schema", Text(parent.table->schema)},
+                 {"unique_constraint_name", Text(parent.index->name)}});
+  }
+}
+
+// Returns the position, from 1, of a foreign key's column in the referenced index.
+Datum PositionInReferencedKey(const SessionFacts& session, const ForeignKey& key, size_t column) {
+  const CatalogObject parent = ReferencedKey(session, key);
+  const size_t position = parent.table->PositionsOf(key.referenced_columns)[column];
+  const std::vector<IndexColumn>& parts = parent.index->columns;
+  return Number(std::ranges::find(parts, position, &IndexColumn::column) - parts.begin() + 1);
+}
+
+void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(session)) {
+    const auto [table, index, check, key] = listed.object;
+    if (check != nullptr) continue;
+    for (size_t i = 0; i < listed.columns.size(); ++i) {
+      AddWithTable(session, listed, *table, rows);
+      rows->Amend({{"column_name", Text(table->columns[listed.columns[i]].name)},
+                   {"ordinal_position", Number(static_cast<int64_t>(i + 1))},
+                   {"position_in_unique_constraint",
+                    key != nullptr ? PositionInReferencedKey(session, *key, i) : Datum()}});
+    }
+  }
+}
+
+// For a foreign key, constraint_column_usage lists the referenced columns.
+void FillConstraintColumns(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(session)) {
+    const ForeignKey* const key = listed.object.foreign_key;
+    const Table& table = *(key != nullptr ? ReferencedKey(session, *key) : listed.object).table;
+    for (const size_t column :
+         key != nullptr ? table.PositionsOf(key->referenced_columns) : listed.columns) {
+      AddWithTable(session, listed, table, rows);
+      rows->Amend({{"column_name", Text(table.columns[column].name)}});
+    }
+  }
+}
+
+}  // namespace
+
+absl::Span<const CatalogView> ConstraintViews() {
+  static constexpr CatalogView kViews[] = {
+      {"pg_catalog", "pg_constraint", FillConstraint},
+      {"information_schema", "table_constraints", FillTableConstraints},
+      {"information_schema", "check_constraints", FillCheckConstraints},
+      {"information_schema", "referential_constraints", FillReferentialConstraints},
+      {"information_schema", "key_column_usage", FillKeyColumns},
+      {"information_schema", "constraint_column_usage", FillConstraintColumns},
+  };
+  return kViews;
+}
+
+std::vector<ListedConstraint> ListConstraints(const SessionFacts& session) {
+  std::vector<ListedConstraint> list;
+  ForEachIndex(session, [&list](const Table& table, const Index& index) {
+    if (!index.constraint) return;
+    list.push_back({.object = {.table = &table, .index = &index},
+                    .oid = OidOf(table, index),
+                    .name = index.name,
+                    .type = IsPrimary(table, index) ? 'p' : 'u',
+                    .deferral = index.deferral});
+    for (const IndexColumn& part : index.columns) list.back().columns.push_back(part.column);
+  });
+  for (const auto& table : session.catalog().database_objects()) {
+    for (size_t i = 0; i < table->checks.size(); ++i) {
+      const Check& check = table->checks[i];
+      list.push_back({.object = {.table = table.get(), .check = &check},
+                      .oid = OidOfCheck(*table, i),
+                      .name = check.name,
+                      .validated = check.validated,
+                      .columns = CheckedColumns(*table, check)});
+    }
+    for (const ForeignKey& key : table->foreign_keys) {
+      list.push_back({.object = {.table = table.get(), .foreign_key = &key},
+                      .oid = key.oid,
+                      .name = key.name,
+                      .type = 'f',
+                      .deferral = key.deferral,
+                      .validated = key.validated,
+                      .columns = table->PositionsOf(key.columns)});
+    }
+  }
+  return list;
+}
+
+}  // namespace sql

@@ -1,0 +1,157 @@
+// The dependencies between objects. pg_dump orders its output by them, and ORMs use them to find the
+// sequence of a column.
+#include <string>
+
+#include "sql/expression/object_lookup.h"
+#include "sql/syntax/stored_text.h"
+#include "sql/views/catalog_rows.h"
+
+namespace sql {
+
+namespace {
+
+// The values of pg_depend.deptype.
+constexpr char kNormal[] = "n", kAutomatic[] = "a", kInternal[] = "i", kMember[] = "e";
+
+ObjectAddress AddressOf(const Table& object) { return {ListingOf(object), OidOf(object)}; }
+
+ObjectAddress AddressOf(TableId table, ColumnId column) {
+  return {ObjectClass::kRelation, static_cast<uint32_t>(table.value()), column.value()};
+}
+
+class DependencyRows {
+ public:
+  DependencyRows(const Catalog* catalog, ViewRows* rows) : catalog_(*catalog), rows_(*rows) {}
+
+  void Add(const ObjectAddress& object, const ObjectAddress& needed, const char* type) {
+    rows_.Add({{"classid", Number(static_cast<int64_t>(object.kind))},
+               {"objid", Number(object.oid)},
+               {"objsubid", Number(object.column)},
+               {"refclassid", Number(static_cast<int64_t>(needed.kind))},
+               {"refobjid", Number(needed.oid)},
+               {"refobjsubid", Number(needed.column)},
+               {"deptype", Datum(type)}});
+  }
+
+  // Adds the sequences and types that a stored expression names.
+  void AddNamesIn(const ObjectAddress& object, const std::string& text) {
+    const auto names = syntax::FindNames(text);
+    if (!names.ok()) return;
+    for (const syntax::NameInText& used : *names) {
+      if (!used.names_object() || used.name.size() != 2) continue;
+      const Table* const named = used.kind == syntax::NameInText::Kind::kType
+                                     ? catalog_.FindType(used.name[0], used.name[1])
+                                     : catalog_.FindTable(used.name[0], used.name[1]);
+      if (named != nullptr) Add(object, AddressOf(*named), kNormal);
+    }
+  }
+
+  void AddObject(const Table& object) {
+    const ObjectAddress self = AddressOf(object);
+    if (const Table* const schema = catalog_.FindSchema(object.schema))
+      Add(self, AddressOf(*schema), kNormal);
+    if (DefinesType(object)) {
+      const ObjectAddress type{ObjectClass::kType, self.oid};
+      Add({ObjectClass::kType, OidOfArrayType(object)}, type, kInternal);
+      if (!object.is_type()) Add(type, self, kInternal);
+    }
+    if (object.kind == Table::Kind::kComposite)
+      Add({ObjectClass::kRelation, self.oid}, self, kInternal);
+    if (object.kind == Table::Kind::kDomain) AddNamesIn(self, object.columns.front().default_text);
+    for (const Column& column : object.columns) {
+      if (column.hidden || !column.type.definition) continue;
+      Add(object.is_relation() ? AddressOf(object.id, column.id) : self,
+          {ObjectClass::kType, OidOf(column.type)}, kNormal);
+    }
+    if (const auto& sequence = object.sequence; sequence && sequence->owner_table) {
+      Add(self, AddressOf(*sequence->owner_table, sequence->owner_column),
+          sequence->identity ? kInternal : kAutomatic);
+    }
+    if (object.view) AddRule(self, *object.view);
+  }
+
+  void AddIndex(const Table& table, const Index& index) {
+    const ObjectAddress self{ObjectClass::kRelation, OidOf(table, index)};
+    if (index.constraint) return Add(self, {ObjectClass::kConstraint, self.oid}, kInternal);
+    for (const IndexColumn& part : index.columns) {
+      const Column& column = table.columns[part.column];
+      Add(self, column.hidden ? AddressOf(table) : AddressOf(table.id, column.id), kAutomatic);
+    }
+  }
+
+  void AddConstraint(const ListedConstraint& listed) {
+    const auto [table, index, check, key] = listed.object;
+    const ObjectAddress self{ObjectClass::kConstraint, listed.oid};
+    if (listed.columns.empty()) Add(self, AddressOf(*table), kAutomatic);
+    for (const size_t column : listed.columns)
+      Add(self, AddressOf(table->id, table->columns[column].id), kAutomatic);
+    if (check != nullptr) AddNamesIn(self, check->text);
+    if (key == nullptr) return;
+    const Table& parent = *catalog_.FindTable(key->referenced_table);
+    for (const ColumnId column : key->referenced_columns)
+      Add(self, AddressOf(parent.id, column), kNormal);
+    const Index& unique = *parent.FindUniqueKey(key->referenced_columns);
+    Add(self, {ObjectClass::kRelation, OidOf(parent, unique)}, kNormal);
+  }
+
+ private:
+  void AddRule(const ObjectAddress& view, const ViewDefinition& definition) {
+    const ObjectAddress rule{ObjectClass::kRule, view.oid};
+    Add(rule, view, kInternal);
+    for (const Dependency& used : definition.dependencies) {
+      if (used.columns.empty()) Add(rule, AddressOf(*catalog_.FindTable(used.object)), kNormal);
+      for (const ColumnId column : used.columns) Add(rule, AddressOf(used.object, column), kNormal);
+    }
+  }
+
+  const Catalog& catalog_;
+  ViewRows& rows_;
+};
+
+void FillDepend(const SessionFacts& session, ViewRows* rows) {
+  const Catalog& catalog = session.catalog();
+  DependencyRows dependencies(&catalog, rows);
+  const ObjectAddress isochron{ObjectClass::kExtension, kIsochronExtension};
+  dependencies.Add({ObjectClass::kSchema, OidOfSchema("isochron")}, isochron, kMember);
+  for (const auto& view : catalog.system_views()) {
+    if (view->schema == "isochron") dependencies.Add(AddressOf(*view), isochron, kMember);
+  }
+  for (const auto& object : catalog.database_objects()) dependencies.AddObject(*object);
+  for (const ListedConstraint& listed : ListConstraints(session))
+    dependencies.AddConstraint(listed);
+  ForEachIndex(session, std::bind_front(&DependencyRows::AddIndex, &dependencies));
+  ForEachDefault(session, [&](const Table& table, const Column& column, uint32_t oid) {
+    const ObjectAddress self{ObjectClass::kDefault, oid};
+    dependencies.Add(self, AddressOf(table.id, column.id),
+                     column.generated() ? kInternal : kAutomatic);
+    dependencies.AddNamesIn(self, column.generated() ? column.generated_text : column.default_text);
+  });
+}
+
+void FillViewTableUsage(const SessionFacts& session, ViewRows* rows) {
+  ForEachTable(session, [&](const Table& view) {
+    if (view.kind != Table::Kind::kView) return;
+    for (const Dependency& used : view.view->dependencies) {
+      const Table& table = *session.catalog().FindTable(used.object);
+      if (table.is_type() || table.sequence) continue;
+      rows->Add({{"view_catalog", Text(session.database())},
+                 {"view_schema", Text(view.schema)},
+                 {"view_name", Text(view.name)},
+                 {"table_catalog", Text(session.database())},
+                 {"table_schema", Text(table.schema)},
+                 {"table_name", Text(table.name)}});
+    }
+  });
+}
+
+}  // namespace
+
+absl::Span<const CatalogView> DependencyViews() {
+  static constexpr CatalogView kViews[] = {
+      {"pg_catalog", "pg_depend", FillDepend},
+      {"information_schema", "view_table_usage", FillViewTableUsage},
+  };
+  return kViews;
+}
+
+}  // namespace sql
