@@ -15,6 +15,7 @@
 #include "cli/parse.h"
 #include "cli/terminal.h"
 #include "runtime/format.h"
+#include "runtime/real/service_manager.h"
 #include "runtime/status_macros.h"
 #include "server/real_node.h"
 #include "sql/wire/access_rules.h"
@@ -31,6 +32,11 @@ constexpr runtime::Duration kServingMax = std::chrono::seconds(10);
 // CLI11's validators return an empty text on success.
 bool IsFile(const std::string& path) { return CLI::ExistingFile(path).empty(); }
 bool IsDirectory(const std::string& path) { return CLI::ExistingDirectory(path).empty(); }
+
+void TellSystemd(absl::string_view state) {
+  const absl::Status told = real::NotifyServiceManager(state);
+  if (!told.ok()) absl::FPrintF(stderr, "WARNING: %s\n", told.message());
+}
 
 class StartCommand final : public Command {
  public:
@@ -51,6 +57,7 @@ class StartCommand final : public Command {
   std::string time_ = "chrony";
   std::vector<std::string> allow_ = AccessRules::Defaults();
   std::string config_;
+  bool no_console_ = false;
 };
 
 CLI::App* StartCommand::Describe(CLI::App* app) {
@@ -74,6 +81,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--replicas", &options_.replicas, "Number of replicas of each shard");
   add("--copy-rate", &options_.copy_rate,
       "Limit on copying shards to this node, in MB/s; 0: no limit");
+  add("--sql-loops", &options_.sql_loops,
+      "Number of event loops for SQL sessions; 0: one per core");
   add("--sql-memory", &options_.sql_memory,
       "Limit on the memory of all statements together, in MB");
   add("--temporary", &options_.temporary,
@@ -85,6 +94,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--log", &options_.log_file, "Log file (default: standard error)");
   start_->add_flag("--experiments", options_.experiments,
                    "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
+  start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
   DescribeSecurity();
   start_->add_option(
       "--config", config_,
@@ -199,8 +209,9 @@ void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
     absl::PrintF("  SQL      %s, so: isochron sql %s\n", self.sql_address, self.sql_address);
   }
   if (!self.http_address.empty()) {
-    absl::PrintF("  HTTP     %s://%s/status\n", options_.tls.enabled() ? "https" : "http",
-                 self.http_address);
+    const char* const scheme = options_.tls.enabled() ? "https" : "http";
+    absl::PrintF("  HTTP     %s://%s/status\n", scheme, self.http_address);
+    if (options_.console) absl::PrintF("  console  %s://%s/\n", scheme, self.http_address);
   }
   absl::PrintF("  time     %s\n", node->DescribeTime());
   if (node->admission().secret_generated) {
@@ -220,13 +231,18 @@ int StartCommand::Run() {
   read.Update(access.status());
   if (!read.ok()) return Refuse(read);
   options_.access = *access;
+  options_.console = !no_console_;
   WatchForInterrupts();
   options_.stopped = &Interrupted;
   const absl::StatusOr<std::unique_ptr<server::RealNode>> node = server::RealNode::Create(options_);
   if (!node.ok()) return Refuse(node.status());
+  TellSystemd("STATUS=Waiting for the clock and opening the data");
   if (const absl::Status opened = (*node)->Open({}); !opened.ok()) return Refuse(opened);
   PrintBanner(node->get(), (*node)->WaitUntilServing(kServingMax).ok());
+  // Readiness does not depend on the other nodes, which may be started only after this one.
+  TellSystemd("READY=1\nSTATUS=Running");
   const absl::Status over = (*node)->WaitUntilStopped();
+  TellSystemd("STOPPING=1\nSTATUS=Stopping");
   (*node)->Close(over.ok() ? server::Node::Leaving::kHandsOver : server::Node::Leaving::kWithAll);
   return over.ok() ? kExitOk : Refuse(over);
 }

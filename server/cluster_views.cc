@@ -115,7 +115,7 @@ Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest
     co_return absl::NotFoundError(absl::StrCat("there is no view isochron.", request.view()));
   }
   wire::ShowReply reply;
-  for (const Row& row : own_.Show(request.view())) {
+  for (const Row& row : co_await own_.Show(request.view())) {
     wire::ShowReply::Row* const out = reply.add_rows();
     for (size_t i = 0; i < row.size(); ++i) {
       wire::ShowReply::Value* const value = out->add_values();
@@ -129,6 +129,12 @@ Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest
 
 Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Call(std::string function, Row arguments,
                                                           const sql::SessionFacts* session) {
+  return CallFunction(std::move(function), std::move(arguments), &session->catalog());
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ClusterViews::CallFunction(std::string function,
+                                                                  Row arguments,
+                                                                  const sql::Catalog* catalog) {
   std::vector<std::string> texts;
   for (const Datum& argument : arguments) {
     if (argument.is_null()) co_return Rows{{Datum()}};
@@ -140,7 +146,7 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Call(std::string function, 
     co_return Rows{{Datum(std::move(result))}};
   }
   const std::optional<absl::StatusOr<std::vector<std::string>>> lines =
-      co_await shard_functions_.Call(name, texts, session);
+      co_await shard_functions_.Call(name, texts, catalog);
   if (!lines) {
     co_return sql::SqlError(
         {.sqlstate = sql::sqlstate::kUndefinedFunction,

@@ -43,6 +43,9 @@ class ClusterViews final : public sql::SystemViews {
   // Runs a function of experiments/faults.h or shardmaster/functions.h.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Call(
       std::string function, sql::Row arguments, const sql::SessionFacts* session) override;
+  runtime::Task<absl::StatusOr<std::vector<sql::Row>>> CallFunction(std::string function,
+                                                                    sql::Row arguments,
+                                                                    const sql::Catalog* catalog);
 
  private:
   using Rows = std::vector<sql::Row>;

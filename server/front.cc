@@ -21,27 +21,41 @@ sql::DatabaseOptions RecordingIn(NodeViews* views, sql::DatabaseOptions options)
 
 Front::Front(FrontBase base, FrontOptions options)
     : base_(std::move(base)),
+      options_(std::move(options)),
       own_views_(base_.world, base_.truetime, base_.shards),
-      faults_(base_.network_switch, base_.truetime, base_.directory, options.database.experiments),
+      faults_(base_.network_switch, base_.truetime, base_.directory, options_.database.experiments),
       cluster_views_(base_.world, base_.directory, base_.master, &own_views_, &faults_),
       database_(base_.world, base_.truetime, base_.gateway, &cluster_views_,
-                RecordingIn(&own_views_, options.database)),
-      console_(BaseOfConsole(), options.clients.access, options.clients.secret),
-      clients_(base_.world, &database_, std::move(options.clients)),
-      http_(options.http) {
+                RecordingIn(&own_views_, options_.database)),
+      loops_({.world = base_.world,
+              .truetime = base_.truetime,
+              .directory = base_.directory,
+              .shards = base_.shards,
+              .views = &cluster_views_,
+              .primary = &database_,
+              .gateway = base_.gateway->options()}),
+      clients_(base_.world, &database_, options_.clients),
+      http_(options_.http) {
   own_views_.SetDatabase(&database_);
   AddNodePages(&http_, {.metrics = &base_.world->metrics(), .ready = base_.ready, .status = [this] {
                           return StatusPage();
                         }});
-  if (options.console) console_.AddTo(&http_);
+}
+
+Task<void> Front::Open() {
+  co_await loops_.Open();
+  clients_.UseSessionLoops(loops_.databases());
+  if (!options_.console) co_return;
+  console_.emplace(BaseOfConsole(), options_.clients.access, options_.clients.secret);
+  console_->AddTo(&http_);
 }
 
 ConsoleBase Front::BaseOfConsole() {
   return {.world = base_.world,
           .directory = base_.directory,
           .faults = &faults_,
-          .database = &database_,
-          .sql_loop = &base_.world->loop(0),
+          .database = loops_.databases().back(),
+          .sql_loop = loops_.databases().back()->loop(),
           .read_view = std::bind_front(&ClusterViews::ReadView, &cluster_views_),
           .ready = base_.ready};
 }
@@ -49,7 +63,8 @@ ConsoleBase Front::BaseOfConsole() {
 Task<void> Front::Close(runtime::Duration grace) {
   co_await clients_.Close(grace);
   co_await http_.Close();
-  co_await console_.Close();
+  if (console_) co_await console_->Close();
+  co_await loops_.Close();
   co_await database_.Close();
   cluster_views_.Close();
   faults_.Close();

@@ -5,7 +5,9 @@
 #define SERVER_FRONT_H_
 
 #include <functional>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "cluster/shard_directory.h"
@@ -16,6 +18,7 @@
 #include "server/experiments/faults.h"
 #include "server/http/http_server.h"
 #include "server/node_views.h"
+#include "server/session_loops.h"
 #include "sql/session/database.h"
 #include "sql/wire/server.h"
 #include "txn/gateway/gateway.h"
@@ -46,6 +49,9 @@ class Front {
  public:
   Front(FrontBase base, FrontOptions options);
 
+  // Starts the session loops and the console. Call it before ServeSql().
+  runtime::Task<void> Open();
+
   // Pass null while the node has no open host.
   void SetHost(paxos::Host* host) { own_views_.SetHost(host); }
   // These accept clients until Close(). The listeners must outlive this object.
@@ -54,18 +60,22 @@ class Front {
   // Clients with an open transaction have `grace` to end it.
   runtime::Task<void> Close(runtime::Duration grace);
 
+  // The primary Database, on loop 0. It serves logins and the shard master.
   sql::Database& database() { return database_; }
+  const std::vector<sql::Database*>& session_databases() const { return loops_.databases(); }
 
  private:
   ConsoleBase BaseOfConsole();
   runtime::Task<std::string> StatusPage();
 
   const FrontBase base_;
+  const FrontOptions options_;
   NodeViews own_views_;
   Faults faults_;
   ClusterViews cluster_views_;
   sql::Database database_;
-  Console console_;
+  SessionLoops loops_;
+  std::optional<Console> console_;
   sql::wire::ClientServer clients_;
   HttpServer http_;
 };

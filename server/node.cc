@@ -128,6 +128,7 @@ Task<absl::Status> Node::Open() {
   clock_exchange_.Start();
   directory_.Start();
   scope_.Spawn(FollowDirectory());
+  co_await front_.Open();
   absl::Status opened = co_await truetime_.WaitUntilSafe();
   if (opened.ok()) opened = co_await OpenHost();
   if (!opened.ok()) {

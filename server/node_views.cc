@@ -37,17 +37,17 @@ std::string HeldBackBy(const txn::ShardMachine& machine, runtime::Timestamp paxo
 
 }  // namespace
 
-std::vector<Row> NodeViews::Show(const std::string& view) const {
-  if (view == "truetime") return TrueTime();
-  if (view == "tainted_commits") return TaintedCommits();
-  if (view == "slow_statements") return slow_statements_.Rows();
-  if (view == "sessions" && database_ != nullptr) return database_->ReadSessions();
-  if (host_ == nullptr) return {};
-  if (view == "groups") return Groups();
-  if (view == "locks") return Locks();
-  if (view == "lock_waits") return LockWaits();
-  if (view == "transactions") return Transactions();
-  return {};
+runtime::Task<std::vector<Row>> NodeViews::Show(std::string view) const {
+  if (view == "truetime") co_return TrueTime();
+  if (view == "tainted_commits") co_return TaintedCommits();
+  if (view == "slow_statements") co_return slow_statements_.Rows();
+  if (view == "sessions" && database_ != nullptr) co_return co_await database_->ReadSessions();
+  if (host_ == nullptr) co_return Rows();
+  if (view == "groups") co_return Groups();
+  if (view == "locks") co_return Locks();
+  if (view == "lock_waits") co_return LockWaits();
+  if (view == "transactions") co_return Transactions();
+  co_return Rows();
 }
 
 std::vector<Row> NodeViews::Groups() const {

@@ -30,7 +30,7 @@ class NodeViews {
   void SetDatabase(const sql::Database* database) { database_ = database; }
   SlowStatements& slow_statements() { return slow_statements_; }
   // Returns this node's rows of the view, if it has any.
-  std::vector<sql::Row> Show(const std::string& view) const;
+  runtime::Task<std::vector<sql::Row>> Show(std::string view) const;
 
  private:
   using Rows = std::vector<sql::Row>;

@@ -1,5 +1,6 @@
 #include "server/real_node.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -10,6 +11,7 @@
 #include "runtime/deadline.h"
 #include "runtime/format.h"
 #include "runtime/real/connection_limit.h"
+#include "runtime/real/cores.h"
 #include "runtime/real/listen_address.h"
 #include "runtime/real/secret.h"
 #include "runtime/real/socket_address.h"
@@ -29,7 +31,8 @@ using runtime::Task;
 namespace {
 
 // How often options.stopped is polled.
-constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(100);
+constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(40);
+constexpr int kSqlLoopsMax = 256;
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
   truetime::ChronySourceOptions chrony;
@@ -76,6 +79,10 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
   if (options.sql_memory < 16) {
     return absl::InvalidArgumentError(
         absl::StrCat("--sql-memory must be at least 16 MB, not ", options.sql_memory));
+  }
+  if (options.sql_loops < 0 || options.sql_loops > kSqlLoopsMax) {
+    return absl::InvalidArgumentError(absl::StrCat("--sql-loops must be from 1 to ", kSqlLoopsMax,
+                                                   " (0: one per core), not ", options.sql_loops));
   }
   if (options.copy_rate < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -198,8 +205,10 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
     return absl::FailedPreconditionError(
         absl::StrCat("the file ", options.data, "/identity does not name a cluster"));
   }
-  // All of a node's shards and sessions are on one loop.
-  world_options.loops = 1;
+  world_options.loops = 1;  // All of a node's shards are on one loop.
+  const int cores = std::max(1, real::CoreCount() / static_cast<int>(options.nodes_in_process));
+  world_options.session_loops = options.sql_loops > 0 ? options.sql_loops : cores;
+  world_options.helper_threads = std::max(world_options.helper_threads, 2 * cores);
   world_options.listen_address = options.listen;
   world_options.tls = options.tls;
   if (!options.log_file.empty()) {
@@ -281,6 +290,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
+  options.gateway.scratch = &node->scratch_;
+  options.front.console = node->options_.console;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;
   options.front.clients.access = node->options_.access;

@@ -66,6 +66,9 @@ struct RealNodeOptions {
   // See ClientServerOptions. If empty, the default of the cluster's edition applies.
   std::vector<std::string> database_names;
   int max_connections = 1000;
+  // The number of event loops for SQL sessions, or 0 for one per core.
+  int sql_loops = 0;
+  bool console = true;
   // The memory that all statements together may buffer, in MB.
   int sql_memory = 1024;
   // The directory for temporary files. If empty, it is "temporary" in the data directory.

@@ -124,10 +124,10 @@ std::string ShardFunctions::Usage() {
 }
 
 Task<std::optional<absl::StatusOr<std::vector<std::string>>>> ShardFunctions::Call(
-    std::string function, Arguments arguments, const sql::SessionFacts* session) {
+    std::string function, Arguments arguments, const sql::Catalog* catalog) {
   for (const Entry& entry : Entries()) {
     if (function != entry.name || arguments.size() != entry.arguments) continue;
-    co_return co_await (this->*entry.function)(std::move(arguments), session);
+    co_return co_await (this->*entry.function)(std::move(arguments), catalog);
   }
   co_return std::nullopt;
 }
@@ -181,9 +181,8 @@ Task<absl::Status> ShardFunctions::SetCut(storage::Key key, bool wanted) {
 }
 
 Task<ShardFunctions::Lines> ShardFunctions::SplitAt(Arguments arguments,
-                                                    const sql::SessionFacts* session) {
-  CO_ASSIGN_OR_RETURN(const storage::Key key,
-                      ReadKey(session->catalog(), arguments[0], arguments[1]));
+                                                    const sql::Catalog* catalog) {
+  CO_ASSIGN_OR_RETURN(const storage::Key key, ReadKey(*catalog, arguments[0], arguments[1]));
   CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan([key](const Picture& picture) {
                         return shardmaster::SplitAt(picture, key);
                       }));
@@ -198,9 +197,8 @@ Task<ShardFunctions::Lines> ShardFunctions::SplitAt(Arguments arguments,
 }
 
 Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
-                                                    const sql::SessionFacts* session) {
-  CO_ASSIGN_OR_RETURN(const storage::Key key,
-                      ReadKey(session->catalog(), arguments[0], arguments[1]));
+                                                    const sql::Catalog* catalog) {
+  CO_ASSIGN_OR_RETURN(const storage::Key key, ReadKey(*catalog, arguments[0], arguments[1]));
   CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan([key](const Picture& picture) {
                         return shardmaster::MergeAt(picture, key);
                       }));
@@ -212,7 +210,7 @@ Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
 }
 
 Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
-                                                           const sql::SessionFacts*) {
+                                                           const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const GroupId group, ReadShard(arguments[0]));
   CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[1]));
   CO_ASSIGN_OR_RETURN(
@@ -227,8 +225,7 @@ Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
 
 // --- Stored requests ---
 
-Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments,
-                                                        const sql::SessionFacts*) {
+Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments, const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const GroupId group, ReadShard(arguments[0]));
   CO_ASSIGN_OR_RETURN(const NodeId from, ReadNode(arguments[1]));
   CO_ASSIGN_OR_RETURN(const NodeId to, ReadNode(arguments[2]));
@@ -254,7 +251,7 @@ Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments,
                                    ": isochron.operations shows how far it is")};
 }
 
-Task<ShardFunctions::Lines> ShardFunctions::Drain(Arguments arguments, const sql::SessionFacts*) {
+Task<ShardFunctions::Lines> ShardFunctions::Drain(Arguments arguments, const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[0]));
   CO_RETURN_IF_ERROR(
       co_await Check([node](const Picture& picture) { return CheckDrain(picture, node); }));
@@ -270,7 +267,7 @@ Task<ShardFunctions::Lines> ShardFunctions::Drain(Arguments arguments, const sql
                                    "isochron.nodes shows none there")};
 }
 
-Task<ShardFunctions::Lines> ShardFunctions::Undrain(Arguments arguments, const sql::SessionFacts*) {
+Task<ShardFunctions::Lines> ShardFunctions::Undrain(Arguments arguments, const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[0]));
   CO_RETURN_IF_ERROR(
       co_await master_.rows().ChangeWishes([node](MasterRows::Wishes* wishes) -> absl::Status {
@@ -285,8 +282,7 @@ Task<ShardFunctions::Lines> ShardFunctions::Undrain(Arguments arguments, const s
   co_return Arguments{absl::StrCat("node ", node.value(), " takes replicas again")};
 }
 
-Task<ShardFunctions::Lines> ShardFunctions::RemoveNode(Arguments arguments,
-                                                       const sql::SessionFacts*) {
+Task<ShardFunctions::Lines> ShardFunctions::RemoveNode(Arguments arguments, const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const NodeId node, ReadNode(arguments[0]));
   const Picture picture = co_await master_.TakePicture();
   CO_RETURN_IF_ERROR(ToSql(CheckRemoveNode(picture, node)));
@@ -294,8 +290,7 @@ Task<ShardFunctions::Lines> ShardFunctions::RemoveNode(Arguments arguments,
   co_return Arguments{absl::StrCat("node ", node.value(), " is no part of the cluster any more")};
 }
 
-Task<ShardFunctions::Lines> ShardFunctions::ReplaceAfter(Arguments arguments,
-                                                         const sql::SessionFacts*) {
+Task<ShardFunctions::Lines> ShardFunctions::ReplaceAfter(Arguments arguments, const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const sql::Datum read,
                       sql::FromText({.id = sql::TypeId::kInterval}, arguments[0], {}));
   const sql::Interval& interval = read.interval();
@@ -314,8 +309,7 @@ Task<ShardFunctions::Lines> ShardFunctions::ReplaceAfter(Arguments arguments,
                    runtime::FormatDuration(length))};
 }
 
-Task<ShardFunctions::Lines> ShardFunctions::SetReplicas(Arguments arguments,
-                                                        const sql::SessionFacts*) {
+Task<ShardFunctions::Lines> ShardFunctions::SetReplicas(Arguments arguments, const sql::Catalog*) {
   CO_ASSIGN_OR_RETURN(const uint32_t count, ReadNumber(arguments[0], "the number of replicas"));
   CO_RETURN_IF_ERROR(co_await Check(
       [count](const Picture& picture) { return CheckRules(picture, {.replicas = count}); }));
@@ -326,13 +320,12 @@ Task<ShardFunctions::Lines> ShardFunctions::SetReplicas(Arguments arguments,
   co_return Arguments{absl::StrCat("shards get ", count, " replicas")};
 }
 
-Task<ShardFunctions::Lines> ShardFunctions::PlanRebalance(Arguments,
-                                                          const sql::SessionFacts* session) {
+Task<ShardFunctions::Lines> ShardFunctions::PlanRebalance(Arguments, const sql::Catalog* catalog) {
   CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
   Arguments lines;
   for (const Order& order : Decide(picture)) {
-    lines.push_back(absl::StrCat(ToText(order, sql::NameKey(session->catalog(), order.at)),
-                                 ", because ", order.reason));
+    lines.push_back(
+        absl::StrCat(ToText(order, sql::NameKey(*catalog, order.at)), ", because ", order.reason));
   }
   if (lines.empty()) lines.emplace_back("nothing: no change is needed");
   co_return lines;

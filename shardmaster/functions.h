@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "shardmaster/master.h"
-#include "sql/expression/evaluate.h"
+#include "sql/catalog/catalog.h"
 
 namespace shardmaster {
 
@@ -29,12 +29,12 @@ class ShardFunctions {
 
   // Returns one line per result row, or nullopt if no function has this name and argument count.
   runtime::Task<std::optional<absl::StatusOr<std::vector<std::string>>>> Call(
-      std::string function, std::vector<std::string> arguments, const sql::SessionFacts* session);
+      std::string function, std::vector<std::string> arguments, const sql::Catalog* catalog);
 
  private:
   using Arguments = std::vector<std::string>;
   using Lines = absl::StatusOr<std::vector<std::string>>;
-  using Function = runtime::Task<Lines> (ShardFunctions::*)(Arguments, const sql::SessionFacts*);
+  using Function = runtime::Task<Lines> (ShardFunctions::*)(Arguments, const sql::Catalog*);
   struct Entry {
     const char* name;
     size_t arguments;
@@ -43,16 +43,16 @@ class ShardFunctions {
   };
   static const std::vector<Entry>& Entries();
 
-  runtime::Task<Lines> SplitAt(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> MergeAt(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> MoveReplica(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> TransferLeader(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> Drain(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> Undrain(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> RemoveNode(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> ReplaceAfter(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> SetReplicas(Arguments arguments, const sql::SessionFacts* session);
-  runtime::Task<Lines> PlanRebalance(Arguments arguments, const sql::SessionFacts* session);
+  runtime::Task<Lines> SplitAt(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> MergeAt(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> MoveReplica(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> TransferLeader(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> Drain(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> Undrain(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> RemoveNode(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> ReplaceAfter(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> SetReplicas(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> PlanRebalance(Arguments arguments, const sql::Catalog* catalog);
 
   struct Planned {
     Order order;

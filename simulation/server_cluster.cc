@@ -59,7 +59,8 @@ void ServerCluster::AddNode(NodeId id) {
     return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),
                                         &founding_, node_options_);
   };
-  frame_.AddNode(id, {.program = program});
+  const int session_loops = OneOf<int>(&universe_.random(), {1, 2, 2});
+  frame_.AddNode(id, {.loops = 1 + session_loops, .program = program});
 }
 
 void ServerCluster::DrawOptions(Master master) {

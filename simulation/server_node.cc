@@ -7,6 +7,7 @@
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/experiments.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "simulation/pending_work.h"
@@ -30,6 +31,24 @@ Task<void> RestartLater(simulated::NodeWorld* world) {
   if (!world->running()) world->Restart();
 }
 
+// Most batches of rows are quick. A few outlast a keep-alive interval or a schema lease.
+runtime::Duration DrawComputeTime(runtime::World* world) {
+  constexpr double kSlowShare = 0.005;
+  if (!world->random().Chance(kSlowShare))
+    return world->random().Exponential(std::chrono::microseconds(100));
+  world->experiments().Probe("simulation.slow_statement");
+  return world->random().Exponential(500ms);
+}
+
+Task<bool> ServeHere(sql::Database* database, std::shared_ptr<SessionLine> line) {
+  co_await ServeSession(database, std::move(line));
+  co_return true;
+}
+
+Task<void> ServeOnLoopOf(sql::Database* database, std::shared_ptr<SessionLine> line) {
+  co_await runtime::RunOn(database->loop(), ServeHere(database, std::move(line)));
+}
+
 }  // namespace
 
 ServerNode::ServerNode(simulated::Universe* universe, simulated::NodeWorld* world,
@@ -40,6 +59,8 @@ ServerNode::ServerNode(simulated::Universe* universe, simulated::NodeWorld* worl
       options_(std::move(options)),
       scope_(world->loop(0)) {
   options_.front.database.workspace = &workspace_;
+  options_.front.database.compute_time = [world] { return DrawComputeTime(world); };
+  options_.gateway.scratch = &scratch_;
   scope_.Spawn(Main());
 }
 
@@ -118,7 +139,9 @@ void ServerNode::StartAgain(const absl::Status& why) {
 
 bool ServerNode::Connect(std::shared_ptr<SessionLine> line) {
   if (!open_) return false;
-  sessions_->Spawn(ServeSession(&node_->front().database(), std::move(line)));
+  const std::vector<sql::Database*>& databases = node_->front().session_databases();
+  const auto drawn = static_cast<size_t>(universe_.random().Uniform(0, std::ssize(databases) - 1));
+  sessions_->Spawn(ServeOnLoopOf(databases[drawn], std::move(line)));
   return true;
 }
 

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
 namespace real {
@@ -19,6 +20,8 @@ namespace {
 using runtime::Task;
 
 constexpr size_t kReceiveBytesMax = 65536;
+// A longer write lets other tasks run after each part of this size.
+constexpr size_t kSendBytesMax = 2 << 20;
 
 // The number of keepalive probes before the kernel drops a silent peer.
 constexpr int kProbes = 6;
@@ -173,10 +176,12 @@ Task<absl::Status> SocketStream::Send(std::string bytes) {
   if (cut_off_) co_return Broken(peer_.text, "an earlier write did not end");
   size_t sent = 0;
   while (sent < bytes.size()) {
-    const absl::StatusOr<size_t> now = TrySend(absl::string_view(bytes).substr(sent));
+    const absl::StatusOr<size_t> now =
+        TrySend(absl::string_view(bytes).substr(sent, kSendBytesMax));
     absl::Status status = now.status();
     if (status.ok()) sent += *now;
     if (status.ok() && *now == 0) status = co_await watch_->Writable();
+    if (status.ok() && *now == kSendBytesMax) status = co_await runtime::Yield();
     if (!status.ok()) {
       cut_off_ = true;
       co_return status;

@@ -8,6 +8,7 @@
 #define SQL_EXPRESSION_ROW_IDS_H_
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 
 #include "runtime/strong_id.h"
@@ -18,17 +19,18 @@ class RowIds {
  public:
   explicit RowIds(runtime::NodeId node) : node_(node.value() % kNodes) {}
 
-  // Returns a new row id. `now` is in microseconds since 2000-01-01.
+  // Returns a new row id. `now` is in microseconds since 2000-01-01. Thread-safe.
   int64_t Next(int64_t now) {
-    last_ = std::max(now, last_ + 1);
-    return last_ * kNodes + node_;
+    int64_t last = last_.load();
+    while (!last_.compare_exchange_weak(last, std::max(now, last + 1))) continue;
+    return std::max(now, last + 1) * kNodes + node_;
   }
 
  private:
   static constexpr int64_t kNodes = 4096;
 
   const int64_t node_;
-  int64_t last_ = 0;
+  std::atomic<int64_t> last_ = 0;
 };
 
 }  // namespace sql

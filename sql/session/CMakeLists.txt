@@ -7,6 +7,7 @@ add_floor(
           transaction_block.cc copy_options.cc portal.cc search_path.cc session_fetch.cc
           session_tables.cc table_lock.cc
           relation_sizes.cc waiting_calls.cc
+          long_texts.cc loop_access.cc node_shared.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/schema sql/roles sql/views sql/coordination
   PACKAGES absl::span absl::status absl::statusor absl::strings)

@@ -19,10 +19,13 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
 Database::~Database() = default;
 
 Task<void> Database::Close() {
-  CHECK(core_->sessions().empty());
+  NodeShared::LoopPart& part = core_->shared().PartOfThisLoop();
+  CHECK(part.sessions.empty());
+  part.sizes = nullptr;
+  co_await core_->long_texts().Close();
   co_await core_->sizes().Close();
   co_await core_->schema().Close();
-  if (core_->options().coordination == nullptr) co_await core_->coordination().Close();
+  if (core_->options().primary == nullptr) co_await core_->coordination().Close();
   co_await core_->catalogs().Close();
 }
 
@@ -39,21 +42,27 @@ void Database::Core::RecordInternalError(const ErrorReport& report) {
                      {{"message", report.message}, {"stack", report.detail}});
 }
 
-std::vector<Row> Database::ReadSessions() const { return core_->ReadSessions(); }
+const DatabaseOptions& Database::options() const { return core_->options(); }
 
-std::vector<Row> Database::Core::ReadSessions() const {
+Task<bool> Database::CancelStatement(int32_t process_id) {
+  return core_->shared().Signal(process_id, SessionSignal::kCancel);
+}
+
+Task<std::vector<Row>> Database::ReadSessions() const { return core_->ReadSessions(); }
+
+Task<std::vector<Row>> Database::Core::ReadSessions() {
   std::vector<Row> rows;
-  for (const auto& [process_id, session] : sessions_) {
+  for (const SessionRecord& session : co_await shared_->Sessions()) {
     const auto text = [](const std::string& value) {
       return value.empty() ? Datum() : Datum(value);
     };
-    rows.push_back({Datum(int64_t{world_.node().value()}), Datum(int64_t{process_id}),
-                    Datum(session->user), Datum(session->application_name),
-                    text(session->client_address), Datum(session->state),
-                    Datum(ToTimestamptz(session->since)), Datum(session->query),
-                    session->transaction ? Datum(txn::ToText(*session->transaction)) : Datum()});
+    rows.push_back({Datum(int64_t{world_.node().value()}), Datum(int64_t{session.process_id}),
+                    Datum(session.user), Datum(session.application_name),
+                    text(session.client_address), Datum(session.state),
+                    Datum(ToTimestamptz(session.since)), Datum(session.query),
+                    session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum()});
   }
-  return rows;
+  co_return rows;
 }
 
 Task<absl::StatusOr<std::vector<Role>>> Database::Core::Roles() {

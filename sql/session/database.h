@@ -1,11 +1,12 @@
-// Database: the state that all sessions of a node share.
+// Database: the state that all sessions of one loop share.
 //
-// Place:       one per node, on the gateway's loop. The gateway and the clock must outlive it, and
-//              it must outlive its sessions.
+// Place:       one per gateway, on its loop. The gateway and the clock must outlive it, and it must
+//              outlive its sessions.
 #ifndef SQL_SESSION_DATABASE_H_
 #define SQL_SESSION_DATABASE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -32,7 +33,7 @@ class Gateway;
 namespace sql {
 
 class Catalog;
-class Coordination;
+class Database;
 class RowCounter;
 class SystemViews;
 class TableShards;
@@ -63,8 +64,11 @@ struct DatabaseOptions {
   // If set, this is called on the session's loop after each slow statement.
   std::function<void(SlowStatement)> on_slow_statement = nullptr;
   runtime::Duration slow_after = std::chrono::milliseconds(100);
-  // The node's sequences and advisory locks. If it is null, the database makes its own.
-  Coordination* coordination = nullptr;
+  // If a node has several Databases, all but the first name the first, which is closed last. They
+  // share its list of sessions, its sequences and its advisory locks.
+  Database* primary = nullptr;
+  // For the simulator, where computing takes no time: how long the next batch of rows takes.
+  std::function<runtime::Duration()> compute_time = nullptr;
 };
 
 class Database {
@@ -80,7 +84,13 @@ class Database {
   runtime::Task<absl::StatusOr<std::optional<Role>>> FindRole(std::string name);
 
   // Returns this node's sessions as rows of isochron.sessions.
-  std::vector<Row> ReadSessions() const;
+  runtime::Task<std::vector<Row>> ReadSessions() const;
+  // Cancels the running statement of a session on any loop. False if there is no such session.
+  runtime::Task<bool> CancelStatement(int32_t process_id);
+
+  // These two may be called on any loop.
+  runtime::Executor* loop() const { return loop_; }
+  const DatabaseOptions& options() const;
 
   // All sessions must have been destroyed before this call.
   runtime::Task<void> Close();
@@ -92,6 +102,7 @@ class Database {
   Core& core() { return *core_; }
 
  private:
+  runtime::Executor* const loop_ = &runtime::Executor::Current();
   const std::unique_ptr<Core> core_;
 };
 

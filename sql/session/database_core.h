@@ -1,9 +1,9 @@
-// Database:    Core: the implementation of Database, which sessions use directly.
+// Database::Core: the implementation of Database, which sessions use directly.
 #ifndef SQL_SESSION_DATABASE_CORE_H_
 #define SQL_SESSION_DATABASE_CORE_H_
 
 #include <cstdint>
-#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,25 +20,14 @@
 #include "sql/schema/schema_changes.h"
 #include "sql/session/counted_tables.h"
 #include "sql/session/database.h"
+#include "sql/session/long_texts.h"
+#include "sql/session/node_shared.h"
 #include "sql/session/statement_cache.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql {
-
-// A session's entry in isochron.sessions and pg_stat_activity.
-struct SessionRecord {
-  int32_t process_id = 0;
-  std::string user = {};
-  std::string application_name = {};
-  std::string client_address = {};
-  std::string state = "idle";                            // As in pg_stat_activity.state.
-  std::string query = {};                                // The most recent query text.
-  runtime::Timestamp since = runtime::Timestamp::Min();  // When `state` last changed.
-  runtime::Timestamp connected = runtime::Timestamp::Min();
-  std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
-};
 
 class Database::Core {
  public:
@@ -49,14 +38,18 @@ class Database::Core {
         gateway_(*gateway),
         cluster_views_(cluster_views),
         options_(options),
-        row_ids_(world->node()),
+        shared_(options.primary != nullptr ? options.primary->core().shared_
+                                           : std::make_shared<NodeShared>(world)),
+        own_part_(shared_->PartOfThisLoop()),
+        long_texts_(world, options.workspace),
         catalogs_(gateway, truetime, CatalogLength(world)),
         schema_(gateway, truetime, &catalogs_, options.table_shards),
         sizes_(options.row_counter, &catalogs_),
         internal_errors_(world->metrics().GetCounter(
             "isochron_sql_internal_errors_total",
             "Statements that ended with an internal error (XX000)", {})) {
-    if (options.coordination == nullptr) own_coordination_.emplace(world, truetime, gateway);
+    own_part_.sizes = &sizes_;
+    if (options.primary == nullptr) own_coordination_.emplace(world, truetime, gateway);
   }
 
   runtime::World& world() { return world_; }
@@ -66,9 +59,11 @@ class Database::Core {
   StatementCache& statements() { return statements_; }
   CountedTables& sizes() { return sizes_; }
   Coordination& coordination() {
-    return own_coordination_ ? *own_coordination_ : *options_.coordination;
+    return own_coordination_ ? *own_coordination_ : options_.primary->core().coordination();
   }
-  RowIds& row_ids() { return row_ids_; }
+  NodeShared& shared() { return *shared_; }
+  LongTexts& long_texts() { return long_texts_; }
+  RowIds& row_ids() { return shared_->row_ids(); }
   // Returns the provider of the cluster's system views, or null if there is none.
   SystemViews* cluster_views() { return cluster_views_; }
   const DatabaseOptions& options() const { return options_; }
@@ -82,15 +77,13 @@ class Database::Core {
   // Reads the current list of roles.
   runtime::Task<absl::StatusOr<std::vector<Role>>> Roles();
   // Returns this node's sessions as rows of isochron.sessions.
-  std::vector<Row> ReadSessions() const;
+  runtime::Task<std::vector<Row>> ReadSessions();
 
-  // The sessions by process id, which Register() assigns.
-  const std::map<int32_t, const SessionRecord*>& sessions() const { return sessions_; }
+  // Lists a session of this loop, and returns its new process id.
   int32_t Register(const SessionRecord* session) {
-    sessions_[++last_process_id_] = session;
-    return last_process_id_;
+    return own_part_.sessions.emplace(shared_->NewProcessId(), session).first->first;
   }
-  void Unregister(int32_t process_id) { sessions_.erase(process_id); }
+  void Unregister(int32_t process_id) { own_part_.sessions.erase(process_id); }
 
  private:
   static runtime::Duration CatalogLength(runtime::World* world) {
@@ -103,15 +96,15 @@ class Database::Core {
   txn::Gateway& gateway_;
   SystemViews* const cluster_views_;
   const DatabaseOptions options_;
-  RowIds row_ids_;
+  const std::shared_ptr<NodeShared> shared_;
+  NodeShared::LoopPart& own_part_;
+  LongTexts long_texts_;
   VersionedCatalog catalogs_;
   SchemaChanges schema_;
   StatementCache statements_;
   CountedTables sizes_;
   std::optional<Coordination> own_coordination_;
   runtime::Counter& internal_errors_;
-  std::map<int32_t, const SessionRecord*> sessions_;
-  int32_t last_process_id_ = 0;
 };
 
 }  // namespace sql

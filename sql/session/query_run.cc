@@ -3,6 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
+#include "runtime/pacer.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
 namespace sql {
@@ -10,9 +13,12 @@ namespace sql {
 QueryRun::QueryRun(PlannedPtr plan, RowAccess* rows, const QueryEnvironment& environment,
                    Row parameters)
     : plan_(std::move(plan)),
+      compute_time_(environment.compute_time),
+      rows_(rows),
+      views_(environment.views),
       memory_(environment.memory),
-      context_{.rows = rows,
-               .views = environment.views,
+      context_{.rows = rows != nullptr ? &rows_ : nullptr,
+               .views = &views_,
                .session = environment.facts,
                .parameters = std::move(parameters),
                .memory = &memory_} {}
@@ -24,6 +30,19 @@ absl::Status QueryRun::Open(std::unique_ptr<Cursor> source) {
     ASSIGN_OR_RETURN(cursor_, sql::Open(*plan_, &context_));
   }
   return absl::OkStatus();
+}
+
+runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
+  if (compute_time_ != nullptr && *compute_time_) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor((*compute_time_)()));
+  }
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  scope.MarkSelfContained();
+  absl::StatusOr<Batch> batch = co_await runtime::Under(&scope, cursor_->Next());
+  runtime::ReturnToLoop();
+  // Interrupted code may have stopped early without an error.
+  if (batch.ok()) CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+  co_return batch;
 }
 
 void QueryRun::Measure() {

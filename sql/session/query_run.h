@@ -2,11 +2,13 @@
 //
 // Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
 //              RowAccess, its transaction and the environment's objects must outlive it.
+// Concurrency: the plan is self-contained, so a long Next() computes beside the session's loop.
 // Bounds:      see MemoryBudget.
 #ifndef SQL_SESSION_QUERY_RUN_H_
 #define SQL_SESSION_QUERY_RUN_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/session/loop_access.h"
 #include "sql/session/statement_cache.h"
 
 namespace sql {
@@ -24,6 +27,7 @@ struct QueryEnvironment {
   SystemViews* views = nullptr;
   const SessionFacts* facts = nullptr;
   MemoryLimits memory = {};
+  const std::function<runtime::Duration()>* compute_time = nullptr;  // See DatabaseOptions.
 };
 
 class QueryRun {
@@ -38,7 +42,7 @@ class QueryRun {
   void Measure();
 
   // Returns an empty batch at the end.
-  runtime::Task<absl::StatusOr<Batch>> Next() { return cursor_->Next(); }
+  runtime::Task<absl::StatusOr<Batch>> Next();
 
   const PlannedStatement& plan() const { return *plan_; }
   // Whether the statement returns a result set, even an empty one.
@@ -53,6 +57,9 @@ class QueryRun {
 
  private:
   const PlannedPtr plan_;
+  const std::function<runtime::Duration()>* const compute_time_;
+  LoopRows rows_;
+  LoopViews views_;
   MemoryBudget memory_;
   ExecutionContext context_;
   std::vector<StepFigures> figures_;

@@ -14,6 +14,7 @@
 #define SQL_SESSION_SESSION_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -92,6 +93,8 @@ class Session {
   // transaction unless they include transaction control statements.
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
 
+  // Looks up a type in the current schema. Fails with 42704 if it does not exist.
+  runtime::Task<absl::StatusOr<Type>> FindType(uint32_t oid);
   // An empty `name` replaces the unnamed statement. kUnknown in `parameters` means "infer the
   // type".
   runtime::Task<absl::Status> Prepare(std::string name, std::string text,
@@ -120,6 +123,8 @@ class Session {
 
   // Cancels the running statement with 57014. Call it on the session's loop.
   void Cancel();
+  // Sets how pg_terminate_backend() ends this session. By default it only cancels the statement.
+  void OnTerminate(std::function<void()> terminate);
 
   TransactionState state() const;
   // The idle timeout that applies in the session's current state.

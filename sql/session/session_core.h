@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/cancel_scope.h"
+#include "runtime/random.h"
 #include "runtime/task.h"
 #include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/evaluate.h"
@@ -47,6 +48,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<void> ReleaseLocks() { return calls_.ReleaseLocks(); }
   void RecordError(const ErrorReport& report);
   void Cancel();
+  void OnTerminate(std::function<void()> terminate) { record_.terminate = std::move(terminate); }
   TransactionState state() const;
   Timeout idle_limit() const;
   std::vector<std::pair<std::string, std::string>> TakeParameterStatus();
@@ -54,6 +56,7 @@ class Session::Core final : public SessionFacts {
 
   // --- Defined in session_portal.cc ---
   runtime::Task<absl::Status> Prepare(std::string name, std::string text, std::vector<Type> types);
+  runtime::Task<absl::StatusOr<Type>> FindType(uint32_t oid);
   // Fails with 26000 if the statement does not exist.
   absl::StatusOr<std::shared_ptr<PreparedStatement>> FindStatement(absl::string_view name) const;
   runtime::Task<absl::Status> Revalidate(std::string name);
@@ -70,7 +73,7 @@ class Session::Core final : public SessionFacts {
   int64_t transaction_start() const override { return format_.now; }
   int64_t statement_start() const override { return statement_start_; }
   int64_t clock() const override;
-  runtime::Random& random() const override { return database_.world().random(); }
+  runtime::Random& random() const override { return random_; }
   const std::string& user() const override { return record_.user; }
   const std::string& database() const override { return database_name_; }
   int32_t process_id() const override { return record_.process_id; }
@@ -88,6 +91,8 @@ class Session::Core final : public SessionFacts {
   // Runs a statement so that Cancel() and statement_timeout end it.
   runtime::Task<absl::Status> Bounded(runtime::Task<absl::Status> statement);
   runtime::Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Parse(std::string text);
+  runtime::Task<absl::Status> ParseLong(std::string text,
+                                        std::shared_ptr<const ParsedText>* parsed);
   runtime::Task<absl::Status> RunAll(std::shared_ptr<const ParsedText> statements,
                                      ResultSink* sink);
   void BeginStatement(absl::string_view text);
@@ -178,11 +183,13 @@ class Session::Core final : public SessionFacts {
   // --- Defined in session_portal.cc ---
   runtime::Task<absl::StatusOr<StatementDescription>> Describe(const BoundStatement* bound);
   runtime::Task<absl::StatusOr<StatementDescription>> DescribeQuery(const BoundStatement* query);
-  // Sets `catalog_` to the catalog that `query` would run with now.
+  // Sets `catalog_` to the catalog that `query`, which may be null, would run with now.
   runtime::Task<absl::Status> LoadCatalog(const BoundStatement* query);
   // Describes `bound` and fixes its parameter types and result columns for later runs.
   runtime::Task<absl::StatusOr<std::shared_ptr<PreparedStatement>>> MakePrepared(
       BoundStatement bound, std::string text);
+  runtime::Task<absl::Status> KeepPrepared(std::string name, BoundStatement bound,
+                                           std::string text);
   Portal MakePortal(std::shared_ptr<const PreparedStatement> statement) const;
   absl::Status DuplicateCursor(absl::string_view name) const;
   runtime::Task<absl::Status> ExecuteWhole(BoundStatement bound, ResultSink* sink);
@@ -240,6 +247,8 @@ class Session::Core final : public SessionFacts {
   Database::Core& database_;
   const std::string database_name_;
   SessionRecord record_;
+  // The session's own stream, because a statement may compute beside the loop.
+  mutable runtime::Random random_ = database_.world().random().Fork();
   Settings settings_;
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
   // so it eventually wins under wound-wait.

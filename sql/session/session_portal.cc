@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 
@@ -39,6 +40,11 @@ Task<absl::Status> Session::Core::Prepare(std::string name, std::string text,
     bound.types = std::move(types);
     CO_RETURN_IF_ERROR(CheckAccepted(*bound.statement));
   }
+  co_return co_await Bounded(KeepPrepared(std::move(name), std::move(bound), std::move(text)));
+}
+
+Task<absl::Status> Session::Core::KeepPrepared(std::string name, BoundStatement bound,
+                                               std::string text) {
   CO_ASSIGN_OR_RETURN(auto statement, co_await MakePrepared(std::move(bound), std::move(text)));
   statements_[name] = std::move(statement);
   co_return absl::OkStatus();
@@ -58,6 +64,13 @@ Task<absl::StatusOr<std::shared_ptr<PreparedStatement>>> Session::Core::MakePrep
   statement->text = std::move(text);
   statement->prepared_at = statement_start_;
   co_return statement;
+}
+
+Task<absl::StatusOr<Type>> Session::Core::FindType(uint32_t oid) {
+  CO_RETURN_IF_ERROR(co_await Bounded(block_.failed() ? UseNewestCatalog() : LoadCatalog(nullptr)));
+  if (std::optional<Type> type = TypeOfOid(catalog(), oid)) co_return *std::move(type);
+  co_return SqlError(sqlstate::kUndefinedObject,
+                     absl::StrCat("type with OID ", oid, " does not exist"));
 }
 
 Task<absl::Status> Session::Core::Revalidate(std::string name) {
@@ -126,7 +139,7 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::Describe(const BoundSt
 Task<absl::Status> Session::Core::LoadCatalog(const BoundStatement* query) {
   if (block_.open()) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await block_.transaction()->Catalog());
-  } else if (const auto at = ReadOptions().at; at.has_value() && query->IsPlainRead()) {
+  } else if (const auto at = ReadOptions().at; at && query != nullptr && query->IsPlainRead()) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await database_.catalogs().At(*at));
   } else {
     CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await database_.catalogs().Newest());

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
+#include "runtime/interrupt.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -83,6 +84,7 @@ absl::Status Session::Core::CheckWritable(absl::string_view command) const {
 }
 
 const std::shared_ptr<const Catalog>& Session::Core::VisibleCatalog() const {
+  const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
   return ApplySearchPath(catalog_, settings_.effects().search_path);
 }
 
@@ -91,7 +93,8 @@ QueryEnvironment Session::Core::Environment() {
           .facts = this,
           .memory = {.bytes_max = database_.options().statement_memory_max,
                      .workspace = database_.options().workspace,
-                     .work_mem = settings_.effects().work_mem}};
+                     .work_mem = settings_.effects().work_mem},
+          .compute_time = &database_.options().compute_time};
 }
 
 Task<absl::Status> Session::Core::Transact(Work work, bool writes, ResultSink* sink) {

@@ -94,7 +94,7 @@ Task<absl::Status> Session::Core::Maintain(const syntax::Maintenance* command, R
   for (const syntax::Maintenance::Target& target : command->targets) {
     CO_RETURN_IF_ERROR(CheckMaintenanceTarget(target, *this));
   }
-  if (command->analyze) CO_RETURN_IF_ERROR(co_await database_.sizes().CountAll());
+  if (command->analyze) CO_RETURN_IF_ERROR(co_await database_.shared().CountAllTables());
   co_return co_await sink->Complete(command->tag);
 }
 

@@ -4,6 +4,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/identifier.h"
 #include "sql/session/exact_time.h"
@@ -259,6 +260,7 @@ absl::Status Session::Core::Set(const syntax::Set& set) {
 
 absl::Status Session::Core::SetConfig(const std::string& name,
                                       const std::optional<std::string>& value, bool local) {
+  const runtime::OnLoop on_loop;
   // These settings would replace the transaction in which the calling query runs.
   if (name == "transaction_read_only" ||
       (absl::StartsWith(name, "isochron.read_") && block_.is_explicit() && block_.read_only())) {

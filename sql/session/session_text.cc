@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/object_lookup.h"
@@ -12,7 +11,6 @@
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/session/timeout_scope.h"
-#include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -21,7 +19,7 @@ using runtime::Task;
 
 namespace {
 
-// Longer texts are parsed off the loop, so that they do not delay other sessions.
+// Longer texts are parsed in the background, so that their statements can be cancelled meanwhile.
 constexpr size_t kLongText = 64 << 10;
 // The number of bytes of the last statement that the session views show.
 constexpr size_t kShownBytes = 1000;
@@ -37,6 +35,7 @@ Session::Core::Core(Database::Core* database, SessionOptions options)
               .connected = database->Now()},
       views_(database, &settings_, &timeline_, &statements_, &portals_, &block_, &calls_,
              &roles_and_comments_, &progress_.lasting) {
+  record_.cancel = record_.terminate = [this] { Cancel(); };
   record_.process_id = database_.Register(&record_);
   SetState("idle");
   settings_.Fix("session_authorization", record_.user);
@@ -101,11 +100,7 @@ Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Session::Core::Parse(std
   if (text.size() <= kLongText) {
     CO_ASSIGN_OR_RETURN(parsed, database_.statements().Parse(text));
   } else {
-    CO_ASSIGN_OR_RETURN(
-        std::vector<syntax::Statement> statements,
-        co_await runtime::RunBlocking(&database_.world().blocking(),
-                                      [text = std::move(text)] { return syntax::Parse(text); }));
-    parsed = MakeParsedText(std::move(statements));
+    CO_RETURN_IF_ERROR(co_await Bounded(ParseLong(std::move(text), &parsed)));
   }
   for (const ParsedStatementPtr& each : *parsed) {
     for (const syntax::Name& name : each->statement().names_with_database) {
@@ -113,6 +108,12 @@ Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Session::Core::Parse(std
     }
   }
   co_return parsed;
+}
+
+Task<absl::Status> Session::Core::ParseLong(std::string text,
+                                            std::shared_ptr<const ParsedText>* parsed) {
+  CO_ASSIGN_OR_RETURN(*parsed, co_await database_.long_texts().Parse(std::move(text)));
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> Session::Core::Run(std::string text, ResultSink* sink) {
@@ -166,10 +167,10 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
                      {.after = settings_.effects().statement_timeout,
                       .sqlstate = sqlstate::kQueryCancelled,
                       .message = "canceling statement due to statement timeout"});
-  running_ = &scope;
+  runtime::CancelScope* const outer = std::exchange(running_, &scope);
   calls_.locks().BeginAttempt();
   absl::Status status = co_await runtime::Under(&scope, std::move(statement));
-  running_ = nullptr;
+  running_ = outer;
   if (!calls_.locks().empty()) co_await ReleaseLocks();
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
@@ -290,6 +291,8 @@ Task<absl::Status> Session::Prepare(std::string name, std::string text,
   return core_->Prepare(std::move(name), std::move(text), std::move(parameters));
 }
 
+Task<absl::StatusOr<Type>> Session::FindType(uint32_t oid) { return core_->FindType(oid); }
+
 Task<absl::Status> Session::Revalidate(std::string name) {
   return core_->Revalidate(std::move(name));
 }
@@ -324,6 +327,9 @@ Task<void> Session::Failed() {
 
 void Session::RecordError(const ErrorReport& report) { core_->RecordError(report); }
 void Session::Cancel() { core_->Cancel(); }
+void Session::OnTerminate(std::function<void()> terminate) {
+  core_->OnTerminate(std::move(terminate));
+}
 TransactionState Session::state() const { return core_->state(); }
 Timeout Session::idle_limit() const { return core_->idle_limit(); }
 const FormatOptions& Session::format() const { return core_->format(); }

@@ -145,24 +145,25 @@ bool ShowsOtherOwners(const Table& view, const SessionFacts& session) {
 }  // namespace
 
 // Builds pg_stat_activity, which monitoring tools read.
-std::vector<Row> SessionViews::Activity(const Table& view, const SessionFacts& facts) const {
+std::vector<Row> SessionViews::Activity(const Table& view, const SessionFacts& facts,
+                                        const std::vector<SessionRecord>& sessions) {
   ViewRows rows(view);
-  for (const auto& [process_id, session] : database_.sessions()) {
-    const bool is_running = session->state != "idle";
-    rows.Add({{"datname", Datum(facts.database())},
-              {"pid", Number(process_id)},
-              {"leader_pid", Datum()},
-              {"usesysid", Number(kOwnerOid)},
-              {"usename", Datum(session->user)},
-              {"application_name", Datum(session->application_name)},
-              {"client_addr",
-               session->client_address.empty() ? Datum() : Datum(session->client_address)},
-              {"backend_start", Datum(ToTimestamptz(session->connected))},
-              {"query_start", is_running ? Datum(ToTimestamptz(session->since)) : Datum()},
-              {"state_change", Datum(ToTimestamptz(session->since))},
-              {"state", Datum(session->state)},
-              {"query", Datum(session->query)},
-              {"backend_type", Datum("client backend")}});
+  for (const SessionRecord& session : sessions) {
+    const bool is_running = session.state != "idle";
+    rows.Add(
+        {{"datname", Datum(facts.database())},
+         {"pid", Number(session.process_id)},
+         {"leader_pid", Datum()},
+         {"usesysid", Number(kOwnerOid)},
+         {"usename", Datum(session.user)},
+         {"application_name", Datum(session.application_name)},
+         {"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
+         {"backend_start", Datum(ToTimestamptz(session.connected))},
+         {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
+         {"state_change", Datum(ToTimestamptz(session.since))},
+         {"state", Datum(session.state)},
+         {"query", Datum(session.query)},
+         {"backend_type", Datum("client backend")}});
   }
   return rows.Take();
 }
@@ -201,7 +202,8 @@ Task<absl::Status> SessionViews::LoadRolesAndComments(const SessionFacts* sessio
 
 Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Table* view,
                                                                       const SessionFacts* session) {
-  if (view->name == "pg_stat_activity") co_return Activity(*view, *session);
+  if (view->name == "pg_stat_activity")
+    co_return Activity(*view, *session, co_await database_.shared().Sessions());
   if (view->name == "pg_settings") co_return ReadPgSettings(*view, settings_, *session);
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);
@@ -233,7 +235,7 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Read(const Table* view,
   if (database_.cluster_views() != nullptr) {
     co_return co_await database_.cluster_views()->Read(view, session);
   }
-  if (view->name == "sessions") co_return database_.ReadSessions();
+  if (view->name == "sessions") co_return co_await database_.ReadSessions();
   co_return NotSupported(absl::StrCat("the view ", view->schema, ".", view->name));
 }
 

@@ -46,7 +46,8 @@ class SessionViews final : public SystemViews {
  private:
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadStandardView(const Table* view,
                                                                    const SessionFacts* session);
-  std::vector<Row> Activity(const Table& view, const SessionFacts& facts) const;
+  static std::vector<Row> Activity(const Table& view, const SessionFacts& facts,
+                                   const std::vector<SessionRecord>& sessions);
   std::vector<Row> Settings(const SessionFacts& session) const;
   std::vector<Row> Timeline() const;
 

@@ -1,5 +1,6 @@
 #include "sql/session/statement_cache.h"
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/parse.h"
 
@@ -11,6 +12,14 @@ constexpr size_t kTextBytesMax = 16 << 10;
 // The maximum number of plans per statement. Drivers declare different parameter types, and each
 // combination needs its own plan.
 constexpr size_t kPlansMax = 4;
+// A longer text may take a millisecond to parse.
+constexpr size_t kQuickText = 2 << 10;
+
+absl::StatusOr<std::vector<syntax::Statement>> ParseBesideLoop(const std::string& text) {
+  const runtime::SelfContained parsing;
+  if (text.size() > kQuickText) parsing.LeaveLoop();
+  return syntax::Parse(text);
+}
 
 }  // namespace
 
@@ -50,9 +59,10 @@ absl::StatusOr<std::shared_ptr<const ParsedText>> StatementCache::Parse(const st
     entries_.splice(entries_.begin(), entries_, found->second);
     return entries_.front().parsed;
   }
-  ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, syntax::Parse(text));
+  ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, ParseBesideLoop(text));
   std::shared_ptr<const ParsedText> parsed = MakeParsedText(std::move(statements));
-  if (text.size() > kTextBytesMax) return parsed;
+  // Another session may have parsed the same text meanwhile.
+  if (text.size() > kTextBytesMax || by_text_.contains(text)) return parsed;
   if (entries_.size() >= kTextsMax) {
     by_text_.erase(entries_.back().text);
     entries_.pop_back();

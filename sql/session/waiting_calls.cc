@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
@@ -57,6 +58,31 @@ AdvisoryKey AdvisoryKeyOf(const Row& arguments, const Catalog& catalog) {
   return key;
 }
 
+// pg_cancel_backend(pid) and pg_terminate_backend(pid [, milliseconds to wait]).
+Task<absl::StatusOr<Datum>> SignalBackend(NodeShared* node, SessionSignal signal, Row arguments,
+                                          std::vector<ErrorReport>* notices) {
+  constexpr runtime::Duration kPollEvery = std::chrono::milliseconds(5);
+  const auto warn = [notices](std::string message) {
+    notices->push_back({.sqlstate = "01000", .message = std::move(message)});
+    return Datum(false);
+  };
+  const auto process_id = static_cast<int32_t>(arguments[0].integer());
+  const int64_t timeout = arguments.size() > 1 ? arguments[1].integer() : 0;
+  if (timeout < 0) co_return SqlError("22003", "\"timeout\" must not be negative");
+  if (!co_await node->Signal(process_id, signal)) {
+    co_return warn(absl::StrCat("PID ", process_id, " is not a session of this node"));
+  }
+  const runtime::MonotonicTime signalled = runtime::Now();
+  while (timeout > 0 && co_await node->Signal(process_id, SessionSignal::kNone)) {
+    if ((runtime::Now() - signalled) / std::chrono::milliseconds(1) >= timeout) {
+      co_return warn(absl::StrCat("backend with PID ", process_id, " did not terminate within ",
+                                  timeout, " milliseconds"));
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPollEvery));
+  }
+  co_return Datum(true);
+}
+
 }  // namespace
 
 WaitingCalls::WaitingCalls(Database::Core* database, const Settings* settings,
@@ -71,6 +97,11 @@ Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
                                                const SessionFacts* session) {
   if (absl::StrContains(name, "_advisory_"))
     return CallOnLock(std::move(name), std::move(arguments), session);
+  if (name.ends_with("_backend")) {
+    const auto signal =
+        name == "pg_cancel_backend" ? SessionSignal::kCancel : SessionSignal::kTerminate;
+    return SignalBackend(&database_.shared(), signal, std::move(arguments), &notices_);
+  }
   if (name.ends_with("_size"))
     return CallSizeFunction(&database_, std::move(name), std::move(arguments), session);
   return CallOnSequence(std::move(name), std::move(arguments), session);

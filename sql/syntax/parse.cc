@@ -14,8 +14,6 @@
 namespace sql::syntax {
 namespace {
 
-// The limit on the text's size. A tree takes about sixty times as much memory as its text.
-constexpr size_t kTextMax = 8 << 20;
 constexpr int kParametersMax = 65535;
 
 absl::Status CheckSource(absl::string_view text) {

@@ -2,6 +2,7 @@
 #ifndef SQL_SYNTAX_PARSE_H_
 #define SQL_SYNTAX_PARSE_H_
 
+#include <cstddef>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -9,6 +10,9 @@
 #include "sql/syntax/statement.h"
 
 namespace sql::syntax {
+
+// Longer texts fail with 54000.
+inline constexpr size_t kTextMax = 64 << 20;
 
 // Returns the semicolon-separated statements of `text`, or none if it holds only blanks and
 // comments. Fails with 42601 for a syntax error, and with 0A000 and the feature's name for

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
 
@@ -19,6 +20,14 @@ constexpr size_t kReadBytesMax = 65536;
 absl::Status ClientChannel::End(absl::Status reason) {
   if (status_.ok()) status_ = reason;
   return reason;
+}
+
+absl::Status ClientChannel::JoinLoop(runtime::CancelScope* connection) {
+  connection_ = connection;
+  const absl::Status joined = stream_.JoinLoop();
+  if (joined.ok()) return joined;
+  gone_ = true;
+  return End(joined);
 }
 
 Task<absl::StatusOr<StartupPacket>> ClientChannel::NextStartupPacket() {
@@ -55,6 +64,8 @@ Task<absl::StatusOr<bool>> ClientChannel::Receive() {
     co_return End(bytes.status());
   }
   in_.Append(*bytes);
+  // A fast sender never makes this task wait.
+  if (bytes->size() == kReadBytesMax) (void)co_await runtime::Yield();
   gone_ = bytes->empty();
   co_return !gone_;
 }

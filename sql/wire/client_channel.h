@@ -53,6 +53,11 @@ class ClientChannel {
     in_.set_message_bytes_max(message_bytes_max);
   }
 
+  // Moves the channel to another loop, where `connection` is its cancel scope. See ByteStream.
+  void LeaveLoop() { stream_.LeaveLoop(); }
+  absl::Status JoinLoop(runtime::CancelScope* connection);
+  runtime::Task<absl::Status> WaitForHangUp() { return stream_.WaitForHangUp(); }
+
   const runtime::ByteStream& stream() const { return stream_; }
   const absl::Status& status() const { return status_; }
   // Whether the client can no longer receive messages.
@@ -68,7 +73,7 @@ class ClientChannel {
   runtime::Task<absl::Status> Send(std::string bytes);
 
   runtime::ByteStream& stream_;
-  runtime::CancelScope* const connection_;
+  runtime::CancelScope* connection_;
   MessageBuffer in_;
   ServerMessages out_;
   absl::Status status_;

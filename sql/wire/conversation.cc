@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
+#include "runtime/interrupt.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/session/timeout_scope.h"
@@ -19,6 +21,14 @@ namespace {
 using runtime::Task;
 
 constexpr uint64_t kMessagesPerTurn = 8;
+// A client may send its last requests and close without waiting. They have this long to finish.
+constexpr runtime::Duration kHangUpGrace = std::chrono::milliseconds(50);
+// A node that stops waits for short requests, so that a rolling restart fails none of them.
+constexpr runtime::Duration kShortRequest = std::chrono::seconds(1);
+// At shutdown a client has this long to send its next statement, which is then answered with 57P01
+// and not run. libpq takes an error between statements for a notice, and the application would see
+// only a broken connection.
+constexpr runtime::Duration kNextStatementWait = std::chrono::milliseconds(200);
 
 absl::Status ShuttingDown() {
   return SqlError(sqlstate::kAdminShutdown, "terminating connection due to administrator command");
@@ -41,14 +51,39 @@ absl::Status CheckFormats(const Formats& formats, size_t columns) {
 }  // namespace
 
 Task<absl::Status> Conversation::Run() {
+  watchers_.Spawn(AbortWhenClientLeaves());
+  const absl::Status end = co_await runtime::Under(&connection_, ServeRequests());
+  co_await watchers_.Close();
+  // A terminated session must release its locks now, and a client within a request expects a reply.
+  if (stopping_ && waiting_ && HasState(end, sqlstate::kAdminShutdown)) {
+    (void)co_await runtime::WithTimeout(kNextStatementWait, channel_.Next());
+  }
+  co_return end;
+}
+
+Task<void> Conversation::AbortWhenClientLeaves() {
+  if ((co_await channel_.WaitForHangUp()).ok() && (co_await runtime::SleepFor(kHangUpGrace)).ok()) {
+    connection_.Cancel(SqlError("08006", "connection to client lost"));
+  }
+}
+
+Task<void> Conversation::AbortLongRequest() {
+  while (waiting_ || runtime::Now() < asked_ + kShortRequest) {
+    const runtime::MonotonicTime since = waiting_ ? runtime::Now() : asked_;
+    if (!(co_await runtime::SleepUntil(since + kShortRequest)).ok()) co_return;
+  }
+  Abort();
+}
+
+Task<absl::Status> Conversation::ServeRequests() {
   CO_RETURN_IF_ERROR(co_await Ready());
   while (true) {
+    waiting_ = true;
     if (stopping_ && AtRest()) co_return ShuttingDown();
     if (listening_.cancelled()) co_return listening_.reason();
-    waiting_ = true;
     const absl::StatusOr<ClientMessage> message = co_await Listen();
-    waiting_ = false;
     CO_RETURN_IF_ERROR(message.status());
+    waiting_ = false;
     if (message->type == ClientMessageType::kTerminate) co_return absl::OkStatus();
     if (!in_batch_) asked_ = runtime::Executor::Current().Now();
     CO_RETURN_IF_ERROR(co_await Handle(*message));
@@ -73,13 +108,10 @@ Task<absl::StatusOr<ClientMessage>> Conversation::Listen() {
 void Conversation::Stop() {
   stopping_ = true;
   if (waiting_ && AtRest()) listening_.Cancel(ShuttingDown());
+  if (!watchers_.closed()) watchers_.Spawn(AbortLongRequest());
 }
 
-void Conversation::Abort() {
-  stopping_ = true;
-  listening_.Cancel(ShuttingDown());
-  session_.Cancel();
-}
+void Conversation::Abort() { connection_.Cancel(ShuttingDown()); }
 
 Task<absl::Status> Conversation::Handle(ClientMessage message) {
   if (message.type == ClientMessageType::kSync) co_return co_await Sync();
@@ -111,6 +143,7 @@ Task<absl::Status> Conversation::Handle(ClientMessage message) {
   const absl::Status status = co_await HandleInBatch(message);
   CO_RETURN_IF_ERROR(channel_.status());
   if (status.ok()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(connection_.reason());
   skipping_ = true;
   co_await Refuse(status, TextOf(message));
   // The client may wait for the error before it sends Sync.
@@ -125,6 +158,8 @@ Task<absl::Status> Conversation::Query(ClientMessage message) {
   } else {
     const absl::StatusOr<absl::string_view> read = ReadText(message.body);
     if (!read.ok()) co_return channel_.End(read.status());
+    const runtime::SelfContained checking;
+    if (read->size() > kLargeValue) checking.LeaveLoop();
     text = std::string(*read);
     status = CheckText(text);
   }
@@ -189,10 +224,9 @@ Task<absl::Status> Conversation::Parse(ClientMessage message) {
   CO_RETURN_IF_ERROR(CheckText(parse->text));
   std::vector<Type> types;
   for (const uint32_t oid : parse->types) {
-    const std::optional<Type> type = TypeOfOid(oid);
+    std::optional<Type> type = TypeOfOid(oid);
     if (!type.has_value()) {
-      co_return SqlError(sqlstate::kUndefinedObject,
-                         absl::StrCat("type with OID ", oid, " does not exist"));
+      CO_ASSIGN_OR_RETURN(type, co_await session_.FindType(oid));
     }
     types.push_back(*type);
   }
@@ -239,6 +273,8 @@ absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind) const 
     const std::optional<absl::string_view>& bytes = bind.parameters[i];
     if (!bytes.has_value()) continue;
     const Type& type = statement->parameters[i];
+    const runtime::SelfContained decoding;
+    if (bytes->size() > kLargeValue) decoding.LeaveLoop();
     if (FormatOf(bind.parameter_formats, i) == Format::kText) {
       ASSIGN_OR_RETURN(row[i], FromText(type, *bytes, session_.format()));
     } else {

@@ -15,6 +15,7 @@
 #include "runtime/cancel_scope.h"
 #include "runtime/metrics.h"
 #include "runtime/task.h"
+#include "runtime/task_scope.h"
 #include "runtime/time.h"
 #include "sql/session/session.h"
 #include "sql/wire/client_channel.h"
@@ -24,27 +25,31 @@ namespace sql::wire {
 
 class Conversation {
  public:
-  // `connection` is the connection's cancel scope. `request_times` records the time from each
-  // request to the end of its reply.
+  // `connection` is the connection's own cancel scope, which Abort() cancels. `request_times`
+  // records the time from each request to the end of its reply.
   Conversation(ClientChannel* channel, Session* session, runtime::CancelScope* connection,
                runtime::LatencyHistogram* request_times)
       : channel_(*channel),
         session_(*session),
         results_(session, channel),
+        connection_(*connection),
         listening_(connection),
         request_times_(*request_times) {}
 
   // Returns OK when the client terminates, and otherwise the fatal error to send to it.
   runtime::Task<absl::Status> Run();
 
-  // Cancels the running statement, if any, at the client's request.
-  void CancelStatement() { session_.Cancel(); }
-  // Ends the conversation with 57P01 as soon as no transaction is open.
+  // Ends the conversation with 57P01 as soon as no transaction is open, or a request has run for a
+  // second. Call it only during Run().
   void Stop();
   // Ends the conversation immediately.
   void Abort();
 
  private:
+  runtime::Task<absl::Status> ServeRequests();
+  runtime::Task<void> AbortWhenClientLeaves();
+  runtime::Task<void> AbortLongRequest();
+
   // Neither a transaction nor a batch is open, so ending here loses nothing.
   bool AtRest() const { return !in_batch_ && session_.state() == TransactionState::kIdle; }
 
@@ -72,6 +77,7 @@ class Conversation {
   ClientChannel& channel_;
   Session& session_;
   ResultMessages results_;
+  runtime::CancelScope& connection_;
   runtime::CancelScope listening_;  // Covers the wait for the next request.
   runtime::LatencyHistogram& request_times_;
 
@@ -82,6 +88,7 @@ class Conversation {
   bool stopping_ = false;
   uint64_t handled_ = 0;          // The number of messages handled.
   runtime::MonotonicTime asked_;  // When the current request arrived.
+  runtime::TaskScope watchers_{runtime::Executor::Current()};
 };
 
 }  // namespace sql::wire

@@ -61,7 +61,7 @@ void MessageBuffer::Append(absl::string_view bytes) {
   dropping_ -= dropped;
   bytes.remove_prefix(dropped);
   if (taken_ == bytes_.size() && bytes_.capacity() > kKeptBytesMax) {
-    bytes_ = std::string();
+    std::string().swap(bytes_);
   } else {
     bytes_.erase(0, taken_);
   }
@@ -99,7 +99,11 @@ absl::StatusOr<std::optional<ClientMessage>> MessageBuffer::Next() {
   }
   const size_t body_bytes = length - kLengthBytes;
   if (body_bytes > message_bytes_max_) return Drop(type, body_bytes);
-  if (waiting().size() < 1 + length) return std::nullopt;
+  if (waiting().size() < 1 + length) {
+    // Growing step by step would copy a large message, and hold up the loop.
+    if (waiting().size() > kLargeValue) bytes_.reserve(taken_ + 1 + length + kKeptBytesMax);
+    return std::nullopt;
+  }
   const ClientMessage message{type, waiting().substr(1 + kLengthBytes, body_bytes)};
   taken_ += 1 + length;
   return message;

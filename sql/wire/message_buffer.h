@@ -20,6 +20,9 @@
 
 namespace sql::wire {
 
+// Converting a larger value may take a millisecond, so it is done beside the loop.
+inline constexpr size_t kLargeValue = 128 << 10;
+
 // Each value is the message's type byte on the wire.
 enum class ClientMessageType : char {
   kBind = 'B',

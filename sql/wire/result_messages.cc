@@ -2,7 +2,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/memory_budget.h"
 #include "sql/types/error.h"
 
 namespace sql::wire {
@@ -34,8 +36,14 @@ Task<absl::Status> ResultMessages::Columns(std::vector<OutputColumn> columns) {
 
 Task<absl::Status> ResultMessages::Rows(std::vector<Row> rows) {
   for (const Row& row : rows) {
-    channel_.out().DataRow(format_->types, format_->formats, row, session_.format());
-    if (channel_.HasMuchToSay()) CO_RETURN_IF_ERROR(co_await channel_.Flush());
+    {
+      const runtime::SelfContained encoding;
+      if (BytesOf(row) > kLargeValue) encoding.LeaveLoop();
+      channel_.out().DataRow(format_->types, format_->formats, row, session_.format());
+    }
+    if (!channel_.HasMuchToSay()) continue;
+    CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+    CO_RETURN_IF_ERROR(co_await channel_.Flush());
   }
   co_return absl::OkStatus();
 }

@@ -3,14 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/log.h"
 #include "runtime/metrics.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/session/database.h"
 #include "sql/types/error.h"
 #include "sql/wire/client_channel.h"
 #include "sql/wire/conversation.h"
@@ -26,10 +30,6 @@ using runtime::Task;
 constexpr runtime::Duration kAcceptPause = std::chrono::milliseconds(100);
 // The time allowed for sending a fatal error before disconnecting.
 constexpr runtime::Duration kLastWords = std::chrono::seconds(1);
-// At shutdown a client has this long to send its next statement, which is then answered with 57P01
-// and not run. libpq takes an error between statements for a notice, and the application would see
-// only a broken connection.
-constexpr runtime::Duration kNextStatementWait = std::chrono::milliseconds(200);
 // The longest message that is buffered for a client that has not logged in.
 constexpr size_t kLoginMessageBytesMax = 65535;
 constexpr size_t kWarnedNamesMax = 100;
@@ -60,9 +60,16 @@ ClientServer::ClientServer(runtime::World* world, Database* database, ClientServ
       listening_(runtime::Executor::Current()),
       connections_(runtime::Executor::Current()) {
   CHECK_GE(options_.secret.size(), 16u) << "keys made from a short secret can be guessed";
+  UseSessionLoops({database});
 }
 
 ClientServer::~ClientServer() = default;
+
+void ClientServer::UseSessionLoops(const std::vector<Database*>& databases) {
+  CHECK(streams_ == 0 && !databases.empty());
+  loops_.clear();
+  for (Database* const database : databases) loops_.push_back({database});
+}
 
 void ClientServer::Serve(runtime::StreamListener* listener) { listening_.Spawn(Accept(listener)); }
 
@@ -85,9 +92,6 @@ Task<void> ClientServer::Talk(std::unique_ptr<ByteStream> stream) {
   CancelScope* const connection = co_await runtime::CurrentCancelScope();
   ClientChannel channel(stream.get(), connection, kLoginMessageBytesMax);
   const absl::Status end = co_await Welcome(&channel, connection);
-  if (HasState(end, sqlstate::kAdminShutdown)) {
-    (void)co_await runtime::WithTimeout(kNextStatementWait, channel.Next());
-  }
   if (!end.ok() && !channel.gone()) {
     const ErrorReport report = ReportOf(end);
     world_.log().Write(
@@ -106,7 +110,9 @@ Task<absl::Status> ClientServer::Welcome(ClientChannel* channel, CancelScope* co
       &welcoming_, runtime::WithDeadline(deadline, ReceiveStartup(channel)));
   CO_RETURN_IF_ERROR(InTime(startup.status()));
   if (const auto* request = std::get_if<CancelRequest>(&*startup)) {
-    Cancel(*request);
+    if (request->secret_key == secrets_.CancelKey(request->process_id)) {
+      co_await database_.CancelStatement(request->process_id);
+    }
     co_return absl::OkStatus();  // Do not reveal whether the session exists.
   }
   co_return co_await LetIn(channel, std::get<SessionOptions>(*startup), deadline, connection);
@@ -158,13 +164,34 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
   channel->MarkAuthenticated(options_.message_bytes_max);
   // Check for shutdown here, because a login that never waited has not noticed the cancellation.
   CO_RETURN_IF_ERROR(welcoming_.reason());
-  co_return co_await Converse(channel, std::move(options), connection);
+  co_return co_await MoveAndConverse(channel, std::move(options), connection);
 }
 
-Task<absl::Status> ClientServer::Converse(ClientChannel* channel, SessionOptions options,
-                                          CancelScope* connection) {
+Task<absl::Status> ClientServer::MoveAndConverse(ClientChannel* channel, SessionOptions options,
+                                                 CancelScope* connection) {
+  SessionLoop& loop = *std::ranges::min_element(loops_, {}, &SessionLoop::clients);
+  ++loop.clients;
+  ++sessions_;
+  open_.Add(1);
+  channel->LeaveLoop();
+  absl::Status end =
+      co_await runtime::RunOn(loop.database->loop(), Converse(&loop, channel, std::move(options)));
+  end.Update(channel->JoinLoop(connection));
+  open_.Add(-1);
+  --sessions_;
+  --loop.clients;
+  co_return end;
+}
+
+Task<absl::Status> ClientServer::Converse(SessionLoop* loop, ClientChannel* channel,
+                                          SessionOptions options) {
+  CancelScope connection(co_await runtime::CurrentCancelScope());
+  const absl::Cleanup leave = [channel] {
+    if (!runtime::Executor::Current().crashing()) channel->LeaveLoop();
+  };
+  CO_RETURN_IF_ERROR(channel->JoinLoop(&connection));
   options.client_address = channel->stream().peer();
-  Session session(&database_, std::move(options));
+  Session session(loop->database, std::move(options));
   CO_RETURN_IF_ERROR(session.opened());
   const int32_t process_id = session.process_id();
   for (const auto& [name, value] : session.TakeParameterStatus()) {
@@ -172,22 +199,27 @@ Task<absl::Status> ClientServer::Converse(ClientChannel* channel, SessionOptions
   }
   channel->out().BackendKeyData(process_id, secrets_.CancelKey(process_id));
 
-  Conversation conversation(channel, &session, connection, &request_times_);
-  CHECK(conversations_.emplace(process_id, &conversation).second) << process_id;
-  open_.Add(1);
+  Conversation conversation(channel, &session, &connection, &request_times_);
+  session.OnTerminate([&conversation] { conversation.Abort(); });
+  CHECK(loop->conversations.emplace(process_id, &conversation).second) << process_id;
   const absl::Status end = co_await conversation.Run();
-  open_.Add(-1);
-  conversations_.erase(process_id);
+  loop->conversations.erase(process_id);
   co_return end;
 }
 
-void ClientServer::Cancel(const CancelRequest& request) {
-  const auto conversation = conversations_.find(request.process_id);
-  if (conversation == conversations_.end() ||
-      request.secret_key != secrets_.CancelKey(request.process_id)) {
-    return;
+Task<size_t> ClientServer::TellEach(SessionLoop* loop, void (Conversation::*order)()) {
+  for (const auto& [process_id, conversation] : loop->conversations) (conversation->*order)();
+  co_return loop->conversations.size();
+}
+
+// Messages to a loop keep their order, so this also reaches a client that is still moving there.
+Task<void> ClientServer::TellAll(void (Conversation::*order)()) {
+  std::vector<Task<size_t>> telling;
+  telling.reserve(loops_.size());
+  for (SessionLoop& loop : loops_) {
+    telling.push_back(runtime::RunOn(loop.database->loop(), TellEach(&loop, order)));
   }
-  conversation->second->CancelStatement();
+  co_await runtime::WhenAll(std::move(telling));
 }
 
 Task<bool> ClientServer::AllLeft(runtime::Duration timeout) {
@@ -199,9 +231,9 @@ Task<bool> ClientServer::AllLeft(runtime::Duration timeout) {
 Task<void> ClientServer::Close(runtime::Duration grace) {
   co_await listening_.Close();
   welcoming_.Cancel(SqlError(sqlstate::kCannotConnectNow, "the database system is shutting down"));
-  for (const auto& [process_id, conversation] : conversations_) conversation->Stop();
+  co_await TellAll(&Conversation::Stop);
   if (!co_await AllLeft(grace)) {
-    for (const auto& [process_id, conversation] : conversations_) conversation->Abort();
+    co_await TellAll(&Conversation::Abort);
     co_await AllLeft(kLastWords);
   }
   co_await connections_.Close();

@@ -7,6 +7,8 @@
 //   co_await clients.Close(10s);
 //
 // Place:       one per node, on the loop of its database, which outlives it, as do the listeners.
+// Loops:       a client logs in on that loop. It then moves to the session loop with the fewest
+//              clients, and returns only to be disconnected.
 #ifndef SQL_WIRE_SERVER_H_
 #define SQL_WIRE_SERVER_H_
 
@@ -53,7 +55,8 @@ struct ClientServerOptions {
   // A client that has not logged in within this time is disconnected.
   runtime::Duration authentication_timeout = std::chrono::seconds(60);
   // Limits one message, and thus a statement or its parameters. Larger messages fail with 54000.
-  size_t message_bytes_max = size_t{64} << 20;
+  // The default admits a bytea of 256 MB in hexadecimal.
+  size_t message_bytes_max = size_t{513} << 20;
   // Names of the database besides "isochron" and "postgres"; others are refused with 3D000. With
   // "*" among them every name is accepted, and a warning is logged.
   std::vector<std::string> database_names = {"*"};
@@ -66,6 +69,8 @@ class ClientServer {
   ClientServer(const ClientServer&) = delete;
   ClientServer& operator=(const ClientServer&) = delete;
 
+  // Runs sessions on the loops of `databases`, instead of the server's own. Call it before Serve().
+  void UseSessionLoops(const std::vector<Database*>& databases);
   // Accepts connections from `listener` until Close().
   void Serve(runtime::StreamListener* listener);
 
@@ -74,9 +79,16 @@ class ClientServer {
   runtime::Task<void> Close(runtime::Duration grace);
 
   // The number of logged-in clients.
-  size_t connections() const { return conversations_.size(); }
+  size_t connections() const { return sessions_; }
 
  private:
+  struct SessionLoop {
+    Database* database;
+    size_t clients = 0;  // Belongs to the server's loop.
+    // By process id. Belongs to the session loop.
+    std::map<int32_t, Conversation*> conversations = {};
+  };
+
   runtime::Task<void> Accept(runtime::StreamListener* listener);
   runtime::Task<void> Talk(std::unique_ptr<runtime::ByteStream> stream);
   // These return the fatal error to send when the connection ends, or OK if there is none.
@@ -85,11 +97,15 @@ class ClientServer {
   runtime::Task<absl::Status> LetIn(ClientChannel* channel, SessionOptions options,
                                     runtime::MonotonicTime deadline,
                                     runtime::CancelScope* connection);
-  runtime::Task<absl::Status> Converse(ClientChannel* channel, SessionOptions options,
-                                       runtime::CancelScope* connection);
+  runtime::Task<absl::Status> MoveAndConverse(ClientChannel* channel, SessionOptions options,
+                                              runtime::CancelScope* connection);
+  // These two run on the session loop.
+  runtime::Task<absl::Status> Converse(SessionLoop* loop, ClientChannel* channel,
+                                       SessionOptions options);
+  static runtime::Task<size_t> TellEach(SessionLoop* loop, void (Conversation::*order)());
+  runtime::Task<void> TellAll(void (Conversation::*order)());
   absl::Status CheckRoom(const SessionOptions& session) const;
   absl::Status CheckDatabase(const std::string& name);
-  void Cancel(const CancelRequest& request);
   // Waits for all clients to disconnect. Returns false on timeout.
   runtime::Task<bool> AllLeft(runtime::Duration timeout);
 
@@ -104,8 +120,9 @@ class ClientServer {
   runtime::LatencyHistogram& request_times_;
 
   size_t streams_ = 0;
-  std::set<std::string> warned_names_;              // Unknown database names that are in the log.
-  std::map<int32_t, Conversation*> conversations_;  // Keyed by the session's process id.
+  std::set<std::string> warned_names_;  // Unknown database names that are in the log.
+  size_t sessions_ = 0;
+  std::vector<SessionLoop> loops_;
   runtime::Event all_left_;
   runtime::CancelScope welcoming_;  // Covers the clients that have not logged in yet.
   runtime::TaskScope listening_;

@@ -159,9 +159,11 @@ void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::
     const absl::string_view before = text.substr(0, static_cast<size_t>(report.position));
     ErrorField('P', absl::StrCat(CharactersOf(before) + 1));
   }
-  if (!report.table.empty()) ErrorField('s', "public");  // All stored tables are in public.
+  ErrorField('W', report.context);
+  ErrorField('s', report.schema.empty() && !report.table.empty() ? "public" : report.schema);
   ErrorField('t', report.table);
   ErrorField('c', report.column);
+  ErrorField('d', report.data_type);
   ErrorField('n', report.constraint);
   ErrorField('R', report.routine);
   Int8(0);
@@ -184,7 +186,7 @@ void ServerMessages::RowDescription(const std::vector<OutputColumn>& columns,
     Text(column.name);
     Int32(static_cast<uint32_t>(column.table.value()));
     Int16(column.column_number);
-    Int32(OidOf(column.type));
+    Int32(OidOf(BaseTypeOf(column.type)));
     Int16(static_cast<uint16_t>(LengthOf(column.type)));
     Int32(static_cast<uint32_t>(column.type.modifier));
     Int16(static_cast<uint16_t>(FormatOf(formats, i)));

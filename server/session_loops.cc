@@ -1,0 +1,109 @@
+#include "server/session_loops.h"
+
+#include <string>
+#include <utility>
+
+#include "runtime/run_on.h"
+#include "runtime/when.h"
+#include "runtime/world.h"
+#include "sql/schema/table_shards.h"
+#include "sql/session/counted_tables.h"
+
+namespace server {
+
+using runtime::RunOn;
+using runtime::Task;
+
+// The services of loop 0, for callers on any loop. The methods that it calls are coroutines, so
+// none of their code runs before they reach loop 0.
+class SessionLoops::Services final : public sql::SystemViews,
+                                     public sql::TableShards,
+                                     public sql::RowCounter {
+ public:
+  Services(ClusterViews* views, const sql::DatabaseOptions& options)
+      : views_(*views), shards_(*options.table_shards), counter_(*options.row_counter) {}
+
+  Task<absl::StatusOr<std::vector<sql::Row>>> Read(const sql::Table* view,
+                                                   const sql::SessionFacts* session) override {
+    return RunOn(home_, views_.ReadView(view, &session->catalog()));
+  }
+  Task<absl::StatusOr<std::vector<sql::Row>>> Call(std::string function, sql::Row arguments,
+                                                   const sql::SessionFacts* session) override {
+    return RunOn(
+        home_, views_.CallFunction(std::move(function), std::move(arguments), &session->catalog()));
+  }
+  Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) override {
+    return RunOn(home_, shards_.Found(std::move(ranges)));
+  }
+  Task<absl::Status> Place(sql::TableId table, sql::TablePlacement placement) override {
+    return RunOn(home_, shards_.Place(table, std::move(placement)));
+  }
+  Task<absl::StatusOr<std::vector<uint64_t>>> Count(std::vector<txn::KeyRange> ranges) override {
+    return RunOn(home_, counter_.Count(std::move(ranges)));
+  }
+
+ private:
+  runtime::Executor* const home_ = &runtime::Executor::Current();
+  ClusterViews& views_;
+  sql::TableShards& shards_;
+  sql::RowCounter& counter_;
+};
+
+struct SessionLoops::Loop {
+  Loop(SessionLoops* owner, ShardMapVersions::VersionPtr first, sql::DatabaseOptions options)
+      : map(&owner->maps_, std::move(first)),
+        gateway(owner->base_.world, owner->base_.truetime, &map, owner->base_.shards,
+                owner->base_.gateway),
+        database(owner->base_.world, owner->base_.truetime, &gateway, owner->services_.get(),
+                 std::move(options)) {}
+
+  ShardMapCopy map;
+  txn::Gateway gateway;
+  sql::Database database;
+};
+
+SessionLoops::SessionLoops(const SessionLoopsBase& base)
+    : base_(base),
+      maps_(base.directory),
+      services_(std::make_unique<Services>(base.views, base.primary->options())) {}
+
+SessionLoops::~SessionLoops() = default;
+
+Task<void> SessionLoops::Open() {
+  loops_.resize(static_cast<size_t>(base_.world->loop_count()));
+  std::vector<Task<sql::Database*>> opening;
+  for (size_t i = 1; i < loops_.size(); ++i) {
+    opening.push_back(RunOn(&base_.world->loop(static_cast<int>(i)), OpenLoop(i, maps_.Newest())));
+  }
+  databases_ = co_await runtime::WhenAll(std::move(opening));
+  if (databases_.empty()) databases_.push_back(base_.primary);
+}
+
+Task<sql::Database*> SessionLoops::OpenLoop(size_t index, ShardMapVersions::VersionPtr map) {
+  sql::DatabaseOptions options = base_.primary->options();
+  options.primary = base_.primary;
+  options.table_shards = services_.get();
+  options.row_counter = services_.get();
+  loops_[index] = std::make_unique<Loop>(this, std::move(map), std::move(options));
+  co_return &loops_[index]->database;
+}
+
+Task<void> SessionLoops::Close() {
+  databases_.clear();
+  std::vector<Task<bool>> closing;
+  for (size_t i = 1; i < loops_.size(); ++i) {
+    closing.push_back(RunOn(&base_.world->loop(static_cast<int>(i)), CloseLoop(i)));
+  }
+  co_await runtime::WhenAll(std::move(closing));
+  loops_.clear();
+}
+
+Task<bool> SessionLoops::CloseLoop(size_t index) {
+  co_await loops_[index]->database.Close();
+  co_await loops_[index]->gateway.Close();
+  co_await loops_[index]->map.Close();
+  loops_[index].reset();
+  co_return true;
+}
+
+}  // namespace server

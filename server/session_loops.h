@@ -1,0 +1,63 @@
+// SessionLoops: the gateways and Databases of the loops that run a node's SQL sessions.
+//
+// Every loop but loop 0 is a session loop. It has its own gateway, shard map and caches, and
+// reaches the shards and the cluster's services on loop 0 by message. In a world with one loop,
+// sessions use the primary Database.
+//
+// Place:       part of the Front, on loop 0. Everything in its base outlives it.
+#ifndef SERVER_SESSION_LOOPS_H_
+#define SERVER_SESSION_LOOPS_H_
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "cluster/shard_directory.h"
+#include "runtime/task.h"
+#include "server/cluster_views.h"
+#include "server/shard_map_copy.h"
+#include "sql/session/database.h"
+#include "txn/gateway/gateway.h"
+
+namespace server {
+
+struct SessionLoopsBase {
+  runtime::World* world;
+  truetime::TrueTime* truetime;
+  cluster::ShardDirectory* directory;
+  txn::ShardServer* shards;
+  ClusterViews* views;
+  sql::Database* primary;  // The session loops copy its options.
+  txn::GatewayOptions gateway;
+};
+
+class SessionLoops {
+ public:
+  explicit SessionLoops(const SessionLoopsBase& base);
+  ~SessionLoops();
+
+  runtime::Task<void> Open();
+  // All sessions must have ended.
+  runtime::Task<void> Close();
+
+  // The Databases for sessions. Use each on its own loop. Empty unless this object is open.
+  const std::vector<sql::Database*>& databases() const { return databases_; }
+
+ private:
+  class Services;
+  struct Loop;
+
+  // These run on the session loop.
+  runtime::Task<sql::Database*> OpenLoop(size_t index, ShardMapVersions::VersionPtr map);
+  runtime::Task<bool> CloseLoop(size_t index);
+
+  const SessionLoopsBase base_;
+  ShardMapVersions maps_;
+  const std::unique_ptr<Services> services_;
+  std::vector<std::unique_ptr<Loop>> loops_;  // Indexed by loop; the first is always null.
+  std::vector<sql::Database*> databases_;
+};
+
+}  // namespace server
+
+#endif  // SERVER_SESSION_LOOPS_H_

@@ -1,0 +1,81 @@
+// NodeShared: what the Databases of one node's loops have in common.
+//
+// Owner:       the node's Databases together. The primary one creates it.
+// Concurrency: any loop. Each loop has its own part, which other loops reach by message.
+#ifndef SQL_SESSION_NODE_SHARED_H_
+#define SQL_SESSION_NODE_SHARED_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "runtime/world.h"
+#include "sql/expression/row_ids.h"
+#include "txn/kernel/transaction_id.h"
+
+namespace sql {
+
+class CountedTables;
+
+// A session's entry in isochron.sessions and pg_stat_activity.
+struct SessionRecord {
+  int32_t process_id = 0;
+  std::string user = {};
+  std::string application_name = {};
+  std::string client_address = {};
+  std::string state = "idle";                            // As in pg_stat_activity.state.
+  std::string query = {};                                // The most recent query text.
+  runtime::Timestamp since = runtime::Timestamp::Min();  // When `state` last changed.
+  runtime::Timestamp connected = runtime::Timestamp::Min();
+  std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
+  // Call these only on the session's loop, and never through a copy of the record.
+  std::function<void()> cancel = {};
+  std::function<void()> terminate = {};
+};
+
+enum class SessionSignal : uint8_t { kNone, kCancel, kTerminate };
+
+class NodeShared {
+ public:
+  struct LoopPart {
+    std::map<int32_t, const SessionRecord*> sessions;  // By process id.
+    CountedTables* sizes = nullptr;                    // Null if the loop has no open Database.
+  };
+
+  explicit NodeShared(runtime::World* world);
+
+  LoopPart& PartOfThisLoop();
+  RowIds& row_ids() { return row_ids_; }
+  int32_t NewProcessId();
+
+  // Returns copies of the records of all loops, in the order of their process ids.
+  runtime::Task<std::vector<SessionRecord>> Sessions();
+  // Returns false if the node has no such session. Does not wait for the signal to take effect.
+  runtime::Task<bool> Signal(int32_t process_id, SessionSignal signal);
+  // Makes the planners of all loops count all tables.
+  runtime::Task<absl::Status> CountAllTables();
+
+ private:
+  template <typename T, typename... Arguments>
+  runtime::Task<std::vector<T>> OnEachLoop(runtime::Task<T> (*work)(std::shared_ptr<LoopPart>,
+                                                                    Arguments...),
+                                           Arguments... arguments);
+
+  runtime::World& world_;
+  RowIds row_ids_;
+  std::atomic<uint64_t> sessions_opened_ = 0;
+  // Indexed by loop. A message may outlive this object, so it shares its part.
+  std::vector<std::shared_ptr<LoopPart>> parts_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_SESSION_NODE_SHARED_H_
