@@ -13,8 +13,10 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/arithmetic.h"
 #include "sql/expression/registry.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/decimal.h"
 #include "sql/types/interval.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -293,7 +295,7 @@ class Joined : public Accumulator {
     if (any_ && !values[1].is_null()) text_ += values[1].text();
     text_ += values[0].text();
     any_ = true;
-    return absl::OkStatus();
+    return CheckValueBytes(text_.size());
   }
   absl::StatusOr<Datum> Finish() override { return any_ ? Datum(text_) : Datum(); }
   size_t bytes() const override { return sizeof(*this) + text_.capacity(); }
@@ -306,19 +308,23 @@ class Joined : public Accumulator {
 // Implements array_agg(). It keeps nulls, and returns null if there were no rows.
 class Collected : public Accumulator {
  public:
-  explicit Collected(const Aggregate&) {}
+  explicit Collected(const Aggregate& aggregate) : of_arrays_(aggregate.arguments[0].array) {}
 
   absl::Status Add(Values values) override {
     elements_.push_back(values[0]);
     bytes_ += values[0].bytes();
-    return absl::OkStatus();
+    return CheckValueBytes(bytes_);
   }
   absl::StatusOr<Datum> Finish() override {
-    return elements_.empty() ? Datum() : Datum(Array{elements_});
+    if (elements_.empty()) return Datum();
+    if (!of_arrays_) return Datum(Array{elements_});
+    ASSIGN_OR_RETURN(Array stacked, StackArrays(elements_));
+    return Datum(std::move(stacked));
   }
   size_t bytes() const override { return sizeof(*this) + bytes_; }
 
  private:
+  const bool of_arrays_;
   std::vector<Datum> elements_;
   size_t bytes_ = 0;
 };
@@ -356,6 +362,9 @@ constexpr AggregateEntry kAggregates[] = {
     {"min(timestamptz) timestamptz", Make<Extreme<-1>>},
     {"min(interval) interval", Make<Extreme<-1>>},
     {"min(oid) oid", Make<Extreme<-1>>},
+    {"min(timetz) timetz", Make<Extreme<-1>>},
+    {"min(inet) inet", Make<Extreme<-1>>},
+    {"min(anyenum) anyenum", Make<Extreme<-1>>},
     {"min(T[]) T[]", Make<Extreme<-1>>},
     {"max(int2) int2", Make<Extreme<1>>},
     {"max(int4) int4", Make<Extreme<1>>},
@@ -371,6 +380,9 @@ constexpr AggregateEntry kAggregates[] = {
     {"max(timestamptz) timestamptz", Make<Extreme<1>>},
     {"max(interval) interval", Make<Extreme<1>>},
     {"max(oid) oid", Make<Extreme<1>>},
+    {"max(timetz) timetz", Make<Extreme<1>>},
+    {"max(inet) inet", Make<Extreme<1>>},
+    {"max(anyenum) anyenum", Make<Extreme<1>>},
     {"max(T[]) T[]", Make<Extreme<1>>},
 
     {"bool_and(bool) bool", Make<Truth<true>>},
@@ -389,11 +401,12 @@ constexpr AggregateEntry kAggregates[] = {
     {"string_agg(text, text) text", Make<Joined>},
     {"string_agg(bytea, bytea) bytea", Make<Joined>},
     {"array_agg(T) T[]", Make<Collected>},
+    {"array_agg(T[]) T[]", Make<Collected>},
 };
 
 std::vector<Aggregate> BuildAggregates() {
   std::vector<Aggregate> aggregates;
-  for (const auto& entries : {PlainAggregates(), StatisticAggregates()}) {
+  for (const auto& entries : {PlainAggregates(), StatisticAggregates(), JsonAggregates()}) {
     for (const AggregateEntry& entry : entries) {
       // Aggregate signatures have the same syntax as function signatures.
       for (Function& function : FunctionsOf({entry.signature, nullptr})) {

@@ -17,6 +17,8 @@ struct AggregateEntry {
 
 absl::Span<const AggregateEntry> PlainAggregates();
 absl::Span<const AggregateEntry> StatisticAggregates();
+// These receive their arguments as JSON text, after any values that only DISTINCT needs.
+absl::Span<const AggregateEntry> JsonAggregates();
 
 // Implements Aggregate::make for an accumulator whose constructor takes the Aggregate.
 template <typename T>

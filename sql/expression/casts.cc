@@ -12,6 +12,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/format.h"
 #include "sql/types/value_limit.h"
 
@@ -39,6 +40,9 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kName, TypeId::kText, kImplicit},
     {TypeId::kName, TypeId::kVarchar, kAssignment},
     {TypeId::kName, TypeId::kBpchar, kAssignment},
+    {TypeId::kCidr, TypeId::kInet, kImplicit},
+    {TypeId::kBit, TypeId::kVarbit, kImplicit},
+    {TypeId::kVarbit, TypeId::kBit, kImplicit},
     {TypeId::kOid, TypeId::kBigint, kAssignment},
     {TypeId::kOid, TypeId::kRegclass, kImplicit},
     {TypeId::kOid, TypeId::kRegtype, kImplicit},
@@ -59,8 +63,10 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kRegnamespace, TypeId::kBigint, kAssignment},
 };
 
-absl::StatusOr<Datum> Input(const Function& self, const Evaluation& in, const std::string& text) {
-  return ReadText(self.result, text, in);
+absl::StatusOr<Datum> Input(const Function& self, const Evaluation& in, const std::string& text,
+                            Arguments call) {
+  const bool is_defined = self.result.id == TypeId::kEnum || self.result.id == TypeId::kRecord;
+  return ReadText(is_defined ? call.result_type() : self.result, text, in);
 }
 
 absl::StatusOr<std::string> Output(const Function& self, const Evaluation& in, const Datum& value) {
@@ -71,37 +77,23 @@ absl::StatusOr<std::string> Output(const Function& self, const Evaluation& in, c
   return text;
 }
 
-absl::StatusOr<Datum> CastElements(const Function& self, const Evaluation& in, const Array& array) {
-  ArrayBuilder result;
-  for (const Datum& element : array.elements) {
-    if (element.is_null()) {
-      RETURN_IF_ERROR(result.Add(Datum()));
-      continue;
-    }
+absl::StatusOr<Datum> CastElements(const Function& self, const Evaluation& in, const Array& array,
+                                   Arguments call) {
+  const Type type = ElementTypeOf(call.result_type());
+  return MapElements(array, [&](const Datum& element) -> absl::StatusOr<Datum> {
+    if (element.is_null()) return element;
     const Datum* const argument = &element;
     Datum made;
-    RETURN_IF_ERROR(self.element->evaluate(*self.element, Arguments({&argument, 1}), in, &made));
-    RETURN_IF_ERROR(result.Add(std::move(made)));
-  }
-  return Datum(result.Finish());
+    RETURN_IF_ERROR(
+        self.element->evaluate(*self.element, Arguments({&argument, 1}, &type), in, &made));
+    return made;
+  });
 }
 
 absl::StatusOr<Datum> FitModifier(const Function& self, const Datum& value, int64_t modifier,
                                   bool cut) {
-  Type type = self.result;
-  type.modifier = static_cast<int32_t>(modifier);
-  if (!type.array) return ApplyModifier(type, value, cut);
-  type.array = false;
-  ArrayBuilder result;
-  for (const Datum& element : value.array().elements) {
-    if (element.is_null()) {
-      RETURN_IF_ERROR(result.Add(Datum()));
-      continue;
-    }
-    ASSIGN_OR_RETURN(Datum fitted, ApplyModifier(type, element, cut));
-    RETURN_IF_ERROR(result.Add(std::move(fitted)));
-  }
-  return Datum(result.Finish());
+  return ApplyModifier({self.result.id, self.result.array, static_cast<int32_t>(modifier)}, value,
+                       cut);
 }
 
 // The text of some types depends on the session's time zone, catalog or settings.
@@ -109,6 +101,13 @@ Volatility TextVolatility(const Type& type) {
   switch (type.id) {
     case TypeId::kDate:
     case TypeId::kTime:
+    case TypeId::kTimetz:
+    case TypeId::kInterval:
+    case TypeId::kDateRange:
+    case TypeId::kTsRange:
+    case TypeId::kTstzRange:
+    case TypeId::kEnum:
+    case TypeId::kRecord:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
     case TypeId::kRegclass:
@@ -132,7 +131,8 @@ class CastTable {
     for (const Relabel& relabel : kRelabels) {
       At({relabel.from}, {relabel.to}) = {CastPath::Kind::kRelabel, relabel.context};
     }
-    for (const auto& entries : {NumberCasts(), TextCasts(), TimeCasts()}) {
+    for (const auto& entries :
+         {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -141,6 +141,7 @@ class CastTable {
       AddModifier({id});
       AddModifier({id, /*array=*/true});
     }
+    AddTexts({TypeId::kVoid});
     vector_texts_ = {TextOfVector(kInt2VectorType), TextOfVector(kOidVectorType)};
     for (const TypeId from : ElementTypes()) {
       for (const TypeId to : ElementTypes()) AddArrays(from, to);

@@ -7,6 +7,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/datetime.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -43,6 +44,18 @@ std::optional<int64_t> TimestamptzToTime(const Evaluation& in, int64_t timestamp
 Interval TimeToInterval(int64_t time) { return {.microseconds = time}; }
 int64_t IntervalToTime(const Interval& interval) { return TimeOfDayOf(interval.microseconds); }
 
+int64_t TimeToTimetz(const Evaluation& in, int64_t time) {
+  const int64_t now = in.session == nullptr ? 0 : in.session->transaction_start();
+  const int64_t today = DayOf(ToLocal(now, ZoneOf(in)));
+  return ZonedTime{time, ZoneOf(in).OffsetOfLocal(today * kPerDay + time)}.Pack();
+}
+int64_t TimetzToTime(int64_t timetz) { return ZonedTime::Unpack(timetz).time; }
+std::optional<int64_t> TimestamptzToTimetz(const Evaluation& in, int64_t timestamptz) {
+  const std::optional<int64_t> time = TimestamptzToTime(in, timestamptz);
+  if (!time) return std::nullopt;
+  return ZonedTime{*time, ZoneOf(in).OffsetAt(timestamptz)}.Pack();
+}
+
 constexpr CastEntry kTimeCasts[] = {
     {"timestamp(date) timestamp", Wrap<TimestampOfDate>},
     {"timestamptz(date) timestamptz", Wrap<DateToTimestamptz>, kImplicit, kStable},
@@ -52,6 +65,9 @@ constexpr CastEntry kTimeCasts[] = {
     {"date(timestamptz) date", Wrap<TimestamptzToDate>, kAssignment, kStable},
     {"time(timestamp) time", Wrap<TimestampToTime>, kAssignment},
     {"time(timestamptz) time", Wrap<TimestamptzToTime>, kAssignment, kStable},
+    {"timetz(time) timetz", Wrap<TimeToTimetz>, kImplicit, kStable},
+    {"timetz(timestamptz) timetz", Wrap<TimestamptzToTimetz>, kAssignment, kStable},
+    {"time(timetz) time", Wrap<TimetzToTime>, kAssignment},
     {"interval(time) interval", Wrap<TimeToInterval>},
     {"time(interval) time", Wrap<IntervalToTime>, kAssignment},
 };

@@ -6,9 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/applied.h"
 #include "sql/expression/function.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/value_budget.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/calendar.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -58,14 +62,21 @@ class Evaluator {
 
  private:
   bool Hold(const Datum& value) {
-    if (held_.Add(value)) return true;
-    error_ = ValueBudget::Exceeded();
+    const size_t before = held_.bytes();
+    if (!held_.Add(value)) {
+      error_ = ValueBudget::Exceeded();
+      return false;
+    }
+    // A large value took long to compute, and one expression may compute many.
+    constexpr size_t kLargeBytes = 4096;
+    if (held_.bytes() - before < kLargeBytes || !runtime::Interrupted()) return true;
+    error_ = runtime::InterruptReason();
     return false;
   }
 
   const Datum* Compute(const Expression& expression, Datum* place) {
     if (const auto* call = std::get_if<Call>(&expression.node)) {
-      const Datum* const result = RunCall(*call, place);
+      const Datum* const result = RunCall(*call, expression.type, place);
       if (result == nullptr) error_ = At(expression.position, std::move(error_));
       return result;
     }
@@ -107,30 +118,60 @@ class Evaluator {
 
   // --- Calls ---
 
-  const Datum* RunCall(const Call& call, Datum* place) {
+  const Datum* RunCall(const Call& call, const Type& type, Datum* place) {
     if (call.function->comparison != Comparison::kNone) return Put(place, DecideNode(call));
-    if (call.function == &kWithOperands) return RunWithOperands(call, place);
-    if (call.function == &kSharedOperand) {
-      const auto index = static_cast<size_t>(As<Constant>(call.arguments[0])->value.integer());
-      return Put(place, *ValueAt(operands_, index));
-    }
+    if (call.function->evaluate == nullptr) return RunBuiltIn(call, place);
     const size_t count = call.arguments.size();
     std::array<const Datum*, 3> few;
     if (count > few.size()) {
-      return RunCall(call, place, std::vector<Datum>(count), std::vector<const Datum*>(count));
+      return RunCall(call, type, place, std::vector<Datum>(count),
+                     std::vector<const Datum*>(count));
     }
     size_t standing = 0;
     while (standing < count && (few[standing] = Standing(*call.arguments[standing])) != nullptr) {
       ++standing;
     }
-    if (standing == count) return Invoke(*call.function, {few.data(), count}, place);
+    if (standing == count) return Invoke(*call.function, type, {few.data(), count}, place);
     if (count == 1) {
-      return RunCall(call, place, std::array<Datum, 1>(), std::array<const Datum*, 1>());
+      return RunCall(call, type, place, std::array<Datum, 1>(), std::array<const Datum*, 1>());
     }
     if (count == 2) {
-      return RunCall(call, place, std::array<Datum, 2>(), std::array<const Datum*, 2>());
+      return RunCall(call, type, place, std::array<Datum, 2>(), std::array<const Datum*, 2>());
     }
-    return RunCall(call, place, std::array<Datum, 3>(), std::array<const Datum*, 3>());
+    return RunCall(call, type, place, std::array<Datum, 3>(), std::array<const Datum*, 3>());
+  }
+
+  // Runs the functions of shared_operands.h and applied.h.
+  const Datum* RunBuiltIn(const Call& call, Datum* place) {
+    if (call.function == &kWithOperands) return RunWithOperands(call, place);
+    if (call.function == &kSharedOperand) {
+      const auto index = static_cast<size_t>(As<Constant>(call.arguments[0])->value.integer());
+      return Put(place, *ValueAt(operands_, index));
+    }
+    if (call.function == &kApply || call.function == &kApplyToElements)
+      return RunApply(call, place);
+    if (call.function == &kAppliedValue && applied_ != nullptr) return applied_;
+    error_ = absl::InternalError("a function cannot be evaluated in this place");
+    return nullptr;
+  }
+
+  const Datum* RunApply(const Call& call, Datum* place) {
+    Datum operand_place;
+    const Datum* const operand = Run(*call.arguments[0], &operand_place);
+    if (operand == nullptr) return nullptr;
+    if (call.function == &kApplyToElements && operand->is_null()) return Put(place, Datum());
+    const auto run_body = [&](const Datum& value) -> absl::StatusOr<Datum> {
+      const Datum* const outer = std::exchange(applied_, &value);
+      const Datum* const result = Run(*call.arguments[1], place);
+      applied_ = outer;
+      if (result == nullptr) return error_;
+      return *result;
+    };
+    absl::StatusOr<Datum> result =
+        call.function == &kApply ? run_body(*operand) : MapElements(operand->array(), run_body);
+    if (result.ok()) return Put(place, *std::move(result));
+    error_ = result.status();
+    return nullptr;
   }
 
   const Datum* RunWithOperands(const Call& call, Datum* place) {
@@ -147,22 +188,23 @@ class Evaluator {
   }
 
   template <typename Places, typename Values>
-  const Datum* RunCall(const Call& call, Datum* place, Places places, Values values) {
+  const Datum* RunCall(const Call& call, const Type& type, Datum* place, Places places,
+                       Values values) {
     for (size_t i = 0; i < values.size(); ++i) {
       values[i] = Run(*call.arguments[i], &places[i]);
       if (values[i] == nullptr) return nullptr;
     }
-    return Invoke(*call.function, values, place);
+    return Invoke(*call.function, type, values, place);
   }
 
-  const Datum* Invoke(const Function& function, absl::Span<const Datum* const> values,
-                      Datum* place) {
+  const Datum* Invoke(const Function& function, const Type& type,
+                      absl::Span<const Datum* const> values, Datum* place) {
     if (function.strict) {
       for (const Datum* const value : values) {
         if (value->is_null()) return Put(place, Datum());
       }
     }
-    absl::Status status = function.evaluate(function, Arguments(values), in_, place);
+    absl::Status status = function.evaluate(function, Arguments(values, &type), in_, place);
     if (status.ok()) return place;
     error_ = std::move(status);
     return nullptr;
@@ -294,7 +336,9 @@ class Evaluator {
   const Datum* RunNode(const VariableRef& node, Datum*) {
     return ValueAt(in_.variables, node.index);
   }
-  const Datum* RunNode(const Call& node, Datum* place) { return RunCall(node, place); }
+  const Datum* RunNode(const Call& node, Datum* place) {
+    return RunCall(node, node.function->result, place);
+  }
   template <typename Condition>
   const Datum* RunNode(const Condition& node, Datum* place) {
     return Put(place, DecideNode(node));
@@ -330,14 +374,16 @@ class Evaluator {
   }
 
   const Evaluation& in_;
-  ValueBudget held_;               // Counts the intermediate results that are still needed.
-  const Row* operands_ = nullptr;  // The operands of the innermost with_operands().
+  ValueBudget held_;                // Counts the intermediate results that are still needed.
+  const Row* operands_ = nullptr;   // The operands of the innermost with_operands().
+  const Datum* applied_ = nullptr;  // The operand of the innermost apply().
   absl::Status error_;
 };
 
 }  // namespace
 
 absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& in) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   return Guarded([&]() -> absl::StatusOr<Datum> {
     Evaluator evaluator(in);
     Datum place;
@@ -359,6 +405,7 @@ absl::StatusOr<const Datum*> Peek(const Expression& expression, const Evaluation
 }
 
 absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   return Guarded([&]() -> absl::StatusOr<bool> {
     Evaluator evaluator(in);
     const Truth truth = evaluator.Decide(condition);

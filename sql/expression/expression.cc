@@ -100,6 +100,8 @@ ExpressionPtr MakeColumnRef(Type type, size_t slot, std::string name) {
 
 ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type) {
   if (operand->type == type) return operand;
+  // A call that builds a record finds the fields in its own type, so it must not lose them.
+  if (type.id == TypeId::kRecord && operand->type.id == type.id && !type.definition) return operand;
   return MakeExpression(type, operand->node, operand->position);
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -13,26 +14,37 @@
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "sql/expression/registry.h"
+#include "sql/types/range.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
 
 constexpr TypeId kElementTypes[] = {
-    TypeId::kBoolean,      TypeId::kSmallint,     TypeId::kInteger, TypeId::kBigint,
-    TypeId::kReal,         TypeId::kDouble,       TypeId::kNumeric, TypeId::kText,
-    TypeId::kVarchar,      TypeId::kBpchar,       TypeId::kName,    TypeId::kChar,
-    TypeId::kBytea,        TypeId::kDate,         TypeId::kTime,    TypeId::kTimestamp,
-    TypeId::kTimestamptz,  TypeId::kInterval,     TypeId::kUuid,    TypeId::kJsonb,
-    TypeId::kOid,          TypeId::kRegclass,     TypeId::kRegtype, TypeId::kRegproc,
-    TypeId::kRegnamespace, TypeId::kRegprocedure,
+    TypeId::kBoolean,      TypeId::kSmallint,     TypeId::kInteger,  TypeId::kBigint,
+    TypeId::kReal,         TypeId::kDouble,       TypeId::kNumeric,  TypeId::kText,
+    TypeId::kVarchar,      TypeId::kBpchar,       TypeId::kName,     TypeId::kChar,
+    TypeId::kBytea,        TypeId::kDate,         TypeId::kTime,     TypeId::kTimestamp,
+    TypeId::kTimestamptz,  TypeId::kInterval,     TypeId::kUuid,     TypeId::kJsonb,
+    TypeId::kOid,          TypeId::kRegclass,     TypeId::kRegtype,  TypeId::kRegproc,
+    TypeId::kRegnamespace, TypeId::kRegprocedure, TypeId::kJson,     TypeId::kJsonpath,
+    TypeId::kEnum,         TypeId::kRecord,       TypeId::kTimetz,   TypeId::kInet,
+    TypeId::kCidr,         TypeId::kMacaddr,      TypeId::kBit,      TypeId::kVarbit,
+    TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange, TypeId::kDateRange,
+    TypeId::kTsRange,      TypeId::kTstzRange,
 };
 
-// Parses a type in a signature, substituting `element` for T and V.
+// Parses a type in a signature, substituting `element` for T, V and R.
 Type TypeOf(absl::string_view written, TypeId element) {
   Type type;
+  absl::ConsumeSuffix(&written, "?");
   type.array = absl::ConsumeSuffix(&written, "[]");
-  if (written == "T" || written == "V") {
+  if (written == "T" || written == "V" || written == "R") {
     type.id = element;
+  } else if (written == "E") {
+    type.id = SubtypeOf(element).id;
+  } else if (written == "anyenum") {
+    type.id = TypeId::kEnum;
   } else if (written == "any") {
     type.id = TypeId::kUnknown;
   } else {
@@ -45,6 +57,18 @@ Type TypeOf(absl::string_view written, TypeId element) {
 
 bool IsOperatorName(absl::string_view name) {
   return !absl::ascii_isalpha(static_cast<unsigned char>(name[0])) && name[0] != '_';
+}
+
+void SetResult(absl::string_view written, TypeId element, Function* function) {
+  function->returns_set = absl::ConsumePrefix(&written, "setof ");
+  std::vector<RecordField> columns;
+  for (const absl::string_view column : absl::StrSplit(written, ", ")) {
+    const std::vector<std::string> words = absl::StrSplit(column, ' ');
+    columns.push_back({words.size() > 1 ? words[0] : "", TypeOf(words.back(), element)});
+  }
+  if (columns.size() == 1) function->column = columns[0].name;
+  function->result = columns.size() == 1 ? columns[0].type : AnonymousRecordType(columns);
+  if (function->returns_set) function->result.array = true;
 }
 
 Function FunctionOf(const FunctionEntry& entry, TypeId element) {
@@ -61,7 +85,7 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
   for (const absl::string_view type : absl::StrSplit(arguments, ", ", absl::SkipEmpty())) {
     function.arguments.push_back(TypeOf(type, element));
   }
-  function.result = TypeOf(signature.substr(close + 2), element);
+  SetResult(signature.substr(close + 2), element, &function);
   function.evaluate = entry.evaluate;
   function.strict = (entry.traits & kTakesNulls) == 0;
   if (entry.traits & kStable) function.volatility = Volatility::kStable;
@@ -75,11 +99,13 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
 std::vector<Function> BuildFunctions() {
   std::vector<Function> functions = ComparisonOperators();
   for (const FunctionEntries& entries :
-       {TextFunctions(), TextFormatFunctions(), JsonFunctions(), RegexFunctions(),
-        NumberFunctions(), TimeFunctions(), MomentTextFunctions(), MomentReadingFunctions(),
-        NumberTextFunctions(), ArrayFunctions(), SystemFunctions(), CatalogFunctions(),
-        PrivilegeFunctions(), WaitingFunctions(), RowIdFunctions(), ComparisonFunctions(),
-        NumberOperators(), TextOperators(), TimeOperators()}) {
+       {TextFunctions(),    TextFormatFunctions(), JsonBuildingFunctions(),  JsonReadingFunctions(),
+        JsonbFunctions(),   EnumFunctions(),       RangeFunctions(),         NetworkFunctions(),
+        BitFunctions(),     ExtensionFunctions(),  RegexFunctions(),         NumberFunctions(),
+        TimeFunctions(),    MomentTextFunctions(), MomentReadingFunctions(), NumberTextFunctions(),
+        ArrayFunctions(),   SystemFunctions(),     CatalogFunctions(),       PrivilegeFunctions(),
+        WaitingFunctions(), RowIdFunctions(),      ComparisonFunctions(),    NumberOperators(),
+        TextOperators(),    TimeOperators()}) {
     for (const FunctionEntry& entry : entries) {
       std::vector<Function> some = FunctionsOf(entry);
       std::move(some.begin(), some.end(), std::back_inserter(functions));
@@ -111,12 +137,20 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
     }
     return false;
   };
-  const bool no_text = names('V');
-  if (!no_text && !names('T')) return {FunctionOf(entry, TypeId::kUnknown)};
+  const auto optional = absl::c_count(signature.substr(signature.find('(')), '?');
   std::vector<Function> functions;
+  const auto add = [&](TypeId element) {
+    functions.push_back(FunctionOf(entry, element));
+    for (int i = 0; i < optional; ++i) {
+      functions.push_back(functions.back());
+      functions.back().arguments.pop_back();
+    }
+  };
+  const bool all = names('T'), no_text = names('V'), ranges = names('R');
   for (const TypeId element : kElementTypes) {
-    if (!no_text || !IsText(element)) functions.push_back(FunctionOf(entry, element));
+    if (all || (no_text && !IsText(element)) || (ranges && IsRange(element))) add(element);
   }
+  if (functions.empty()) add(TypeId::kUnknown);
   return functions;
 }
 
@@ -132,6 +166,11 @@ absl::Span<const Function* const> FunctionsNamed(absl::string_view name, bool is
   const auto found = index.find(name);
   if (found == index.end()) return {};
   return found->second;
+}
+
+bool ReturnsSet(absl::string_view name) {
+  const absl::Span<const Function* const> functions = FunctionsNamed(name, /*is_operator=*/false);
+  return !functions.empty() && functions[0]->returns_set;
 }
 
 }  // namespace sql

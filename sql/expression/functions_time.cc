@@ -14,6 +14,7 @@
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/extract.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -195,6 +196,14 @@ Datum Overlaps(Arguments ends) {
   return second.end.is_null() ? Datum() : Datum(false);
 }
 
+absl::StatusOr<int64_t> TimetzInZone(const Evaluation& in, const std::string& name,
+                                     int64_t timetz) {
+  ASSIGN_OR_RETURN(const TimeZone zone, TimeZone::Find(name));
+  const auto [time, old_offset] = ZonedTime::Unpack(timetz);
+  const int offset = zone.OffsetAt(in.session->transaction_start());
+  return ZonedTime{TimeOfDayOf(time + (offset - old_offset) * kPerSecond), offset}.Pack();
+}
+
 constexpr FunctionEntry kTimeFunctions[] = {
     {"now() timestamptz", Wrap<Now>, kStable},
     {"transaction_timestamp() timestamptz", Wrap<Now>, kStable},
@@ -203,11 +212,13 @@ constexpr FunctionEntry kTimeFunctions[] = {
 
     {"extract(text, date) numeric", Wrap<ExtractField>},
     {"extract(text, time) numeric", Wrap<ExtractField>},
+    {"extract(text, timetz) numeric", Wrap<ExtractField>},
     {"extract(text, timestamp) numeric", Wrap<ExtractField>},
     {"extract(text, timestamptz) numeric", Wrap<ExtractField>, kStable},
     {"extract(text, interval) numeric", Wrap<ExtractField>},
     {"date_part(text, date) float8", Wrap<DatePart>},
     {"date_part(text, time) float8", Wrap<DatePart>},
+    {"date_part(text, timetz) float8", Wrap<DatePart>},
     {"date_part(text, timestamp) float8", Wrap<DatePart>},
     {"date_part(text, timestamptz) float8", Wrap<DatePart>, kStable},
     {"date_part(text, interval) float8", Wrap<DatePart>},
@@ -240,6 +251,7 @@ constexpr FunctionEntry kTimeFunctions[] = {
 
     {"timezone(text, timestamptz) timestamp", Wrap<LocalInZone>},
     {"timezone(text, timestamp) timestamptz", Wrap<MomentInZone>},
+    {"timezone(text, timetz) timetz", Wrap<TimetzInZone>, kStable},
     {"timezone(interval, timestamptz) timestamp", Wrap<LocalAtOffset>},
     {"timezone(interval, timestamp) timestamptz", Wrap<MomentAtOffset>},
 

@@ -96,23 +96,6 @@ char32_t FirstCharacter(absl::string_view text) {
   return character;
 }
 
-void AppendCharacter(std::string* text, char32_t character) {
-  const auto put = [text](char32_t byte) { text->push_back(static_cast<char>(byte)); };
-  if (character < 0x80) return put(character);
-  if (character < 0x800) {
-    put(0xC0 | character >> 6);
-  } else {
-    if (character < 0x10000) {
-      put(0xE0 | character >> 12);
-    } else {
-      put(0xF0 | character >> 18);
-      put(0x80 | (character >> 12 & 0x3F));
-    }
-    put(0x80 | (character >> 6 & 0x3F));
-  }
-  put(0x80 | (character & 0x3F));
-}
-
 std::string ToLower(absl::string_view text) { return Mapped(text, LowerCharacter); }
 
 std::string ToUpper(absl::string_view text) { return Mapped(text, UpperCharacter); }

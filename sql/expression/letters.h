@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "sql/types/utf8.h"
 
 namespace sql {
 
@@ -19,7 +20,6 @@ inline size_t CharacterBytes(char first) {
 
 // The character at the beginning of `text`, which is not empty.
 char32_t FirstCharacter(absl::string_view text);
-void AppendCharacter(std::string* text, char32_t character);
 
 // The character classes of regular expressions, such as [:alpha:].
 enum class CharacterClass : uint8_t {

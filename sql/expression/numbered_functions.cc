@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -19,14 +20,24 @@ namespace {
 
 constexpr int64_t kFirst = 10'000, kEnd = 12'000;
 
+// Polymorphic functions have an overload for each type. Those for arrays of the rarer types get no
+// OID, because the range of OIDs is small.
+bool IsRareOverload(const std::vector<Type>& arguments) {
+  return absl::c_any_of(arguments,
+                        [](const Type& type) { return type.array && type.id > TypeId::kOid; });
+}
+
 std::vector<NumberedFunction> Number() {
   std::vector<NumberedFunction> numbered;
   const auto next = [&numbered] { return kFirst + static_cast<int64_t>(numbered.size()); };
   for (const Function& function : AllFunctions()) {
-    if (function.is_operator) continue;
-    numbered.push_back({next(), function.name, function.arguments, function.result, &function});
+    if (function.is_operator || IsRareOverload(function.arguments)) continue;
+    numbered.push_back({next(), function.name, function.arguments,
+                        function.returns_set ? ElementTypeOf(function.result) : function.result,
+                        &function});
   }
   for (const Aggregate& aggregate : AllAggregates()) {
+    if (IsRareOverload(aggregate.arguments)) continue;
     numbered.push_back({next(), aggregate.name, aggregate.arguments, aggregate.result});
   }
   CHECK(next() <= kEnd) << "functions have used up their oids";

@@ -22,9 +22,10 @@ constexpr Operator kComparisonOperators[] = {
     {">", Comparison::kGreater}, {">=", Comparison::kGreaterEqual},
 };
 
-// varchar uses the operators of text, and the reg* types use those of oid.
+// varchar uses the operators of text, cidr those of inet, and the reg* types use those of oid.
 bool HasOwnOperators(TypeId type) {
-  return type != TypeId::kVarchar && (!IsRegistered(type) || type == TypeId::kOid);
+  return type != TypeId::kVarchar && type != TypeId::kCidr &&
+         (!IsRegistered(type) || type == TypeId::kOid);
 }
 
 // Implements greatest() and least(), which ignore nulls.
@@ -75,6 +76,7 @@ std::vector<Function> ComparisonOperators() {
     }
   };
   for (const TypeId type : ElementTypes()) {
+    if (!IsComparable({type})) continue;
     if (HasOwnOperators(type)) add({type}, {type});
     add({type, /*array=*/true}, {type, /*array=*/true});
   }

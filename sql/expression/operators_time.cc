@@ -7,6 +7,7 @@
 #include "sql/expression/wrap.h"
 #include "sql/types/datetime.h"
 #include "sql/types/error.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -89,6 +90,19 @@ absl::StatusOr<Interval> DivideInterval(const Interval& interval, double divisor
   return Divide(interval, divisor);
 }
 
+template <int kSign>
+int64_t MoveTimetz(int64_t timetz, const Interval& interval) {
+  const auto [time, offset] = ZonedTime::Unpack(timetz);
+  return ZonedTime{AddToTime(time, {.microseconds = interval.microseconds % kPerDay * kSign}),
+                   offset}
+      .Pack();
+}
+absl::StatusOr<int64_t> DateAtTimetz(int64_t date, int64_t timetz) {
+  const auto [time, offset] = ZonedTime::Unpack(timetz);
+  ASSIGN_OR_RETURN(const int64_t midnight, TimestampOfDate(date));
+  return AddToTimestamp(midnight, {.microseconds = time - offset * kPerSecond});
+}
+
 constexpr FunctionEntry kTimeOperators[] = {
     {"+(date, int4) date", Wrap<DatePlusDays>},
     {"+(int4, date) date", Wrap<DaysPlusDate>},
@@ -120,6 +134,10 @@ constexpr FunctionEntry kTimeOperators[] = {
     {"*(interval, float8) interval", Wrap<MultiplyInterval>},
     {"*(float8, interval) interval", Wrap<MultiplyByInterval>},
     {"/(interval, float8) interval", Wrap<DivideInterval>},
+
+    {"+(timetz, interval) timetz", Wrap<MoveTimetz<1>>},
+    {"-(timetz, interval) timetz", Wrap<MoveTimetz<-1>>},
+    {"+(date, timetz) timestamptz", Wrap<DateAtTimetz>},
 };
 
 }  // namespace

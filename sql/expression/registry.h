@@ -5,7 +5,10 @@
 //
 // Signatures use PostgreSQL's short type names. `T` expands to every type and `V` to every
 // non-string type; all occurrences in one line are the same type. `any` accepts any type and passes
-// the value as text. `...` makes the last argument variadic.
+// the value as text. `...` makes the last argument variadic, and `?` makes an argument optional.
+// `R` expands to every range type, and `E` is the type of its bounds. `anyenum` and `record` accept
+// every enum and every record. The result of a set-returning function is `setof text`, or with named
+// columns `setof key text, value json`.
 #ifndef SQL_EXPRESSION_REGISTRY_H_
 #define SQL_EXPRESSION_REGISTRY_H_
 
@@ -39,7 +42,14 @@ FunctionEntries TextFormatFunctions();
 FunctionEntries RegexFunctions();
 FunctionEntries NumberFunctions();
 FunctionEntries TimeFunctions();
-FunctionEntries JsonFunctions();
+FunctionEntries JsonBuildingFunctions();
+FunctionEntries JsonReadingFunctions();
+FunctionEntries JsonbFunctions();
+FunctionEntries EnumFunctions();
+FunctionEntries RangeFunctions();
+FunctionEntries NetworkFunctions();
+FunctionEntries BitFunctions();
+FunctionEntries ExtensionFunctions();
 FunctionEntries MomentTextFunctions();
 FunctionEntries MomentReadingFunctions();
 FunctionEntries NumberTextFunctions();

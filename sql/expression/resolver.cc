@@ -3,14 +3,18 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/choose.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/records.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/error.h"
@@ -72,6 +76,41 @@ absl::Status OperatorError(Choice::Result result, absl::string_view name,
                    .position = position});
 }
 
+// Whether a type in a signature stands for any enum or any record, or for arrays of them.
+bool IsGeneric(const Type& type) {
+  return (type.id == TypeId::kEnum || type.id == TypeId::kRecord) && !type.definition;
+}
+
+Type Instantiated(Type type, const DefinitionPtr& definition) {
+  if (IsGeneric(type)) type.definition = definition;
+  return type;
+}
+
+// Returns the definition that the generic types of a signature have in one call. A composite type
+// wins over anonymous records. If those differ from each other, there is none.
+DefinitionPtr GenericDefinition(const Signature& signature,
+                                const std::vector<ExpressionPtr>& arguments) {
+  std::optional<DefinitionPtr> common;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (!IsGeneric(signature[i]) || IsUnknown(arguments[i]->type)) continue;
+    const Type type = PlainTypeOf(arguments[i]->type);
+    if (IdentityOf(type) != 0) return type.definition;
+    common = !common || *common == type.definition ? type.definition : DefinitionPtr();
+  }
+  return common.value_or(DefinitionPtr());
+}
+
+// Whether the arguments for "any enum" name exactly one enum.
+bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
+  std::optional<uint32_t> identity;
+  for (size_t i = 0; i < types.size(); ++i) {
+    if (signature[i].id != TypeId::kEnum) continue;
+    if (identity.value_or(0) == 0) identity = IdentityOf(types[i]);
+    if (!IsUnknown(types[i]) && identity != IdentityOf(types[i])) return false;
+  }
+  return identity != 0U;
+}
+
 template <typename Candidate>
 Choice ChooseAmong(absl::Span<const Candidate* const> candidates, const std::vector<Type>& types,
                    bool is_operator) {
@@ -82,7 +121,11 @@ Choice ChooseAmong(absl::Span<const Candidate* const> candidates, const std::vec
     if constexpr (std::is_same_v<Candidate, Function>) signature.variadic = candidate->variadic;
     signatures.push_back(signature);
   }
-  return Choose(signatures, types, is_operator);
+  std::vector<Type> generic = types;
+  for (Type& type : generic) type.definition = {};
+  const Choice choice = Choose(signatures, generic, is_operator);
+  const bool found = choice.result == Choice::Result::kFound;
+  return found && !EnumsAgree(signatures[choice.index], types) ? Choice() : choice;
 }
 
 // Converts a literal of unknown type to the type `to`.
@@ -96,7 +139,7 @@ absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Da
   if (!to.array && IsText(to.id) && to.id != TypeId::kName) {
     return MakeExpression(to, Constant{value}, position);
   }
-  if (!IsFixedText(to, value.text())) {
+  if (!IsFixedText(written, value.text())) {
     const CastPath& path = FindCast(kTextType, to);
     if (path.kind != CastPath::Kind::kFunction)
       return NotSupported(absl::StrCat("a literal of type ", KindName(to)), position);
@@ -138,6 +181,51 @@ ExpressionPtr AsJson(ExpressionPtr operand) {
   return MakeExpression(kTextType, Call{json, {std::move(operand)}});
 }
 
+// Converts to a type that is not a domain. The cast is known to exist.
+ExpressionPtr Converted(ExpressionPtr operand, const Type& to, bool cut) {
+  if (!SameKind(operand->type, to)) {
+    const CastPath& path = FindCast(operand->type, to);
+    // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using
+    // the operand's index or order for it.
+    if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !As<Constant>(operand))
+      return ModifierCall(std::move(operand), to, cut);
+    if (IsInteger(operand->type.id) && SameKind(to, {TypeId::kBit}))
+      return IntegerAsBits(std::move(operand), to);
+    const Type kind = PlainTypeOf(to);
+    operand = path.kind == CastPath::Kind::kRelabel
+                  ? Relabelled(std::move(operand), kind)
+                  : MakeExpression(kind, Call{path.function, {std::move(operand)}});
+  }
+  return WithModifier(std::move(operand), to, cut);
+}
+
+// Applies the modifier to a literal now, so that an error is reported while binding.
+absl::StatusOr<ExpressionPtr> FittedLiteral(const ExpressionPtr& read, const Type& to, bool cut) {
+  ExpressionPtr fitted = WithModifier(read, to, cut);
+  if (As<Constant>(fitted) || !As<Constant>(read)) return fitted;
+  ASSIGN_OR_RETURN(Datum value, Evaluate(*fitted, Evaluation()));
+  return MakeExpression(to, Constant{std::move(value)}, read->position);
+}
+
+// The parameters of the functions that accept named arguments, with their defaults after "=".
+absl::string_view ParameterListOf(absl::string_view function) {
+  constexpr std::pair<absl::string_view, absl::string_view> kLists[] = {
+      {"make_interval", "years=0 months=0 weeks=0 days=0 hours=0 mins=0 secs=0"},
+      {"make_date", "year month day"},
+      {"make_time", "hour min sec"},
+      {"make_timestamp", "year month mday hour min sec"},
+      {"make_timestamptz", "year month mday hour min sec"},
+      {"jsonb_set", "jsonb_in path replacement create_if_missing=true"},
+      {"jsonb_set_lax",
+       "jsonb_in path replacement create_if_missing=true null_value_treatment=use_json_null"},
+      {"jsonb_insert", "jsonb_in path replacement insert_after=false"},
+  };
+  for (const auto& [name, list] : kLists) {
+    if (name == function) return list;
+  }
+  return absl::StartsWith(function, "jsonb_path_") ? "target path vars={} silent=false" : "";
+}
+
 }  // namespace
 
 ExpressionPtr Resolver::Decided(ExpressionPtr expression) const {
@@ -154,11 +242,12 @@ absl::StatusOr<ExpressionPtr> Resolver::Parameter(int number, int position) {
   }
   const size_t index = static_cast<size_t>(number) - 1;
   if (index >= parameters_.types.size()) parameters_.types.resize(index + 1);
-  return MakeExpression(parameters_.types[index], ParameterRef{index}, position);
+  return WithDomainChecks(MakeExpression(parameters_.types[index], ParameterRef{index}, position));
 }
 
 bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
   if (SameKind(from, to) || IsUnknown(from)) return true;
+  if (from.id == TypeId::kRecord && to.id == TypeId::kRecord) return from.array == to.array;
   const CastPath& path = FindCast(from, to);
   return path.kind != CastPath::Kind::kNone && path.context <= context;
 }
@@ -167,58 +256,59 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
                                              CastContext context, int position) {
   const bool cut = context == CastContext::kExplicit;
   operand = Decided(std::move(operand));
-  if (IsUnknown(operand->type)) {
-    if (IsUnknown(to)) return operand;
-    if (const auto* constant = As<Constant>(operand)) {
-      ASSIGN_OR_RETURN(ExpressionPtr read, ReadLiteral(operand, constant->value, to, position));
-      // Apply the modifier to a literal now, so that an error is reported while binding.
-      ExpressionPtr fitted = WithModifier(read, to, cut);
-      if (As<Constant>(fitted) || !As<Constant>(read)) return fitted;
-      absl::StatusOr<Datum> value = Evaluate(*fitted, Evaluation());
-      if (!value.ok()) return std::move(value).status();
-      return MakeExpression(to, Constant{*std::move(value)}, read->position);
-    }
-    if (const auto* parameter = As<ParameterRef>(operand)) {
-      Type& type = parameters_.types[parameter->index];
-      type = {to.id, to.array};
-      return WithModifier(Relabelled(std::move(operand), type), to, cut);
-    }
+  if (operand->type == to) return operand;
+  Type base = PlainTypeOf(to);
+  base.modifier = to.modifier;
+  const bool unknown = IsUnknown(operand->type);
+  if (const auto* constant = As<Constant>(operand); unknown && constant != nullptr) {
+    ASSIGN_OR_RETURN(operand, ReadLiteral(operand, constant->value, base, position));
+    ASSIGN_OR_RETURN(operand, FittedLiteral(operand, base, cut));
+  } else if (const auto* parameter = As<ParameterRef>(operand); unknown && parameter != nullptr) {
+    const Type& type = parameters_.types[parameter->index] = PlainTypeOf(to);
+    operand = WithModifier(Relabelled(std::move(operand), type), base, cut);
+  } else {
     // As in PostgreSQL, a subquery's result of unknown type is text.
-    operand = Relabelled(std::move(operand), kTextType);
-  }
-  if (!SameKind(operand->type, to)) {
-    const CastPath& path = FindCast(operand->type, to);
-    if (path.kind == CastPath::Kind::kNone || path.context > context) {
+    if (unknown) operand = Relabelled(std::move(operand), kTextType);
+    if (!CanCast(operand->type, to, context)) {
       return SqlError(
           sqlstate::kCannotCoerce,
           absl::StrCat("cannot cast type ", KindName(operand->type), " to ", KindName(to)),
           position);
     }
-    // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using
-    // the operand's index or order for it.
-    if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !As<Constant>(operand))
-      return ModifierCall(std::move(operand), to, cut);
-    const Type kind{to.id, to.array};
-    operand = path.kind == CastPath::Kind::kRelabel
-                  ? Relabelled(std::move(operand), kind)
-                  : MakeExpression(kind, Call{path.function, {std::move(operand)}});
+    if (operand->type.id == TypeId::kRecord && to.id == TypeId::kRecord) {
+      ASSIGN_OR_RETURN(operand, CastRecord(this, operand, base, context, position));
+      if (base == to) return operand;
+    } else {
+      operand = Converted(std::move(operand), base, cut);
+    }
   }
-  return WithModifier(std::move(operand), to, cut);
+  return WithDomainChecks(Relabelled(std::move(operand), to));
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                                                std::vector<ExpressionPtr> arguments, int position) {
   const Signature signature{function->arguments, function->variadic};
+  const DefinitionPtr generic = GenericDefinition(signature, arguments);
   for (size_t i = 0; i < arguments.size(); ++i) {
     if (IsUnknown(signature[i])) {
+      if (IsUnknown(arguments[i]->type)) {
+        ASSIGN_OR_RETURN(arguments[i],
+                         Cast(arguments[i], kTextType, CastContext::kAssignment, position));
+      }
       arguments[i] = function->takes_json ? AsJson(std::move(arguments[i]))
                                           : AsOutput(std::move(arguments[i]));
       continue;
     }
     ASSIGN_OR_RETURN(arguments[i],
-                     Cast(std::move(arguments[i]), signature[i], CastContext::kImplicit, position));
+                     Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
+                          CastContext::kImplicit, position));
   }
-  return MakeExpression(function->result, Call{function, std::move(arguments)});
+  ExpressionPtr call =
+      MakeExpression(Instantiated(function->result, generic), Call{function, std::move(arguments)});
+  // json_populate_record() and its relatives make new field values.
+  if (generic && absl::StrContains(function->name, "_populate_"))
+    return WithDomainChecks(std::move(call));
+  return call;
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
@@ -232,6 +322,10 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
     RETURN_IF_ERROR(Unite(std::move(all), absl::AsciiStrToUpper(name), position).status());
   }
   const std::vector<Type> types = TypesOf(arguments);
+  if (name == "pg_typeof" && types.size() == 1 &&
+      (types[0].definition || (IsUnknown(types[0]) && As<Constant>(arguments[0])))) {
+    return MakeConstant({TypeId::kRegtype}, Datum(int64_t{OidOf(types[0])}));
+  }
   const absl::Span<const Function* const> candidates = FunctionsNamed(name, false);
   const Choice choice = ChooseAmong(candidates, types, false);
   if (choice.result == Choice::Result::kFound) {
@@ -244,6 +338,34 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
     }
   }
   return FunctionError(choice.result, name, types, position);
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::MakeNamedCall(absl::string_view name,
+                                                      std::vector<ExpressionPtr> arguments,
+                                                      const std::vector<std::string>& names,
+                                                      int position) {
+  if (names.empty()) return MakeCall(name, std::move(arguments), position);
+  const size_t positional = arguments.size() - names.size();
+  std::vector<ExpressionPtr> ordered;
+  size_t used = 0;
+  for (const absl::string_view parameter :
+       absl::StrSplit(ParameterListOf(name), ' ', absl::SkipEmpty())) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(parameter, '=');
+    const size_t index = ordered.size() < positional
+                             ? ordered.size()
+                             : positional + (absl::c_find(names, parts.first) - names.begin());
+    if (index < arguments.size()) {
+      ordered.push_back(arguments[index]);
+      ++used;
+    } else if (!parts.second.empty()) {
+      ordered.push_back(MakeConstant(kUnknownType, Datum(parts.second)));
+    } else {
+      break;
+    }
+  }
+  if (used < arguments.size())
+    return FunctionError(Choice::Result::kNone, name, TypesOf(arguments), position);
+  return MakeCall(name, std::move(ordered), position);
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
@@ -263,7 +385,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
 }
 
 absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
-    absl::string_view name, std::vector<ExpressionPtr> arguments, int position, bool /*distinct*/) {
+    absl::string_view name, std::vector<ExpressionPtr> arguments, int position, bool distinct) {
   if (!IsAggregate(name)) return AggregateCall();
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
@@ -276,15 +398,23 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
     return FunctionError(choice.result, name, types, position);
   }
   const Aggregate* const aggregate = candidates[choice.index];
+  const DefinitionPtr generic = GenericDefinition({aggregate->arguments}, arguments);
   for (size_t i = 0; i < arguments.size(); ++i) {
     const Type& taken = IsUnknown(aggregate->arguments[i]) && IsUnknown(types[i])
                             ? kTextType
                             : aggregate->arguments[i];
     if (IsUnknown(taken)) continue;
-    ASSIGN_OR_RETURN(arguments[i],
-                     Cast(std::move(arguments[i]), taken, CastContext::kImplicit, position));
+    ASSIGN_OR_RETURN(arguments[i], Cast(std::move(arguments[i]), Instantiated(taken, generic),
+                                        CastContext::kImplicit, position));
   }
-  return AggregateCall{aggregate, std::move(arguments), aggregate->result};
+  if (aggregate->result == kJsonType || aggregate->result == kJsonbType) {
+    // JSON text depends on the session, which an accumulator cannot see.
+    for (const ExpressionPtr& value :
+         std::exchange(arguments, distinct ? arguments : std::vector<ExpressionPtr>())) {
+      arguments.push_back(AsJson(value));
+    }
+  }
+  return AggregateCall{aggregate, std::move(arguments), Instantiated(aggregate->result, generic)};
 }
 
 }  // namespace sql

@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
+#include "sql/expression/records.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -15,6 +17,29 @@ namespace {
 
 absl::Status WantsArray(absl::string_view sentence, int position) {
   return SqlError(sqlstate::kWrongObjectType, sentence, position);
+}
+
+// Implements ARRAY[...] of arrays.
+absl::StatusOr<Array> NestArrays(Arguments arrays) {
+  const auto shape_of = [](const Datum& array) {
+    return array.is_null() ? ArrayShape() : ShapeOf(array.array());
+  };
+  std::vector<Datum> slices;
+  for (size_t i = 0; i < arrays.size(); ++i) {
+    if (shape_of(arrays[i]) != shape_of(arrays[0])) {
+      return SqlError(
+          sqlstate::kArraySubscriptError,
+          "multidimensional arrays must have array expressions with matching dimensions");
+    }
+    slices.push_back(arrays[i]);
+  }
+  return shape_of(arrays[0]).empty() ? Array() : StackArrays(slices);
+}
+
+// The common type of two record types is the one with a name. Otherwise its fields are unknown.
+Type CommonRecordType(const Type& a, const Type& b) {
+  if (IdentityOf(a) == 0 && IdentityOf(b) == 0) return {a.id, a.array};
+  return PlainTypeOf(IdentityOf(a) != 0 ? a : b);
 }
 
 }  // namespace
@@ -28,10 +53,11 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
     const Type& type = expression->type;
     if (IsUnknown(type)) {
       has_unknown = true;
-    } else if (!common) {
+    } else if (!common || *common == type) {
       common = type;
-    } else if (SameKind(*common, type)) {
-      if (common->modifier != type.modifier) common->modifier = -1;
+    } else if (common->id == TypeId::kRecord && type.id == common->id &&
+               type.array == common->array) {
+      common = CommonRecordType(*common, type);
     } else if (CategoryOf(*common) != CategoryOf(type)) {
       return SqlError(sqlstate::kDatatypeMismatch,
                       absl::StrCat(of_what, " types ", KindName(*common), " and ", KindName(type),
@@ -39,13 +65,13 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
                       expression->position >= 0 ? expression->position : position);
     } else if (!IsPreferred(*common) && CanCast(*common, type, CastContext::kImplicit) &&
                !CanCast(type, *common, CastContext::kImplicit)) {
-      common = Type{type.id, type.array};
+      common = PlainTypeOf(type);
     } else {
-      common->modifier = -1;
+      common = PlainTypeOf(*common);
     }
   }
   // Drop the modifier, because a literal may exceed the other expressions' length limit.
-  if (common && has_unknown) common->modifier = -1;
+  if (common && has_unknown) common = PlainTypeOf(*common);
   return common.value_or(kTextType);
 }
 
@@ -74,7 +100,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
                      MakeOperator("=", {std::move(operand), sample}, position));
     const auto* const call = As<Call>(comparison);
     for (ExpressionPtr& value : values) {
-      ASSIGN_OR_RETURN(value, Cast(std::move(value), call->function->arguments[1],
+      ASSIGN_OR_RETURN(value, Cast(std::move(value), call->arguments[1]->type,
                                    CastContext::kImplicit, position));
     }
     return MakeExpression(kBooleanType,
@@ -98,20 +124,20 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
     const Type element = IsUnknown(operand->type) ? kTextType : operand->type;
     if (element.array)
       return WantsArray("op ANY/ALL (array) requires array on right side", position);
-    ASSIGN_OR_RETURN(array, Cast(std::move(array), Type{element.id, /*array=*/true},
+    ASSIGN_OR_RETURN(array, Cast(std::move(array), ArrayTypeOf(PlainTypeOf(element)),
                                  CastContext::kImplicit, position));
   }
   if (!array->type.array) {
     return WantsArray("op ANY/ALL (array) requires array on right side", position);
   }
-  const ExpressionPtr sample = MakeExpression(Type{array->type.id}, Constant());
+  const ExpressionPtr sample = MakeExpression(ElementTypeOf(PlainTypeOf(array->type)), Constant());
   ASSIGN_OR_RETURN(const ExpressionPtr comparison,
                    MakeOperator(name, {std::move(operand), sample}, position));
   const auto* const call = As<Call>(comparison);
   if (!SameKind(comparison->type, kBooleanType)) {
     return WantsArray("op ANY/ALL (array) requires operator to yield boolean", position);
   }
-  const Type wanted{call->function->arguments[1].id, /*array=*/true};
+  const Type wanted = ArrayTypeOf(call->arguments[1]->type);
   ASSIGN_OR_RETURN(array, Cast(std::move(array), wanted, CastContext::kImplicit, position));
   return MakeExpression(
       kBooleanType,
@@ -123,9 +149,9 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArray(std::vector<ExpressionPtr> ele
   std::vector<ExpressionPtr*> all;
   for (ExpressionPtr& element : elements) all.push_back(&element);
   ASSIGN_OR_RETURN(const Type type, Unite(std::move(all), "ARRAY", position));
-  if (type.array) return NotSupported("an array of more than one dimension", position);
-  return MakeExpression(Type{type.id, /*array=*/true, type.modifier},
-                        ArrayExpression{std::move(elements)});
+  if (type.array)
+    return InternalCall<NestArrays, false>("ARRAY", BaseTypeOf(type), std::move(elements));
+  return MakeExpression(ArrayTypeOf(type), ArrayExpression{std::move(elements)});
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeCoalesce(std::vector<ExpressionPtr> terms,

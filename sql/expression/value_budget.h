@@ -11,19 +11,22 @@
 #include "absl/strings/str_cat.h"
 #include "sql/types/datum.h"
 #include "sql/types/error.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 
 class ValueBudget {
  public:
-  static constexpr size_t kBytesMax = size_t{256} << 20;
+  static constexpr size_t kBytesMax = 2 * kValueBytesMax;
 
   // Returns false if the budget is exceeded. The caller then reports Exceeded().
   [[nodiscard]] bool Add(const Datum& value) {
     if (value.kind() == Datum::Kind::kText) bytes_ += value.text().size();
-    if (value.kind() == Datum::Kind::kArray) bytes_ += value.bytes();
+    if (value.kind() >= Datum::Kind::kArray) bytes_ += value.bytes();
     return bytes_ <= kBytesMax;
   }
+
+  size_t bytes() const { return bytes_; }
 
   [[gnu::cold]] static absl::Status Exceeded() {
     return SqlError({.sqlstate = sqlstate::kOutOfMemory,

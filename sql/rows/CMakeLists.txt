@@ -6,5 +6,6 @@ add_floor(
     key_names.cc
     row_codec.cc
     row_family.cc
+    nested_key.cc
   FLOORS storage sql/types sql/catalog
   PACKAGES absl::status absl::statusor absl::strings)

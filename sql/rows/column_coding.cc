@@ -10,9 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/decimal.h"
+#include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/modifier.h"
+#include "sql/types/range.h"
 #include "sql/types/utf8.h"
 
 namespace sql {
@@ -145,57 +148,87 @@ std::string FilledUp(const Type& type, absl::string_view text) {
   return filled;
 }
 
-Type ElementOf(Type array) {
-  array.array = false;
-  return array;
-}
+// An array is encoded like a row whose columns are its elements. One that has a shape starts with
+// this byte and the shape.
+constexpr char kShapedFormat = 2;
 
 std::string EncodeArray(const Type& type, const Array& array) {
+  const Type element = ElementTypeOf(type);
   ColumnWriter elements;
   for (size_t i = 0; i < array.elements.size(); ++i) {
-    elements.Append(ColumnId(static_cast<uint32_t>(i + 1)), ElementOf(type), array.elements[i]);
+    elements.Append(ColumnId(static_cast<uint32_t>(i + 1)), element, array.elements[i]);
   }
-  return elements.Take();
+  if (array.shape.empty()) return elements.Take();
+  std::string shape = {kShapedFormat, static_cast<char>(array.shape.size())};
+  for (const ArrayDimension& dimension : array.shape) {
+    storage::AppendVarint(static_cast<uint64_t>(dimension.length), &shape);
+    storage::AppendVarint(Zigzag(dimension.lower), &shape);
+  }
+  return shape + elements.Take();
 }
 
 absl::StatusOr<Array> DecodeArray(const Type& type, absl::string_view bytes) {
+  ArrayShape shape;
+  if (Decoder header(bytes); header.TakeByte() == kShapedFormat) {
+    shape.resize(header.TakeByte());
+    for (ArrayDimension& dimension : shape) {
+      dimension = {static_cast<int32_t>(header.TakeVarint()),
+                   static_cast<int32_t>(Unzigzag(header.TakeVarint()))};
+    }
+    if (header.failed() || !ElementCountOf(shape).ok()) return Garbage();
+    bytes = header.rest();
+  }
+  const Type element = ElementTypeOf(type);
   Array array;
   ColumnReader elements(bytes);
   while (const std::optional<ColumnId> id = elements.Next()) {
     if (id->value() != array.elements.size() + 1) return Garbage();
-    ASSIGN_OR_RETURN(Datum element, elements.Take(ElementOf(type)));
-    array.elements.push_back(std::move(element));
+    ASSIGN_OR_RETURN(array.elements.emplace_back(), elements.Take(element));
   }
   RETURN_IF_ERROR(elements.status());
-  return array;
+  if (shape.empty()) return array;
+  return Reshaped(std::move(array), std::move(shape));
 }
 
-// Whether Datum represents this type as int64_t.
-bool IsWhole(TypeId type) {
-  switch (type) {
-    case TypeId::kSmallint:
-    case TypeId::kInteger:
-    case TypeId::kBigint:
-    case TypeId::kDate:
-    case TypeId::kTime:
-    case TypeId::kTimestamp:
-    case TypeId::kTimestamptz:
-    case TypeId::kOid:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-      return true;
-    default:
-      return false;
-  }
+std::string EncodeFields(const std::vector<RecordField>& fields, const Row& values) {
+  ColumnWriter writer;
+  for (size_t i = 0; i < values.size(); ++i)
+    writer.Append(ColumnId(fields[i].id), fields[i].type, values[i]);
+  return writer.Take();
 }
+
+// Fields that were dropped are skipped, and fields that were added later are null.
+absl::StatusOr<Row> DecodeFields(const std::vector<RecordField>& fields, absl::string_view bytes) {
+  Row values(fields.size());
+  ColumnReader reader(bytes);
+  size_t index = 0;
+  while (const std::optional<ColumnId> id = reader.Next()) {
+    while (index < fields.size() && fields[index].id < id->value()) ++index;
+    if (index == fields.size() || fields[index].id != id->value()) continue;
+    ASSIGN_OR_RETURN(values[index], reader.Take(fields[index].type));
+  }
+  RETURN_IF_ERROR(reader.status());
+  return values;
+}
+
+// A range is stored as a record of its bounds and whether they are inclusive.
+std::vector<RecordField> RangeFields(TypeId range) {
+  return {{"", SubtypeOf(range), 1},
+          {"", SubtypeOf(range), 2},
+          {"", kBooleanType, 3},
+          {"", kBooleanType, 4}};
+}
+
+bool IsWhole(const Type& type) { return RepresentationOf(type) == Datum::Kind::kInteger; }
 
 absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
   if (type.array) {
     ASSIGN_OR_RETURN(Array array, DecodeArray(type, bytes));
     return Datum(std::move(array));
+  }
+  if (IsRange(type.id)) {
+    ASSIGN_OR_RETURN(Row parts, DecodeFields(RangeFields(type.id), bytes));
+    return parts.back().is_null() ? EmptyRange() : Datum(Array{std::move(parts)});
   }
   switch (type.id) {
     case TypeId::kNumeric: {
@@ -214,15 +247,15 @@ absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
     }
     case TypeId::kBpchar:
       return Datum(FilledUp(type, bytes));
-    case TypeId::kText:
-    case TypeId::kVarchar:
-    case TypeId::kName:
-    case TypeId::kChar:
-    case TypeId::kBytea:
-    case TypeId::kJsonb:
-      return Datum(std::string(bytes));
+    case TypeId::kEnum:
+      return EnumOfKey(type, bytes);
+    case TypeId::kRecord: {
+      ASSIGN_OR_RETURN(Row fields, DecodeFields(FieldsOf(type), bytes));
+      return Datum(Record{BaseTypeOf(type), std::move(fields)});
+    }
     default:
-      return Garbage();
+      if (RepresentationOf(type) != Datum::Kind::kText) return Garbage();
+      return Datum(std::string(bytes));
   }
 }
 
@@ -245,7 +278,7 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
   };
   if (value.is_null()) return begin(kNull);
   if (type.array) return bytes(EncodeArray(type, value.array()));
-  if (IsWhole(type.id)) {
+  if (IsWhole(type)) {
     begin(kInteger);
     return storage::AppendVarint(Zigzag(value.integer()), &bytes_);
   }
@@ -264,7 +297,14 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     case TypeId::kName:
     case TypeId::kChar:
     case TypeId::kBytea:
+    case TypeId::kJson:
     case TypeId::kJsonb:
+    case TypeId::kJsonpath:
+    case TypeId::kInet:
+    case TypeId::kCidr:
+    case TypeId::kMacaddr:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
       return bytes(TextOf(type, value.text()));
     case TypeId::kInterval:
       return bytes(EncodeInterval(value.interval()));
@@ -272,8 +312,13 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
       const Uuid& uuid = value.uuid();
       return bytes({reinterpret_cast<const char*>(uuid.data()), uuid.size()});
     }
+    case TypeId::kEnum:
+      return bytes(EnumKeyOf(value));
+    case TypeId::kRecord:
+      return bytes(EncodeFields(FieldsOf(value.record().type), value.record().fields));
     default:
-      break;
+      if (IsRange(type.id))
+        return bytes(EncodeFields(RangeFields(type.id), value.array().elements));
   }
   BrokenInvariant("a value has a type that rows cannot store");
 }
@@ -324,7 +369,7 @@ absl::StatusOr<Datum> ColumnReader::Take(const Type& type) {
   }
   const uint64_t bits = form_ == kInteger ? bytes_.TakeVarint() : bytes_.TakeFixed64();
   const bool real = type.id == TypeId::kReal || type.id == TypeId::kDouble;
-  if (bytes_.failed() || type.array || real != (form_ == kEight) || (!real && !IsWhole(type.id))) {
+  if (bytes_.failed() || type.array || real != (form_ == kEight) || (!real && !IsWhole(type))) {
     return Garbage();
   }
   return real ? Datum(std::bit_cast<double>(bits)) : Datum(Unzigzag(bits));

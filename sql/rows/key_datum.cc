@@ -9,7 +9,9 @@
 #include "absl/strings/string_view.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/rows/nested_key.h"
 #include "sql/types/decimal.h"
+#include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/modifier.h"
 #include "sql/types/utf8.h"
@@ -32,11 +34,13 @@ enum class KeyForm : uint8_t {
   kBlankPadded,
   kUuid,
   kInterval,
+  kEnum,
+  kNested,
   kNone
 };
 
 KeyForm FormOf(const Type& type) {
-  if (type.array) return KeyForm::kNone;
+  if (type.array) return FormOf({type.id}) == KeyForm::kNone ? KeyForm::kNone : KeyForm::kNested;
   switch (type.id) {
     case TypeId::kBoolean:
       return KeyForm::kBool;
@@ -45,6 +49,7 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kBigint:
     case TypeId::kDate:
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
     case TypeId::kOid:
@@ -64,6 +69,11 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kName:
     case TypeId::kChar:
     case TypeId::kBytea:
+    case TypeId::kInet:
+    case TypeId::kCidr:
+    case TypeId::kMacaddr:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
       return KeyForm::kText;
     case TypeId::kBpchar:
       return KeyForm::kBlankPadded;
@@ -71,10 +81,11 @@ KeyForm FormOf(const Type& type) {
       return KeyForm::kUuid;
     case TypeId::kInterval:
       return KeyForm::kInterval;
+    case TypeId::kEnum:
+      return KeyForm::kEnum;
     default:
-      return KeyForm::kNone;
+      return type.id == TypeId::kJsonb || IsRange(type.id) ? KeyForm::kNested : KeyForm::kNone;
   }
-  return KeyForm::kNone;
 }
 
 Ordering OrderingOf(SortOrder order) {
@@ -212,6 +223,12 @@ void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuild
       key->AppendInt64(interval.days, ordering).AppendInt64(interval.microseconds, ordering);
       return;
     }
+    case KeyForm::kEnum:
+      key->AppendText(EnumKeyOf(value), ordering);
+      return;
+    case KeyForm::kNested:
+      key->AppendText(EncodeNestedKey(type, value), ordering);
+      return;
     case KeyForm::kNone:
       break;
   }
@@ -243,6 +260,13 @@ absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, KeyReader* 
       return DatumOf(key->ReadUuid(ordering));
     case KeyForm::kInterval:
       return TakeInterval(ordering, key);
+    case KeyForm::kEnum:
+    case KeyForm::kNested: {
+      ASSIGN_OR_RETURN(const std::optional<std::string> bytes, key->ReadText(ordering));
+      if (!bytes) return Datum();
+      return FormOf(type) == KeyForm::kEnum ? EnumOfKey(type, *bytes)
+                                            : DecodeNestedKey(type, *bytes);
+    }
     case KeyForm::kNone:
       break;
   }
@@ -270,6 +294,8 @@ bool KeyHasAll(const Type& type, const Datum& value) {
       return value.interval() == Interval{.days = static_cast<int32_t>(normal.days),
                                           .microseconds = normal.microseconds};
     }
+    case KeyForm::kNested:
+      return false;
     default:
       return true;
   }

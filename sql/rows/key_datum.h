@@ -13,7 +13,7 @@
 
 namespace sql {
 
-// Whether this type can be indexed. Arrays, jsonb and pseudo-types cannot.
+// Whether this type can be indexed. json, jsonpath, records and pseudo-types cannot.
 bool IsKeyType(const Type& type);
 
 void AppendToKey(const Type& type, SortOrder order, const Datum& value, storage::KeyBuilder* key);

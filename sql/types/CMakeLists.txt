@@ -4,7 +4,8 @@ add_floor(
           datetime_input.cc datetime_text.cc datum.cc decimal.cc error.cc extract.cc format.cc
           interval.cc interval_input.cc modifier.cc number_text.cc time_field.cc time_zone.cc
           type.cc utf8.cc internal_error.cc datetime_tokens.cc posix_zone.cc value_limit.cc
-          zone_names.cc type_definition.cc enum_value.cc value_coding.cc
+          zone_names.cc type_definition.cc enum_value.cc value_coding.cc json/jsonb.cc
+          json/json_text.cc array_shape.cc range.cc tuple_text.cc network.cc interval_style.cc
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize)

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/calendar.h"
 #include "sql/types/datetime.h"
 #include "sql/types/decimal.h"
@@ -10,7 +11,7 @@
 #include "sql/types/format.h"
 #include "sql/types/modifier.h"
 #include "sql/types/utf8.h"
-#include "sql/types/value_limit.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -58,6 +59,19 @@ absl::StatusOr<Datum> FitNumeric(const Type& type, Datum value) {
   return Datum(std::move(rounded));
 }
 
+absl::StatusOr<Datum> FitBits(const Type& type, std::string bits, bool cut) {
+  const auto length = static_cast<size_t>(type.modifier);
+  const bool varies = type.id == TypeId::kVarbit;
+  if (cut && (!varies || bits.size() > length)) bits.resize(length, '0');
+  if (varies ? bits.size() <= length : bits.size() == length) return Datum(std::move(bits));
+  if (varies)
+    return SqlError(sqlstate::kStringTooLong,
+                    absl::StrCat("bit string too long for type bit varying(", length, ")"));
+  return SqlError(
+      sqlstate::kStringLengthMismatch,
+      absl::StrCat("bit string length ", bits.size(), " does not match type bit(", length, ")"));
+}
+
 Interval FitInterval(const Type& type, Interval interval) {
   using namespace interval_fields;
   const int32_t fields = IntervalFields(type);
@@ -84,13 +98,9 @@ Interval FitInterval(const Type& type, Interval interval) {
 absl::StatusOr<Datum> ApplyModifier(const Type& type, Datum value, bool cut) {
   if (type.modifier < 0 || value.is_null() || IsVector(type)) return value;
   if (type.array) {
-    ArrayBuilder fitted;
     const Type element{.id = type.id, .modifier = type.modifier};
-    for (const Datum& old : value.array().elements) {
-      ASSIGN_OR_RETURN(Datum next, ApplyModifier(element, old, cut));
-      RETURN_IF_ERROR(fitted.Add(std::move(next)));
-    }
-    return Datum(fitted.Finish());
+    return MapElements(value.array(),
+                       [&](const Datum& old) { return ApplyModifier(element, old, cut); });
   }
   switch (type.id) {
     case TypeId::kVarchar:
@@ -102,6 +112,13 @@ absl::StatusOr<Datum> ApplyModifier(const Type& type, Datum value, bool cut) {
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
       return Datum(RoundSeconds(value.integer(), SecondDigits(type)));
+    case TypeId::kTimetz: {
+      const auto [time, offset] = ZonedTime::Unpack(value.integer());
+      return Datum(ZonedTime{RoundSeconds(time, SecondDigits(type)), offset}.Pack());
+    }
+    case TypeId::kBit:
+    case TypeId::kVarbit:
+      return FitBits(type, value.text(), cut);
     case TypeId::kInterval:
       return Datum(FitInterval(type, value.interval()));
     default:

@@ -10,11 +10,18 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/calendar.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/network.h"
+#include "sql/types/range.h"
+#include "sql/types/tuple_text.h"
+#include "sql/types/type_definition.h"
 #include "sql/types/utf8.h"
+#include "sql/types/value_limit.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -125,61 +132,175 @@ absl::StatusOr<Decimal> ReadNumeric(BinaryReader* in) {
   return number.Truncated(scale);
 }
 
-// --- arrays
+// --- arrays, records and ranges
+
+// A part is preceded by its length, which is -1 for null.
+void AppendSized(const Type& type, const Datum& value, std::string* out) {
+  if (value.is_null()) return Append(int32_t{-1}, out);
+  const std::string bytes = ToBinary(type, value);
+  Append(static_cast<int32_t>(bytes.size()), out);
+  out->append(bytes);
+}
+
+absl::StatusOr<Datum> ReadSized(const Type& type, BinaryReader* in) {
+  ASSIGN_OR_RETURN(const int32_t length, in->Read<int32_t>());
+  if (length < 0) return Datum();
+  ASSIGN_OR_RETURN(const absl::string_view bytes, in->ReadBytes(static_cast<size_t>(length)));
+  return FromBinary(type, bytes);
+}
 
 void AppendArray(const Type& type, const Array& array, std::string* out) {
-  const Type element{type.id};
+  const Type element = ElementTypeOf(type);
   const auto is_null = [](const Datum& value) { return value.is_null(); };
   const bool has_nulls = std::any_of(array.elements.begin(), array.elements.end(), is_null);
-  Append(int32_t{array.elements.empty() ? 0 : 1}, out);  // The number of dimensions.
+  const ArrayShape shape = ShapeOf(array);
+  Append(static_cast<int32_t>(shape.size()), out);
   Append(int32_t{has_nulls}, out);
   Append(OidOf(element), out);
-  if (array.elements.empty()) return;
-  Append(static_cast<int32_t>(array.elements.size()), out);
-  Append(int32_t{IsVector(type) ? 0 : 1}, out);  // The index of the first element.
-  for (const Datum& value : array.elements) {
-    if (value.is_null()) {
-      Append(int32_t{-1}, out);
-      continue;
-    }
-    const std::string bytes = ToBinary(element, value);
-    Append(static_cast<int32_t>(bytes.size()), out);
-    out->append(bytes);
+  for (const ArrayDimension& dimension : shape) {
+    Append(dimension.length, out);
+    Append(IsVector(type) ? 0 : dimension.lower, out);
   }
+  for (const Datum& value : array.elements) AppendSized(element, value, out);
 }
 
 absl::StatusOr<Array> ReadArray(const Type& type, BinaryReader* in) {
-  const Type element{type.id};
+  const Type element = ElementTypeOf(type);
   ASSIGN_OR_RETURN(const int32_t dimensions, in->Read<int32_t>());
   ASSIGN_OR_RETURN(const int32_t has_nulls, in->Read<int32_t>());
   ASSIGN_OR_RETURN(const uint32_t oid, in->Read<uint32_t>());
   if (has_nulls != 0 && has_nulls != 1) return InvalidBinary("invalid array flags");
-  if (oid != OidOf(element)) {
+  if (oid != OidOf(element) && !element.definition) {
     return SqlError(
         sqlstate::kDatatypeMismatch,
         absl::StrCat("binary data has array element type ", oid, " instead of expected ",
                      OidOf(element), " (", TypeName(element), ")"));
   }
-  if (dimensions == 0) return Array{};
-  if (dimensions != 1) return NotSupported("an array of more than one dimension");
-  ASSIGN_OR_RETURN(const int32_t count, in->Read<int32_t>());
-  ASSIGN_OR_RETURN(const int32_t begin, in->Read<int32_t>());
-  if (begin != (IsVector(type) ? 0 : 1)) return NotSupported("an array that does not begin at 1");
-  Array array;
-  for (int32_t i = 0; i < count; ++i) {
-    ASSIGN_OR_RETURN(const int32_t length, in->Read<int32_t>());
-    if (length < 0) {
-      array.elements.emplace_back();
-      continue;
-    }
-    ASSIGN_OR_RETURN(const absl::string_view bytes, in->ReadBytes(static_cast<size_t>(length)));
-    ASSIGN_OR_RETURN(Datum value, FromBinary(element, bytes));
-    array.elements.push_back(std::move(value));
+  if (dimensions < 0)
+    return InvalidBinary(absl::StrCat("invalid number of dimensions: ", dimensions));
+  RETURN_IF_ERROR(CheckDimensionCount(static_cast<size_t>(dimensions)));
+  ArrayShape shape(static_cast<size_t>(dimensions));
+  for (ArrayDimension& dimension : shape) {
+    ASSIGN_OR_RETURN(dimension.length, in->Read<int32_t>());
+    ASSIGN_OR_RETURN(const int32_t lower, in->Read<int32_t>());
+    if (!IsVector(type)) dimension.lower = lower;
   }
-  return array;
+  ASSIGN_OR_RETURN(const size_t count, ElementCountOf(shape));
+  ArrayBuilder array;
+  for (size_t i = 0; i < count; ++i) {
+    ASSIGN_OR_RETURN(Datum value, ReadSized(element, in));
+    RETURN_IF_ERROR(array.Add(std::move(value)));
+  }
+  return Reshaped(array.Finish(), std::move(shape));
+}
+
+void AppendRecord(const Record& record, std::string* out) {
+  const std::vector<RecordField>& fields = FieldsOf(record.type);
+  Append(static_cast<int32_t>(fields.size()), out);
+  for (size_t i = 0; i < fields.size(); ++i) {
+    Append(OidOf(fields[i].type), out);
+    AppendSized(fields[i].type, record.fields[i], out);
+  }
+}
+
+absl::StatusOr<Datum> ReadRecord(const Type& type, BinaryReader* in) {
+  RETURN_IF_ERROR(CheckRecordInput(type));
+  ASSIGN_OR_RETURN(const uint32_t count, in->Read<uint32_t>());
+  if (count != FieldsOf(type).size()) {
+    return SqlError(
+        sqlstate::kDatatypeMismatch,
+        absl::StrCat("wrong number of columns: ", count, ", expected ", FieldsOf(type).size()));
+  }
+  Record record{BaseTypeOf(type), {}};
+  for (const RecordField& field : FieldsOf(type)) {
+    ASSIGN_OR_RETURN(const uint32_t oid, in->Read<uint32_t>());
+    // The OIDs of defined types differ between databases, so only built-in types are checked.
+    if (oid != OidOf(field.type) && !field.type.definition) {
+      return SqlError(
+          sqlstate::kDatatypeMismatch,
+          absl::StrCat("binary data has type ", oid, " instead of expected ", OidOf(field.type),
+                       " in record column ", record.fields.size() + 1));
+    }
+    ASSIGN_OR_RETURN(Datum value, ReadSized(field.type, in));
+    ASSIGN_OR_RETURN(record.fields.emplace_back(),
+                     ApplyModifier(field.type, std::move(value), /*cut=*/false));
+  }
+  return Datum(std::move(record));
+}
+
+// The flags of a range. Those of the upper bound are one bit higher than those of the lower.
+constexpr int kRangeIsEmpty = 1, kBoundIsInclusive = 2, kBoundIsInfinite = 8;
+
+void AppendRange(TypeId type, const Datum& range, std::string* out) {
+  const std::optional<RangeBounds> bounds = BoundsOfRange(range);
+  if (!bounds) return out->push_back(kRangeIsEmpty);
+  const auto flags = [](const RangeBound& bound) {
+    return bound.value.is_null() ? kBoundIsInfinite : bound.inclusive ? kBoundIsInclusive : 0;
+  };
+  out->push_back(static_cast<char>(flags(bounds->lower) | flags(bounds->upper) << 1));
+  for (const RangeBound* const bound : {&bounds->lower, &bounds->upper}) {
+    if (!bound->value.is_null()) AppendSized(SubtypeOf(type), bound->value, out);
+  }
+}
+
+absl::StatusOr<Datum> ReadRange(TypeId type, BinaryReader* in) {
+  ASSIGN_OR_RETURN(const uint8_t flags, in->Read<uint8_t>());
+  if ((flags & kRangeIsEmpty) != 0) return EmptyRange();
+  RangeBounds bounds;
+  for (RangeBound* const bound : {&bounds.lower, &bounds.upper}) {
+    const int own = bound->is_upper ? flags >> 1 : flags;
+    if ((own & kBoundIsInfinite) != 0) continue;
+    bound->inclusive = (own & kBoundIsInclusive) != 0;
+    ASSIGN_OR_RETURN(bound->value, ReadSized(SubtypeOf(type), in));
+  }
+  return MakeRange(type, std::move(bounds));
+}
+
+// --- network addresses and bit strings
+
+constexpr char kIpv4Family = 2, kIpv6Family = 3;
+
+void AppendInet(TypeId type, const Inet& inet, std::string* out) {
+  out->append({inet.width == 32 ? kIpv4Family : kIpv6Family, static_cast<char>(inet.prefix),
+               static_cast<char>(type == TypeId::kCidr), static_cast<char>(inet.width / 8)});
+  out->append(inet.AddressBytes());
+}
+
+absl::StatusOr<Datum> ReadInet(TypeId type, BinaryReader* in) {
+  ASSIGN_OR_RETURN(const absl::string_view header, in->ReadBytes(4));
+  const int size = header[0] == kIpv4Family ? 4 : 16;
+  ASSIGN_OR_RETURN(const absl::string_view bytes, in->ReadBytes(size));
+  const Inet inet = Inet::OfBytes(bytes, static_cast<uint8_t>(header[1]));
+  if ((header[0] != kIpv4Family && header[0] != kIpv6Family) || header[3] != size ||
+      inet.prefix > inet.width ||
+      (type == TypeId::kCidr && (inet.address & inet.host_mask()) != 0)) {
+    return InvalidBinary(absl::StrCat("invalid external \"", ShortTypeName(type), "\" value"));
+  }
+  return inet.ToDatum();
+}
+
+void AppendBits(absl::string_view bits, std::string* out) {
+  Append(static_cast<int32_t>(bits.size()), out);
+  for (size_t i = 0; i < bits.size(); ++i) {
+    if (i % 8 == 0) out->push_back(0);
+    if (bits[i] == '1') out->back() = static_cast<char>(out->back() | 0x80 >> i % 8);
+  }
+}
+
+absl::StatusOr<Datum> ReadBits(BinaryReader* in) {
+  ASSIGN_OR_RETURN(const size_t count, in->Read<uint32_t>());
+  RETURN_IF_ERROR(CheckValueBytes(count));
+  ASSIGN_OR_RETURN(const absl::string_view bytes, in->ReadBytes((count + 7) / 8));
+  std::string bits;
+  for (size_t i = 0; i < count; ++i)
+    bits.push_back((bytes[i / 8] & 0x80 >> i % 8) != 0 ? '1' : '0');
+  return Datum(std::move(bits));
 }
 
 // --- other types
+
+// jsonb and jsonpath are sent as this byte and their text.
+constexpr char kJsonVersion = 1;
 
 // A date has 32 bits on the wire. The smallest and largest values are the infinities.
 int32_t NarrowDate(int64_t date) {
@@ -210,6 +331,15 @@ absl::StatusOr<Datum> ReadTime(BinaryReader* in) {
   return Datum(time);
 }
 
+absl::StatusOr<Datum> ReadZonedTime(BinaryReader* in) {
+  ASSIGN_OR_RETURN(const Datum time, ReadTime(in));
+  ASSIGN_OR_RETURN(const int32_t west, in->Read<int32_t>());
+  if (west < -ZonedTime::kOffsetMax || west > ZonedTime::kOffsetMax) {
+    return SqlError(sqlstate::kZoneOverflow, "time zone displacement out of range");
+  }
+  return Datum(ZonedTime{time.integer(), -west}.Pack());
+}
+
 absl::StatusOr<Datum> ReadInterval(BinaryReader* in) {
   Interval interval;
   ASSIGN_OR_RETURN(interval.microseconds, in->Read<int64_t>());
@@ -231,8 +361,17 @@ absl::StatusOr<Datum> ReadReal(BinaryReader* in) {
 }
 
 absl::StatusOr<Datum> ReadString(const Type& type, BinaryReader* in) {
-  ASSIGN_OR_RETURN(const absl::string_view bytes, in->ReadBytes(in->left()));
-  if (type.id == TypeId::kBytea) return Datum(std::string(bytes));
+  if (type.id == TypeId::kJsonb || type.id == TypeId::kJsonpath) {
+    ASSIGN_OR_RETURN(const int version, in->Read<uint8_t>());
+    if (version != kJsonVersion) {
+      return InvalidBinary(
+          absl::StrCat("unsupported ", ShortTypeName(type.id), " version number ", version));
+    }
+  }
+  const bool is_macaddr = type.id == TypeId::kMacaddr;
+  ASSIGN_OR_RETURN(const absl::string_view bytes,
+                   in->ReadBytes(is_macaddr ? kMacaddrBytes : in->left()));
+  if (type.id == TypeId::kBytea || is_macaddr) return Datum(std::string(bytes));
   return FromText(type, bytes, {});
 }
 
@@ -241,6 +380,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     ASSIGN_OR_RETURN(Array array, ReadArray(type, in));
     return Datum(std::move(array));
   }
+  if (IsRange(type.id)) return ReadRange(type.id, in);
   switch (type.id) {
     case TypeId::kBoolean: {
       ASSIGN_OR_RETURN(const uint8_t value, in->Read<uint8_t>());
@@ -282,6 +422,16 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
       std::copy(bytes.begin(), bytes.end(), uuid.begin());
       return Datum(uuid);
     }
+    case TypeId::kTimetz:
+      return ReadZonedTime(in);
+    case TypeId::kInet:
+    case TypeId::kCidr:
+      return ReadInet(type.id, in);
+    case TypeId::kBit:
+    case TypeId::kVarbit:
+      return ReadBits(in);
+    case TypeId::kRecord:
+      return ReadRecord(type, in);
     default:
       return ReadString(type, in);
   }
@@ -291,6 +441,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
 
 void AppendBinary(const Type& type, const Datum& value, std::string* out) {
   if (type.array) return AppendArray(type, value.array(), out);
+  if (IsRange(type.id)) return AppendRange(type.id, value, out);
   switch (type.id) {
     case TypeId::kBoolean:
       return out->push_back(value.boolean() ? 1 : 0);
@@ -325,7 +476,23 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kUuid:
       out->append(value.uuid().begin(), value.uuid().end());
       return;
+    case TypeId::kTimetz:
+      Append(ZonedTime::Unpack(value.integer()).time, out);
+      return Append(int32_t{-ZonedTime::Unpack(value.integer()).offset}, out);
+    case TypeId::kJsonb:
+    case TypeId::kJsonpath:
+      out->push_back(kJsonVersion);
+      return AppendText(type, value, {}, out);
+    case TypeId::kEnum:
+      return AppendText(type, value, {}, out);
+    case TypeId::kInet:
+    case TypeId::kCidr:
+      return AppendInet(type.id, Inet::Of(value), out);
+    case TypeId::kBit:
+    case TypeId::kVarbit:
+      return AppendBits(value.text(), out);
     case TypeId::kRecord:
+      return AppendRecord(value.record(), out);
     case TypeId::kVoid:
       return;
     default:

@@ -9,7 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
 #include "sql/types/error.h"
+#include "sql/types/utf8.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -114,6 +117,24 @@ absl::StatusOr<Uuid> ParseUuid(absl::string_view text) {
     rest.remove_prefix(2);
   }
   return rest.empty() ? absl::StatusOr<Uuid>(uuid) : invalid();
+}
+
+absl::StatusOr<std::string> ParseBits(absl::string_view text) {
+  const char base = text.empty() ? '\0' : absl::ascii_tolower(text[0]);
+  if (base == 'b' || base == 'x') text.remove_prefix(1);
+  const int width = base == 'x' ? 4 : 1;
+  RETURN_IF_ERROR(CheckValueBytes(width * text.size()));
+  std::string bits;
+  for (; !text.empty(); text.remove_prefix(1)) {
+    const size_t digit = absl::string_view("0123456789abcdef").find(absl::ascii_tolower(text[0]));
+    if (digit >> width != 0) {
+      return SqlError(sqlstate::kInvalidText,
+                      absl::StrCat("\"", text.substr(0, OffsetOf(text, 1)), "\" is not a valid ",
+                                   base == 'x' ? "hexadecimal" : "binary", " digit"));
+    }
+    for (int i = width - 1; i >= 0; --i) bits.push_back((digit >> i & 1) != 0 ? '1' : '0');
+  }
+  return bits;
 }
 
 }  // namespace sql

@@ -19,6 +19,9 @@ void AppendUuid(const Uuid& uuid, std::string* out);
 // Hyphens and braces are optional. Fails with 22P02.
 absl::StatusOr<Uuid> ParseUuid(absl::string_view text);
 
+// Parses a bit string such as "101", "b101" or "x1F" into one character, 0 or 1, for each bit.
+absl::StatusOr<std::string> ParseBits(absl::string_view text);
+
 }  // namespace sql
 
 #endif  // SQL_TYPES_BYTES_TEXT_H_

@@ -17,6 +17,7 @@
 #include "sql/types/datetime_tokens.h"
 #include "sql/types/error.h"
 #include "sql/types/time_zone.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace datetime {
@@ -68,7 +69,7 @@ class MomentReader {
     kTime = kHour | kMinute | kSecond,
   };
 
-  bool time_only() const { return type_ == TypeId::kTime; }
+  bool time_only() const { return type_ == TypeId::kTime || type_ == TypeId::kTimetz; }
   bool Has(unsigned fields) const { return (seen_ & fields) == fields; }
   bool HasAny(unsigned fields) const { return (seen_ & fields) != 0; }
   absl::Status Mark(unsigned fields) {
@@ -371,7 +372,11 @@ class MomentReader {
   absl::StatusOr<int64_t> FinishTime() const {
     const bool needs_date = HasAny(kDate) || (zone_is_named_ && !zone_.IsFixed());
     if (!Has(kTime) || (needs_date && !Has(kDate))) return BadSyntax();
-    return Microseconds();
+    if (type_ == TypeId::kTime) return Microseconds();
+    const int64_t day = Has(kDate) ? DaysOf(date_) : DayOf(now_ + now_offset() * kPerSecond);
+    if (day < DayOf(kInfinitePast / 2) || day > DayOf(kInfiniteFuture / 2)) return FieldOverflow();
+    const int64_t offset = offset_.value_or(zone_.OffsetOfLocal(day * kPerDay + Microseconds()));
+    return ZonedTime{Microseconds(), static_cast<int>(offset)}.Pack();
   }
 
   absl::StatusOr<int64_t> FinishDateOrTimestamp() const {
@@ -427,8 +432,8 @@ absl::StatusOr<int64_t> ParseMoment(const Type& type, absl::string_view text,
   if (moment.status() == datetime::FieldOverflow()) return SqlError(reader.OverflowReport());
   if (moment.status() != datetime::BadSyntax()) return moment;
   // PostgreSQL leaves "without time zone" out here.
-  const absl::string_view name =
-      type.id == TypeId::kTimestamptz ? "timestamp with time zone" : ShortTypeName(type.id);
+  const bool zoned = type.id == TypeId::kTimestamptz || type.id == TypeId::kTimetz;
+  const std::string name = zoned ? TypeName({type.id}) : std::string(ShortTypeName(type.id));
   return SqlError(sqlstate::kInvalidDatetime,
                   absl::StrCat("invalid input syntax for type ", name, ": \"", text, "\""));
 }

@@ -6,8 +6,12 @@
 #include <string_view>
 
 #include "absl/strings/string_view.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/decimal.h"
+#include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/json/jsonb.h"
+#include "sql/types/range.h"
 
 namespace sql {
 namespace {
@@ -40,7 +44,28 @@ int CompareArrays(const Type& type, const Array& a, const Array& b) {
     const int order = CompareForSort(element, {}, a.elements[i], b.elements[i]);
     if (order != 0) return order;
   }
-  return CompareValues(a.elements.size(), b.elements.size());
+  if (a.elements.size() != b.elements.size())
+    return CompareValues(a.elements.size(), b.elements.size());
+  return a.shape == b.shape ? 0 : CompareValues(ShapeSortKey(a), ShapeSortKey(b));
+}
+
+// Anonymous records can differ in their fields. Fields of unrelated types sort by type.
+int CompareRecords(const Record& a, const Record& b) {
+  const auto family = [](const Type& type) {
+    const bool is_string = type.id == TypeId::kVarchar || type.id == TypeId::kUnknown;
+    return std::pair(type.array, is_string            ? TypeId::kText
+                                 : IsInteger(type.id) ? TypeId::kBigint
+                                                      : type.id);
+  };
+  const std::vector<RecordField>& a_fields = FieldsOf(a.type);
+  const std::vector<RecordField>& b_fields = FieldsOf(b.type);
+  for (size_t i = 0; i < std::min(a.fields.size(), b.fields.size()); ++i) {
+    const bool has_null = a.fields[i].is_null() || b.fields[i].is_null();
+    int order = has_null ? 0 : CompareValues(family(a_fields[i].type), family(b_fields[i].type));
+    if (order == 0) order = CompareForSort(a_fields[i].type, {}, a.fields[i], b.fields[i]);
+    if (order != 0) return order;
+  }
+  return CompareValues(a.fields.size(), b.fields.size());
 }
 
 // Spreads neighbouring values over all bits (the finalizer of SplitMix64).
@@ -61,6 +86,19 @@ size_t HashOfReal(double value) {
   static_assert(sizeof(bits) == sizeof(value));
   std::copy_n(reinterpret_cast<const char*>(&value), sizeof(bits), reinterpret_cast<char*>(&bits));
   return Mix(bits);
+}
+
+size_t HashOfRecord(const Record& record) {
+  const std::vector<RecordField>& fields = FieldsOf(record.type);
+  size_t hash = fields.size();
+  for (size_t i = 0; i < fields.size(); ++i)
+    hash = Mix(hash + Hash(fields[i].type, record.fields[i]));
+  return hash;
+}
+
+size_t HashOfRange(TypeId type, const Datum& range) {
+  const RangeBounds bounds = BoundsOfRange(range).value_or(RangeBounds());
+  return Mix(Hash(SubtypeOf(type), bounds.lower.value)) + Hash(SubtypeOf(type), bounds.upper.value);
 }
 
 Datum::Kind HeldKindOf(TypeId id) {
@@ -196,16 +234,28 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
     case TypeId::kName:
     case TypeId::kChar:
     case TypeId::kBytea:
-    case TypeId::kJsonb:
+    case TypeId::kJson:
+    case TypeId::kJsonpath:
+    case TypeId::kInet:
+    case TypeId::kCidr:
+    case TypeId::kMacaddr:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
       return a.text().compare(b.text());
+    case TypeId::kJsonb:
+      return CompareJsonb(Jsonb(a.text()), Jsonb(b.text()));
+    case TypeId::kEnum:
+      return EnumKeyOf(a).compare(EnumKeyOf(b));
     case TypeId::kInterval:
       return CompareValues(LengthOf(a.interval()), LengthOf(b.interval()));
     case TypeId::kUuid:
       return CompareValues(a.uuid(), b.uuid());
     case TypeId::kRecord:
+      return CompareRecords(a.record(), b.record());
     case TypeId::kVoid:
       return 0;
     default:
+      if (IsRange(type.id)) return CompareRanges(type.id, a, b);
       return CompareValues(a.integer(), b.integer());
   }
 }
@@ -235,8 +285,18 @@ size_t Hash(const Type& type, const Datum& value) {
     case TypeId::kName:
     case TypeId::kChar:
     case TypeId::kBytea:
-    case TypeId::kJsonb:
+    case TypeId::kJson:
+    case TypeId::kJsonpath:
+    case TypeId::kInet:
+    case TypeId::kCidr:
+    case TypeId::kMacaddr:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
       return HashOfText(value.text());
+    case TypeId::kJsonb:
+      return Mix(HashJsonb(Jsonb(value.text())));
+    case TypeId::kEnum:
+      return HashOfText(EnumKeyOf(value));
     case TypeId::kInterval:
       return Mix(static_cast<uint64_t>(LengthOf(value.interval())));
     case TypeId::kUuid: {
@@ -244,9 +304,11 @@ size_t Hash(const Type& type, const Datum& value) {
       return HashOfText({reinterpret_cast<const char*>(uuid.data()), uuid.size()});
     }
     case TypeId::kRecord:
+      return HashOfRecord(value.record());
     case TypeId::kVoid:
       return 0;
     default:
+      if (IsRange(type.id)) return HashOfRange(type.id, value);
       return Mix(static_cast<uint64_t>(value.integer()));
   }
 }

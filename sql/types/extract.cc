@@ -11,6 +11,7 @@
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/time_field.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -180,6 +181,12 @@ absl::StatusOr<Extracted> ExtractFrom(Field field, const Type& type, const Datum
       return ExtractFromInterval(field, value.interval());
     case TypeId::kTime:
       return ExtractFromTime(field, value.integer());
+    case TypeId::kTimetz: {
+      const auto [time, offset] = ZonedTime::Unpack(value.integer());
+      if (field == Field::kEpoch) return ExtractFromTime(field, time - offset * kPerSecond);
+      const Extracted of_offset = ExtractFromOffset(field, offset);
+      return of_offset ? of_offset : ExtractFromTime(field, time);
+    }
     case TypeId::kDate:
       return ExtractFromDay(field, value.integer());
     case TypeId::kTimestamp:

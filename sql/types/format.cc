@@ -2,19 +2,28 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/array_text.h"
 #include "sql/types/bytes_text.h"
 #include "sql/types/datetime_text.h"
 #include "sql/types/decimal.h"
+#include "sql/types/enum_value.h"
 #include "sql/types/error.h"
 #include "sql/types/interval.h"
+#include "sql/types/interval_style.h"
+#include "sql/types/json/json_text.h"
+#include "sql/types/network.h"
 #include "sql/types/number_text.h"
+#include "sql/types/time_zone.h"
+#include "sql/types/tuple_text.h"
 #include "sql/types/utf8.h"
+#include "sql/types/zoned_time.h"
 
 namespace sql {
 namespace {
@@ -75,69 +84,82 @@ absl::StatusOr<Datum> StringFromText(const Type& type, absl::string_view text) {
   return Datum(std::string(text));
 }
 
+absl::StatusOr<Datum> JsonFromText(TypeId type, absl::string_view text) {
+  RETURN_IF_ERROR(CheckText(text));
+  if (type == TypeId::kJsonb) return Wrap(ParseJsonb(text));
+  RETURN_IF_ERROR(CheckJson(text));
+  return Datum(std::string(text));
+}
+
+// In the SQL standard's style, a leading minus applies to all fields if no other field has a sign.
+absl::StatusOr<Interval> IntervalFromText(const Type& type, absl::string_view text,
+                                          IntervalStyle style) {
+  absl::string_view rest = absl::StripLeadingAsciiWhitespace(text);
+  if (style == IntervalStyle::kSqlStandard && absl::ConsumePrefix(&rest, "-") &&
+      !absl::StrContains(rest, " -") && !absl::StrContains(rest, '+')) {
+    if (const absl::StatusOr<Interval> size = ParseInterval(type, rest); size.ok())
+      return Negate(*size);
+  }
+  return ParseInterval(type, text);
+}
+
+void AppendZonedTime(ZonedTime zoned, std::string* out) {
+  AppendTime(zoned.time, out);
+  out->append(OffsetText(zoned.offset));
+}
+
 }  // namespace
 
 void AppendText(const Type& type, const Datum& value, const FormatOptions& options,
                 std::string* out) {
   if (type.array) return AppendArray(type, value.array(), options, out);
+  if (IsRegistered(type.id)) return AppendRegistered(type, value.integer(), options, out);
+  if (IsRange(type.id)) return AppendRangeText(type.id, value, options, out);
   switch (type.id) {
     case TypeId::kBoolean:
-      out->push_back(value.boolean() ? 't' : 'f');
-      break;
+      return out->push_back(value.boolean() ? 't' : 'f');
     case TypeId::kSmallint:
     case TypeId::kInteger:
     case TypeId::kBigint:
-      absl::StrAppend(out, value.integer());
-      break;
+      return absl::StrAppend(out, value.integer());
     case TypeId::kReal:
     case TypeId::kDouble:
-      AppendReal(type, value.real(), options.extra_float_digits, out);
-      break;
+      return AppendReal(type, value.real(), options.extra_float_digits, out);
     case TypeId::kNumeric:
-      out->append(value.decimal().ToText());
-      break;
-    case TypeId::kUnknown:
-    case TypeId::kText:
-    case TypeId::kVarchar:
-    case TypeId::kBpchar:
-    case TypeId::kName:
-    case TypeId::kJsonb:
-      out->append(value.text());
-      break;
+      return absl::StrAppend(out, value.decimal().ToText());
     case TypeId::kChar:
-      out->append(CharText(value.text()));
-      break;
+      return absl::StrAppend(out, CharText(value.text()));
     case TypeId::kBytea:
-      AppendBytea(value.text(), options.bytea_escape, out);
-      break;
+      return AppendBytea(value.text(), options.bytea_escape, out);
     case TypeId::kDate:
-      AppendDate(value.integer(), out);
-      break;
+      return AppendDate(value.integer(), out);
     case TypeId::kTime:
-      AppendTime(value.integer(), out);
-      break;
+      return AppendTime(value.integer(), out);
+    case TypeId::kTimetz:
+      return AppendZonedTime(ZonedTime::Unpack(value.integer()), out);
     case TypeId::kTimestamp:
-      AppendTimestamp(value.integer(), out);
-      break;
+      return AppendTimestamp(value.integer(), out);
     case TypeId::kTimestamptz:
-      AppendTimestamptz(value.integer(), options, out);
-      break;
+      return AppendTimestamptz(value.integer(), options, out);
     case TypeId::kInterval:
-      out->append(IntervalText(value.interval()));
-      break;
+      return absl::StrAppend(out, StyledIntervalText(value.interval(), options.interval_style));
     case TypeId::kUuid:
-      AppendUuid(value.uuid(), out);
-      break;
-    case TypeId::kOid:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-      AppendRegistered(type, value.integer(), options, out);
-      break;
+      return AppendUuid(value.uuid(), out);
+    case TypeId::kJsonb:
+      return absl::StrAppend(out, JsonbText(Jsonb(value.text())));
+    case TypeId::kEnum:
+      return absl::StrAppend(out, EnumNameOf(value));
+    case TypeId::kInet:
+    case TypeId::kCidr:
+      return absl::StrAppend(out, InetText(type.id, Inet::Of(value)));
+    case TypeId::kMacaddr:
+      return absl::StrAppend(out, MacaddrText(value.text()));
+    case TypeId::kRecord:
+      return AppendRecordText(value.record(), options, out);
+    case TypeId::kVoid:
+      return;
     default:
-      break;
+      out->append(value.text());
   }
 }
 
@@ -150,6 +172,8 @@ std::string ToText(const Type& type, const Datum& value, const FormatOptions& op
 absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
                                const FormatOptions& options) {
   if (type.array) return Wrap(ParseArray(type, text, options));
+  if (IsRegistered(type.id)) return RegisteredFromText(type, text, options);
+  if (IsRange(type.id)) return ParseRange(type.id, text, options);
   switch (type.id) {
     case TypeId::kBoolean:
       return Wrap(ParseBoolean(text));
@@ -173,21 +197,31 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
       return Wrap(ParseBytea(text));
     case TypeId::kDate:
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
       return Wrap(ParseMoment(type, text, options));
     case TypeId::kInterval:
-      return Wrap(ParseInterval(type, text));
+      return Wrap(IntervalFromText(type, text, options.interval_style));
     case TypeId::kUuid:
       return Wrap(ParseUuid(text));
-    case TypeId::kOid:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-      return RegisteredFromText(type, text, options);
+    case TypeId::kJson:
     case TypeId::kJsonb:
+      return JsonFromText(type.id, text);
+    case TypeId::kEnum:
+      return EnumOfName(type, text);
+    case TypeId::kInet:
+    case TypeId::kCidr:
+      return ParseInet(type.id, text);
+    case TypeId::kMacaddr:
+      return Wrap(ParseMacaddr(text));
+    case TypeId::kBit:
+    case TypeId::kVarbit:
+      return Wrap(ParseBits(text));
+    case TypeId::kRecord:
+      return ParseRecord(type, text, options);
+    case TypeId::kVoid:
+      return Datum("");
     default:
       break;
   }

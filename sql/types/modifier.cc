@@ -45,13 +45,13 @@ absl::Status Invalid(absl::string_view message) {
 }
 
 absl::StatusOr<int32_t> LengthModifier(TypeId type, absl::Span<const int32_t> written) {
-  const absl::string_view name = type == TypeId::kVarchar ? "varchar" : "char";
+  const absl::string_view name = type == TypeId::kBpchar ? "char" : ShortTypeName(type);
   if (written.size() != 1) return Invalid("invalid type modifier");
   if (written[0] < 1) return Invalid(absl::StrCat("length for type ", name, " must be at least 1"));
   if (written[0] > kLengthMax) {
     return Invalid(absl::StrCat("length for type ", name, " cannot exceed ", kLengthMax));
   }
-  return written[0] + kHeader;
+  return written[0] + (IsText(type) ? kHeader : 0);
 }
 
 absl::StatusOr<int32_t> NumericModifier(absl::Span<const int32_t> written) {
@@ -93,10 +93,13 @@ absl::StatusOr<int32_t> MakeModifier(TypeId type, absl::Span<const int32_t> writ
   switch (type) {
     case TypeId::kVarchar:
     case TypeId::kBpchar:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
       return LengthModifier(type, written);
     case TypeId::kNumeric:
       return NumericModifier(written);
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
       if (written.size() != 1) return Invalid("invalid type modifier");
@@ -143,8 +146,11 @@ std::string ModifierText(const Type& type) {
       return absl::StrCat("(", bounds.precision, ",", bounds.scale, ")");
     }
     case TypeId::kTime:
+    case TypeId::kTimetz:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
+    case TypeId::kBit:
+    case TypeId::kVarbit:
       return absl::StrCat("(", type.modifier, ")");
     case TypeId::kInterval: {
       std::string text;

@@ -83,4 +83,21 @@ size_t OffsetOf(absl::string_view text, size_t index) {
   return at;
 }
 
+void AppendCharacter(std::string* text, char32_t character) {
+  const auto put = [text](char32_t byte) { text->push_back(static_cast<char>(byte)); };
+  if (character < 0x80) return put(character);
+  if (character < 0x800) {
+    put(0xC0 | character >> 6);
+  } else {
+    if (character < 0x10000) {
+      put(0xE0 | character >> 12);
+    } else {
+      put(0xF0 | character >> 18);
+      put(0x80 | (character >> 12 & 0x3F));
+    }
+    put(0x80 | (character >> 6 & 0x3F));
+  }
+  put(0x80 | (character & 0x3F));
+}
+
 }  // namespace sql

@@ -3,6 +3,7 @@
 #define SQL_TYPES_UTF8_H_
 
 #include <cstddef>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -16,6 +17,8 @@ absl::Status CheckText(absl::string_view text);
 size_t CharactersOf(absl::string_view text);
 // Returns the byte offset of character `index`, or the text's size if the text is too short.
 size_t OffsetOf(absl::string_view text, size_t index);
+
+void AppendCharacter(std::string* text, char32_t character);
 
 }  // namespace sql
 

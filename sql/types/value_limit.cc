@@ -3,11 +3,21 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
 
 namespace sql {
+namespace {
+
+// Checks once in every 4 KiB, so a loop that builds a value needs no check of its own.
+absl::Status CheckInterruptOnGrowth(size_t before, size_t after) {
+  constexpr size_t kStepBytes = 4096;
+  return before / kStepBytes == after / kStepBytes ? absl::OkStatus() : runtime::CheckInterrupt();
+}
+
+}  // namespace
 
 absl::Status CheckValueBytes(size_t bytes) {
   if (bytes <= kValueBytesMax) return absl::OkStatus();
@@ -20,6 +30,7 @@ absl::Status AppendLimited(std::string* text, std::initializer_list<absl::string
   size_t bytes = text->size();
   for (const absl::string_view part : parts) bytes += part.size();
   RETURN_IF_ERROR(CheckValueBytes(bytes));
+  RETURN_IF_ERROR(CheckInterruptOnGrowth(text->size(), bytes));
   if (bytes > text->capacity()) text->reserve(std::max(bytes, 2 * text->capacity()));
   for (const absl::string_view part : parts) text->append(part.data(), part.size());
   return absl::OkStatus();
@@ -31,6 +42,7 @@ absl::Status ArrayBuilder::Count(const Datum& element, size_t count) {
   if (element.kind() == Datum::Kind::kDecimal) {
     bytes += static_cast<size_t>(element.decimal().scale()) + 2 * element.decimal().heap_bytes();
   }
+  RETURN_IF_ERROR(CheckInterruptOnGrowth(bytes_, bytes_ + bytes * count));
   bytes_ += bytes * count;
   return CheckValueBytes(bytes_);
 }
