@@ -10,45 +10,44 @@ namespace sql {
 AggregateCalls::AggregateCalls(const std::vector<AggregateCallPlan>* calls,
                                const ExecutionContext* context)
     : context_(*context), memory_(context) {
-  calls_.reserve(calls->size());  // Sorters point into the calls, which must not move.
+  calls_.reserve(calls->size());
   for (const AggregateCallPlan& plan : *calls) {
     Call& call = calls_.emplace_back(Call{.plan = &plan});
     if (plan.arguments.size() == 1) call.only_column = As<ColumnRef>(plan.arguments.front());
-    if (plan.order.empty()) continue;
-    size_t width = plan.arguments.size();
-    for (const SortKey& key : plan.order) {
-      call.order.push_back({MakeColumnRef(key.expression->type, width++, ""), key.order});
-    }
-    call.sorter.emplace(&call.order, width, context);
-  }
-}
-
-absl::StatusOr<AggregateCalls::Group> AggregateCalls::Begin() {
-  Group group(calls_.size());
-  for (size_t i = 0; i < calls_.size(); ++i) {
-    const AggregateCallPlan& plan = *calls_[i].plan;
-    State& state = group[i];
-    state.accumulator = plan.aggregate->make(*plan.aggregate);
     if (plan.distinct) {
-      state.seen = std::make_unique<KeyTable>(TypesOf(plan.arguments), &context_);
+      std::vector<Type> types = TypesOf(plan.arguments);
+      types.insert(types.begin(), kBigintType);
+      call.distinct = std::make_unique<DistinctRows>(std::move(types), context);
     }
-    state.bytes = sizeof(State) + state.accumulator->bytes();
-    RETURN_IF_ERROR(memory_.Take(state.bytes));
+    if (plan.order.empty()) continue;
+    std::vector<SortColumn> columns;
+    columns.reserve(plan.order.size());
+    size_t slot = 1 + plan.arguments.size();
+    for (const SortKey& key : plan.order)
+      columns.push_back({slot++, key.expression->type, key.order});
+    call.sorter = std::make_unique<RowSorter>(std::move(columns), context->memory);
   }
-  return group;
 }
 
-absl::Status AggregateCalls::Add(const Row& row, Group* group) {
-  for (size_t i = 0; i < calls_.size(); ++i) {
-    const Call& call = calls_[i];
+absl::Status AggregateCalls::AddGroup() {
+  for (Call& call : calls_) {
+    const Aggregate& aggregate = *call.plan->aggregate;
+    call.states.push_back({.accumulator = aggregate.make(aggregate)});
+    RETURN_IF_ERROR(Count(&call.states.back()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AggregateCalls::Add(const Row& row, size_t group) {
+  for (Call& call : calls_) {
     const AggregateCallPlan& plan = *call.plan;
-    State* const state = &(*group)[i];
+    State* const state = &call.states[group];
     if (plan.filter != nullptr) {
       ASSIGN_OR_RETURN(const bool holds, Holds(*plan.filter, On(&context_, &row)));
       if (!holds) continue;
     }
     if (plan.distinct || call.sorter) {
-      RETURN_IF_ERROR(Collect(call, row, state));
+      RETURN_IF_ERROR(AddEntry(row, group, &call));
     } else if (call.only_column != nullptr) {
       RETURN_IF_ERROR(Accumulate({&row[call.only_column->slot], 1}, state));
     } else {
@@ -72,31 +71,51 @@ absl::Status AggregateCalls::Count(State* state) {
   return absl::OkStatus();
 }
 
-absl::Status AggregateCalls::Collect(const Call& call, const Row& row, State* state) {
-  RETURN_IF_ERROR(EvaluateAll(call.plan->arguments, &context_, &row, &arguments_));
-  if (call.plan->distinct) {
-    Row key = arguments_;
-    ASSIGN_OR_RETURN(const KeyTable::Added added, state->seen->Add(&key));
-    if (!added.is_new) return absl::OkStatus();
-    if (!call.sorter) return Accumulate(arguments_, state);
+absl::Status AggregateCalls::AddEntry(const Row& row, size_t group, Call* call) {
+  RETURN_IF_ERROR(EvaluateAll(call->plan->arguments, &context_, &row, &arguments_));
+  arguments_.emplace(arguments_.begin(), static_cast<int64_t>(group));
+  Row entry = arguments_;
+  for (const SortKey& key : call->plan->order) {
+    ASSIGN_OR_RETURN(entry.emplace_back(), Evaluate(*key.expression, On(&context_, &row)));
   }
-  for (const SortKey& key : call.plan->order) {
-    ASSIGN_OR_RETURN(Datum value, Evaluate(*key.expression, On(&context_, &row)));
-    arguments_.push_back(std::move(value));
+  if (call->distinct != nullptr) {
+    ASSIGN_OR_RETURN(const bool first, call->distinct->Add(&arguments_, entry));
+    if (!first) return absl::OkStatus();
   }
-  const size_t bytes = BytesOf(arguments_);
-  RETURN_IF_ERROR(memory_.Take(bytes));
-  state->bytes += bytes;
-  state->unsorted.push_back(std::move(arguments_));
+  return SortOrAccumulate(std::move(entry), call);
+}
+
+absl::Status AggregateCalls::SortOrAccumulate(Row entry, Call* call) {
+  if (call->sorter != nullptr) return call->sorter->Add(std::move(entry));
+  return Accumulate(absl::MakeConstSpan(entry).subspan(1, call->plan->arguments.size()),
+                    &call->states[entry[0].integer()]);
+}
+
+absl::Status AggregateCalls::EndInput() {
+  for (Call& call : calls_) {
+    // The stage is moved out of the call first, so its entries pass to the next stage.
+    const auto drain = [&](auto stage) -> absl::Status {
+      if (stage == nullptr) return absl::OkStatus();
+      RETURN_IF_ERROR(stage->Finish());
+      while (stage->remaining() > 0) {
+        ASSIGN_OR_RETURN(Row entry, stage->Take());
+        RETURN_IF_ERROR(SortOrAccumulate(std::move(entry), &call));
+      }
+      return absl::OkStatus();
+    };
+    RETURN_IF_ERROR(drain(std::move(call.distinct)));
+    RETURN_IF_ERROR(drain(std::move(call.sorter)));
+  }
   return absl::OkStatus();
 }
 
-void AggregateCalls::Save(const Group& group, Row* values) {
-  for (const State& state : group) state.accumulator->Save(values);
+void AggregateCalls::Save(size_t group, Row* values) const {
+  for (const Call& call : calls_) call.states[group].accumulator->Save(values);
 }
 
-absl::Status AggregateCalls::Merge(absl::Span<const Datum> values, Group* group) {
-  for (State& state : *group) {
+absl::Status AggregateCalls::Merge(absl::Span<const Datum> values, size_t group) {
+  for (Call& call : calls_) {
+    State& state = call.states[group];
     const size_t count = state.accumulator->saved_values();
     RETURN_IF_ERROR(state.accumulator->Merge(values.first(count)));
     RETURN_IF_ERROR(Count(&state));
@@ -105,21 +124,13 @@ absl::Status AggregateCalls::Merge(absl::Span<const Datum> values, Group* group)
   return absl::OkStatus();
 }
 
-absl::Status AggregateCalls::Finish(Group* group, Row* results) {
-  for (size_t i = 0; i < calls_.size(); ++i) {
-    State& state = (*group)[i];
-    if (calls_[i].sorter) {
-      calls_[i].sorter->Sort(&state.unsorted);
-      const size_t width = calls_[i].plan->arguments.size();
-      for (const Row& row : state.unsorted) {
-        RETURN_IF_ERROR(Accumulate(absl::MakeConstSpan(row).first(width), &state));
-      }
-    }
+absl::Status AggregateCalls::Finish(size_t group, Row* results) {
+  for (Call& call : calls_) {
+    const State state = std::move(call.states[group]);
     ASSIGN_OR_RETURN(Datum result, state.accumulator->Finish());
     results->push_back(std::move(result));
     memory_.Give(state.bytes);
   }
-  group->clear();
   return absl::OkStatus();
 }
 

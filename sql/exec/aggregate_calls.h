@@ -1,19 +1,20 @@
-// AggregateCalls: the aggregates of one step, over any number of groups of rows.
+// AggregateCalls: the states of one step's aggregates, for groups that are numbered from 0.
 //
 // FILTER, DISTINCT and ORDER BY are applied here, before values reach an Accumulator (function.h).
+// A call has one duplicate filter and one sorter for all groups, and both can spill.
 #ifndef SQL_EXEC_AGGREGATE_CALLS_H_
 #define SQL_EXEC_AGGREGATE_CALLS_H_
 
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "sql/exec/distinct_rows.h"
 #include "sql/exec/execute.h"
-#include "sql/exec/key_table.h"
 #include "sql/exec/memory_hold.h"
-#include "sql/exec/row_order.h"
+#include "sql/exec/spill/row_sorter.h"
 #include "sql/expression/function.h"
 #include "sql/plan/plan.h"
 
@@ -24,36 +25,41 @@ class AggregateCalls {
   // Both arguments must outlive this object.
   AggregateCalls(const std::vector<AggregateCallPlan>* calls, const ExecutionContext* context);
 
-  // The running state of one aggregate call for one group.
-  struct State {
-    std::unique_ptr<Accumulator> accumulator;
-    std::unique_ptr<KeyTable> seen;  // For DISTINCT: the arguments seen so far.
-    std::vector<Row> unsorted;       // For ORDER BY: each row's arguments, then its sort keys.
-    size_t bytes = 0;
-  };
-  using Group = std::vector<State>;
-
-  absl::StatusOr<Group> Begin();
-  absl::Status Add(const Row& row, Group* group);
+  absl::Status AddGroup();
+  absl::Status Add(const Row& row, size_t group);
   // Save() appends a group's partial state to `values`, and Merge() adds such a state to a group.
   // Neither supports calls with DISTINCT or ORDER BY.
-  static void Save(const Group& group, Row* values);
-  absl::Status Merge(absl::Span<const Datum> values, Group* group);
-  // Appends the final values to `results`. The group cannot be used afterwards.
-  absl::Status Finish(Group* group, Row* results);
+  void Save(size_t group, Row* values) const;
+  absl::Status Merge(absl::Span<const Datum> values, size_t group);
+
+  // Call it once, after the last Add(). It accumulates the values that DISTINCT and ORDER BY held
+  // back.
+  absl::Status EndInput();
+  // Appends a group's final values to `results`, and frees its state.
+  absl::Status Finish(size_t group, Row* results);
+
+  // The memory of the accumulators.
+  size_t bytes() const { return memory_.held(); }
 
  private:
+  struct State {
+    std::unique_ptr<Accumulator> accumulator;
+    size_t bytes = 0;
+  };
+  // An entry of `distinct` or `sorter` holds the group's number, the arguments and the sort keys.
   struct Call {
     const AggregateCallPlan* plan = nullptr;
-    std::vector<SortKey> order = {};  // The plan's sort keys, as columns of State::unsorted.
-    std::optional<RowOrder> sorter = {};
     const ColumnRef* only_column = nullptr;  // The only argument, if it is a column.
+    std::unique_ptr<DistinctRows> distinct = {};
+    std::unique_ptr<RowSorter> sorter = {};
+    std::vector<State> states = {};  // One per group.
   };
 
   absl::Status Accumulate(absl::Span<const Datum> arguments, State* state);
   // Charges the state's growth to the memory budget.
   absl::Status Count(State* state);
-  absl::Status Collect(const Call& call, const Row& row, State* state);
+  absl::Status AddEntry(const Row& row, size_t group, Call* call);
+  absl::Status SortOrAccumulate(Row entry, Call* call);
 
   const ExecutionContext& context_;
   std::vector<Call> calls_;

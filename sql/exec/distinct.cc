@@ -2,7 +2,8 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/key_table.h"
+#include "sql/exec/distinct_rows.h"
+#include "sql/exec/hash_join.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -12,109 +13,74 @@ using runtime::Task;
 
 namespace {
 
+std::vector<ExpressionPtr> AllColumnsOf(const Plan& plan) {
+  std::vector<ExpressionPtr> columns;
+  columns.reserve(plan.output.size());
+  for (const OutputColumn& column : plan.output)
+    columns.push_back(MakeColumnRef(column.type, columns.size(), column.name));
+  return columns;
+}
+
 class DistinctCursor final : public Cursor {
  public:
-  DistinctCursor(const DistinctPlan* plan, ExecutionContext* context)
-      : plan_(*plan),
-        input_(OpenPlan(*plan->input, context)),
+  DistinctCursor(CursorPtr input, std::vector<ExpressionPtr> keys, const ExecutionContext* context)
+      : input_(std::move(input)),
+        keys_(std::move(keys)),
         context_(*context),
-        seen_(plan->keys.empty() ? TypesOf(plan->input->output) : TypesOf(plan->keys), context) {}
+        rows_(TypesOf(keys_), context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    Row key;
-    for (;;) {
+    while (!input_ended_) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-      if (batch.empty()) co_return batch;
-      Batch kept;
-      for (Row& row : batch) {
-        if (plan_.keys.empty()) {
-          key = row;
-        } else {
-          CO_RETURN_IF_ERROR(EvaluateAll(plan_.keys, &context_, &row, &key));
-        }
-        CO_ASSIGN_OR_RETURN(const KeyTable::Added added, Guarded([&] { return seen_.Add(&key); }));
-        if (added.is_new) kept.push_back(std::move(row));
-      }
-      if (!kept.empty()) co_return kept;
+      input_ended_ = batch.empty();
+      CO_RETURN_IF_ERROR(
+          Guarded([&] { return input_ended_ ? rows_.Finish() : KeepFirsts(&batch); }));
+      if (!batch.empty()) co_return batch;
     }
+    co_return Guarded(
+        [&] { return CollectBatch(rows_.remaining(), [&] { return rows_.Take(); }); });
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
 
  private:
-  const DistinctPlan& plan_;
+  absl::Status KeepFirsts(Batch* batch) {
+    Row key;
+    for (Row& row : std::exchange(*batch, {})) {
+      RETURN_IF_ERROR(EvaluateAll(keys_, &context_, &row, &key));
+      ASSIGN_OR_RETURN(const bool first, rows_.Add(&key, row));
+      if (first) batch->push_back(std::move(row));
+    }
+    return absl::OkStatus();
+  }
+
   const CursorPtr input_;
+  const std::vector<ExpressionPtr> keys_;
   const ExecutionContext& context_;
-  KeyTable seen_;
-};
-
-// Counts the occurrences of each right row. With ALL, each left row then decrements its count;
-// without ALL, it only tests for a match.
-class SetOperationCursor final : public Cursor {
- public:
-  SetOperationCursor(const SetOperationPlan* plan, ExecutionContext* context)
-      : plan_(*plan),
-        left_(OpenPlan(*plan->left, context)),
-        right_(OpenPlan(*plan->right, context)),
-        keys_(TypesOf(plan->left->output), context),
-        given_(TypesOf(plan->left->output), context) {}
-
-  Task<absl::StatusOr<Batch>> Next() override {
-    if (!counted_) CO_RETURN_IF_ERROR(co_await CountRight());
-    counted_ = true;
-    for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await left_->Next());
-      if (batch.empty()) co_return batch;
-      Batch kept;
-      for (Row& row : batch) {
-        CO_ASSIGN_OR_RETURN(const bool wanted, Guarded([&] { return IsWanted(row); }));
-        if (wanted) kept.push_back(std::move(row));
-      }
-      if (!kept.empty()) co_return kept;
-    }
-  }
-
- private:
-  Task<absl::Status> CountRight() {
-    for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
-      if (batch.empty()) co_return absl::OkStatus();
-      for (Row& row : batch) {
-        CO_ASSIGN_OR_RETURN(const KeyTable::Added added, Guarded([&] { return keys_.Add(&row); }));
-        if (added.is_new) counts_.push_back(0);
-        ++counts_[added.number];
-      }
-    }
-  }
-
-  absl::StatusOr<bool> IsWanted(const Row& row) {
-    const std::optional<size_t> found = keys_.Find(row);
-    if (plan_.all) {
-      const bool paired = found && counts_[*found] > 0;
-      if (paired) --counts_[*found];
-      return paired != plan_.except;
-    }
-    if (found.has_value() == plan_.except) return false;
-    Row key = row;
-    ASSIGN_OR_RETURN(const KeyTable::Added added, given_.Add(&key));
-    return added.is_new;
-  }
-
-  const SetOperationPlan& plan_;
-  const CursorPtr left_;
-  const CursorPtr right_;
-  bool counted_ = false;
-  KeyTable keys_;
-  std::vector<uint64_t> counts_;
-  KeyTable given_;
+  DistinctRows rows_;
+  bool input_ended_ = false;
 };
 
 }  // namespace
 
 CursorPtr OpenStep(const DistinctPlan& node, ExecutionContext* context) {
-  return std::make_unique<DistinctCursor>(&node, context);
+  return std::make_unique<DistinctCursor>(OpenPlan(*node.input, context),
+                                          node.keys.empty() ? AllColumnsOf(*node.input) : node.keys,
+                                          context);
 }
+
+// INTERSECT is a semi join on all columns, and EXCEPT an anti join.
 CursorPtr OpenStep(const SetOperationPlan& node, ExecutionContext* context) {
-  return std::make_unique<SetOperationCursor>(&node, context);
+  const std::vector<ExpressionPtr> columns = AllColumnsOf(*node.left);
+  CursorPtr rows = OpenHashJoin({.plan = {.kind = node.except ? JoinKind::kAnti : JoinKind::kSemi,
+                                          .left = node.left,
+                                          .right = node.right,
+                                          .left_keys = columns,
+                                          .right_keys = columns},
+                                 .nulls_match = true,
+                                 .matches_once = node.all},
+                                context);
+  if (node.all) return rows;
+  return std::make_unique<DistinctCursor>(std::move(rows), columns, context);
 }
 
 }  // namespace sql

@@ -3,68 +3,57 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/types/internal_error.h"
 
 namespace sql {
 
-absl::StatusOr<size_t> Groups::Find(Row* key) {
+absl::StatusOr<std::optional<size_t>> Groups::Find() {
   size_t number = 0;
   if (!by_.empty()) {
-    ASSIGN_OR_RETURN(const KeyTable::Added added, keys_.Add(key));
+    if (closed_) return keys_.Find(key_);
+    ASSIGN_OR_RETURN(const KeyTable::Added added, keys_.Add(&key_));
     number = added.number;
   }
-  if (number == groups_.size()) {
-    ASSIGN_OR_RETURN(AggregateCalls::Group group, calls_.Begin());
-    groups_.push_back(std::move(group));
+  if (number == count_) {
+    RETURN_IF_ERROR(calls_.AddGroup());
+    ++count_;
   }
   return number;
 }
 
-absl::Status Groups::Add(const Row& row) {
+absl::StatusOr<bool> Groups::Add(const Row& row) {
   if (!by_.empty()) RETURN_IF_ERROR(EvaluateAll(by_, &context_, &row, &key_));
-  ASSIGN_OR_RETURN(const size_t number, Find(&key_));
-  return calls_.Add(row, &groups_[number]);
-}
-
-absl::Status Groups::AddNoRows() {
-  if (!by_.empty() || !groups_.empty()) return absl::OkStatus();
-  return Find(&key_).status();
+  ASSIGN_OR_RETURN(const std::optional<size_t> group, Find());
+  if (group) RETURN_IF_ERROR(calls_.Add(row, *group));
+  return group.has_value();
 }
 
 std::vector<Row> Groups::Save() {
-  std::vector<Row> saved(groups_.size());
-  for (size_t i = 0; i < groups_.size(); ++i) {
+  std::vector<Row> saved(count_);
+  for (size_t i = 0; i < count_; ++i) {
     if (!by_.empty()) saved[i] = keys_.TakeKey(i);
-    AggregateCalls::Save(groups_[i], &saved[i]);
+    calls_.Save(i, &saved[i]);
   }
   return saved;
 }
 
-absl::Status Groups::Merge(Row saved) {
-  const auto values = saved.begin() + static_cast<ptrdiff_t>(by_.size());
-  Row key(std::make_move_iterator(saved.begin()), std::make_move_iterator(values));
-  ASSIGN_OR_RETURN(const size_t number, Find(&key));
-  return calls_.Merge(absl::MakeConstSpan(saved).subspan(by_.size()), &groups_[number]);
+absl::StatusOr<bool> Groups::Merge(const Row& saved) {
+  key_.assign(saved.begin(), saved.begin() + std::ssize(by_));
+  ASSIGN_OR_RETURN(const std::optional<size_t> group, Find());
+  if (group) RETURN_IF_ERROR(calls_.Merge(absl::MakeConstSpan(saved).subspan(by_.size()), *group));
+  return group.has_value();
 }
 
-absl::Status Groups::Finish(size_t count, Batch* rows) {
-  for (const size_t end = finished_ + count; finished_ < end; ++finished_) {
-    Row row;
-    if (!by_.empty()) row = keys_.TakeKey(finished_);
-    RETURN_IF_ERROR(Guarded([&] { return calls_.Finish(&groups_[finished_], &row); }));
-    rows->push_back(std::move(row));
-  }
-  return absl::OkStatus();
+absl::Status Groups::EndInput() {
+  if (by_.empty()) RETURN_IF_ERROR(Find().status());
+  return calls_.EndInput();
 }
 
-absl::Status Groups::KeepLast() {
-  Row key = keys_.TakeKey(finished_);
-  AggregateCalls::Group group = std::move(groups_[finished_]);
-  keys_.Clear();
-  groups_.clear();
-  finished_ = 0;
-  groups_.push_back(std::move(group));
-  return keys_.Add(&key).status();
+absl::StatusOr<Batch> Groups::TakeBatch() {
+  return CollectBatch(size(), [this]() -> absl::StatusOr<Row> {
+    Row row = by_.empty() ? Row() : keys_.TakeKey(taken_);
+    RETURN_IF_ERROR(calls_.Finish(taken_++, &row));
+    return row;
+  });
 }
 
 }  // namespace sql

@@ -6,6 +6,7 @@
 #define SQL_EXEC_GROUPS_H_
 
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -25,32 +26,38 @@ class Groups {
          const ExecutionContext* context)
       : by_(*keys), context_(*context), calls_(calls, context), keys_(TypesOf(*keys), context) {}
 
-  absl::Status Add(const Row& row);
-  // Without keys, creates the single group even though the input may be empty.
-  absl::Status AddNoRows();
-
+  // Add() and Merge() return false, and do nothing, if the table is closed and lacks the row's group.
+  absl::StatusOr<bool> Add(const Row& row);
   // Returns one row per group for Merge(): the keys, then the partial states. The groups cannot be
   // used afterwards.
   std::vector<Row> Save();
-  absl::Status Merge(Row saved);
+  absl::StatusOr<bool> Merge(const Row& saved);
 
-  // The number of unfinished groups.
-  size_t size() const { return groups_.size() - finished_; }
-  // Appends the result rows of the next `count` groups, in order of first appearance.
-  absl::Status Finish(size_t count, Batch* rows);
-  // Drops the finished groups. One group must remain, and it can take more rows.
-  absl::Status KeepLast();
+  // Whether the rows of further groups should be partitioned at `level`.
+  bool IsFull(int level) const { return keys_.IsFull(level, calls_.bytes()); }
+  // Stops the table from creating groups.
+  void Close() { closed_ = true; }
+  // The hash of the key of the row that was last refused.
+  size_t refused_hash() const { return keys_.HashOf(key_); }
+
+  // Call it once, after the last row. Without keys, there is one group even if there was no row.
+  absl::Status EndInput();
+  // Returns the result rows of the next groups, in order of first appearance.
+  absl::StatusOr<Batch> TakeBatch();
+  // The number of groups that have not been taken.
+  size_t size() const { return count_ - taken_; }
 
  private:
-  // Finds or creates the group for `key` and returns its number. May move from `key`.
-  absl::StatusOr<size_t> Find(Row* key);
+  // Returns the number of the group for `key_`. Creates the group unless the table is closed.
+  absl::StatusOr<std::optional<size_t>> Find();
 
   const std::vector<ExpressionPtr>& by_;
   const ExecutionContext& context_;
   AggregateCalls calls_;
   KeyTable keys_;
-  std::vector<AggregateCalls::Group> groups_;  // Indexed by the key's number in `keys_`.
-  size_t finished_ = 0;
+  size_t count_ = 0;
+  size_t taken_ = 0;
+  bool closed_ = false;
   Row key_;
 };
 

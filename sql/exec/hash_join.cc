@@ -1,12 +1,11 @@
-// Hash join: builds a hash table of the right rows and probes it with the left rows.
+#include "sql/exec/hash_join.h"
+
+#include <memory>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/batch_meter.h"
-#include "sql/exec/joined_rows.h"
-#include "sql/exec/key_table.h"
-#include "sql/exec/memory_hold.h"
-#include "sql/exec/step.h"
+#include "sql/exec/partitioned_join.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -15,100 +14,92 @@ using runtime::Task;
 
 namespace {
 
-// The build side: the right rows, chained by key.
-class BuiltRows {
+// NOT IN rejects a left row if a null makes its comparison with some right row unknown. A hash
+// table cannot find such pairs, so this filter drops those left rows before the anti join.
+class NullKeyFilter {
  public:
-  static constexpr size_t kNone = ~size_t{0};
-
-  BuiltRows(const HashJoinPlan* plan, ExecutionContext* context)
-      : keys_expressions_(plan->right_keys),
+  NullKeyFilter(const HashJoinPlan* plan, const ExecutionContext* context)
+      : plan_(*plan),
         context_(*context),
-        keys_(TypesOf(plan->left_keys), context),
-        memory_(context) {}
+        with_null_(context->memory),
+        without_null_(context->memory) {}
 
-  absl::Status Add(Row row) {
-    RETURN_IF_ERROR(EvaluateAll(keys_expressions_, &context_, &row, &key_));
-    RETURN_IF_ERROR(memory_.Take(BytesOf(row) + sizeof(size_t)));
-    const size_t number = rows_.size();
-    rows_.push_back(std::move(row));
-    next_.push_back(kNone);
-    if (HasNull(key_)) {
-      null_keys_.push_back(key_);
-      with_null_.push_back(number);
-      return absl::OkStatus();
-    }
-    ASSIGN_OR_RETURN(const KeyTable::Added added, keys_.Add(&key_));
-    if (added.is_new) {
-      lists_.push_back({number, number});
-    } else {
-      next_[std::exchange(lists_[added.number].last, number)] = number;
+  absl::Status AddRight(const Row& row) {
+    RETURN_IF_ERROR(EvaluateAll(plan_.right_keys, &context_, &row, &right_key_));
+    return (HasNull(right_key_) ? with_null_ : without_null_).Add(row);
+  }
+
+  absl::Status Filter(Batch* left_rows) {
+    for (Row& left : std::exchange(*left_rows, {})) {
+      RETURN_IF_ERROR(EvaluateAll(plan_.left_keys, &context_, &left, &left_key_));
+      ASSIGN_OR_RETURN(bool unknown, MayMatch(left, with_null_));
+      if (!unknown && HasNull(left_key_)) {
+        ASSIGN_OR_RETURN(unknown, MayMatch(left, without_null_));
+      }
+      if (!unknown) left_rows->push_back(std::move(left));
     }
     return absl::OkStatus();
   }
 
-  // Returns the first row with this key, or kNone. next() follows the chain.
-  size_t Find(const Row& key) const {
-    if (HasNull(key)) return kNone;
-    const std::optional<size_t> number = keys_.Find(key);
-    return number ? lists_[*number].first : kNone;
-  }
-  size_t next(size_t row) const { return next_[row]; }
-
-  size_t size() const { return rows_.size(); }
-  const Row& row(size_t number) const { return rows_[number]; }
-
-  // The rows whose keys have a null, and those keys.
-  const std::vector<size_t>& with_null() const { return with_null_; }
-  const std::vector<Row>& null_keys() const { return null_keys_; }
-
  private:
-  struct List {
-    size_t first = 0;
-    size_t last = 0;
-  };
+  absl::StatusOr<bool> MayMatch(const Row& left, const RowStore& rights) {
+    RowStore::Reader reader(&rights);
+    for (size_t i = 0; i < rights.size(); ++i) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      ASSIGN_OR_RETURN(const Row* const right, reader.Get(i));
+      RETURN_IF_ERROR(EvaluateAll(plan_.right_keys, &context_, right, &right_key_));
+      if (!KeysMayBeEqual()) continue;
+      if (plan_.condition == nullptr) return true;
+      Row both = left;
+      both.insert(both.end(), right->begin(), right->end());
+      ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.condition, On(&context_, &both)));
+      if (holds) return true;
+    }
+    return false;
+  }
 
-  const std::vector<ExpressionPtr>& keys_expressions_;
+  bool KeysMayBeEqual() const {
+    for (size_t i = 0; i < left_key_.size(); ++i) {
+      if (left_key_[i].is_null() || right_key_[i].is_null()) continue;
+      if (Compare(plan_.left_keys[i]->type, left_key_[i], right_key_[i]) != 0) return false;
+    }
+    return true;
+  }
+
+  const HashJoinPlan& plan_;
   const ExecutionContext& context_;
-  KeyTable keys_;
-  std::vector<List> lists_;  // Indexed by the key's number in `keys_`.
-  std::vector<Row> rows_;
-  std::vector<size_t> next_;
-  std::vector<size_t> with_null_;
-  std::vector<Row> null_keys_;
-  Row key_;
-  MemoryHold memory_;
+  // The right rows, divided by whether their keys contain a null.
+  RowStore with_null_;
+  RowStore without_null_;
+  Row left_key_;
+  Row right_key_;
 };
-
-// The join kind for JoinedRows. NOT IN becomes a plain anti join there, because the hash join
-// handles null keys itself.
-JoinKind KindOfShown(JoinKind kind) { return kind == JoinKind::kNullAnti ? JoinKind::kAnti : kind; }
 
 class HashJoinCursor final : public Cursor {
  public:
-  HashJoinCursor(const HashJoinPlan* plan, ExecutionContext* context)
-      : plan_(*plan),
-        left_(OpenPlan(*plan->left, context)),
-        right_(OpenPlan(*plan->right, context)),
+  HashJoinCursor(HashJoinRules rules, ExecutionContext* context)
+      : rules_(std::move(rules)),
+        left_(OpenPlan(*rules_.plan.left, context)),
+        right_(OpenPlan(*rules_.plan.right, context)),
         context_(*context),
-        built_(plan, context),
-        joined_(KindOfShown(plan->kind), plan->condition.get(), plan->left->output.size(),
-                plan->right->output.size(), context) {}
+        table_(std::make_unique<JoinTable>(&rules_, context)),
+        width_(table_->width()) {
+    if (rules_.plan.kind == JoinKind::kNullAnti)
+      null_keys_ = std::make_unique<NullKeyFilter>(&rules_.plan, context);
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!begun_) CO_RETURN_IF_ERROR(co_await Build());
-    begun_ = true;
+    if (!std::exchange(begun_, true)) CO_RETURN_IF_ERROR(co_await Build());
+    if (output_ != nullptr) co_return Guarded([&] { return output_->TakeBatch(width_); });
     Batch batch;
     while (!meter_.IsFull(batch) && !left_ended_) {
-      if (!in_row_ && next_left_ == left_rows_.size()) {
-        CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
-        next_left_ = 0;
-        left_ended_ = left_rows_.empty();
-        continue;
+      if (table_->in_row() || next_left_ < left_rows_.size()) {
+        CO_RETURN_IF_ERROR(Guarded([&] { return Probe(&batch); }));
+      } else {
+        CO_RETURN_IF_ERROR(co_await FetchLeft());
       }
-      CO_RETURN_IF_ERROR(Guarded(
-          [&] { return plan_.kind == JoinKind::kNullAnti ? JoinNullAnti(&batch) : Join(&batch); }));
     }
-    if (left_ended_ && joined_.keeps_unmatched_right()) AddUnmatched(&batch);
+    if (left_ended_) CO_RETURN_IF_ERROR(table_->AddUnmatched(&meter_, &batch));
     co_return batch;
   }
 
@@ -117,96 +108,77 @@ class HashJoinCursor final : public Cursor {
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
       if (batch.empty()) break;
-      for (Row& row : batch)
-        CO_RETURN_IF_ERROR(Guarded([&] { return built_.Add(std::move(row)); }));
+      for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return AddRight(std::move(row)); }));
     }
-    if (joined_.keeps_unmatched_right()) matched_.resize(built_.size());
-    const bool needs_right = plan_.kind == JoinKind::kInner || plan_.kind == JoinKind::kSemi;
-    left_ended_ = needs_right && built_.size() == 0;
+    if (partitioned_ != nullptr) co_return co_await JoinOnDisk();
+    const JoinKind kind = rules_.plan.kind;
+    left_ended_ = table_->rows().empty() && (kind == JoinKind::kInner || kind == JoinKind::kSemi);
     co_return absl::OkStatus();
   }
 
-  // Joins one left row, and pauses if the batch fills up.
-  absl::Status Join(Batch* batch) {
-    if (!in_row_) {
-      Row& left = left_rows_[next_left_++];
-      RETURN_IF_ERROR(EvaluateAll(plan_.left_keys, &context_, &left, &key_));
-      joined_.Begin(std::move(left));
-      candidate_ = built_.Find(key_);
-      in_row_ = true;
+  absl::Status AddRight(Row row) {
+    if (null_keys_ != nullptr) RETURN_IF_ERROR(null_keys_->AddRight(row));
+    if (partitioned_ == nullptr) {
+      if (!table_->IsFull(0)) return table_->Add(std::move(row));
+      partitioned_ = std::make_unique<PartitionedJoin>(&rules_, &context_, 0);
+      RETURN_IF_ERROR(partitioned_->AddRight(&table_->rows(), 0));
+      table_.reset();
     }
-    for (; candidate_ != BuiltRows::kNone && !joined_.decided();
-         candidate_ = built_.next(candidate_)) {
-      if (meter_.IsFull(*batch)) return absl::OkStatus();
-      ASSIGN_OR_RETURN(const bool matches, joined_.Show(built_.row(candidate_), batch));
-      if (matches && !matched_.empty()) matched_[candidate_] = true;
-    }
-    in_row_ = false;
-    joined_.End(batch);
-    return absl::OkStatus();
+    return partitioned_->AddRight(std::move(row));
   }
 
-  // Joins one left row for NOT IN, where a null in either key counts as a possible match.
-  absl::Status JoinNullAnti(Batch* batch) {
-    Row& left = left_rows_[next_left_++];
-    RETURN_IF_ERROR(EvaluateAll(plan_.left_keys, &context_, &left, &key_));
-    joined_.Begin(std::move(left));
-    const bool has_null = HasNull(key_);
-    for (size_t i = built_.Find(key_); i != BuiltRows::kNone && !joined_.decided();
-         i = built_.next(i)) {
-      RETURN_IF_ERROR(joined_.Show(built_.row(i), batch).status());
-    }
-    for (size_t i = 0; i < built_.with_null().size() && !joined_.decided(); ++i) {
-      if (!MayBeEqual(key_, built_.null_keys()[i])) continue;
-      RETURN_IF_ERROR(joined_.Show(built_.row(built_.with_null()[i]), batch).status());
-    }
-    Row right_key;
-    for (size_t i = 0; has_null && i < built_.size() && !joined_.decided(); ++i) {
-      RETURN_IF_ERROR(EvaluateAll(plan_.right_keys, &context_, &built_.row(i), &right_key));
-      if (!MayBeEqual(key_, right_key)) continue;
-      RETURN_IF_ERROR(joined_.Show(built_.row(i), batch).status());
-    }
-    joined_.End(batch);
-    return absl::OkStatus();
+  Task<absl::Status> FetchLeft() {
+    CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
+    next_left_ = 0;
+    left_ended_ = left_rows_.empty();
+    if (null_keys_ == nullptr) co_return absl::OkStatus();
+    co_return Guarded([&] { return null_keys_->Filter(&left_rows_); });
   }
 
-  bool MayBeEqual(const Row& a, const Row& b) const {
-    for (size_t i = 0; i < a.size(); ++i) {
-      if (a[i].is_null() || b[i].is_null()) continue;
-      if (Compare(plan_.left_keys[i]->type, a[i], b[i]) != 0) return false;
-    }
-    return true;
+  absl::Status Probe(Batch* batch) {
+    if (!table_->in_row()) RETURN_IF_ERROR(table_->Begin(std::move(left_rows_[next_left_++])));
+    return table_->Continue(&meter_, batch);
   }
 
-  void AddUnmatched(Batch* batch) {
-    for (; next_unmatched_ < matched_.size() && !meter_.IsFull(*batch); ++next_unmatched_) {
-      if (matched_[next_unmatched_]) continue;
-      batch->push_back(joined_.WithoutLeft(built_.row(next_unmatched_)));
+  Task<absl::Status> JoinOnDisk() {
+    for (int64_t number = 0; !left_ended_;) {
+      CO_RETURN_IF_ERROR(co_await FetchLeft());
+      for (Row& row : left_rows_) {
+        row.emplace_back(number++);
+        CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->AddLeft(std::move(row)); }));
+      }
     }
+    output_ = std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}},
+                                          context_.memory);
+    CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->Run(output_.get()); }));
+    co_return Guarded([&] { return output_->Finish(); });
   }
 
-  const HashJoinPlan& plan_;
+  const HashJoinRules rules_;
   const CursorPtr left_;
   const CursorPtr right_;
   const ExecutionContext& context_;
+  std::unique_ptr<JoinTable> table_;
+  const size_t width_;
+  std::unique_ptr<NullKeyFilter> null_keys_;
+  // These two replace `table_` when it is full.
+  std::unique_ptr<PartitionedJoin> partitioned_;
+  std::unique_ptr<RowSorter> output_;
   bool begun_ = false;
-  BuiltRows built_;
-  std::vector<bool> matched_;  // Indexed by right row. Used only by RIGHT and FULL joins.
-  JoinedRows joined_;
   BatchMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;
-  bool in_row_ = false;  // The current left row is only partly joined.
-  size_t candidate_ = BuiltRows::kNone;
-  Row key_;
-  size_t next_unmatched_ = 0;
 };
 
 }  // namespace
 
+CursorPtr OpenHashJoin(HashJoinRules rules, ExecutionContext* context) {
+  return std::make_unique<HashJoinCursor>(std::move(rules), context);
+}
+
 CursorPtr OpenStep(const HashJoinPlan& node, ExecutionContext* context) {
-  return std::make_unique<HashJoinCursor>(&node, context);
+  return OpenHashJoin({.plan = node}, context);
 }
 
 }  // namespace sql

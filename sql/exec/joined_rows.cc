@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
 
@@ -15,8 +16,8 @@ void JoinedRows::Begin(Row left) {
 }
 
 absl::StatusOr<bool> JoinedRows::Show(const Row& right, Batch* rows) {
-  const bool needs_both = gives_both() || condition_ != nullptr;
-  if (needs_both) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (needs_right()) {
     if (both_.empty()) {
       both_.reserve(left_width_ + right_width_);
       both_.assign(left_.begin(), left_.end());

@@ -42,6 +42,10 @@ class JoinedRows {
   bool keeps_unmatched_right() const {
     return kind_ == JoinKind::kRight || kind_ == JoinKind::kFull;
   }
+  // Whether Show() reads the values of the right row.
+  bool needs_right() const { return gives_both() || condition_ != nullptr; }
+  // The number of output columns.
+  size_t width() const { return left_width_ + (gives_both() ? right_width_ : 0); }
 
  private:
   bool gives_both() const {

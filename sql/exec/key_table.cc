@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/partitions.h"
 #include "sql/exec/step.h"
 #include "sql/expression/value_budget.h"
 #include "sql/types/internal_error.h"
@@ -59,10 +60,16 @@ void KeyTable::Clear() {
   memory_.GiveAll();
 }
 
-size_t KeyTable::HashOf(const Row& key) const {
+bool KeyTable::IsFull(int level, size_t other_bytes) const {
+  // As in PostgreSQL, a hash table may use twice work_mem.
+  return size() >= Partitions::kKeysMin && level < Partitions::kLevelsMax &&
+         memory_.budget()->ShouldSpill((memory_.held() + other_bytes) / 2);
+}
+
+size_t HashOfKey(const std::vector<Type>& types, const Row& key) {
   size_t hash = 0;
-  for (size_t i = 0; i < types_.size(); ++i) {
-    hash = (hash ^ Hash(types_[i], key[i])) * 0x9E3779B97F4A7C15u;
+  for (size_t i = 0; i < types.size(); ++i) {
+    hash = (hash ^ Hash(types[i], key[i])) * 0x9E3779B97F4A7C15u;
     hash ^= hash >> 32;
   }
   return hash;

@@ -24,6 +24,8 @@ std::vector<Type> TypesOf(const std::vector<OutputColumn>& columns);
 absl::Status EvaluateAll(const std::vector<ExpressionPtr>& expressions,
                          const ExecutionContext* context, const Row* row, Row* values);
 bool HasNull(const Row& row);
+// Hashes the first `types.size()` values of `key`.
+size_t HashOfKey(const std::vector<Type>& types, const Row& key);
 
 class KeyTable {
  public:
@@ -38,6 +40,12 @@ class KeyTable {
   absl::StatusOr<Added> Add(Row* key);
   std::optional<size_t> Find(const Row& key) const { return Find(HashOf(key), key); }
 
+  size_t HashOf(const Row& key) const { return HashOfKey(types_, key); }
+  // Whether a step at partitioning level `level` should partition its rows instead of adding keys.
+  // `other_bytes` is the memory of what the step keeps for the keys.
+  bool IsFull(int level, size_t other_bytes) const;
+
+  const std::vector<Type>& types() const { return types_; }
   size_t size() const { return keys_.size(); }
   const Row& key(size_t number) const { return keys_[number]; }
   // Moves a key out. Call it at most once per key, after the last lookup.
@@ -47,7 +55,6 @@ class KeyTable {
  private:
   static constexpr uint32_t kNone = ~uint32_t{0};
 
-  size_t HashOf(const Row& key) const;
   bool Equal(const Row& a, const Row& b) const;
   std::optional<size_t> Find(size_t hash, const Row& key) const;
 

@@ -1,12 +1,12 @@
 // Merge join of two inputs that are sorted by the join keys. Only the right rows of the current key
-// stay in memory.
+// are buffered.
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
-#include "sql/exec/memory_hold.h"
+#include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -72,7 +72,7 @@ class MergeJoinCursor final : public Cursor {
         right_(*plan->right, &plan->right_keys, TypesOf(plan->left_keys), context),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
-        memory_(context) {}
+        group_(context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
@@ -104,17 +104,16 @@ class MergeJoinCursor final : public Cursor {
   // Advances the right input to the left key and collects the matching rows in `group_`.
   Task<absl::Status> FindGroup() {
     if (!group_.empty() && CompareKeys(key_, left_.key()) >= 0) co_return absl::OkStatus();
-    group_.clear();
-    memory_.GiveAll();
+    group_.Clear();
+    reader_.Reset();
     for (;;) {
       if (right_.needs_rows()) CO_RETURN_IF_ERROR(co_await right_.Fetch());
       if (right_.ended()) co_return absl::OkStatus();
       const int compared = CompareKeys(right_.key(), left_.key());
       if (compared > 0) co_return absl::OkStatus();
       if (compared == 0) {
-        CO_RETURN_IF_ERROR(memory_.Take(BytesOf(*right_.row())));
         if (group_.empty()) key_ = right_.key();
-        group_.push_back(std::move(*right_.row()));
+        CO_RETURN_IF_ERROR(group_.Add(std::move(*right_.row())));
       }
       CO_RETURN_IF_ERROR(right_.Advance());
     }
@@ -124,7 +123,8 @@ class MergeJoinCursor final : public Cursor {
   absl::Status Join(Batch* batch) {
     for (; matches_ && candidate_ < group_.size(); ++candidate_) {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
-      RETURN_IF_ERROR(joined_.Show(group_[candidate_], batch).status());
+      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
+      RETURN_IF_ERROR(joined_.Show(*right, batch).status());
     }
     in_row_ = false;
     joined_.End(batch);
@@ -137,12 +137,12 @@ class MergeJoinCursor final : public Cursor {
   JoinedRows joined_;
   BatchMeter meter_;
   // The right rows that match `key_`, the most recent left key.
-  std::vector<Row> group_;
+  RowStore group_;
+  RowStore::Reader reader_{&group_};
   Row key_;
   bool matches_ = false;
   bool in_row_ = false;  // The current left row is only partly joined.
   size_t candidate_ = 0;
-  MemoryHold memory_;
 };
 
 }  // namespace

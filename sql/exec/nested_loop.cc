@@ -1,11 +1,10 @@
-// Nested loop join, for any condition. Each left row is tested against all right rows, which stay
-// in memory.
+// Nested loop join, for any condition. Each left row is tested against all right rows.
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
-#include "sql/exec/memory_hold.h"
+#include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -22,7 +21,7 @@ class NestedLoopCursor final : public Cursor {
         right_(OpenPlan(*plan->right, context)),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
-        memory_(context) {}
+        rows_(context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_) CO_RETURN_IF_ERROR(co_await ReadRight());
@@ -37,7 +36,7 @@ class NestedLoopCursor final : public Cursor {
       }
       CO_RETURN_IF_ERROR(Guarded([&] { return Join(&batch); }));
     }
-    if (left_ended_ && joined_.keeps_unmatched_right()) AddUnmatched(&batch);
+    if (left_ended_ && joined_.keeps_unmatched_right()) CO_RETURN_IF_ERROR(AddUnmatched(&batch));
     co_return batch;
   }
 
@@ -46,10 +45,7 @@ class NestedLoopCursor final : public Cursor {
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
       if (batch.empty()) break;
-      for (Row& row : batch) {
-        CO_RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
-        rows_.push_back(std::move(row));
-      }
+      for (Row& row : batch) CO_RETURN_IF_ERROR(rows_.Add(std::move(row)));
     }
     matched_.resize(rows_.size());
     co_return absl::OkStatus();
@@ -62,7 +58,8 @@ class NestedLoopCursor final : public Cursor {
     in_row_ = true;
     for (; candidate_ < rows_.size() && !joined_.decided(); ++candidate_) {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
-      ASSIGN_OR_RETURN(const bool matches, joined_.Show(rows_[candidate_], batch));
+      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
+      ASSIGN_OR_RETURN(const bool matches, joined_.Show(*right, batch));
       if (matches) matched_[candidate_] = true;
     }
     in_row_ = false;
@@ -70,16 +67,18 @@ class NestedLoopCursor final : public Cursor {
     return absl::OkStatus();
   }
 
-  void AddUnmatched(Batch* batch) {
+  absl::Status AddUnmatched(Batch* batch) {
     for (; next_unmatched_ < rows_.size() && !meter_.IsFull(*batch); ++next_unmatched_) {
-      if (!matched_[next_unmatched_]) batch->push_back(joined_.WithoutLeft(rows_[next_unmatched_]));
+      if (matched_[next_unmatched_]) continue;
+      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(next_unmatched_));
+      batch->push_back(joined_.WithoutLeft(*right));
     }
+    return absl::OkStatus();
   }
 
   const CursorPtr left_;
   const CursorPtr right_;
   bool begun_ = false;
-  std::vector<Row> rows_;
   std::vector<bool> matched_;
   JoinedRows joined_;
   BatchMeter meter_;
@@ -89,7 +88,8 @@ class NestedLoopCursor final : public Cursor {
   bool in_row_ = false;  // The current left row is only partly joined.
   size_t candidate_ = 0;
   size_t next_unmatched_ = 0;
-  MemoryHold memory_;
+  RowStore rows_;  // The right rows.
+  RowStore::Reader reader_{&rows_};
 };
 
 }  // namespace

@@ -1,7 +1,5 @@
 #include "sql/exec/row_order.h"
 
-#include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -31,28 +29,6 @@ absl::Status RowOrder::AddKeys(Row* row) const {
     row->push_back(std::move(value));
   }
   return absl::OkStatus();
-}
-
-int RowOrder::CompareFirst(size_t count, const Row& a, const Row& b) const {
-  for (size_t i = 0; i < count; ++i) {
-    const Key& key = keys_[i];
-    const int compared = CompareForSort(key.type, key.order, a[key.slot], b[key.slot]);
-    if (compared != 0) return compared;
-  }
-  return 0;
-}
-
-void RowOrder::Sort(std::vector<Row>* rows) const {
-  std::vector<size_t> places(rows->size());
-  std::iota(places.begin(), places.end(), 0);
-  std::sort(places.begin(), places.end(), [&](size_t a, size_t b) {
-    const int compared = Compare((*rows)[a], (*rows)[b]);
-    return compared != 0 ? compared < 0 : a < b;
-  });
-  std::vector<Row> sorted;
-  sorted.reserve(rows->size());
-  for (const size_t place : places) sorted.push_back(std::move((*rows)[place]));
-  *rows = std::move(sorted);
 }
 
 }  // namespace sql

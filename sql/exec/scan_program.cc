@@ -208,7 +208,7 @@ absl::Status ScanProgram::AddAll(const std::vector<txn::ScannedRow>& rows, Group
       ASSIGN_OR_RETURN(const bool holds, Holds(*parts_.filter, {.row = &*row}));
       if (!holds) continue;
     }
-    RETURN_IF_ERROR(groups->Add(*row));
+    RETURN_IF_ERROR(groups->Add(*row).status());
   }
   return absl::OkStatus();
 }

@@ -8,10 +8,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
-#include "sql/exec/memory_hold.h"
 #include "sql/exec/row_order.h"
+#include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
 #include "sql/types/error.h"
@@ -23,9 +24,11 @@ using runtime::Task;
 
 namespace {
 
-// The current row and the bounds of its partition, as positions in `rows`.
+// The current row and the bounds of its partition, as positions in the sorted input.
 struct WindowPlace {
-  const std::vector<Row>* rows = nullptr;
+  // Separate readers, so that the current row and a distant row do not evict each other's page.
+  RowStore::Reader* current = nullptr;
+  RowStore::Reader* other = nullptr;
   const std::vector<ExpressionPtr>* arguments = nullptr;
   const ExecutionContext* context = nullptr;
   size_t begin = 0;
@@ -37,7 +40,8 @@ struct WindowPlace {
   int64_t peer_groups = 0;  // The number of peer groups so far, including the current one.
 
   absl::StatusOr<Datum> Argument(size_t index, size_t of_row) const {
-    return Evaluate(*(*arguments)[index], On(context, &(*rows)[of_row]));
+    ASSIGN_OR_RETURN(const Row* const values, (of_row == row ? current : other)->Get(of_row));
+    return Evaluate(*(*arguments)[index], On(context, values));
   }
   int64_t rank() const { return static_cast<int64_t>(peers_begin - begin) + 1; }
   int64_t number() const { return static_cast<int64_t>(row - begin) + 1; }
@@ -111,130 +115,148 @@ constexpr NamedWindowFunction kWindowFunctions[] = {
     {"nth_value", NthValue},
 };
 
+std::vector<SortKey> KeysOfWindow(const WindowCallPlan& call) {
+  std::vector<SortKey> keys;
+  keys.reserve(call.partition_by.size() + call.order_by.size());
+  for (const ExpressionPtr& expression : call.partition_by) keys.push_back({expression, {}});
+  keys.insert(keys.end(), call.order_by.begin(), call.order_by.end());
+  return keys;
+}
+
+// Sorts its input for one call, and appends that call's column.
 class WindowCursor final : public Cursor {
  public:
-  WindowCursor(const WindowPlan* plan, ExecutionContext* context)
-      : plan_(*plan),
-        input_(OpenPlan(*plan->input, context)),
+  // `width` is the number of input columns.
+  WindowCursor(const WindowCallPlan* call, CursorPtr input, size_t width,
+               const ExecutionContext* context)
+      : call_(*call),
+        input_(std::move(input)),
         context_(*context),
-        width_(plan->input->output.size()),
-        memory_(context) {}
+        width_(width),
+        keys_(KeysOfWindow(*call)),
+        order_(&keys_, width, context),
+        rows_(context->memory),
+        memory_(context),
+        at_{.current = &current_,
+            .other = &other_,
+            .arguments = &call->arguments,
+            .context = context} {
+    for (const NamedWindowFunction& named : kWindowFunctions) {
+      if (named.name == call->function) function_ = named.function;
+    }
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!done_) {
-      CO_RETURN_IF_ERROR(co_await ReadAll());
-      for (const WindowCallPlan& call : plan_.calls)
-        CO_RETURN_IF_ERROR(Guarded([&] { return Add(call); }));
-      done_ = true;
+    if (call_.aggregate == nullptr && function_ == nullptr) {
+      co_return NotSupported(absl::StrCat("window function ", call_.function, "()"));
     }
-    co_return TakeBatch(&rows_, &next_);
+    if (input_ != nullptr) CO_RETURN_IF_ERROR(co_await ReadAll());
+    co_return Guarded(
+        [&] { return CollectBatch(rows_.size() - at_.row, [&] { return NextRow(); }); });
   }
 
  private:
   Task<absl::Status> ReadAll() {
+    RowSorter sorter(order_.columns(), context_.memory);
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-      if (batch.empty()) co_return absl::OkStatus();
+      if (batch.empty()) break;
       for (Row& row : batch) {
-        CO_RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
-        rows_.push_back(std::move(row));
+        CO_RETURN_IF_ERROR(order_.AddKeys(&row));
+        CO_RETURN_IF_ERROR(Guarded([&] { return sorter.Add(std::move(row)); }));
       }
     }
+    input_.reset();
+    co_return Guarded([&] { return StoreSorted(&sorter); });
   }
 
-  // Appends the column of one call.
-  absl::Status Add(const WindowCallPlan& call) {
-    std::vector<SortKey> keys;
-    for (const ExpressionPtr& expression : call.partition_by) keys.push_back({expression, {}});
-    keys.insert(keys.end(), call.order_by.begin(), call.order_by.end());
-    const RowOrder order(&keys, width_, &context_);
-    for (Row& row : rows_) RETURN_IF_ERROR(order.AddKeys(&row));
-    order.Sort(&rows_);
-
-    std::vector<Datum> values;
-    values.reserve(rows_.size());
-    for (size_t begin = 0; begin < rows_.size();) {
-      const size_t end = EndOfEqual(order, call.partition_by.size(), begin, rows_.size());
-      RETURN_IF_ERROR(AddPartition(call, order, begin, end, &values));
-      begin = end;
-    }
-    for (size_t i = 0; i < rows_.size(); ++i) {
-      order.DropKeys(&rows_[i]);
-      rows_[i].push_back(std::move(values[i]));
-    }
-    ++width_;
-    return absl::OkStatus();
-  }
-
-  // Returns the end of the run of rows that equal row `begin` in the first `keys` sort keys.
-  size_t EndOfEqual(const RowOrder& order, size_t keys, size_t begin, size_t limit) const {
-    size_t end = begin + 1;
-    while (end < limit && order.CompareFirst(keys, rows_[begin], rows_[end]) == 0) ++end;
-    return end;
-  }
-
-  absl::Status AddPartition(const WindowCallPlan& call, const RowOrder& order, size_t begin,
-                            size_t end, std::vector<Datum>* values) {
-    const auto* const named = std::find_if(
-        std::begin(kWindowFunctions), std::end(kWindowFunctions),
-        [&](const NamedWindowFunction& function) { return function.name == call.function; });
-    if (call.aggregate == nullptr && named == std::end(kWindowFunctions)) {
-      return NotSupported(absl::StrCat("window function ", call.function, "()"));
-    }
-    std::unique_ptr<Accumulator> accumulator;
-    if (call.aggregate != nullptr) accumulator = call.aggregate->make(*call.aggregate);
-    const size_t all_keys = call.partition_by.size() + call.order_by.size();
-    WindowPlace at = {.rows = &rows_,
-                      .arguments = &call.arguments,
-                      .context = &context_,
-                      .begin = begin,
-                      .end = end};
-    for (at.row = begin; at.row < end;) {
-      at.peers_begin = at.row;
-      at.peers_end = EndOfEqual(order, all_keys, at.row, end);
-      ++at.peer_groups;
-      if (accumulator != nullptr) {
-        RETURN_IF_ERROR(Accumulate(at, accumulator.get()));
-        ASSIGN_OR_RETURN(const Datum value, accumulator->Finish());
-        // Each copy of a text uses its own memory. Copies of an array or a numeric share theirs.
-        const size_t copy = value.kind() == Datum::Kind::kText ? value.bytes() : sizeof(Datum);
-        RETURN_IF_ERROR(memory_.Take(value.bytes() + (at.peers_end - at.peers_begin - 1) * copy));
-        values->insert(values->end(), at.peers_end - at.peers_begin, value);
-        at.row = at.peers_end;
-        continue;
-      }
-      for (; at.row < at.peers_end; ++at.row) {
-        ASSIGN_OR_RETURN(Datum value, named->function(at));
-        RETURN_IF_ERROR(memory_.Take(value.bytes()));
-        values->push_back(std::move(value));
-      }
+  absl::Status StoreSorted(RowSorter* sorter) {
+    RETURN_IF_ERROR(sorter->Finish());
+    while (sorter->remaining() > 0) {
+      ASSIGN_OR_RETURN(Row row, sorter->Take());
+      RETURN_IF_ERROR(rows_.Add(std::move(row)));
     }
     return absl::OkStatus();
   }
 
-  absl::Status Accumulate(const WindowPlace& at, Accumulator* accumulator) const {
+  absl::StatusOr<Row> NextRow() {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    ASSIGN_OR_RETURN(const Row* const stored, current_.Get(at_.row));
+    Row row = *stored;
+    if (at_.row == at_.end) RETURN_IF_ERROR(BeginPartition(row));
+    if (at_.row == at_.peers_end) RETURN_IF_ERROR(BeginPeers(row));
+    if (accumulator_ == nullptr) {
+      ASSIGN_OR_RETURN(value_, function_(at_));
+    }
+    ++at_.row;
+    row.resize(width_);
+    row.push_back(value_);
+    return row;
+  }
+
+  absl::Status BeginPartition(const Row& first) {
+    at_.begin = at_.row;
+    ASSIGN_OR_RETURN(at_.end, EndOfEqual(first, call_.partition_by.size(), rows_.size()));
+    at_.peer_groups = 0;
+    if (call_.aggregate != nullptr) accumulator_ = call_.aggregate->make(*call_.aggregate);
+    return absl::OkStatus();
+  }
+
+  absl::Status BeginPeers(const Row& first) {
+    at_.peers_begin = at_.row;
+    ASSIGN_OR_RETURN(at_.peers_end, EndOfEqual(first, keys_.size(), at_.end));
+    ++at_.peer_groups;
+    if (accumulator_ == nullptr) return absl::OkStatus();
     Row arguments;
-    for (size_t row = at.peers_begin; row < at.peers_end; ++row) {
-      RETURN_IF_ERROR(EvaluateAll(*at.arguments, &context_, &rows_[row], &arguments));
-      RETURN_IF_ERROR(accumulator->Add(arguments));
+    for (size_t i = at_.peers_begin; i < at_.peers_end; ++i) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      ASSIGN_OR_RETURN(const Row* const peer, other_.Get(i));
+      RETURN_IF_ERROR(EvaluateAll(call_.arguments, &context_, peer, &arguments));
+      RETURN_IF_ERROR(accumulator_->Add(arguments));
+      const size_t bytes = accumulator_->bytes();
+      if (bytes > memory_.held()) RETURN_IF_ERROR(memory_.Take(bytes - memory_.held()));
     }
+    ASSIGN_OR_RETURN(value_, accumulator_->Finish());
     return absl::OkStatus();
   }
 
-  const WindowPlan& plan_;
-  const CursorPtr input_;
+  // Returns the end of the run of rows that equal the current row in the first `keys` sort keys.
+  absl::StatusOr<size_t> EndOfEqual(const Row& current, size_t keys, size_t limit) {
+    const auto columns = absl::MakeConstSpan(order_.columns()).first(keys);
+    for (size_t end = at_.row + 1; end < limit && keys > 0; ++end) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      ASSIGN_OR_RETURN(const Row* const row, ahead_.Get(end));
+      if (CompareRows(columns, current, *row) != 0) return end;
+    }
+    return limit;
+  }
+
+  const WindowCallPlan& call_;
+  CursorPtr input_;  // Null once it has been read.
   const ExecutionContext& context_;
-  size_t width_;
-  bool done_ = false;
-  std::vector<Row> rows_;
-  size_t next_ = 0;
+  const size_t width_;
+  const std::vector<SortKey> keys_;
+  const RowOrder order_;
+  RowStore rows_;
+  RowStore::Reader current_{&rows_};
+  RowStore::Reader other_{&rows_};
+  RowStore::Reader ahead_{&rows_};
   MemoryHold memory_;
+  WindowPlace at_;
+  WindowFunction function_ = nullptr;
+  std::unique_ptr<Accumulator> accumulator_;
+  Datum value_;
 };
 
 }  // namespace
 
 CursorPtr OpenStep(const WindowPlan& node, ExecutionContext* context) {
-  return std::make_unique<WindowCursor>(&node, context);
+  CursorPtr rows = OpenPlan(*node.input, context);
+  size_t width = node.input->output.size();
+  for (const WindowCallPlan& call : node.calls) {
+    rows = std::make_unique<WindowCursor>(&call, std::move(rows), width++, context);
+  }
+  return rows;
 }
 
 }  // namespace sql

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "sql/exec/program_coding.h"
 #include "sql/exec/spill/block_file.h"
 #include "sql/types/internal_error.h"
@@ -12,6 +13,7 @@
 namespace sql {
 
 absl::Status RowStore::Add(Row row) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   spilled_ = spilled_ || memory_.ShouldSpill();
   if (spilled_) {
     constexpr size_t kLengthBytes = 3;  // The length prefix of a row that fits in a block.
@@ -87,6 +89,7 @@ absl::StatusOr<const Row*> RowStore::Reader::Decode(size_t index) {
 }
 
 absl::Status RowStore::Reader::LoadPageOf(size_t index) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   encoded_.clear();
   first_row_ = store_.size_ - store_.open_rows_;
   if (index >= first_row_) {

@@ -11,4 +11,5 @@ add_isochron_test(
     statement_runner.cc
     internal_error_test.cc
     wide_rows_test.cc
+    spill_test.cc
   LINK sql_exec sql_plan sql_syntax runtime_simulated)

@@ -104,7 +104,7 @@ std::string StatementRunner::Copy(const std::string& statement, std::vector<Row>
 }
 
 absl::StatusOr<std::vector<Row>> StatementRunner::RunCursor(const Opener& opener, Row parameters) {
-  MemoryBudget memory(memory_max_);
+  MemoryBudget memory(limits_);
   ExecutionContext context = {.rows = &store_,
                               .views = this,
                               .session = this,

@@ -38,7 +38,8 @@ class StatementRunner final : public SessionFacts, public SystemViews {
   MemoryRows& store() { return store_; }
   const std::shared_ptr<const Catalog>& tables() const { return catalog_; }
   // These setters affect later statements.
-  void set_memory_max(size_t bytes) { memory_max_ = bytes; }
+  void set_memory_max(size_t bytes) { limits_ = {.bytes_max = bytes}; }
+  void set_limits(const MemoryLimits& limits) { limits_ = limits; }
   void set_figures(std::vector<StepFigures>* figures) { figures_ = figures; }
 
   // --- SessionFacts ---
@@ -72,7 +73,7 @@ class StatementRunner final : public SessionFacts, public SystemViews {
   mutable runtime::Random random_{1};
   mutable int64_t row_id_ = 0;
   MemoryRows store_;
-  size_t memory_max_ = 64 << 20;
+  MemoryLimits limits_ = {.bytes_max = 64 << 20};
   std::vector<StepFigures>* figures_ = nullptr;
   uint64_t rows_changed_ = 0;
 };

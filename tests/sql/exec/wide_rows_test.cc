@@ -41,6 +41,8 @@ TEST_F(WideRows, AllArriveInBoundedBatches) {
            "select * from blobs where k = 1",
            "select * from blobs order by -id",
            "update blobs set k = 2 returning t",
+           "select max($1::text) over () from generate_series(1, 1000)",
+           "select lag($1::text) over () from generate_series(1, 1000)",
        }) {
     const auto rows = runner_.Rows(runner_.PlanOf(statement), {wide_});
     ASSERT_TRUE(rows.ok()) << statement << ": " << rows.status();
@@ -51,8 +53,8 @@ TEST_F(WideRows, AllArriveInBoundedBatches) {
 TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
   runner_.set_memory_max(1 << 20);
   for (const char* const statement : {
-           "select max($1::text) over () from generate_series(1, 1000)",
-           "select lag($1::text) over () from generate_series(1, 1000)",
+           "select array_agg($1::text) over () from generate_series(1, 1000)",
+           "select lag(1) over (order by $1::text || g) from generate_series(1, 1000) g",
            "update blobs set t = repeat($1, 20) where id < 10",
        }) {
     EXPECT_EQ(runner_.Run(statement, {wide_}).substr(0, 5), "53200") << statement;

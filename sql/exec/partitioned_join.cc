@@ -1,0 +1,105 @@
+#include "sql/exec/partitioned_join.h"
+
+#include <cstdint>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "runtime/status_macros.h"
+
+namespace sql {
+
+namespace {
+
+absl::Status MoveToRun(Batch* batch, int64_t number, RowSorter* output) {
+  for (Row& row : *batch) {
+    row.emplace_back(number);
+    RETURN_IF_ERROR(output->AddToRun(std::move(row)));
+  }
+  batch->clear();
+  return absl::OkStatus();
+}
+
+absl::Status ProbeAll(RowStore* left, JoinTable* table, RowSorter* output) {
+  Batch batch;
+  BatchMeter meter;
+  for (size_t i = 0; i < left->size(); ++i) {
+    ASSIGN_OR_RETURN(Row row, left->Take(i));
+    const int64_t number = row.back().integer();
+    row.pop_back();
+    RETURN_IF_ERROR(table->Begin(std::move(row)));
+    while (table->in_row()) {
+      RETURN_IF_ERROR(table->Continue(&meter, &batch));
+      RETURN_IF_ERROR(MoveToRun(&batch, number, output));
+    }
+  }
+  for (;;) {
+    RETURN_IF_ERROR(table->AddUnmatched(&meter, &batch));
+    if (batch.empty()) return output->EndRun();
+    RETURN_IF_ERROR(MoveToRun(&batch, std::numeric_limits<int64_t>::max(), output));
+  }
+}
+
+}  // namespace
+
+PartitionedJoin::PartitionedJoin(const HashJoinRules* rules, const ExecutionContext* context,
+                                 int level)
+    : rules_(*rules),
+      context_(*context),
+      level_(level),
+      key_types_(TypesOf(rules->plan.left_keys)),
+      left_(context->memory, level),
+      right_(context->memory, level) {}
+
+absl::Status PartitionedJoin::AddRight(Row row) {
+  RETURN_IF_ERROR(EvaluateAll(rules_.plan.right_keys, &context_, &row, &key_));
+  return right_.Add(HashOfKey(key_types_, key_), std::move(row));
+}
+
+absl::Status PartitionedJoin::AddRight(RowStore* rows, size_t first) {
+  for (size_t i = first; i < rows->size(); ++i) {
+    ASSIGN_OR_RETURN(Row row, rows->Take(i));
+    RETURN_IF_ERROR(AddRight(std::move(row)));
+  }
+  rows->Clear();
+  return absl::OkStatus();
+}
+
+absl::Status PartitionedJoin::AddLeft(Row row) {
+  RETURN_IF_ERROR(EvaluateAll(rules_.plan.left_keys, &context_, &row, &key_));
+  return left_.Add(HashOfKey(key_types_, key_), std::move(row));
+}
+
+absl::Status PartitionedJoin::Run(RowSorter* output) {
+  RETURN_IF_ERROR(left_.Flush());
+  RETURN_IF_ERROR(right_.Flush());
+  for (size_t part = 0; part < Partitions::kCount; ++part) {
+    const RowStorePtr left = left_.Take(part);
+    const RowStorePtr right = right_.Take(part);
+    RETURN_IF_ERROR(JoinPair(left.get(), right.get(), output));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PartitionedJoin::JoinPair(RowStore* left, RowStore* right, RowSorter* output) const {
+  auto table = std::make_unique<JoinTable>(&rules_, &context_);
+  size_t loaded = 0;
+  for (; loaded < right->size() && !table->IsFull(level_ + 1); ++loaded) {
+    ASSIGN_OR_RETURN(Row row, right->Take(loaded));
+    RETURN_IF_ERROR(table->Add(std::move(row)));
+  }
+  if (loaded == right->size()) return ProbeAll(left, table.get(), output);
+
+  PartitionedJoin finer(&rules_, &context_, level_ + 1);
+  RETURN_IF_ERROR(finer.AddRight(&table->rows(), 0));
+  table.reset();
+  RETURN_IF_ERROR(finer.AddRight(right, loaded));
+  for (size_t i = 0; i < left->size(); ++i) {
+    ASSIGN_OR_RETURN(Row row, left->Take(i));
+    RETURN_IF_ERROR(finer.AddLeft(std::move(row)));
+  }
+  left->Clear();
+  return finer.Run(output);
+}
+
+}  // namespace sql

@@ -1,0 +1,47 @@
+// PartitionedJoin: a hash join whose right rows do not fit in memory (a Grace hash join).
+//
+// Both inputs are partitioned by key, and each pair of partitions is joined on its own. Plans rely
+// on a join keeping the order of its left rows. Each output row therefore carries the number of its
+// left row, and the outputs of all pairs are merged by that number.
+#ifndef SQL_EXEC_PARTITIONED_JOIN_H_
+#define SQL_EXEC_PARTITIONED_JOIN_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/exec/join_table.h"
+#include "sql/exec/spill/partitions.h"
+#include "sql/exec/spill/row_sorter.h"
+
+namespace sql {
+
+class PartitionedJoin {
+ public:
+  // `rules` and `context` must outlive this object.
+  PartitionedJoin(const HashJoinRules* rules, const ExecutionContext* context, int level);
+
+  absl::Status AddRight(Row row);
+  // Moves the rows from position `first` on.
+  absl::Status AddRight(RowStore* rows, size_t first);
+  // The row's last column is its number. Numbers must increase.
+  absl::Status AddLeft(Row row);
+
+  // Adds the joined rows to `output` as runs, each with its number as the last column.
+  absl::Status Run(RowSorter* output);
+
+ private:
+  absl::Status JoinPair(RowStore* left, RowStore* right, RowSorter* output) const;
+
+  const HashJoinRules& rules_;
+  const ExecutionContext& context_;
+  const int level_;
+  const std::vector<Type> key_types_;
+  Partitions left_;
+  Partitions right_;
+  Row key_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_PARTITIONED_JOIN_H_

@@ -1,0 +1,91 @@
+#include "sql/exec/spill/sort_rows.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+
+namespace sql {
+
+namespace {
+
+// Sorting moves these entries instead of rows. Most comparisons need only the abbreviation.
+struct SortEntry {
+  uint64_t abbreviation = 0;
+  Row* row = nullptr;
+};
+
+// Maps a value to a number, so that a smaller number implies an earlier place in the order.
+uint64_t Abbreviate(const SortColumn& column, const Datum& value) {
+  if (value.is_null()) return column.order.nulls_first ? 0 : ~uint64_t{0};
+  uint64_t number = 0;
+  switch (column.type.array ? TypeId::kUnknown : column.type.id) {
+    case TypeId::kSmallint:
+    case TypeId::kInteger:
+    case TypeId::kBigint:
+    case TypeId::kDate:
+    case TypeId::kTimestamp:
+    case TypeId::kTimestamptz:
+      number = static_cast<uint64_t>(value.integer()) ^ (uint64_t{1} << 63);
+      break;
+    case TypeId::kText:
+    case TypeId::kVarchar:
+      for (size_t i = 0; i < std::min<size_t>(8, value.text().size()); ++i) {
+        number |= uint64_t{static_cast<uint8_t>(value.text()[i])} << (56 - (8 * i));
+      }
+      break;
+    default:
+      break;
+  }
+  return column.order.descending ? ~number : number;
+}
+
+// A stable merge sort. Unlike std::stable_sort(), it can be interrupted. `spare` is scratch space.
+absl::Status MergeSort(absl::Span<const SortColumn> columns, absl::Span<SortEntry> entries,
+                       SortEntry* spare) {
+  if (entries.size() < 2) return absl::OkStatus();
+  const auto less = [columns](const SortEntry& a, const SortEntry& b) {
+    if (a.abbreviation != b.abbreviation) return a.abbreviation < b.abbreviation;
+    return CompareRows(columns, *a.row, *b.row) < 0;
+  };
+  const size_t half = entries.size() / 2;
+  RETURN_IF_ERROR(MergeSort(columns, entries.first(half), spare));
+  RETURN_IF_ERROR(MergeSort(columns, entries.subspan(half), spare));
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (!less(entries[half], entries[half - 1])) return absl::OkStatus();
+  std::copy_n(entries.begin(), half, spare);
+  for (size_t left = 0, right = half, out = 0; left < half; ++out) {
+    if (out % 256 == 255) RETURN_IF_ERROR(runtime::CheckInterrupt());
+    const bool from_right = right < entries.size() && less(entries[right], spare[left]);
+    entries[out] = from_right ? entries[right++] : spare[left++];
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+int CompareRows(absl::Span<const SortColumn> columns, const Row& a, const Row& b) {
+  for (const SortColumn& column : columns) {
+    const int compared = CompareForSort(column.type, column.order, a[column.slot], b[column.slot]);
+    if (compared != 0) return compared;
+  }
+  return 0;
+}
+
+absl::Status SortRows(absl::Span<const SortColumn> columns, std::vector<Row>* rows) {
+  if (columns.empty() || rows->size() < 2) return absl::OkStatus();
+  std::vector<SortEntry> entries;
+  entries.reserve(rows->size());
+  for (Row& row : *rows) entries.push_back({Abbreviate(columns[0], row[columns[0].slot]), &row});
+  std::vector<SortEntry> spare(entries.size() / 2);
+  RETURN_IF_ERROR(MergeSort(columns, absl::MakeSpan(entries), spare.data()));
+  std::vector<Row> sorted;
+  sorted.reserve(rows->size());
+  for (const SortEntry& entry : entries) sorted.push_back(std::move(*entry.row));
+  *rows = std::move(sorted);
+  return absl::OkStatus();
+}
+
+}  // namespace sql
