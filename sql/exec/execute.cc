@@ -8,8 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/deferred_writes.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
+#include "sql/exec/write/constraint_queue.h"
+#include "sql/exec/write/deferred_writes.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -40,44 +42,62 @@ class MeasuredCursor final : public Cursor {
   StepFigures& figures_;
 };
 
-// Whether steps run above the one that writes: the subqueries of RETURNING.
-bool ReadsAfterWriting(const PlannedStatement& statement) {
-  const Plan::Node& top = statement.plan->node;
-  return statement.kind != PlannedStatement::Kind::kSelect &&
-         !std::holds_alternative<InsertPlan>(top) && !std::holds_alternative<UpdatePlan>(top) &&
-         !std::holds_alternative<DeletePlan>(top);
-}
-
-// The top cursor of a statement that returns rows. It checks them against the described columns.
-class ResultCursor final : public Cursor {
+// The top cursor of a statement. It owns what the steps share, and checks the result's types.
+class StatementCursor final : public Cursor {
  public:
-  ResultCursor(const PlannedStatement& statement, ExecutionContext* context)
-      : columns_(statement.plan->output) {
-    if (ReadsAfterWriting(statement)) context->writes = &deferred_.emplace(context);
-    input_ = OpenPlan(*statement.plan, context);
+  StatementCursor(const PlannedStatement& statement, ExecutionContext* context)
+      : statement_(statement), context_(*context), constraints_(context) {
+    context->catalog = statement.catalog.get();
+    context->variables.assign(statement.variables, Datum());
+    context->working_tables.assign(statement.working_tables, nullptr);
+    if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
+    context->writes = statement.holds_writes ? &held_.emplace(context) : context->rows;
+    context->held_writes = held_ ? &*held_ : nullptr;
+    context->constraints = &constraints_;
+    context->kept = &kept_;
   }
+  void set_input(CursorPtr input) { input_ = std::move(input); }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
+    Batch batch;
+    if (statement_.changes_rows) {
+      if (!results_) CO_RETURN_IF_ERROR(co_await MakeChanges());
+      CO_ASSIGN_OR_RETURN(batch, results_->TakeBatch(&next_));
+    } else {
+      CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
+    }
     for (const Row& row : batch) {
       if (!Matches(row)) co_return InternalError("a result row does not match its columns");
     }
-    if (batch.empty() && deferred_) CO_RETURN_IF_ERROR(deferred_->Flush());
     co_return batch;
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
 
  private:
-  bool Matches(const Row& row) const {
-    return std::equal(columns_.begin(), columns_.end(), row.begin(), row.end(),
-                      [](const OutputColumn& column, const Datum& value) {
-                        return IsHeldAs(column.type, value);
-                      });
+  // Completes the statement before it returns a row, because the client need not fetch them all.
+  Task<absl::Status> MakeChanges() {
+    CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &results_.emplace(context_.memory)));
+    // The check option of a view yields rows even without RETURNING.
+    if (statement_.kind != PlannedStatement::Kind::kSelect && statement_.plan->output.empty())
+      results_->Clear();
+    for (const CommonTablePlan& change : statement_.changes)
+      CO_RETURN_IF_ERROR(co_await kept_.Of(change, &context_).RunToEnd());
+    if (held_) CO_RETURN_IF_ERROR(held_->Flush());
+    co_return co_await constraints_.Finish();
   }
 
-  const std::vector<OutputColumn>& columns_;
-  std::optional<DeferredWrites> deferred_;
+  bool Matches(const Row& row) const {
+    return std::ranges::equal(statement_.plan->output, row, IsHeldAs, &OutputColumn::type);
+  }
+
+  const PlannedStatement& statement_;
+  ExecutionContext& context_;
+  std::optional<DeferredWrites> held_;
+  ConstraintQueue constraints_;
+  KeptRows kept_;
   CursorPtr input_;
+  std::optional<RowStore> results_;  // Set once a statement that changes rows has run.
+  size_t next_ = 0;
 };
 
 // Replaces a step that could not be opened, and returns its error.
@@ -89,14 +109,6 @@ class FailedCursor final : public Cursor {
  private:
   const absl::Status error_;
 };
-
-void Prepare(const PlannedStatement& statement, ExecutionContext* context) {
-  context->writes = context->rows;
-  context->catalog = statement.catalog.get();
-  context->variables.assign(statement.variables, Datum());
-  context->working_tables.assign(statement.working_tables, nullptr);
-  if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
-}
 
 // Like OpenPlan(), but `source` replaces the leaf step. All other steps must be filters or
 // projections.
@@ -126,18 +138,20 @@ CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
 
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,
                                              ExecutionContext* context) {
-  Prepare(statement, context);
-  if (statement.plan->output.empty()) return OpenPlan(*statement.plan, context);
-  return std::make_unique<ResultCursor>(statement, context);
+  auto cursor = std::make_unique<StatementCursor>(statement, context);
+  cursor->set_input(OpenPlan(*statement.plan, context));
+  return cursor;
 }
 
 absl::StatusOr<std::unique_ptr<Cursor>> OpenCopyFrom(const PlannedStatement& statement,
                                                      std::unique_ptr<Cursor> source,
                                                      ExecutionContext* context) {
-  Prepare(statement, context);
+  auto cursor = std::make_unique<StatementCursor>(statement, context);
   const auto* const insert = std::get_if<InsertPlan>(&statement.plan->node);
   if (insert == nullptr) return InternalError("the plan of COPY FROM is not an INSERT");
-  return OpenInsert(*insert, OpenOn(*insert->input, std::move(source), context), context);
+  cursor->set_input(
+      OpenInsert(*insert, OpenOn(*insert->input, std::move(source), context), context));
+  return cursor;
 }
 
 }  // namespace sql

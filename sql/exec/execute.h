@@ -7,9 +7,8 @@
 //     ...
 //   }
 //
-// INSERT, UPDATE and DELETE are complete only when the cursor has returned an empty batch, even
-// without RETURNING. A cursor may be destroyed early. Make one call at a time, on the loop that
-// owns the RowAccess.
+// A statement that changes rows makes all its changes and checks in the first call. A cursor may be
+// destroyed early. Make one call at a time, on the loop that owns the RowAccess.
 #ifndef SQL_EXEC_EXECUTE_H_
 #define SQL_EXEC_EXECUTE_H_
 
@@ -35,6 +34,9 @@ using Batch = std::vector<Row>;
 inline constexpr size_t kBatchRows = 1024;
 inline constexpr size_t kBatchBytes = 2 << 20;
 
+class ConstraintQueue;
+class DeferredWrites;
+class KeptRows;
 class RowStore;
 
 class Cursor {
@@ -82,6 +84,10 @@ struct ExecutionContext {
   std::vector<StepFigures>* figures = nullptr;
   // The target of writes. Open() sets it to `rows`, or to a DeferredWrites that wraps `rows`.
   RowAccess* writes = nullptr;
+  // These belong to the cursor that Open() returns.
+  const DeferredWrites* held_writes = nullptr;  // Null unless it is `writes`.
+  ConstraintQueue* constraints = nullptr;
+  KeptRows* kept = nullptr;
 };
 
 // `statement` and `context` outlive the cursor.

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
+#include "sql/exec/waiting_calls.h"
 #include "sql/expression/function.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
@@ -108,8 +109,8 @@ class SeriesCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_) {
-      Row arguments;
-      CO_RETURN_IF_ERROR(EvaluateAll(plan_.arguments, &context_, nullptr, &arguments));
+      CO_ASSIGN_OR_RETURN(Row arguments,
+                          co_await EvaluateAllWaiting(&plan_.arguments, nullptr, &context_));
       CO_ASSIGN_OR_RETURN(series_,
                           Guarded([&] { return Series::Make(plan_, std::move(arguments)); }));
       begun_ = true;
@@ -181,8 +182,8 @@ class FunctionCursor final : public MadeRowsCursor {
 
  private:
   Task<absl::StatusOr<std::vector<Row>>> Make() override {
-    Row arguments;
-    CO_RETURN_IF_ERROR(EvaluateAll(plan_.arguments, &context_, nullptr, &arguments));
+    CO_ASSIGN_OR_RETURN(Row arguments,
+                        co_await EvaluateAllWaiting(&plan_.arguments, nullptr, &context_));
     std::vector<Row> rows;
     if (plan_.function == "unnest") {
       CO_RETURN_IF_ERROR(Guarded([&] { rows = Unnest(arguments); }));

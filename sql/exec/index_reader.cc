@@ -28,7 +28,7 @@ void AddSlots(const Expression& expression, std::vector<size_t>* slots) {
 }
 
 bool CanFilterEntries(const ScanPlan& plan, const IndexCodec& codec) {
-  if (plan.filter == nullptr) return false;
+  if (plan.filter == nullptr || plan.lock == RowLock::kNone) return false;
   std::vector<size_t> slots;
   AddSlots(*plan.filter, &slots);
   for (size_t& slot : slots) slot = plan.columns[slot];
@@ -130,6 +130,8 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
         bytes += value->size();
         CO_ASSIGN_OR_RETURN(row, rows_codec_->Decode(row_keys[i], *value, plan_.columns));
       }
+      // Without locks, the row may have changed since its entry was read.
+      if (plan_.lock == RowLock::kNone && !row) continue;
       if (!row) {
         co_return SqlError(sqlstate::kDataCorrupted,
                            absl::StrCat("index \"", plan_.index->name, "\" of table \"",

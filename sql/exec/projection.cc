@@ -1,11 +1,14 @@
 #include "sql/exec/projection.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/batch_meter.h"
 #include "sql/exec/step.h"
+#include "sql/exec/waiting_calls.h"
 #include "sql/expression/value_budget.h"
+#include "sql/plan/attribute.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -58,7 +61,11 @@ class ProjectCursor final : public Cursor {
  public:
   ProjectCursor(const std::vector<ExpressionPtr>* expressions, CursorPtr input,
                 const ExecutionContext* context)
-      : projection_(expressions, context), input_(std::move(input)) {}
+      : expressions_(expressions),
+        context_(context),
+        waits_(AnyWaits(*expressions)),
+        projection_(expressions, context),
+        input_(std::move(input)) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch = std::exchange(rest_, {});
@@ -66,14 +73,30 @@ class ProjectCursor final : public Cursor {
       CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
     }
     size_t done = 0;
-    for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done)
-      CO_RETURN_IF_ERROR(projection_.Apply(&batch[done]));
+    for (BatchMeter meter; done < std::min(batch.size(), rows_max_) && !meter.IsFull(batch, done);
+         ++done) {
+      if (waits_) {
+        CO_ASSIGN_OR_RETURN(Row made,
+                            co_await EvaluateAllWaiting(expressions_, &batch[done], context_));
+        batch[done] = std::move(made);
+      } else {
+        CO_RETURN_IF_ERROR(projection_.Apply(&batch[done]));
+      }
+    }
     rest_ = SplitBatch(&batch, done);
     co_return batch;
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
+  void Expect(size_t rows) override {
+    // Calls with effects must not run for rows that a LIMIT drops.
+    if (waits_) rows_max_ = std::max<size_t>(rows, 1);
+    input_->Expect(rows);
+  }
 
  private:
+  const std::vector<ExpressionPtr>* const expressions_;
+  const ExecutionContext* const context_;
+  const bool waits_;
+  size_t rows_max_ = kBatchRows;
   const Projection projection_;
   const CursorPtr input_;
   Batch rest_;  // Input rows for which the last batch had no room.

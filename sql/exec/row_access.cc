@@ -1,5 +1,6 @@
 #include "sql/exec/row_access.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -13,7 +14,38 @@ using runtime::Task;
 namespace {
 
 txn::LockMode ModeOf(RowLock lock) {
-  return lock == RowLock::kExclusive ? txn::LockMode::kExclusive : txn::LockMode::kShared;
+  return lock == RowLock::kExclusive || lock == RowLock::kExclusiveNoWait
+             ? txn::LockMode::kExclusive
+             : txn::LockMode::kShared;
+}
+
+bool IsNoWait(RowLock lock) {
+  return lock == RowLock::kSharedNoWait || lock == RowLock::kExclusiveNoWait;
+}
+
+Task<absl::Status> LockAtOnce(txn::Transaction* transaction, std::vector<txn::Key> keys,
+                              txn::LockMode mode) {
+  if (keys.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const std::vector<bool> granted,
+                      co_await transaction->TryLock(std::move(keys), mode));
+  if (std::ranges::count(granted, false) == 0) co_return absl::OkStatus();
+  co_return SqlError(sqlstate::kLockNotAvailable, "could not obtain lock on row");
+}
+
+Task<absl::StatusOr<txn::Values>> GetAtOnce(txn::Transaction* transaction,
+                                            std::vector<txn::Key> keys, txn::LockMode mode) {
+  CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, keys, mode));
+  co_return co_await transaction->Get(std::move(keys), mode);
+}
+
+// Locks the page's rows without waiting. The scan itself then adds the gaps between them.
+Task<absl::StatusOr<txn::ScanPage>> ScanAtOnce(txn::Transaction* transaction, txn::ScanQuery query,
+                                               txn::LockMode mode) {
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->PeekScan(query));
+  std::vector<txn::Key> keys;
+  for (txn::ScannedRow& row : page.rows) keys.push_back(std::move(row.key));
+  CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, std::move(keys), mode));
+  co_return co_await transaction->Scan(std::move(query), mode);
 }
 
 absl::Status ReadOnlyError() {
@@ -41,12 +73,38 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> RowAccess::ScanEach(
   co_return pages;
 }
 
+Task<absl::StatusOr<std::vector<bool>>> RowAccess::LockExistence(std::vector<txn::Key> keys) {
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await Get(std::move(keys), RowLock::kShared));
+  std::vector<bool> exist;
+  for (const auto& value : values) exist.push_back(value.has_value());
+  co_return exist;
+}
+
+Task<absl::StatusOr<std::vector<bool>>> RowAccess::TryLock(std::vector<txn::Key> keys,
+                                                           RowLock lock) {
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await Get(std::move(keys), lock));
+  co_return std::vector<bool>(values.size(), true);
+}
+
 Task<absl::StatusOr<txn::Values>> TransactionRows::Get(std::vector<txn::Key> keys, RowLock lock) {
+  if (lock == RowLock::kNone) return transaction_.Peek(std::move(keys));
+  if (IsNoWait(lock)) return GetAtOnce(&transaction_, std::move(keys), ModeOf(lock));
   return transaction_.Get(std::move(keys), ModeOf(lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, RowLock lock) {
+  if (lock == RowLock::kNone) return transaction_.PeekScan(std::move(query));
+  if (IsNoWait(lock)) return ScanAtOnce(&transaction_, std::move(query), ModeOf(lock));
   return transaction_.Scan(std::move(query), ModeOf(lock));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> TransactionRows::LockExistence(std::vector<txn::Key> keys) {
+  return transaction_.LockExistence(std::move(keys));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> TransactionRows::TryLock(std::vector<txn::Key> keys,
+                                                                 RowLock lock) {
+  return transaction_.TryLock(std::move(keys), ModeOf(lock));
 }
 
 absl::Status TransactionRows::Put(txn::Key key, std::string value) {

@@ -16,6 +16,8 @@
 
 namespace sql {
 
+class PendingChecks;  // Defined in write/pending_checks.h.
+
 class RowAccess {
  public:
   virtual ~RowAccess() = default;
@@ -31,6 +33,15 @@ class RowAccess {
   virtual std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const {
     return ranges;
   }
+  // Returns which keys exist, and keeps that true until the transaction ends.
+  virtual runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
+      std::vector<txn::Key> keys);
+  // Locks those keys that no other transaction holds, and returns which they are.
+  virtual runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
+                                                                   RowLock lock);
+  // The transaction's deferred constraints. If null, each statement checks all constraints.
+  virtual PendingChecks* pending_checks() { return nullptr; }
+
   // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;
   virtual absl::Status Delete(txn::Key key) = 0;
@@ -43,6 +54,10 @@ class TransactionRows final : public RowAccess {
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
+      std::vector<txn::Key> keys) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
+                                                           RowLock lock) override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 

@@ -6,7 +6,8 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/batch_meter.h"
 #include "sql/exec/step.h"
-#include "sql/expression/value_budget.h"
+#include "sql/exec/waiting_calls.h"
+#include "sql/plan/attribute.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -66,14 +67,9 @@ class ValuesCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
     for (BatchMeter meter; next_ < plan_.rows.size() && !meter.IsFull(batch); ++next_) {
-      Row& row = batch.emplace_back();
-      ValueBudget budget;
-      row.reserve(plan_.rows[next_].size());
-      for (const ExpressionPtr& expression : plan_.rows[next_]) {
-        CO_ASSIGN_OR_RETURN(Datum value, Evaluate(*expression, On(&context_, nullptr)));
-        if (!budget.Add(value)) co_return ValueBudget::Exceeded();
-        row.push_back(std::move(value));
-      }
+      CO_ASSIGN_OR_RETURN(Row row,
+                          co_await EvaluateAllWaiting(&plan_.rows[next_], nullptr, &context_));
+      batch.push_back(std::move(row));
     }
     co_return batch;
   }
@@ -103,6 +99,36 @@ class FilterCursor final : public Cursor {
   const Expression& condition_;
   const CursorPtr input_;
   const ExecutionContext& context_;
+};
+
+// A filter with effects, such as WHERE pg_try_advisory_lock(id). It returns one row at a time, so
+// it tests no more rows than its reader takes.
+class WaitingFilterCursor final : public Cursor {
+ public:
+  WaitingFilterCursor(const FilterPlan* plan, CursorPtr input, const ExecutionContext* context)
+      : condition_(*plan->condition), input_(std::move(input)), context_(*context) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    for (;;) {
+      if (next_ == rows_.size()) {
+        CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
+        next_ = 0;
+        if (rows_.empty()) co_return Batch();
+      }
+      const Row& row = rows_[next_++];
+      CO_ASSIGN_OR_RETURN(const Datum holds,
+                          co_await EvaluateWaiting(&condition_, &row, &context_));
+      if (IsTrue(holds)) co_return Batch(1, row);
+    }
+  }
+  void Expect(size_t rows) override { input_->Expect(rows); }
+
+ private:
+  const Expression& condition_;
+  const CursorPtr input_;
+  const ExecutionContext& context_;
+  Batch rows_;
+  size_t next_ = 0;
 };
 
 class LimitCursor final : public Cursor {
@@ -183,6 +209,8 @@ CursorPtr OpenStep(const ValuesPlan& node, ExecutionContext* context) {
   return std::make_unique<ValuesCursor>(&node, context);
 }
 CursorPtr OpenFilter(const FilterPlan& node, CursorPtr input, ExecutionContext* context) {
+  if (Waits(*node.condition))
+    return std::make_unique<WaitingFilterCursor>(&node, std::move(input), context);
   return std::make_unique<FilterCursor>(&node, std::move(input), context);
 }
 CursorPtr OpenStep(const FilterPlan& node, ExecutionContext* context) {

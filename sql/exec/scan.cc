@@ -5,6 +5,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/index_reader.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -110,8 +111,12 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
 
 }  // namespace
 
-CursorPtr OpenStep(const ScanPlan& node, ExecutionContext* context) {
+CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
   return std::make_unique<ScanCursor>(&node, context);
+}
+
+CursorPtr OpenStep(const ScanPlan& node, ExecutionContext* context) {
+  return node.hashed != nullptr ? OpenHashedScan(node, context) : OpenScan(node, context);
 }
 
 }  // namespace sql

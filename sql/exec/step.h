@@ -31,6 +31,7 @@ CursorPtr OpenStep(const FilterPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const ProjectPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const SortPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const LimitPlan& node, ExecutionContext* context);
+CursorPtr OpenStep(const LockRowsPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const DistinctPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const AggregatePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const WindowPlan& node, ExecutionContext* context);
@@ -44,10 +45,13 @@ CursorPtr OpenStep(const SubqueryPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const LateralJoinPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const RecursionPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const WorkingTablePlan& node, ExecutionContext* context);
+CursorPtr OpenStep(const CommonTablePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const UpdatePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const DeletePlan& node, ExecutionContext* context);
 
+// Reads from the store even if the scan has a HashedScan.
+CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context);
 // These read from `input` instead of the node's own input, for COPY FROM.
 CursorPtr OpenFilter(const FilterPlan& node, CursorPtr input, ExecutionContext* context);
 CursorPtr OpenProject(const ProjectPlan& node, CursorPtr input, ExecutionContext* context);

@@ -8,6 +8,7 @@
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/step.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -38,6 +39,13 @@ class SubqueryCursor final : public Cursor {
     size_t done = 0;
     for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done) {
       Row& row = batch[done];
+      if (plan_.guard != nullptr) {
+        CO_ASSIGN_OR_RETURN(const bool needed, Holds(*plan_.guard, On(&context_, &row)));
+        if (!needed) {
+          row.emplace_back();
+          continue;
+        }
+      }
       // An uncorrelated subquery runs only once.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
@@ -84,6 +92,9 @@ class SubqueryCursor final : public Cursor {
     MemoryHold memory(&context_);
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await subquery->Next());
+      if (batch.empty() && plan_.subquery->output[0].type.array) {
+        CO_ASSIGN_OR_RETURN(array, StackArrays(array.elements));
+      }
       if (batch.empty()) co_return Datum(std::move(array));
       for (Row& row : batch) {
         CO_RETURN_IF_ERROR(memory.Take(row[0].bytes()));

@@ -30,5 +30,13 @@ add_floor(
     type_name.cc
     placement.cc
     same_subquery.cc
+    change_target.cc
+    definition_binder.cc
+    function_table.cc
+    implication.cc
+    insert_planner.cc
+    named_queries.cc
+    record_binder.cc
+    reference_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
   PACKAGES absl::status absl::statusor absl::strings absl::inlined_vector)

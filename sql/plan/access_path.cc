@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sql/plan/estimates.h"
+#include "sql/plan/implication.h"
 
 namespace sql {
 namespace {
@@ -130,6 +131,8 @@ class PathChooser {
     std::optional<AccessPath> best;
     for (const Index& index : request_.table.table->indexes) {
       if (index.state != Index::State::kPublic) continue;
+      if (index.partial() && !HasAllRows(index)) continue;
+      AddExpressionTests(index);
       AccessPath path = PathOf(index);
       if (!best.has_value() || path.cost < best->cost) best = std::move(path);
     }
@@ -137,6 +140,32 @@ class PathChooser {
   }
 
  private:
+  // Whether a partial index has an entry for each row that the conditions select.
+  bool HasAllRows(const Index& index) const {
+    const TableColumns& table = request_.table;
+    return table.rules != nullptr &&
+           Implies(MakeAnd(request_.conditions),
+                   OnAttributes(table.rules->Of(index).predicate, table.first));
+  }
+
+  // Treats conditions on the index's expressions as conditions on their hidden columns.
+  void AddExpressionTests(const Index& index) {
+    const TableColumns& table = request_.table;
+    if (table.rules == nullptr) return;
+    for (const ComputedColumn& key : table.rules->Of(index).expressions) {
+      const ExpressionPtr indexed = OnAttributes(key.value, table.first);
+      const auto to_column = [&](const ExpressionPtr& part) {
+        return AlikeButForType(*part, *indexed)
+                   ? MakeColumnRef(part->type, table.first + key.column, {})
+                   : nullptr;
+      };
+      for (size_t i = 0; i < request_.conditions.size(); ++i) {
+        const ExpressionPtr condition = Rewrite(request_.conditions[i], to_column);
+        if (condition != request_.conditions[i]) AddKeyTests(table, condition, i, &tests_);
+      }
+    }
+  }
+
   AccessPath PathOf(const Index& index) {
     Match match = MatchIndex(index, tests_);
     for (size_t i = 0; i < request_.conditions.size(); ++i) {
@@ -144,6 +173,10 @@ class PathChooser {
       std::optional<Match> branches = MatchBranches(index, i);
       if (branches.has_value() && branches->IsNarrowerThan(match)) match = *std::move(branches);
     }
+    // An index is made partial to keep it small.
+    if (index.partial())
+      match.selectivity *=
+          std::min(kPartialIndexShare, SelectivityOf(request_.table.rules->Of(index).predicate));
     return MakePath(index, std::move(match));
   }
 

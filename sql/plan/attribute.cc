@@ -124,6 +124,16 @@ Volatility VolatilityOf(const Expression& expression) {
   return volatility;
 }
 
+bool Waits(const Expression& expression) {
+  if (const auto* call = std::get_if<Call>(&expression.node))
+    return call->function->waits || AnyWaits(call->arguments);
+  return AnyWaits(PartsOf(expression));
+}
+
+bool AnyWaits(const std::vector<ExpressionPtr>& expressions) {
+  return std::ranges::any_of(expressions, [](const ExpressionPtr& part) { return Waits(*part); });
+}
+
 bool IsConstant(const ExpressionPtr& expression) { return As<Constant>(expression) != nullptr; }
 
 }  // namespace sql

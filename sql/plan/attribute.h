@@ -67,6 +67,9 @@ bool AlikeButForType(const Expression& a, const Expression& b);
 
 // Returns the highest volatility among the expression's function calls.
 Volatility VolatilityOf(const Expression& expression);
+// Whether the expression calls a function that may wait, which Evaluate() cannot run.
+bool Waits(const Expression& expression);
+bool AnyWaits(const std::vector<ExpressionPtr>& expressions);
 // Whether the expression is a Constant node.
 bool IsConstant(const ExpressionPtr& expression);
 

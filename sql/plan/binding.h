@@ -4,18 +4,21 @@
 
 #include <cstddef>
 #include <deque>
-#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/definition_binder.h"
 #include "sql/plan/key_tests.h"
+#include "sql/plan/scope.h"
 #include "sql/plan/table_sizes.h"
 #include "sql/syntax/statement.h"
 
@@ -30,16 +33,14 @@ struct AttributeInfo {
   // The source table, if the attribute is a plain table column.
   const Table* table = nullptr;
   size_t column = 0;  // The column's position in that table.
+  // If set, references to the attribute stand for this expression (change_target.h).
+  ExpressionPtr definition = {};
 };
 
 class Binding {
  public:
   // `sizes` supplies row counts and may be null.
-  Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr)
-      : catalog_(catalog),
-        sizes_(sizes),
-        parameters_{std::move(parameter_types)},
-        resolver_(&parameters_) {}
+  Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr);
   Binding(const Binding&) = delete;
   Binding& operator=(const Binding&) = delete;
 
@@ -56,13 +57,8 @@ class Binding {
   // Describes a table that was added. `first` is the result of AddTable().
   TableColumns ColumnsOf(const Table& table, Attribute first) const;
 
-  // The named fields of a composite attribute, used to resolve (row).name.
-  using Fields = std::vector<std::pair<std::string_view, Attribute>>;
-  void SetFields(Attribute row, Fields fields) { rows_.emplace(row, std::move(fields)); }
-  // Returns null if the attribute is not composite.
-  const Fields* FieldsOf(Attribute row) const {
-    const auto found = rows_.find(row);
-    return found == rows_.end() ? nullptr : &found->second;
+  void Define(Attribute attribute, ExpressionPtr value) {
+    attributes_[attribute].definition = std::move(value);
   }
 
   const AttributeInfo& Info(Attribute attribute) const { return attributes_[attribute]; }
@@ -86,12 +82,42 @@ class Binding {
   size_t AddWorkingTable() { return working_tables_++; }
   size_t working_tables() const { return working_tables_; }
 
+  // Plan steps and variables are numbered across all queries of the statement.
+  size_t AddStep() { return steps_++; }
+  size_t steps() const { return steps_; }
+  size_t AddVariable() { return variables_++; }
+  size_t variables() const { return variables_; }
+
   // The binders of the clauses around the subquery that is being bound, outermost first.
   std::vector<ExpressionBinder*>& enclosing() { return enclosing_; }
 
   // Records that the statement has FOR UPDATE or FOR SHARE.
   void LocksRows() { locks_rows_ = true; }
   bool locks_rows() const { return locks_rows_; }
+  // Records that the statement may read tables after its first write.
+  void HoldWrites() { holds_writes_ = true; }
+  bool holds_writes() const { return holds_writes_; }
+
+  // A WITH query that runs once for all its uses.
+  struct Materialized {
+    const syntax::CommonTable* source = nullptr;
+    CommonTablePlan plan;
+  };
+  std::deque<Materialized>& materialized() { return materialized_; }
+
+  // The tables and views on whose definitions the plan depends.
+  std::set<TableId>& relations() { return relations_; }
+  // Parses a view's query, and keeps it for the lifetime of the binding.
+  absl::StatusOr<const syntax::Select*> ParseView(const Table& view);
+  const std::deque<syntax::Statement>& parsed_views() const { return views_; }
+  // The views that are being expanded, outermost first.
+  std::vector<TableId>& open_views() { return open_views_; }
+
+  // Records in `uses`, unless it is null, what the names outside views refer to.
+  void RecordUses(NameUses* uses) { uses_ = uses; }
+  void NoteRelation(const Table& table, int position);
+  void NoteColumn(const Scope::Column& column, int position);
+  void NoteStar(const std::vector<Scope::Column>& columns, int position);
 
  private:
   const Catalog& catalog_;
@@ -104,8 +130,15 @@ class Binding {
   size_t volatile_calls_ = 0;
   std::vector<const syntax::CommonTable*> used_;
   bool locks_rows_ = false;
-  std::map<Attribute, Fields> rows_;
+  bool holds_writes_ = false;
+  std::deque<Materialized> materialized_;
+  std::set<TableId> relations_;
+  std::deque<syntax::Statement> views_;
+  std::vector<TableId> open_views_;
+  NameUses* uses_ = nullptr;
   size_t working_tables_ = 0;
+  size_t steps_ = 0;
+  size_t variables_ = 0;
   std::vector<ExpressionBinder*> enclosing_;
 };
 

@@ -70,6 +70,14 @@ absl::Status NestedAggregate(int position) {
   return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
 }
 
+absl::Status CheckStar(const syntax::FunctionCall& aggregate, int position) {
+  if (aggregate.star || !aggregate.arguments.empty()) return absl::OkStatus();
+  return SqlError(sqlstate::kWrongObjectType,
+                  absl::StrCat(aggregate.name.back(),
+                               "(*) must be used to call a parameterless aggregate function"),
+                  position);
+}
+
 // Checks that a DISTINCT aggregate sorts only by its arguments. `written` holds the arguments
 // before implicit casts.
 absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const AggregateCallPlan& plan,
@@ -98,7 +106,13 @@ void MoveBehind(std::vector<T>* target, std::vector<T> source) {
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionCall& node,
                                                          int position) {
+  if (!node.argument_names.empty() &&
+      (node.over != nullptr || IsRowFunction(node.name) || IsAggregate(node.name.back())))
+    return NotSupported("an argument by name in this function", position);
   if (node.over != nullptr) return BindWindow(node, position);
+
+  if (IsClusterFunction(node.name) && (!clause_.row_functions || !guards_.empty()))
+    return BindClusterCall(node, position);
   if (IsRowFunction(node.name)) return BindRowFunction(node, position);
   ASSIGN_OR_RETURN(const std::string name, FunctionName(binding_, node.name, position));
   if (IsAggregate(name)) return BindAggregate(node, position);
@@ -109,7 +123,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
   RETURN_IF_ERROR(CheckPlainCall(node, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   ASSIGN_OR_RETURN(ExpressionPtr bound,
-                   binding_.resolver().MakeCall(name, std::move(arguments), position));
+                   name == "pg_sleep"
+                       ? MakeSleep(&binding_, std::move(arguments), position)
+                       : binding_.resolver().MakeNamedCall(name, std::move(arguments),
+                                                           node.argument_names, position));
   const Call* const call = As<Call>(bound);
   if (call != nullptr && call->function->volatility == Volatility::kVolatile)
     binding_.CountVolatileCall();
@@ -128,7 +145,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentVa
   if (name == "current_timestamp") return now_as({TypeId::kTimestamptz});
   if (name == "localtimestamp") return now_as(kTimestampType);
   if (name == "current_date") return now_as(kDateType);
-  if (name == "localtime" || name == "current_time") return now_as(kTimeType);
+  if (name == "current_time") return now_as({TypeId::kTimetz});
+  if (name == "localtime") return now_as(kTimeType);
   if (name == "current_catalog") return resolver.MakeCall("current_database", {}, position);
   if (name == "current_schema") return resolver.MakeCall("current_schema", {}, position);
   if (name == "session_user") return resolver.MakeCall("session_user", {}, position);
@@ -141,16 +159,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
   Found inside{.share_subqueries = node.distinct};
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
-  if (name == "array_agg" && arguments.size() == 1 && arguments[0]->type.array)
-    return NotSupported("an array of more than one dimension", position);
-  if (!node.star && arguments.empty()) {
-    return SqlError(
-        sqlstate::kWrongObjectType,
-        absl::StrCat(name, "(*) must be used to call a parameterless aggregate function"),
-        position);
-  }
+  RETURN_IF_ERROR(CheckStar(node, position));
   ASSIGN_OR_RETURN(Resolver::AggregateCall call,
-                   binding_.resolver().MakeAggregate(name, arguments, position));
+                   binding_.resolver().MakeAggregate(name, arguments, position, node.distinct));
   AggregateCallPlan plan{.aggregate = call.aggregate,
                          .arguments = std::move(call.arguments),
                          .distinct = node.distinct};
@@ -165,7 +176,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
   if (plan.filter != nullptr) AddAttributes(*plan.filter, &used);
   ASSIGN_OR_RETURN(ExpressionBinder* const owner,
                    OwnerOfAggregate(DependenciesOf(inside, std::move(used)), position));
-  return owner->AddAggregate(std::move(plan), std::move(inside.subqueries), position);
+  return owner->AddAggregate(std::move(plan), call.result, std::move(inside.subqueries), position);
 }
 
 // An aggregate belongs to the innermost query whose columns it uses (PostgreSQL's manual, 4.2.7).
@@ -191,7 +202,8 @@ bool ExpressionBinder::HasAggregateAmong(const AttributeSet& attributes) const {
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::AddAggregate(
-    AggregateCallPlan plan, std::vector<logical::Subquery> subqueries, int position) {
+    AggregateCallPlan plan, const Type& type, std::vector<logical::Subquery> subqueries,
+    int position) {
   if (!clause_.aggregates) {
     if (std::string_view(clause_.name) == "an aggregate") return NestedAggregate(position);
     return NotAllowed("aggregate functions", clause_.name, position);
@@ -200,7 +212,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddAggregate(
   for (const logical::Aggregation::Call& other : found_.aggregates) {
     if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
   }
-  const Attribute result = binding_.Add(plan.aggregate->name, plan.aggregate->result);
+  const Attribute result = binding_.Add(plan.aggregate->name, type);
   found_.aggregates.push_back({.result = result, .plan = std::move(plan)});
   return binding_.Ref(result);
 }
@@ -242,12 +254,13 @@ absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& no
   ASSIGN_OR_RETURN(plan->function, FunctionName(binding_, node.name, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   if (IsAggregate(plan->function)) {
+    RETURN_IF_ERROR(CheckStar(node, position));
     ASSIGN_OR_RETURN(
         Resolver::AggregateCall call,
         binding_.resolver().MakeAggregate(plan->function, std::move(arguments), position));
     plan->aggregate = call.aggregate;
     plan->arguments = std::move(call.arguments);
-    *type = call.aggregate->result;
+    *type = call.result;
     return absl::OkStatus();
   }
   const WindowFunction* const function = FindWindowFunction(plan->function);
@@ -268,6 +281,10 @@ absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& no
     // The result has the common type of the value and of the default of lag() and lead().
     std::vector<ExpressionPtr> values = {arguments[0]};
     if (arguments.size() == 3) values.push_back(arguments[2]);
+    if (values.size() == 1 && values[0]->type == kUnknownType) {
+      return SqlError(sqlstate::kDatatypeMismatch,
+                      "could not determine polymorphic type because input has type unknown");
+    }
     *type = binding_.resolver()
                 .CommonType(values, plan->function, position)
                 .value_or(arguments[0]->type);
@@ -283,6 +300,17 @@ absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& no
   }
   plan->arguments = std::move(arguments);
   return absl::OkStatus();
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindClusterCall(const syntax::FunctionCall& node,
+                                                                int position) {
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  ASSIGN_OR_RETURN(RowFunction call,
+                   ResolveRowFunction(&binding_, node.name, std::move(arguments), position));
+  call.arguments.insert(call.arguments.begin(), MakeConstant(kTextType, Datum(call.function)));
+  binding_.CountVolatileCall();
+  return MakeExpression(kTextType, Call{&ClusterCall(), std::move(call.arguments)});
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::FunctionCall& node,
@@ -310,14 +338,14 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::Fu
   };
   for (const logical::FunctionScan& other : found_.row_functions) {
     if (!MayWait(scan.function) && same(other)) {
-      return RowValue(other.columns, node.name.back());
+      return RowValue(other.columns);
     }
   }
   for (const RowFunction::Column& column : function.columns) {
     scan.columns.push_back(binding_.Add(column.name, column.type));
   }
   found_.row_functions.push_back(std::move(scan));
-  return RowValue(found_.row_functions.back().columns, node.name.back());
+  return RowValue(found_.row_functions.back().columns);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound conditional,
@@ -325,41 +353,26 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound condit
                                                                     int position) const {
   if (!conditional.ok() || found_.row_functions.empty()) return conditional;
   const AttributeSet used = DependenciesOf(found_, AttributesOf(**conditional));
-  const AttributeSet always = DependenciesOf(found_, AttributesOf(*PartsOf(**conditional).front()));
   for (const logical::FunctionScan& function : found_.row_functions) {
     for (const Attribute column : function.columns) {
-      if (!used.Has(column)) continue;
-      if (!MayWait(function.function)) {
-        return SqlError(sqlstate::kFeatureNotSupported,
-                        absl::StrCat("set-returning functions are not allowed in ", name),
-                        position);
-      }
-      if (!always.Has(column))
-        return NotSupported(absl::StrCat(function.function, "() in a branch of ", name), position);
+      if (!used.Has(column) || MayWait(function.function)) continue;
+      return SqlError(sqlstate::kFeatureNotSupported,
+                      absl::StrCat("set-returning functions are not allowed in ", name), position);
     }
   }
   return conditional;
 }
 
-// Returns a function's result as one value. Several columns form a composite, which is represented
-// as text when used as a whole.
-absl::StatusOr<ExpressionPtr> ExpressionBinder::RowValue(const std::vector<Attribute>& columns,
-                                                         std::string_view name) {
+// Returns a function's result as one value. Several columns form a record.
+absl::StatusOr<ExpressionPtr> ExpressionBinder::RowValue(const std::vector<Attribute>& columns) {
   if (columns.size() == 1) return binding_.Ref(columns[0]);
-  std::vector<ExpressionPtr> text;
-  Binding::Fields fields;
+  std::vector<ExpressionPtr> fields;
+  std::vector<std::string> names;
   for (const Attribute column : columns) {
-    text.push_back(MakeConstant(kTextType, Datum(text.empty() ? "(" : ",")));
-    text.push_back(binding_.Ref(column));
-    fields.emplace_back(binding_.Info(column).name, column);
+    fields.push_back(binding_.Ref(column));
+    names.emplace_back(binding_.Info(column).name);
   }
-  text.push_back(MakeConstant(kTextType, Datum(")")));
-  ASSIGN_OR_RETURN(ExpressionPtr value,
-                   binding_.resolver().MakeCall("concat", std::move(text), -1));
-  const Attribute row = binding_.Add(name, value->type);
-  binding_.SetFields(row, std::move(fields));
-  found_.rows.push_back({.attribute = row, .value = std::move(value)});
-  return binding_.Ref(row);
+  return binding_.resolver().MakeRow(std::move(fields), names, -1);
 }
 
 }  // namespace sql

@@ -12,6 +12,12 @@ namespace sql {
 
 using Conditions = std::vector<ExpressionPtr>;
 
+// Returns the terms of an AND, or else the condition itself.
+inline Conditions TermsOf(const ExpressionPtr& condition) {
+  const auto* const all = As<AndExpression>(condition);
+  return all != nullptr ? all->terms : Conditions{condition};
+}
+
 // Removes and returns the items that satisfy `fits`. Both lists keep their order.
 template <typename Item, typename Fits>
 std::vector<Item> TakeIf(std::vector<Item>* items, const Fits& fits) {

@@ -45,7 +45,7 @@ struct RowEstimate {
   double operator()(const logical::Recursion& node) const {
     return kRounds * RowsOf(*node.first.relation);
   }
-  double operator()(const logical::WorkingTable&) const { return kFewRows; }
+  double operator()(const logical::WorkingTable& node) const { return node.rows; }
   template <typename Other>
   double operator()(const Other& node) const {
     return RowsOf(*node.input);

@@ -24,10 +24,14 @@ double SelectivityOf(const ExpressionPtr& condition);
 inline constexpr double kEqualSelectivity = 0.01;
 inline constexpr double kRangeSelectivity = 0.3;
 inline constexpr double kOtherSelectivity = 0.3;
+// The largest fraction of a table that a partial index is assumed to hold.
+inline constexpr double kPartialIndexShare = 0.1;
 
 // The cost of a random read, where reading the next row of a range costs 1. It applies to each
 // entry of a non-covering index and to each lookup of a join.
 inline constexpr double kLookupCost = 8;
+// The cost of a request to a shard that cannot be batched with others.
+inline constexpr double kRoundTripCost = 200;
 // The cost of sorting a row or adding it to a hash table.
 inline constexpr double kKeepCost = 2;
 

@@ -1,5 +1,6 @@
 // EXPLAIN: formats a plan in PostgreSQL's style, with each step's details below its title.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,7 +35,8 @@ std::string NameOf(const Table& table) {
 std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
   std::vector<std::string> terms;
   const auto name = [&](size_t place) -> const std::string& {
-    return scan.table->columns[scan.index->columns[place].column].name;
+    const Column& column = scan.table->columns[scan.index->columns[place].column];
+    return column.is_index_expression() ? column.generated_text : column.name;
   };
   for (size_t i = 0; i < span.prefix.size(); ++i) {
     const bool array = std::find(span.arrays.begin(), span.arrays.end(), i) != span.arrays.end();
@@ -94,6 +96,10 @@ class Explainer {
     indent_ = indent;
   }
 
+  void AddOnce(const CommonTablePlan& plan) {
+    if (shown_.insert(plan.table).second) Add(plan.query, "Once: ");
+  }
+
   void operator()(const ValuesPlan& plan) {
     Title(plan.rows.size() == 1 && plan.rows[0].empty() ? "Result" : "Values Scan");
   }
@@ -124,6 +130,10 @@ class Explainer {
     Title("Limit");
     if (plan.count != nullptr) Detail("Count", ToText(*plan.count));
     if (plan.offset != nullptr) Detail("Offset", ToText(*plan.offset));
+    Add(plan.input);
+  }
+  void operator()(const LockRowsPlan& plan) {
+    Title("LockRows Skip Locked");
     Add(plan.input);
   }
   void operator()(const DistinctPlan& plan) {
@@ -213,6 +223,10 @@ class Explainer {
     Add(plan.next, "Again and again: ");
   }
   void operator()(const WorkingTablePlan&) { Title("Scan of what was found last"); }
+  void operator()(const CommonTablePlan& plan) {
+    Title("CTE Scan");
+    AddOnce(plan);
+  }
   void operator()(const InsertPlan& plan) {
     Title(absl::StrCat("Insert on ", NameOf(*plan.table)));
     if (plan.conflict.has_value()) {
@@ -254,6 +268,8 @@ class Explainer {
       Detail("        or", absl::StrCat(plan.spans.size() - kSpansShown, " more"));
     if (plan.filter != nullptr)
       Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter", ToText(*plan.filter));
+    if (plan.hashed != nullptr)
+      Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
     if (plan.limit != nullptr) Detail("Limit", ToText(*plan.limit));
     if (plan.lock == RowLock::kExclusive) Detail("Lock", "exclusive");
   }
@@ -292,7 +308,8 @@ class Explainer {
 
   std::vector<std::string>& lines_;
   const StepNote& note_;
-  size_t title_ = 0;  // The line of the step that is being written.
+  std::set<size_t> shown_;  // The materialized queries that have been written.
+  size_t title_ = 0;        // The line of the step that is being written.
   size_t indent_ = 0;
   size_t depth_ = 0;
 };
@@ -301,7 +318,9 @@ class Explainer {
 
 std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note) {
   std::vector<std::string> lines;
-  Explainer(&lines, note).Add(statement.plan);
+  Explainer explainer(&lines, note);
+  explainer.Add(statement.plan);
+  for (const CommonTablePlan& change : statement.changes) explainer.AddOnce(change);
   return lines;
 }
 

@@ -1,10 +1,12 @@
 #include "sql/plan/expression_binder.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/shared_operands.h"
@@ -38,6 +40,7 @@ ExpressionPtr OrFalse(ExpressionPtr expression) {
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   return std::visit([&](const auto& node) { return BindNode(node, expression.position); },
                     expression.node);
 }
@@ -55,6 +58,7 @@ absl::StatusOr<std::vector<SortKey>> ExpressionBinder::BindOrder(
   std::vector<SortKey> keys;
   for (const syntax::OrderBy& key : order) {
     ASSIGN_OR_RETURN(ExpressionPtr expression, Bind(*key.expression));
+    RETURN_IF_ERROR(CheckComparable(*expression, "ordering"));
     keys.push_back({.expression = std::move(expression),
                     .order = {.descending = key.descending,
                               .nulls_first = key.nulls_first.value_or(key.descending)}});
@@ -126,18 +130,24 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Literal& 
     case syntax::Literal::Kind::kBitString:
       break;
   }
-  return NotSupported("a bit string", position);
+  return binding_.resolver().Cast(constant(kUnknownType, Datum(node.text)), {TypeId::kBit},
+                                  CastContext::kImplicit, position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnName& node,
                                                          int position) {
-  ASSIGN_OR_RETURN(const Attribute attribute, scope_.Find(node.name, position));
+  const absl::StatusOr<const Scope::Column*> column = scope_.Find(node.name, position);
+  if (!column.ok()) {
+    if (node.name.size() == 1 && HasState(column.status(), sqlstate::kUndefinedColumn) &&
+        scope_.FindRange(node.name) != nullptr)
+      return BindWholeRow(node.name, position);
+    return column.status();
+  }
+  binding_.NoteColumn(**column, position);
+  const Attribute attribute = (*column)->attribute;
   const AttributeInfo& info = binding_.Info(attribute);
+  if (info.definition != nullptr) return info.definition;
   return MakeExpression(info.type, ColumnRef{attribute, std::string(info.name)}, position);
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Star&, int position) {
-  return NotSupported("a whole row as a value", position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Parameter& node,
@@ -151,12 +161,31 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DefaultVa
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Cast& node, int position) {
-  ASSIGN_OR_RETURN(const Type type, BindType(node.type));
-  const auto* elements = std::get_if<syntax::ArrayOf>(&node.operand->node);
-  if (elements != nullptr && elements->elements.empty() && type.array)
-    return MakeExpression(type, Constant{Datum(Array{})}, position);
-  ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.operand));
-  return binding_.resolver().Cast(std::move(operand), type, CastContext::kExplicit, position);
+  ASSIGN_OR_RETURN(const Type type, BindType(binding_.catalog(), node.type));
+  return BindAs(*node.operand, type, position);
+}
+
+// A cast of ARRAY[...] applies to each element, so the elements need no common type.
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAs(const syntax::Expression& operand,
+                                                       const Type& type, int position) {
+  Resolver& resolver = binding_.resolver();
+  const auto* const array = std::get_if<syntax::ArrayOf>(&operand.node);
+  ExpressionPtr value;
+  if (array == nullptr || !type.array) {
+    ASSIGN_OR_RETURN(value, Bind(operand));
+  } else if (array->elements.empty()) {
+    value = MakeExpression(BaseTypeOf(type), Constant{Datum(Array{})}, position);
+  } else {
+    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> elements, BindAll(array->elements));
+    const bool nested = std::ranges::any_of(
+        elements, [](const ExpressionPtr& element) { return element->type.array; });
+    const Type each = nested ? BaseTypeOf(type) : ElementTypeOf(type);
+    for (ExpressionPtr& element : elements) {
+      ASSIGN_OR_RETURN(element, resolver.Cast(element, each, CastContext::kExplicit, position));
+    }
+    ASSIGN_OR_RETURN(value, resolver.MakeArray(std::move(elements), operand.position));
+  }
+  return resolver.Cast(std::move(value), type, CastContext::kExplicit, position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& node,
@@ -183,43 +212,6 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayOf& 
   return binding_.resolver().MakeArray(std::move(elements), position);
 }
 
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::RowOf&, int position) {
-  return NotSupported("a row as a value", position);
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subscript& node,
-                                                         int position) {
-  ASSIGN_OR_RETURN(ExpressionPtr array, Bind(*node.array));
-  ASSIGN_OR_RETURN(ExpressionPtr index, Bind(*node.index));
-  if (IsVector(array->type)) {
-    // Subscripts of int2vector and oidvector start at 0.
-    ASSIGN_OR_RETURN(
-        index,
-        binding_.resolver().MakeOperator(
-            "+", {std::move(index), MakeConstant(kIntegerType, Datum(int64_t{1}))}, position));
-  }
-  return binding_.resolver().MakeOperator("[]", {std::move(array), std::move(index)}, position);
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Field& node, int position) {
-  ASSIGN_OR_RETURN(const ExpressionPtr row, Bind(*node.row));
-  const ColumnRef* const column = As<ColumnRef>(row);
-  const Binding::Fields* const fields =
-      column == nullptr ? nullptr : binding_.FieldsOf(column->slot);
-  if (fields == nullptr) {
-    return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat("column notation .", node.name, " applied to type ",
-                                 TypeName(row->type), ", which is not a composite type"),
-                    position);
-  }
-  for (const auto& [name, attribute] : *fields) {
-    if (name == node.name) return binding_.Ref(attribute);
-  }
-  return SqlError(sqlstate::kUndefinedColumn,
-                  absl::StrCat("column \"", node.name, "\" not found in data type record"),
-                  position);
-}
-
 // --- Conditions ---
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::And& node, int) {
@@ -242,6 +234,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::IsTest& n
   ExpressionPtr test;
   if (node.kind == syntax::IsTest::Kind::kNull) {
     ASSIGN_OR_RETURN(std::vector<ExpressionPtr> columns, BindRow(*node.operand));
+    if (!IsRow(*node.operand)) return Resolver::MakeNullTest(columns[0], node.negated);
     std::vector<ExpressionPtr> terms;
     // A row IS NULL if all its fields are null, and IS NOT NULL if none is.
     for (ExpressionPtr& column : columns) {
@@ -266,8 +259,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::IsTest& n
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctFrom& node,
                                                          int position) {
-  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, BindRow(*node.left));
-  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> right, BindRow(*node.right));
+  std::vector<ExpressionPtr> left;
+  std::vector<ExpressionPtr> right;
+  RETURN_IF_ERROR(BindSides(*node.left, *node.right, &left, &right));
   if (left.size() != right.size())
     return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
                     position);
@@ -297,6 +291,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
     ASSIGN_OR_RETURN(operand, Bind(*node.operand));
     operand = Repeatable(operand, &shared);
   }
+  const size_t outer_guards = guards_.size();
   std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
   for (const syntax::Case::When& when : node.whens) {
     ASSIGN_OR_RETURN(ExpressionPtr condition, Bind(*when.condition));
@@ -308,31 +303,41 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
       ASSIGN_OR_RETURN(condition,
                        ToCondition(std::move(condition), "CASE/WHEN", when.condition->position));
     }
+    guards_.push_back(condition);
     ASSIGN_OR_RETURN(ExpressionPtr result, Bind(*when.result));
+    guards_.back() = Not(OrFalse(condition));
     whens.emplace_back(std::move(condition), std::move(result));
   }
   ExpressionPtr otherwise;
   if (node.otherwise != nullptr) {
     ASSIGN_OR_RETURN(otherwise, Bind(*node.otherwise));
   }
+  guards_.resize(outer_guards);
   ASSIGN_OR_RETURN(const ExpressionPtr body,
                    binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position));
   return WithoutRowFunctions(shared.Around(body), "CASE", position);
 }
 
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCoalesce(const syntax::Expressions& terms,
+                                                             int position) {
+  std::vector<ExpressionPtr> values;
+  for (const syntax::ExpressionPtr& term : terms) {
+    ASSIGN_OR_RETURN(values.emplace_back(), Bind(*term));
+    guards_.push_back(IsNull(values.back()));
+  }
+  guards_.resize(guards_.size() - terms.size());
+  return WithoutRowFunctions(binding_.resolver().MakeCoalesce(std::move(values), position),
+                             "COALESCE", position);
+}
+
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& node,
                                                          int position) {
+  using Kind = syntax::Special::Kind;
+  if (node.kind == Kind::kCoalesce) return BindCoalesce(node.arguments, position);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
-  switch (node.kind) {
-    case syntax::Special::Kind::kCoalesce:
-      return WithoutRowFunctions(binding_.resolver().MakeCoalesce(std::move(arguments), position),
-                                 "COALESCE", position);
-    case syntax::Special::Kind::kGreatest:
-      return binding_.resolver().MakeCall("greatest", std::move(arguments), position);
-    case syntax::Special::Kind::kLeast:
-      return binding_.resolver().MakeCall("least", std::move(arguments), position);
-    case syntax::Special::Kind::kNullIf:
-      break;
+  if (node.kind != Kind::kNullIf) {
+    return binding_.resolver().MakeCall(node.kind == Kind::kGreatest ? "greatest" : "least",
+                                        std::move(arguments), position);
   }
   SharedOperands shared;
   arguments[0] = Repeatable(arguments[0], &shared);
@@ -350,12 +355,28 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
 
 // --- Comparisons ---
 
-absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindRow(
-    const syntax::Expression& expression) {
-  if (const auto* row = std::get_if<syntax::RowOf>(&expression.node); row != nullptr)
-    return BindAll(row->elements);
-  ASSIGN_OR_RETURN(ExpressionPtr bound, Bind(expression));
-  return std::vector<ExpressionPtr>{std::move(bound)};
+absl::Status CheckComparable(const Expression& value, const char* operation) {
+  if (value.type == kUnknownType || IsComparable(value.type)) return absl::OkStatus();
+  return SqlError(sqlstate::kUndefinedFunction,
+                  absl::StrCat("could not identify an ", operation, " operator for type ",
+                               TypeName(value.type)),
+                  value.position);
+}
+
+absl::Status ExpressionBinder::BindSides(const syntax::Expression& a, const syntax::Expression& b,
+                                         std::vector<ExpressionPtr>* left,
+                                         std::vector<ExpressionPtr>* right) {
+  const auto* const subquery = std::get_if<syntax::Subquery>(&b.node);
+  const bool selected = subquery != nullptr && clause_.subqueries &&
+                        subquery->kind == syntax::Subquery::Kind::kScalar;
+  if (IsRow(a) && (IsRow(b) || selected)) {
+    ASSIGN_OR_RETURN(*left, BindRow(a));
+    ASSIGN_OR_RETURN(*right, selected ? BindRowSubquery(*subquery, b.position) : BindRow(b));
+  } else {
+    ASSIGN_OR_RETURN(left->emplace_back(), Bind(a));
+    ASSIGN_OR_RETURN(right->emplace_back(), Bind(b));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
@@ -413,8 +434,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Operator&
     return binding_.resolver().MakeOperator(node.name, {std::move(left), std::move(right)},
                                             position);
   }
-  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, BindRow(*node.left));
-  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> right, BindRow(*node.right));
+  std::vector<ExpressionPtr> left;
+  std::vector<ExpressionPtr> right;
+  RETURN_IF_ERROR(BindSides(*node.left, *node.right, &left, &right));
   return Compare(node.name, left, right, position);
 }
 

@@ -41,11 +41,14 @@ struct Found {
   std::vector<logical::Subquery> below_aggregates = {};
   std::vector<logical::Window::Call> windows = {};
   std::vector<logical::FunctionScan> row_functions = {};
-  // Composite values built from the columns of `row_functions`.
-  std::vector<logical::Computed> rows = {};
   // Expressions will be compared with each other, so a subquery that is written twice gets one
   // attribute.
   bool share_subqueries = false;
+};
+
+struct NamedValue {
+  std::string_view name;
+  ExpressionPtr value;
 };
 
 class ExpressionBinder {
@@ -70,6 +73,14 @@ class ExpressionBinder {
                                              int position);
   // Binds the elements of a ROW(...). Any other expression yields a list of one.
   absl::StatusOr<std::vector<ExpressionPtr>> BindRow(const syntax::Expression& expression);
+  // Binds a subquery that returns at most one row, and returns the values of its columns.
+  absl::StatusOr<std::vector<ExpressionPtr>> BindRowSubquery(const syntax::Subquery& node,
+                                                             int position);
+  // Binds one item of a select list or of ROW(...). `table.*` and `(record).*` yield several values.
+  absl::Status BindItem(const syntax::Expression& item, std::vector<NamedValue>* values);
+  // Returns the column value `whole` after SET `part` = `value`, where `part` is like column[1].name.
+  absl::StatusOr<ExpressionPtr> AssignPart(const ExpressionPtr& whole,
+                                           const syntax::Expression& part, ExpressionPtr value);
 
  private:
   using Bound = absl::StatusOr<ExpressionPtr>;
@@ -77,7 +88,7 @@ class ExpressionBinder {
   // Defined in expression_binder.cc.
   Bound BindNode(const syntax::Literal& node, int position);
   Bound BindNode(const syntax::ColumnName& node, int position);
-  Bound BindNode(const syntax::Star& node, int position);
+
   Bound BindNode(const syntax::Parameter& node, int position);
   Bound BindNode(const syntax::Operator& node, int position);
   Bound BindNode(const syntax::ArrayComparison& node, int position);
@@ -92,10 +103,18 @@ class ExpressionBinder {
   Bound BindNode(const syntax::Cast& node, int position);
   Bound BindNode(const syntax::Collate& node, int position);
   Bound BindNode(const syntax::ArrayOf& node, int position);
+
+  Bound BindNode(const syntax::DefaultValue& node, int position);
+  // Defined in record_binder.cc.
+  Bound BindNode(const syntax::Star& node, int position);
   Bound BindNode(const syntax::RowOf& node, int position);
   Bound BindNode(const syntax::Subscript& node, int position);
   Bound BindNode(const syntax::Field& node, int position);
-  Bound BindNode(const syntax::DefaultValue& node, int position);
+  Bound BindWholeRow(const syntax::Name& table, int position);
+  // Binds consecutive subscripts, and returns the expression that they apply to.
+  absl::StatusOr<const syntax::Expression*> BindSubscripts(const syntax::Subscript& last,
+                                                           std::vector<BoundSubscript>* subscripts);
+  Bound PartOf(const ExpressionPtr& whole, const syntax::Expression& part);
   // Defined in call_binder.cc.
   Bound BindNode(const syntax::FunctionCall& node, int position);
   Bound BindNode(const syntax::CurrentValue& node, int position);
@@ -107,21 +126,27 @@ class ExpressionBinder {
   absl::StatusOr<std::vector<ExpressionPtr>> BindConditions(const syntax::Expressions& terms,
                                                             const char* of_what);
 
+  Bound BindAs(const syntax::Expression& operand, const Type& type, int position);
+  // Binds the sides of a comparison: field by field if both are row constructors, else as one value.
+  absl::Status BindSides(const syntax::Expression& a, const syntax::Expression& b,
+                         std::vector<ExpressionPtr>* left, std::vector<ExpressionPtr>* right);
+  Bound BindCoalesce(const syntax::Expressions& terms, int position);
   Bound BindAggregate(const syntax::FunctionCall& node, int position);
   // Returns the binder of the query level that owns an aggregate over `used`. Fails with 42803 if
   // the aggregate is misplaced.
   absl::StatusOr<ExpressionBinder*> OwnerOfAggregate(const AttributeSet& used, int position);
   bool HasAggregateAmong(const AttributeSet& attributes) const;
-  Bound AddAggregate(AggregateCallPlan plan, std::vector<logical::Subquery> subqueries,
-                     int position);
+  Bound AddAggregate(AggregateCallPlan plan, const Type& type,
+                     std::vector<logical::Subquery> subqueries, int position);
   // Fails with 0A000 if CASE or COALESCE contains a set-returning function, which it could not
   // skip.
   Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
   Bound BindWindow(const syntax::FunctionCall& node, int position);
   absl::Status BindWindowFunction(const syntax::FunctionCall& node, int position,
                                   WindowCallPlan* plan, Type* type);
+  Bound BindClusterCall(const syntax::FunctionCall& node, int position);
   Bound BindRowFunction(const syntax::FunctionCall& node, int position);
-  Bound RowValue(const std::vector<Attribute>& columns, std::string_view name);
+  Bound RowValue(const std::vector<Attribute>& columns);
 
   Bound AddSubquery(SubqueryPlan::Kind kind, logical::RelationPtr query, ExpressionPtr value,
                     const Type& type, const char* name);
@@ -132,10 +157,15 @@ class ExpressionBinder {
   const Scope& scope_;
   const Clause clause_;
   Found& found_;
+  // The conditions under which the enclosing CASE and COALESCE reach the current expression.
+  std::vector<ExpressionPtr> guards_;
 };
 
 // Returns COALESCE(expression, false).
 ExpressionPtr OrFalse(ExpressionPtr expression);
+
+// Fails with 42883 if the value's type has no "equality" or "ordering" operator, like json.
+absl::Status CheckComparable(const Expression& value, const char* operation);
 
 }  // namespace sql
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/function_table.h"
 #include "sql/plan/query_binder.h"
-#include "sql/plan/row_function.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -47,6 +47,11 @@ absl::Status CheckNotBeingDefined(const CommonTables& with, const std::string& n
   return absl::OkStatus();
 }
 
+Scope::TableEntry RangeOf(const syntax::TableName& name, const Table& table) {
+  if (name.alias.empty()) return {.name = table.name, .schema = table.schema, .relation = &table};
+  return {.name = name.alias, .hidden = table.name, .relation = &table};
+}
+
 class FromBinder {
  public:
   FromBinder(Binding* binding, const CommonTables* with) : binding_(*binding), with_(with) {}
@@ -71,7 +76,7 @@ class FromBinder {
                                         int position);
   absl::StatusOr<From> BindCommonTable(const CommonTables& with, size_t index,
                                        const syntax::TableName& node, int position);
-  absl::StatusOr<From> NameQuery(Query query, std::string_view name,
+  absl::StatusOr<From> NameQuery(Query query, const Scope::TableEntry& range,
                                  const std::vector<std::string>& aliases,
                                  const std::vector<std::string>& more_aliases, int position);
   static absl::Status AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
@@ -107,6 +112,11 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
     }
   }
   ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node.name, position));
+  binding_.NoteRelation(*table, position);
+  if (table->kind == Table::Kind::kView) {
+    ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, *table, position));
+    return NameQuery(std::move(query), RangeOf(node, *table), node.column_aliases, {}, position);
+  }
   const Attribute first = binding_.AddTable(*table);
   From from;
   RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
@@ -138,26 +148,9 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
 
 absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_t index,
                                                  const syntax::TableName& node, int position) {
-  // A WITH query is bound again at each use, so each use gets its own best plan.
   const syntax::CommonTable& table = (*with.tables)[index];
-  const CommonTables before{.tables = with.tables,
-                            .visible = index,
-                            .scope = with.scope,
-                            .outer = with.outer,
-                            .defining = table.recursive ? &table : nullptr};
-  const size_t volatile_calls = binding_.volatile_calls();
-  ASSIGN_OR_RETURN(std::optional<Query> recursion,
-                   BindRecursion(&binding_, table, with.scope, before));
-  Query query;
-  if (recursion.has_value()) {
-    query = *std::move(recursion);
-  } else {
-    ASSIGN_OR_RETURN(query, BindQuery(&binding_, *table.select, with.scope, &before));
-  }
-  // Inlining a volatile query twice would give each use different values.
-  if (!binding_.UseFirst(&table) && binding_.volatile_calls() != volatile_calls)
-    return NotSupported("using a WITH query twice that calls volatile functions", position);
-  return NameQuery(std::move(query), node.alias.empty() ? table.name : node.alias,
+  ASSIGN_OR_RETURN(Query query, BindCommonQuery(&binding_, with, index, position));
+  return NameQuery(std::move(query), {.name = node.alias.empty() ? table.name : node.alias},
                    node.column_aliases, table.column_aliases, position);
 }
 
@@ -165,20 +158,20 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::SubqueryTable& node, int
                                           const Scope* outer, const Scope* beside) {
   ASSIGN_OR_RETURN(Query query,
                    BindQuery(&binding_, *node.select, node.lateral ? beside : outer, with_));
-  return NameQuery(std::move(query), node.alias, node.column_aliases, {}, position);
+  return NameQuery(std::move(query), {.name = node.alias}, node.column_aliases, {}, position);
 }
 
-absl::StatusOr<From> FromBinder::NameQuery(Query query, std::string_view name,
+absl::StatusOr<From> FromBinder::NameQuery(Query query, const Scope::TableEntry& range,
                                            const std::vector<std::string>& aliases,
                                            const std::vector<std::string>& more_aliases,
                                            int position) {
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
   if (std::max(aliases.size(), more_aliases.size()) > query.columns.size()) {
-    return TooManyAliases(name, query.columns.size(), std::max(aliases.size(), more_aliases.size()),
-                          position);
+    return TooManyAliases(range.name, query.columns.size(),
+                          std::max(aliases.size(), more_aliases.size()), position);
   }
   From from;
-  from.scope.AddTable({.name = name});
+  from.scope.AddTable(range);
   std::vector<logical::Computed> computed;
   for (size_t i = 0; i < query.columns.size(); ++i) {
     const Query::Column& column = query.columns[i];
@@ -186,17 +179,18 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, std::string_view name,
                                          : i < more_aliases.size()
                                              ? std::string_view(more_aliases[i])
                                              : column.name;
+    const ColumnId id = range.relation != nullptr ? range.relation->columns[i].id : ColumnId();
     const ColumnRef* const ref = As<ColumnRef>(column.value);
     // A column that the subquery passes through keeps its attribute, unless it is an outer
     // reference.
     if (ref != nullptr && query.relation->attributes.Has(ref->slot) &&
         binding_.Info(ref->slot).type == column.value->type) {
-      from.scope.AddColumn(column_name, ref->slot);
+      from.scope.AddColumn(column_name, ref->slot, /*in_star=*/true, id);
       continue;
     }
     const Attribute attribute = binding_.Add(column_name, column.value->type);
     computed.push_back({.attribute = attribute, .value = column.value});
-    from.scope.AddColumn(column_name, attribute);
+    from.scope.AddColumn(column_name, attribute, /*in_star=*/true, id);
   }
   from.relation = std::move(query.relation);
   if (!computed.empty()) {
@@ -210,65 +204,27 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, std::string_view name,
 
 absl::StatusOr<From> FromBinder::BindNode(const syntax::FunctionTable& node, int position,
                                           const Scope*, const Scope* beside) {
-  const auto* const call = std::get_if<syntax::FunctionCall>(&node.call->node);
-  Found found;
   const Scope nothing(nullptr, with_);
-  ExpressionBinder binder(&binding_, beside != nullptr ? beside : &nothing,
-                          {.name = "functions in FROM"}, &found);
-  RowFunction function;
-  std::vector<ExpressionPtr> row;
-  if (call != nullptr && call->over == nullptr && IsRowFunction(call->name)) {
-    RETURN_IF_ERROR(CheckPlainCall(*call, node.call->position));
-    std::vector<ExpressionPtr> arguments;
-    for (const syntax::ExpressionPtr& argument : call->arguments) {
-      ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(*argument));
-      arguments.push_back(std::move(bound));
-    }
-    ASSIGN_OR_RETURN(function, ResolveRowFunction(&binding_, call->name, std::move(arguments),
-                                                  node.call->position));
-  } else {
-    // A scalar function yields one row.
-    ASSIGN_OR_RETURN(ExpressionPtr value, binder.Bind(*node.call));
-    function.columns.push_back(
-        {.name = call != nullptr ? std::string_view(call->name.back()) : std::string_view(),
-         .type = value->type});
-    row.push_back(std::move(value));
-  }
-  if (node.with_ordinality) {
-    function.with_ordinality = true;
-    function.columns.push_back({.name = "ordinality", .type = kBigintType});
-    if (!row.empty()) row.push_back(MakeConstant(kBigintType, Datum(int64_t{1})));
-  }
-
-  From from;
-  const std::string_view name = node.alias.empty() ? function.columns[0].name : node.alias;
-  from.scope.AddTable({.name = name});
-  if (node.column_aliases.size() > function.columns.size())
-    return TooManyAliases(name, function.columns.size(), node.column_aliases.size(), position);
-  std::vector<Attribute> columns;
-  for (size_t i = 0; i < function.columns.size(); ++i) {
-    // If a function returns a single column, the table alias also names that column.
-    const bool alone = function.columns.size() - (function.with_ordinality ? 1 : 0) == 1;
-    const std::string_view column =
-        i < node.column_aliases.size()           ? std::string_view(node.column_aliases[i])
-        : i == 0 && alone && !node.alias.empty() ? std::string_view(node.alias)
-                                                 : function.columns[i].name;
-    columns.push_back(binding_.Add(column, function.columns[i].type));
-    from.scope.AddColumn(column, columns.back());
-  }
-  if (!row.empty()) {
-    from.relation = logical::Make(logical::Values{.rows = {std::move(row)}, .columns = columns});
-  } else {
-    from.relation = logical::Make(logical::FunctionScan{.function = std::move(function.function),
-                                                        .arguments = std::move(function.arguments),
-                                                        .with_ordinality = function.with_ordinality,
-                                                        .columns = columns});
-  }
-  from.relation = JoinSubqueries(std::move(from.relation), std::move(found.subqueries));
-  return from;
+  Scope::TableEntry range{.name = node.alias};
+  ASSIGN_OR_RETURN(Query query, BindFunctionTable(&binding_, beside != nullptr ? *beside : nothing,
+                                                  node, &range));
+  return NameQuery(std::move(query), range, node.column_aliases, {}, position);
 }
 
 // --- Joins ---
+
+// Gives the nullable side of an outer join an attribute that tells whether its row is present.
+void MarkPresence(Binding* binding, From* side) {
+  for (const Scope::Column& column : side->scope.columns()) {
+    if (IsNeverNull(*side->relation, *binding->Ref(column.attribute)))
+      return side->scope.SetPresence(column.attribute);
+  }
+  const Attribute presence = binding->Add("present", kBooleanType);
+  side->scope.SetPresence(presence);
+  side->relation = logical::Make(
+      logical::Extend{.input = std::move(side->relation),
+                      .columns = {{presence, MakeConstant(kBooleanType, Datum(true))}}});
+}
 
 // The right side of a RIGHT or FULL JOIN has rows without a left row, so it cannot refer to one.
 absl::Status CheckNotLateral(const From& left, const From& right, int position) {
@@ -316,6 +272,8 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
                    (right_nullable ? of_nullable : *this).Bind(*node.right, outer, &beside_right));
   if (left_nullable) RETURN_IF_ERROR(CheckNotLateral(left, right, node.right->position));
 
+  if (left_nullable) MarkPresence(&binding_, &left);
+  if (right_nullable) MarkPresence(&binding_, &right);
   Scope both(outer, with_);
   RETURN_IF_ERROR(both.Append(left.scope, position));
   RETURN_IF_ERROR(both.Append(right.scope, position));
@@ -352,7 +310,14 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
         logical::Extend{.input = std::move(from.relation), .columns = std::move(merged)});
   }
   from.scope = std::move(both);
-  return from;
+  if (node.alias.empty()) return from;
+  Query all{.relation = std::move(from.relation), .columns = {}};
+  for (const Scope::Column& column : from.scope.columns()) {
+    if (!column.in_star) continue;
+    binding_.NoteColumn(column, -1);
+    all.columns.push_back({column.name, binding_.Ref(column.attribute)});
+  }
+  return NameQuery(std::move(all), {.name = node.alias}, node.column_aliases, {}, position);
 }
 
 // Attaches each subquery of ON to the join input that it refers to. If it refers to both, it goes
@@ -360,6 +325,8 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
 absl::Status FromBinder::AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
                                        int position, RelationPtr* left, RelationPtr* right) {
   for (logical::Subquery& subquery : subqueries) {
+    // A guard could make the subquery depend on both sides.
+    subquery.guard = nullptr;
     const AttributeSet wanted = OuterAttributesOf(subquery);
     const bool of_left = wanted.HasAnyOf((*left)->attributes);
     const bool of_both = of_left && wanted.HasAnyOf((*right)->attributes);
@@ -381,9 +348,8 @@ absl::StatusOr<std::vector<std::string>> FromBinder::SharedColumns(const syntax:
   std::vector<std::string> shared;
   for (const Scope::Column& column : left.scope.columns()) {
     if (!column.in_star) continue;
-    ASSIGN_OR_RETURN(const std::optional<Attribute> other,
-                     right.scope.FindHere(column.name, position));
-    if (other.has_value()) shared.emplace_back(column.name);
+    ASSIGN_OR_RETURN(const Scope::Column* const other, right.scope.FindHere(column.name, position));
+    if (other != nullptr) shared.emplace_back(column.name);
   }
   return shared;
 }
@@ -394,13 +360,13 @@ absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, Joi
                                       std::vector<logical::Computed>* merged) {
   size_t place = 0;
   for (const std::string& name : names) {
-    ASSIGN_OR_RETURN(const std::optional<Attribute> a, left.FindHere(name, position));
-    ASSIGN_OR_RETURN(const std::optional<Attribute> b, right.FindHere(name, position));
-    if (!a.has_value() || !b.has_value()) {
+    ASSIGN_OR_RETURN(const Scope::Column* const a, left.FindHere(name, position));
+    ASSIGN_OR_RETURN(const Scope::Column* const b, right.FindHere(name, position));
+    if (a == nullptr || b == nullptr) {
       return SqlError(
           sqlstate::kUndefinedColumn,
           absl::StrCat("column \"", name, "\" specified in USING clause does not exist in ",
-                       a.has_value() ? "right" : "left", " table"),
+                       a != nullptr ? "right" : "left", " table"),
           position);
     }
     if (std::count(names.begin(), names.end(), name) > 1) {
@@ -408,8 +374,10 @@ absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, Joi
           sqlstate::kDuplicateColumn,
           absl::StrCat("column name \"", name, "\" appears more than once in USING clause"));
     }
-    const ExpressionPtr in_left = binding_.Ref(*a);
-    const ExpressionPtr in_right = binding_.Ref(*b);
+    binding_.NoteColumn(*a, -1);
+    binding_.NoteColumn(*b, -1);
+    const ExpressionPtr in_left = binding_.Ref(a->attribute);
+    const ExpressionPtr in_right = binding_.Ref(b->attribute);
     ASSIGN_OR_RETURN(ExpressionPtr equal,
                      binding_.resolver().MakeOperator("=", {in_left, in_right}, position));
     conditions->push_back(std::move(equal));
@@ -419,14 +387,14 @@ absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, Joi
     const bool of_right = kind == JoinKind::kRight ||
                           (kind == JoinKind::kInner && !SameKind(in_left->type, either->type));
     const std::string_view kept = binding_.Keep(name);
-    Attribute one = of_right ? *b : *a;
+    Attribute one = (of_right ? b : a)->attribute;
     if (kind == JoinKind::kFull || !SameKind(binding_.Info(one).type, either->type)) {
       one = binding_.Add(kept, either->type);
       merged->push_back(
           {.attribute = one,
            .value = kind == JoinKind::kFull ? either : PartsOf(*either)[of_right ? 1 : 0]});
     }
-    both->Merge(kept, one, *a, *b, place++);
+    both->Merge(kept, one, a->attribute, b->attribute, place++);
   }
   return absl::OkStatus();
 }
@@ -437,6 +405,10 @@ absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Nam
                                        int position) {
   const std::string_view schema = name.size() > 1 ? name[name.size() - 2] : std::string_view();
   const Table* const table = binding.catalog().FindTable(schema, name.back());
+  if (table != nullptr && table->kind == Table::Kind::kComposite) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("\"", table->name, "\" is a composite type"), position);
+  }
   if (table != nullptr) return table;
   return SqlError(sqlstate::kUndefinedTable,
                   absl::StrCat("relation \"", std::string(schema), schema.empty() ? "" : ".",
@@ -446,17 +418,14 @@ absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Nam
 
 absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,
                         Attribute first, int position) {
-  if (name.alias.empty()) {
-    scope->AddTable({.name = table.name, .schema = table.schema});
-  } else {
-    scope->AddTable({.name = name.alias, .hidden = table.name});
-  }
+  scope->AddTable(RangeOf(name, table));
   size_t visible = 0;
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const Column& column = table.columns[i];
+    if (column.is_index_expression()) continue;
     const bool renamed = !column.hidden && visible < name.column_aliases.size();
     scope->AddColumn(renamed ? std::string_view(name.column_aliases[visible]) : column.name,
-                     first + i, !column.hidden);
+                     first + i, !column.hidden, column.id);
     visible += column.hidden ? 0 : 1;
   }
   if (name.column_aliases.size() > visible)

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
 
 namespace sql {
@@ -52,7 +53,9 @@ const logical::Scan* AsStoredTable(const logical::Relation& relation) {
 }
 
 // A volatile condition that names no table, such as random() < 0.1, runs for each joined row.
+// So does a condition that may wait.
 bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
+  if (Waits(condition)) return true;
   if (join.inputs.size() == 1 || VolatilityOf(condition) != Volatility::kVolatile) return false;
   const AttributeSet used = AttributesOf(condition);
   return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
@@ -63,6 +66,30 @@ bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
 bool IsEquality(const ExpressionPtr& condition) {
   const Call* const call = As<Call>(condition);
   return call != nullptr && call->function->comparison == Comparison::kEqual;
+}
+
+// If the equalities cover a unique key of a table on either side, each row of the other side matches
+// one row of that table. Returns the size of the largest such table, or 0 if there is none.
+double KeyedTableRows(const Binding& binding, const Conditions& conditions) {
+  AttributeSet equated;
+  for (const ExpressionPtr& condition : conditions) {
+    if (!IsEquality(condition)) continue;
+    for (const ExpressionPtr& side : As<Call>(condition)->arguments) {
+      if (const auto* column = As<ColumnRef>(side)) equated.Add(column->slot);
+    }
+  }
+  double rows = 0;
+  equated.ForEach([&](Attribute attribute) {
+    const AttributeInfo& info = binding.Info(attribute);
+    if (info.table == nullptr) return;
+    const Attribute first = attribute - info.column;
+    const auto is_equated = [&](const IndexColumn& key) { return equated.Has(first + key.column); };
+    for (const Index& index : info.table->indexes) {
+      if (index.unique && !index.partial() && std::ranges::all_of(index.columns, is_equated))
+        rows = std::max(rows, binding.ColumnsOf(*info.table, first).rows);
+    }
+  });
+  return rows;
 }
 
 // If the condition equates `column` with a column of `relation`, returns the latter, or else null.
@@ -109,6 +136,17 @@ void JoinPlanner::Collect(const logical::Join& join) {
 
 Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
   Collect(join);
+  Conditions last;
+  std::copy_if(join.conditions.begin(), join.conditions.end(), std::back_inserter(last),
+               [&](const ExpressionPtr& condition) { return RunsAfterJoin(*condition, join); });
+  if (last.empty()) return JoinAll(wanted);
+  Wanted below = wanted;
+  below.attributes.AddAll(AttributesOf(last));
+  below.first = nullptr;
+  return planner_.Filter(JoinAll(below), last);
+}
+
+Step JoinPlanner::JoinAll(const Wanted& wanted) {
   if (inputs_.size() == 1) return Begin(&inputs_[0], wanted);
   for (Input& input : inputs_) {
     const Right& right = input.right;
@@ -132,10 +170,7 @@ Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
     Input& next = inputs_[ChooseNext(step.plan->rows)];
     step = Add(std::move(step), &next, wanted.attributes);
   }
-  Conditions last;
-  std::copy_if(join.conditions.begin(), join.conditions.end(), std::back_inserter(last),
-               [&](const ExpressionPtr& condition) { return RunsAfterJoin(*condition, join); });
-  return planner_.Filter(std::move(step), last);
+  return step;
 }
 
 bool JoinPlanner::GivesOrder(const Input& input, const Wanted& wanted) {
@@ -173,14 +208,17 @@ size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
 
 size_t JoinPlanner::ChooseNext(double rows) const {
   size_t next = inputs_.size();
-  double least = 0;
+  std::pair<bool, double> least;
   for (size_t i = 0; i < inputs_.size(); ++i) {
     const Input& input = inputs_[i];
     if (input.joined || !joined_.HasAll(input.outer)) continue;
+    if (runtime::Interrupted()) return i;  // The plan will be discarded.
     const Way way = FindWay(JoinKind::kInner, rows, input.right, ConditionsWith(input), {});
-    if (next != inputs_.size() && way.cost + way.rows >= least) continue;
+    // A join that may multiply the rows waits for those that cannot.
+    const std::pair rank(way.many_to_many, way.cost + way.rows);
+    if (next != inputs_.size() && rank >= least) continue;
     next = i;
-    least = way.cost + way.rows;
+    least = rank;
   }
   return next;
 }
@@ -303,7 +341,13 @@ JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Rig
   }
   way.cost += right_rows * kKeepCost + left_rows;
   way.rows = left_rows * std::max(1.0, right_rows);
-  if (std::any_of(conditions.begin(), conditions.end(), IsEquality)) {
+  const double keyed = KeyedTableRows(planner_.binding(), conditions);
+  way.many_to_many = keyed == 0 && right_rows > 1 && left_rows > 1;
+  if (keyed > 0 && kind == JoinKind::kInner) {
+    // Selectivities are guesses, and too low an estimate leads to many lookups.
+    constexpr double kKeptMin = 0.1;
+    way.rows = std::max({1.0, kKeptMin * left_rows, way.rows / keyed});
+  } else if (std::any_of(conditions.begin(), conditions.end(), IsEquality)) {
     way.rows = std::max(left_rows, right_rows);
   } else {
     for (const ExpressionPtr& condition : conditions) way.rows *= SelectivityOf(condition);
@@ -327,6 +371,9 @@ JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Rig
   way.rows = std::min(way.rows, left_rows * path.rows);
   if (cost >= way.cost) return way;
   way.cost = cost;
+  way.many_to_many = false;
+  // Without locks, a row need not match the index entry that led to it.
+  if (right.scan->lock == RowLock::kNone) path.filter = request.conditions;
   way.lookup = std::move(path);
   return way;
 }

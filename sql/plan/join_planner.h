@@ -47,9 +47,11 @@ class JoinPlanner {
     std::optional<AccessPath> lookup = {};
     double rows = 0;
     double cost = 0;
+    bool many_to_many = false;  // It uses neither a unique key nor an index.
   };
 
   void Collect(const logical::Join& join);
+  Step JoinAll(const Wanted& wanted);
   // Whether all columns of the wanted order belong to this input's table.
   static bool GivesOrder(const Input& input, const Wanted& wanted);
   size_t ChooseFirst(const Wanted& wanted) const;

@@ -21,21 +21,6 @@ bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
   return known;
 }
 
-Comparison Mirrored(Comparison comparison) {
-  switch (comparison) {
-    case Comparison::kLess:
-      return Comparison::kGreater;
-    case Comparison::kLessEqual:
-      return Comparison::kGreaterEqual;
-    case Comparison::kGreater:
-      return Comparison::kLess;
-    case Comparison::kGreaterEqual:
-      return Comparison::kLessEqual;
-    default:
-      return comparison;
-  }
-}
-
 // Returns the literal prefix of a LIKE pattern.
 std::string PrefixOf(const std::string& pattern) {
   std::string prefix;
@@ -95,8 +80,7 @@ std::optional<std::vector<ExpressionPtr>> ElementsOf(const ExpressionPtr& array)
   if (const auto* const written = As<ArrayExpression>(array)) return written->elements;
   const Constant* const constant = As<Constant>(array);
   if (constant == nullptr || constant->value.is_null()) return std::nullopt;
-  Type type = array->type;
-  type.array = false;
+  const Type type = ElementTypeOf(array->type);
   std::vector<ExpressionPtr> elements;
   for (const Datum& element : constant->value.array().elements)
     elements.push_back(MakeConstant(type, element));
@@ -141,6 +125,21 @@ void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size
     tests->push_back({.column = *column,
                       .values = {MakeConstant(kBooleanType, Datum(negation == nullptr))},
                       .condition = number});
+  }
+}
+
+Comparison Mirrored(Comparison comparison) {
+  switch (comparison) {
+    case Comparison::kLess:
+      return Comparison::kGreater;
+    case Comparison::kLessEqual:
+      return Comparison::kGreaterEqual;
+    case Comparison::kGreater:
+      return Comparison::kLess;
+    case Comparison::kGreaterEqual:
+      return Comparison::kLessEqual;
+    default:
+      return comparison;
   }
 }
 

@@ -9,6 +9,7 @@
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/table_rules.h"
 
 namespace sql {
 
@@ -28,7 +29,8 @@ struct KeyTest {
 struct TableColumns {
   const Table* table = nullptr;
   Attribute first = 0;
-  double rows = 0;  // The table's estimated row count.
+  double rows = 0;                    // The table's estimated row count.
+  const TableRules* rules = nullptr;  // Set if the table has partial or expression indexes.
 
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();
@@ -38,6 +40,9 @@ struct TableColumns {
 // Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests);
+
+// Returns the comparison that holds with its operands swapped.
+Comparison Mirrored(Comparison comparison);
 
 }  // namespace sql
 

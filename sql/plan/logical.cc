@@ -57,7 +57,7 @@ struct Given {
   AttributeSet operator()(const SetOperation& node) const { return Of(node.columns); }
   AttributeSet operator()(const Recursion& node) const { return Of(node.columns); }
   AttributeSet operator()(const WorkingTable& node) const { return Of(node.columns); }
-  template <typename Other>  // Distinct, Sort and Limit keep their input's attributes.
+  template <typename Other>  // The other steps keep their input's attributes.
   AttributeSet operator()(const Other& node) const {
     return node.input->attributes;
   }
@@ -93,6 +93,7 @@ struct References {
     AttributeSet inside;
     References{&inside}.Add(node.query);
     References{&inside}.Add(node.value);
+    References{&inside}.Add(node.guard);
     inside.Remove(node.query->attributes);
     found->AddAll(inside);
   }
@@ -140,6 +141,7 @@ struct References {
     Add(node.input);
     Add(node.keys);
   }
+  void operator()(const LockRows& node) const { Add(node.input); }
   void operator()(const Limit& node) const {
     Add(node.input);
     Add(node.count);

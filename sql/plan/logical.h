@@ -51,6 +51,8 @@ struct Subquery {
   RelationPtr query;
   ExpressionPtr value;  // Evaluated on the query's rows. Null for kExists.
   Attribute result = 0;
+  // A condition on the outer row. Unless it holds, the query does not run and the result is null.
+  ExpressionPtr guard = {};
 };
 
 // --- Operators ---
@@ -111,6 +113,12 @@ struct Limit {
   ExpressionPtr count;   // Null without LIMIT.
   ExpressionPtr offset;  // Null without OFFSET.
 };
+// SKIP LOCKED: keeps the rows whose part in each of `tables` can be locked at once.
+struct LockRows {
+  RelationPtr input;
+  std::vector<TableColumns> tables;
+  RowLock lock = RowLock::kExclusive;
+};
 // UNION ALL of any number of inputs, INTERSECT and EXCEPT of two. Gives `columns` only.
 struct SetOperation {
   enum class Kind : uint8_t { kUnionAll, kIntersect, kExcept };
@@ -133,15 +141,18 @@ struct Recursion {
   size_t table = 0;
   std::vector<Attribute> columns;
 };
+// Rows that the executor keeps: the last iteration of a recursion, or a materialized WITH query.
 struct WorkingTable {
   size_t table = 0;
   std::vector<Attribute> columns;
+  double rows = 100;   // An estimate.
+  PlanPtr query = {};  // Set for a materialized query.
 };
 
 struct Relation {
   using Node =
       std::variant<Values, Scan, FunctionScan, Subquery, Join, PairJoin, Extend, Apply, Aggregation,
-                   Window, Distinct, Sort, Limit, SetOperation, Recursion, WorkingTable>;
+                   Window, Distinct, Sort, Limit, LockRows, SetOperation, Recursion, WorkingTable>;
   Node node;
   AttributeSet attributes;  // The output attributes.
 };

@@ -88,8 +88,8 @@ ExpressionPtr PhysicalPlanner::VariableFor(Attribute attribute, const Type& type
   for (const auto& [known, variable] : frame_->variables) {
     if (known == attribute) return MakeExpression(type, VariableRef{variable});
   }
-  frame_->variables.emplace_back(attribute, variables_);
-  return MakeExpression(type, VariableRef{variables_++});
+  frame_->variables.emplace_back(attribute, binding_.AddVariable());
+  return MakeExpression(type, VariableRef{frame_->variables.back().second});
 }
 
 ExpressionPtr PhysicalPlanner::Lower(const ExpressionPtr& expression, const Layout& layout) {
@@ -124,6 +124,29 @@ std::vector<SortKey> PhysicalPlanner::Lower(const std::vector<SortKey>& keys,
   return lowered;
 }
 
+ExpressionPtr PhysicalPlanner::LowerOn(const ExpressionPtr& expression, Step* input) {
+  if (expression == nullptr || !Waits(*expression)) return Lower(expression, input->layout);
+  Layout layout = input->layout;
+  ProjectPlan project{.input = input->plan, .expressions = {}};
+  for (const Attribute attribute : layout)
+    project.expressions.push_back(Lower(binding_.Ref(attribute), layout));
+  project.expressions.push_back(Lower(expression, layout));
+  layout.push_back(binding_.Add("call", expression->type));
+  *input = MakeStep(std::move(project), layout, input->plan->rows, input->ordering);
+  return Lower(binding_.Ref(layout.back()), layout);
+}
+
+std::vector<ExpressionPtr> PhysicalPlanner::LowerOn(std::vector<ExpressionPtr> expressions,
+                                                    Step* input) {
+  for (ExpressionPtr& expression : expressions) expression = LowerOn(expression, input);
+  return expressions;
+}
+
+std::vector<SortKey> PhysicalPlanner::LowerOn(std::vector<SortKey> keys, Step* input) {
+  for (SortKey& key : keys) key.expression = LowerOn(key.expression, input);
+  return keys;
+}
+
 // --- Steps ---
 
 OutputColumn PhysicalPlanner::OutputOf(Attribute attribute) const {
@@ -140,7 +163,7 @@ Step PhysicalPlanner::MakeStep(Plan::Node node, Layout layout, double rows, Orde
   auto plan = std::make_shared<Plan>();
   plan->node = std::move(node);
   plan->rows = rows;
-  plan->step = steps_++;
+  plan->step = binding_.AddStep();
   plan->output.reserve(layout.size());
   for (const Attribute attribute : layout) plan->output.push_back(OutputOf(attribute));
   return {.plan = std::move(plan), .layout = std::move(layout), .ordering = std::move(ordering)};
@@ -161,7 +184,10 @@ Step PhysicalPlanner::BuildWith(const logical::Relation& relation, const Layout&
                                 const AttributeSet& wanted) {
   Wanted all = AllRows(wanted);
   for (const Attribute attribute : first_columns) all.attributes.Add(attribute);
-  Step input = Build(relation, all);
+  return StartWith(Build(relation, all), first_columns);
+}
+
+Step PhysicalPlanner::StartWith(Step input, const Layout& first_columns) {
   if (input.layout.size() >= first_columns.size() &&
       std::equal(first_columns.begin(), first_columns.end(), input.layout.begin()))
     return input;
@@ -257,7 +283,7 @@ Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wante
   Wanted below = Below(wanted, node.input->attributes);
   std::vector<const logical::Computed*> computed;
   for (const logical::Computed& column : node.columns) {
-    if (!wanted.attributes.Has(column.attribute)) continue;
+    if (!wanted.attributes.Has(column.attribute) && !Waits(*column.value)) continue;
     computed.push_back(&column);
     AddAttributes(*column.value, &below.attributes);
   }
@@ -308,14 +334,14 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
   AggregatePlan aggregate;
   Layout layout;
   for (const logical::Computed& group : node.groups) {
-    aggregate.groups.push_back(Lower(group.value, input.layout));
+    aggregate.groups.push_back(LowerOn(group.value, &input));
     layout.push_back(group.attribute);
   }
   for (const logical::Aggregation::Call* call : calls) {
     AggregateCallPlan lowered = call->plan;
-    lowered.arguments = Lower(lowered.arguments, input.layout);
-    lowered.filter = Lower(lowered.filter, input.layout);
-    lowered.order = Lower(lowered.order, input.layout);
+    lowered.arguments = LowerOn(lowered.arguments, &input);
+    lowered.filter = LowerOn(lowered.filter, &input);
+    lowered.order = LowerOn(lowered.order, &input);
     aggregate.aggregates.push_back(std::move(lowered));
     layout.push_back(call->result);
   }
@@ -341,15 +367,15 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
   }
   Step input = Build(*node.input, AllRows(used));
   WindowPlan window;
-  Layout layout = input.layout;
   for (const logical::Window::Call& call : node.calls) {
     WindowCallPlan lowered = call.plan;
-    lowered.arguments = Lower(lowered.arguments, input.layout);
-    lowered.partition_by = Lower(lowered.partition_by, input.layout);
-    lowered.order_by = Lower(lowered.order_by, input.layout);
+    lowered.arguments = LowerOn(lowered.arguments, &input);
+    lowered.partition_by = LowerOn(lowered.partition_by, &input);
+    lowered.order_by = LowerOn(lowered.order_by, &input);
     window.calls.push_back(std::move(lowered));
-    layout.push_back(call.result);
   }
+  Layout layout = input.layout;
+  for (const logical::Window::Call& call : node.calls) layout.push_back(call.result);
   const double rows = input.plan->rows;
   window.input = std::move(input.plan);
   return MakeStep(std::move(window), std::move(layout), rows);
@@ -361,7 +387,8 @@ Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wan
   for (const ExpressionPtr& key : node.keys) AddAttributes(*key, &below.attributes);
   Step input = Build(*node.input, below);
   const double rows = std::max(1.0, input.plan->rows / 2);
-  DistinctPlan distinct{.input = std::move(input.plan), .keys = Lower(node.keys, input.layout)};
+  std::vector<ExpressionPtr> keys = LowerOn(node.keys, &input);
+  DistinctPlan distinct{.input = std::move(input.plan), .keys = std::move(keys)};
   return MakeStep(std::move(distinct), std::move(input.layout), rows, std::move(input.ordering));
 }
 
@@ -380,9 +407,8 @@ Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted)
   Step input = Build(*node.input, below);
   if (!order.empty() && input.ordering.Satisfies(order)) return input;
   const double rows = first == nullptr ? input.plan->rows : std::min(input.plan->rows, wanted.rows);
-  SortPlan sort{.input = std::move(input.plan),
-                .keys = Lower(node.keys, input.layout),
-                .limit = Lower(first, {})};
+  std::vector<SortKey> keys = LowerOn(node.keys, &input);
+  SortPlan sort{.input = std::move(input.plan), .keys = std::move(keys), .limit = Lower(first, {})};
   return MakeStep(std::move(sort), std::move(input.layout), rows, {.columns = order});
 }
 
@@ -436,8 +462,8 @@ Step PhysicalPlanner::BuildNode(const logical::Recursion& node, const Wanted&) {
 }
 
 Step PhysicalPlanner::BuildNode(const logical::WorkingTable& node, const Wanted&) {
-  constexpr double kWorkingRows = 100;
-  return MakeStep(WorkingTablePlan{node.table}, node.columns, kWorkingRows);
+  if (node.query == nullptr) return MakeStep(WorkingTablePlan{node.table}, node.columns, node.rows);
+  return MakeStep(CommonTablePlan{node.table, node.query}, node.columns, node.rows);
 }
 
 Step PhysicalPlanner::BuildNode(const logical::SetOperation& node, const Wanted& above) {

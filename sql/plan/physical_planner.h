@@ -24,6 +24,8 @@ namespace sql {
 
 // The attribute at each position of a row.
 using Layout = std::vector<Attribute>;
+// Returns the layout of a whole row of `table`, whose attributes start at `first`.
+Layout RowLayout(const Table& table, Attribute first);
 
 struct Step {
   std::shared_ptr<Plan> plan;
@@ -57,10 +59,8 @@ class PhysicalPlanner {
   Step BuildWith(const logical::Relation& relation, const Layout& first_columns,
                  const AttributeSet& wanted);
 
-  // Returns any internal error found during planning. The plan may run only if this is OK.
+  // Returns any error found during planning. The plan may run only if this is OK.
   const absl::Status& status() const { return mistake_; }
-  size_t steps() const { return steps_; }
-  size_t variables() const { return variables_; }
 
   // --- Building blocks for JoinPlanner and ChangePlanner ---
 
@@ -95,6 +95,7 @@ class PhysicalPlanner {
   // Maps each outer reference of a subquery to a variable.
   struct Frame {
     Frame* around = nullptr;
+    bool repeated = false;  // The subquery may run more than once.
     std::vector<std::pair<Attribute, size_t>> variables = {};
   };
 
@@ -111,6 +112,7 @@ class PhysicalPlanner {
   Step BuildNode(const logical::Distinct& node, const Wanted& wanted);
   Step BuildNode(const logical::Sort& node, const Wanted& wanted);
   Step BuildNode(const logical::Limit& node, const Wanted& wanted);
+  Step BuildNode(const logical::LockRows& node, const Wanted& wanted);
   Step BuildNode(const logical::SetOperation& node, const Wanted& wanted);
   Step BuildNode(const logical::Recursion& node, const Wanted& wanted);
   Step BuildNode(const logical::WorkingTable& node, const Wanted& wanted);
@@ -122,12 +124,21 @@ class PhysicalPlanner {
   // Returns the assignments that set a subquery's variables from an outer row of `layout`.
   Arguments ArgumentsOf(const Frame& frame, const Layout& layout);
   ExpressionPtr FirstRows(const logical::Limit& limit);
+  // Lowers an expression for a step that cannot wait. If the expression may wait, a projection on top
+  // of `input` computes it instead. Positions in the input's rows stay valid.
+  ExpressionPtr LowerOn(const ExpressionPtr& expression, Step* input);
+  std::vector<ExpressionPtr> LowerOn(std::vector<ExpressionPtr> expressions, Step* input);
+  std::vector<SortKey> LowerOn(std::vector<SortKey> keys, Step* input);
+  // Gives the scan `step` a HashedScan if that pays off. `cost` is the cost of one run.
+  void AddHashedScan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+                     const Wanted& wanted, double cost, Step* step);
+  Frame FrameFor(const AttributeSet& outer) const;
+  // Reorders the columns of `input` so that its rows start with `first_columns`.
+  Step StartWith(Step input, const Layout& first_columns);
 
   Binding& binding_;
   Frame* frame_ = nullptr;  // Null in the outermost query.
   absl::Status mistake_;
-  size_t steps_ = 0;
-  size_t variables_ = 0;
 };
 
 }  // namespace sql

@@ -77,9 +77,6 @@ AttributeSet DependenciesOf(const Found& found, AttributeSet wanted) {
     for (const logical::FunctionScan& function : found.row_functions) {
       if (GivesAnyOf(function, fresh)) next.AddAll(AttributesOf(function.arguments));
     }
-    for (const logical::Computed& row : found.rows) {
-      if (fresh.Has(row.attribute)) AddAttributes(*row.value, &next);
-    }
     next.Remove(wanted);
     wanted.AddAll(next);
     fresh = std::move(next);
@@ -124,12 +121,6 @@ absl::StatusOr<RelationPtr> PlaceRowFunctions(Binding* binding, RelationPtr rela
     ASSIGN_OR_RETURN(RelationPtr rows,
                      SideBySide(binding, TakeIf(&found->row_functions, is_ready)));
     relation = ForEachRow(PlaceSubqueries(std::move(relation), arguments, found), std::move(rows));
-    std::vector<logical::Computed> records = TakeIf(
-        &found->rows,
-        [&](const logical::Computed& row) { return AttributesOf(*row.value).HasAnyOf(ready); });
-    if (records.empty()) continue;
-    relation =
-        logical::Make(logical::Extend{.input = std::move(relation), .columns = std::move(records)});
   }
 }
 

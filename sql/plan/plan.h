@@ -25,6 +25,7 @@
 namespace sql {
 
 struct Plan;
+struct TableRules;  // Defined in table_rules.h.
 using PlanPtr = std::shared_ptr<const Plan>;
 
 struct OutputColumn {
@@ -63,7 +64,24 @@ struct KeySpan {
 };
 
 // The lock mode of a read in a read-write transaction (TX-LOCKS).
-enum class RowLock : uint8_t { kShared, kExclusive };
+enum class RowLock : uint8_t {
+  kShared,
+  kExclusive,
+  kNone,          // Finds the candidates of SKIP LOCKED.
+  kSharedNoWait,  // These two fail with 55P03 if another transaction holds a row.
+  kExclusiveNoWait,
+};
+
+// An alternative for a scan in a correlated subquery. After `after_runs` runs, the executor reads
+// `all` once into a hash table and answers the later runs from it, as a hash join would.
+struct HashedScan {
+  size_t number = 0;  // Unique within the statement.
+  size_t after_runs = 0;
+  PlanPtr all = {};  // The rows for any outer row. They start with the scan's columns.
+  std::vector<ExpressionPtr> keys = {};    // Evaluated on those rows.
+  std::vector<ExpressionPtr> probes = {};  // The values of `keys` that a run looks for.
+  ExpressionPtr condition = {};            // All correlated conditions, including those on `keys`.
+};
 
 struct ScanPlan {
   const Table* table = nullptr;
@@ -80,6 +98,7 @@ struct ScanPlan {
   // Runs the filter at the shards. Set for a selective filter on a large scan if the index has the
   // filter's columns.
   bool filter_at_shards = false;
+  std::shared_ptr<const HashedScan> hashed = {};
 };
 
 struct SystemViewPlan {
@@ -88,9 +107,8 @@ struct SystemViewPlan {
 };
 
 // A function in FROM, such as generate_series() or unnest(). unnest() returns one column per array
-// and pads shorter arrays with nulls. Functions that may wait (pg_sleep() and all of schema
-// isochron) always run as this step, even in a select list, and have schema-qualified names here.
-// Functions of schema isochron take text arguments and return one text column.
+// and pads shorter arrays with nulls. Functions of schema isochron have qualified names here. They
+// take text arguments and return one text column.
 struct FunctionScanPlan {
   std::string function;
   std::vector<ExpressionPtr> arguments;
@@ -117,6 +135,14 @@ struct LimitPlan {
   ExpressionPtr count = {};  // A null pointer or SQL NULL means no limit.
   ExpressionPtr offset = {};
 };
+// SKIP LOCKED: locks the table rows in each input row, which were read without locks. It drops a row
+// that another transaction holds or has changed since.
+struct LockRowsPlan {
+  PlanPtr input;  // Its rows start with all columns of `tables`.
+  std::vector<const Table*> tables;
+  RowLock lock = RowLock::kExclusive;
+};
+
 // Keeps the first row for each value of `keys`. If `keys` is empty, whole rows are compared.
 struct DistinctPlan {
   PlanPtr input;
@@ -175,6 +201,12 @@ struct RecursionPlan {
 };
 struct WorkingTablePlan {
   size_t table = 0;
+};
+
+// Reads a materialized WITH query. All steps with the same `table` share one run of `query`.
+struct CommonTablePlan {
+  size_t table = 0;
+  PlanPtr query;
 };
 
 // Joins preserve the order of the left rows. Unmatched right rows of kRight and kFull come last.
@@ -236,6 +268,7 @@ struct SubqueryPlan {
     ExpressionPtr value;
   };
   std::vector<Argument> arguments;
+  ExpressionPtr guard = {};  // Rows for which it does not hold get null instead.
 };
 // FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's.
 struct LateralJoinPlan {
@@ -249,18 +282,22 @@ struct LateralJoinPlan {
 // --- Writes ---
 
 // Each input row has a correctly typed value for every table column, including defaults. This step
-// enforces CHECK, NOT NULL and unique constraints.
+// computes the generated columns and enforces the table's rules.
 struct InsertPlan {
   const Table* table = nullptr;
-  PlanPtr input;
-  // Evaluated on the new row, and parallel to Table::checks.
-  std::vector<ExpressionPtr> checks;
+  const TableRules* rules = nullptr;
+  bool counted = true;  // Its rows count in the command tag.
+  PlanPtr input = {};
+
   struct Conflict {
     const Index* index = nullptr;  // The arbiter index. Null means any unique index.
     // One value per table column for DO UPDATE; empty for DO NOTHING. The expressions refer to the
     // existing row followed by the proposed row.
     std::vector<ExpressionPtr> update = {};
     ExpressionPtr condition = {};
+    // If set, reads that pair of rows from `working_table` and appends the results of subqueries.
+    PlanPtr subqueries = {};
+    size_t working_table = 0;
   };
   std::optional<Conflict> conflict = {};
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
@@ -269,25 +306,30 @@ struct InsertPlan {
 // appears twice.
 struct UpdatePlan {
   const Table* table = nullptr;
-  PlanPtr input;
-  std::vector<size_t> columns;        // The assigned columns.
-  std::vector<ExpressionPtr> values;  // Evaluated on the input row.
-  std::vector<ExpressionPtr> checks;  // Evaluated on the new row.
+  const TableRules* rules = nullptr;
+  bool counted = true;  // Its rows count in the command tag.
+  PlanPtr input = {};
+  std::vector<size_t> columns = {};        // The assigned columns.
+  std::vector<ExpressionPtr> values = {};  // Evaluated on the input row.
+
   // Evaluated on the input row, with the new row in place of the old row.
   std::vector<ExpressionPtr> returning = {};
 };
 struct DeletePlan {
   const Table* table = nullptr;
-  PlanPtr input;                              // Has the same layout as UpdatePlan::input.
+  const TableRules* rules = nullptr;
+  bool counted = true;                        // Its rows count in the command tag.
+  PlanPtr input = {};                         // Has the same layout as UpdatePlan::input.
   std::vector<ExpressionPtr> returning = {};  // Evaluated on the input row.
 };
 
 struct Plan {
-  using Node = std::variant<ValuesPlan, ScanPlan, SystemViewPlan, FunctionScanPlan, FilterPlan,
-                            ProjectPlan, SortPlan, LimitPlan, DistinctPlan, AggregatePlan,
-                            WindowPlan, AppendPlan, SetOperationPlan, HashJoinPlan, MergeJoinPlan,
-                            NestedLoopPlan, LookupJoinPlan, SubqueryPlan, LateralJoinPlan,
-                            RecursionPlan, WorkingTablePlan, InsertPlan, UpdatePlan, DeletePlan>;
+  using Node =
+      std::variant<ValuesPlan, ScanPlan, SystemViewPlan, FunctionScanPlan, FilterPlan, ProjectPlan,
+                   SortPlan, LimitPlan, LockRowsPlan, DistinctPlan, AggregatePlan, WindowPlan,
+                   AppendPlan, SetOperationPlan, HashJoinPlan, MergeJoinPlan, NestedLoopPlan,
+                   LookupJoinPlan, SubqueryPlan, LateralJoinPlan, RecursionPlan, WorkingTablePlan,
+                   CommonTablePlan, InsertPlan, UpdatePlan, DeletePlan>;
 
   Node node;
   std::vector<OutputColumn> output;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/binding.h"
 #include "sql/plan/change_planner.h"
@@ -42,21 +43,33 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
                                         const PhysicalPlanner& planner,
                                         std::shared_ptr<const Catalog> catalog) {
   RETURN_IF_ERROR(planner.status());
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   PlannedStatement planned;
   planned.kind = kind;
   planned.plan = std::move(step.plan);
   planned.catalog = std::move(catalog);
   planned.parameters = std::move(binding->parameters().types);
-  planned.variables = planner.variables();
-  planned.steps = planner.steps();
+  planned.variables = binding->variables();
+  planned.steps = binding->steps();
   planned.working_tables = binding->working_tables();
-  planned.writes = kind != PlannedStatement::Kind::kSelect || binding->locks_rows();
+  for (const Binding::Materialized& query : binding->materialized()) {
+    if (query.source->change != nullptr) planned.changes.push_back(query.plan);
+  }
+  planned.changes_rows = kind != PlannedStatement::Kind::kSelect || !planned.changes.empty();
+  planned.holds_writes = binding->holds_writes();
+  planned.writes = planned.changes_rows || binding->locks_rows();
   planned.single_read = ReadsOneKey(*planned.plan);
+  planned.relations.assign(binding->relations().begin(), binding->relations().end());
+  for (const syntax::Statement& view : binding->parsed_views()) {
+    planned.view_functions.insert(planned.view_functions.end(), view.functions.begin(),
+                                  view.functions.end());
+  }
   return planned;
 }
 
 absl::StatusOr<PlannedStatement> PlanSelect(const syntax::Select& select, Binding* binding,
                                             std::shared_ptr<const Catalog> catalog) {
+  RETURN_IF_ERROR(BindChanges(binding, select.with));
   ASSIGN_OR_RETURN(Query query, BindQuery(binding, select, nullptr, nullptr));
   RETURN_IF_ERROR(ResolveUnknown(binding, &query.columns));
   query.relation = Simplify(std::move(query.relation));
@@ -66,10 +79,11 @@ absl::StatusOr<PlannedStatement> PlanSelect(const syntax::Select& select, Bindin
 }
 
 template <typename Change>
-absl::StatusOr<PlannedStatement> PlanChange(PlannedStatement::Kind kind, const Change& change,
-                                            Binding* binding,
-                                            std::shared_ptr<const Catalog> catalog) {
-  ChangePlanner planner(binding);
+absl::StatusOr<PlannedStatement> PlanChange(
+    PlannedStatement::Kind kind, const Change& change, Binding* binding,
+    std::shared_ptr<const Catalog> catalog,
+    ChangePlanner::Role role = ChangePlanner::Role::kStatement) {
+  ChangePlanner planner(binding, role);
   ASSIGN_OR_RETURN(Step step, planner.Plan(change));
   return Finish(kind, std::move(step), binding, planner.planner(), std::move(catalog));
 }
@@ -99,6 +113,19 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                    Guarded([&] { return PlanNode(statement, &binding, std::move(catalog)); }));
   RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));
   return planned;
+}
+
+absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
+                                                std::shared_ptr<const Catalog> catalog,
+                                                std::vector<Type> parameters) {
+  const auto* const change = std::get_if<syntax::Insert>(&insert.node);
+  if (change == nullptr) return InternalError("only an INSERT can fill a table");
+  Binding binding(*catalog, std::move(parameters));
+  return Guarded([&]() -> absl::StatusOr<PlannedStatement> {
+    if (change->source != nullptr) RETURN_IF_ERROR(BindChanges(&binding, change->source->with));
+    return PlanChange(PlannedStatement::Kind::kInsert, *change, &binding, catalog,
+                      ChangePlanner::Role::kPopulation);
+  });
 }
 
 absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,

@@ -30,6 +30,14 @@ struct PlannedStatement {
   // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;
   bool stable = true;  // If false, the plan must not be cached.
+  // The statement, or a query of its WITH clause, is an INSERT, UPDATE or DELETE.
+  bool changes_rows = false;
+  // The statement reads tables after it has written, and those reads must not see the writes.
+  bool holds_writes = false;
+  std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
+  // The tables and views that the statement uses, also through foreign keys. Sorted.
+  std::vector<TableId> relations;
+  std::vector<std::string> view_functions;  // The names of the functions that those views call.
 };
 
 // Plans SELECT, INSERT, UPDATE or DELETE, and fails with XX000 for other statements. `parameters`
@@ -39,6 +47,11 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters,
                                                TableSizes* sizes = nullptr);
+
+// Plans the INSERT that fills a new table or a materialized view.
+absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
+                                                std::shared_ptr<const Catalog> catalog,
+                                                std::vector<Type> parameters);
 
 // Plans COPY FROM as an INSERT over a placeholder source, which OpenCopyFrom() replaces. Source
 // rows have one value for each of `copy.columns`, or for all columns if that list is empty.

@@ -1,14 +1,12 @@
 #include "sql/plan/query_binder.h"
 
 #include <iterator>
-#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/plan/column_name.h"
 #include "sql/plan/select_binder.h"
 #include "sql/types/error.h"
 
@@ -94,6 +92,8 @@ absl::StatusOr<Query> BindSetOperation(Binding* binding, const syntax::Select& s
     const std::string_view column = inputs.front().columns[i].name;
     operation.columns.push_back(binding->Add(column, type));
     query.columns.push_back({.name = column, .value = binding->Ref(operation.columns.back())});
+    if (select.operation != SetOperation::kUnion || !select.all)
+      RETURN_IF_ERROR(CheckComparable(*query.columns.back().value, "equality"));
   }
   for (Query& input : inputs) {
     logical::SetOperation::Input one{.relation = std::move(input.relation), .values = {}};
@@ -175,13 +175,7 @@ absl::Status SortByColumns(const syntax::Select& select, Query* query) {
 absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
                                 const CommonTables* with) {
   RETURN_IF_ERROR(binding->CountQuery());
-  std::set<std::string_view> names;
-  for (const syntax::CommonTable& table : select.with) {
-    if (names.insert(table.name).second) continue;
-    return SqlError(sqlstate::kDuplicateAlias,
-                    absl::StrCat("WITH query name \"", table.name, "\" specified more than once"),
-                    table.position);
-  }
+  RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
   const CommonTables own{
       .tables = &select.with, .visible = select.with.size(), .scope = outer, .outer = with};
   const CommonTables* const in_force = select.with.empty() ? with : &own;
@@ -197,7 +191,8 @@ absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, 
                                     ? BindSetOperation(binding, select, outer, in_force)
                                     : BindValues(binding, select, outer, in_force));
   RETURN_IF_ERROR(SortByColumns(select, &query));
-  ASSIGN_OR_RETURN(query.relation, BindLimit(binding, select, std::move(query.relation)));
+  ASSIGN_OR_RETURN(query.relation,
+                   BindLimit(binding, select, Scope(outer, in_force), std::move(query.relation)));
   return query;
 }
 
@@ -250,16 +245,8 @@ absl::StatusOr<std::vector<Query::Column>> BindItems(Binding* binding, const Sco
   std::vector<Query::Column> columns;
   columns.reserve(items.size());
   for (const syntax::SelectItem& item : items) {
-    if (const auto* star = std::get_if<syntax::Star>(&item.expression->node)) {
-      ASSIGN_OR_RETURN(const std::vector<Scope::Column> all,
-                       scope.Star(star->table, item.expression->position));
-      for (const Scope::Column& column : all)
-        columns.push_back({.name = column.name, .value = binding->Ref(column.attribute)});
-      continue;
-    }
-    ASSIGN_OR_RETURN(ExpressionPtr value, binder.Bind(*item.expression));
-    columns.push_back({.name = item.alias.empty() ? ColumnNameOf(*item.expression) : item.alias,
-                       .value = std::move(value)});
+    RETURN_IF_ERROR(binder.BindItem(*item.expression, &columns));
+    if (!item.alias.empty() && !columns.empty()) columns.back().name = item.alias;
   }
   return columns;
 }

@@ -20,10 +20,7 @@ namespace sql {
 
 // A bound query. Its columns are expressions on the relation's rows, evaluated as late as possible.
 struct Query {
-  struct Column {
-    std::string_view name;
-    ExpressionPtr value;
-  };
+  using Column = NamedValue;
   logical::RelationPtr relation;
   std::vector<Column> columns;
 };
@@ -68,6 +65,17 @@ logical::RelationPtr JoinSubqueries(logical::RelationPtr relation,
 // Adds the subqueries' results to `relation` as Apply steps, which preserve the row order.
 logical::RelationPtr ApplySubqueries(logical::RelationPtr relation,
                                      std::vector<logical::Subquery> subqueries);
+
+// --- WITH queries and views (named_queries.cc) ---
+
+// Plans the INSERT, UPDATE and DELETE queries in the WITH clause of a whole statement.
+absl::Status BindChanges(Binding* binding, const std::vector<syntax::CommonTable>& with);
+// Fails on a duplicate name, and on a data-modifying query that BindChanges() has not seen.
+absl::Status CheckCommonTables(Binding* binding, const std::vector<syntax::CommonTable>& with);
+// Binds one use of the query at `index`.
+absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with, size_t index,
+                                      int position);
+absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position);
 
 // --- FROM (from_binder.cc) ---
 

@@ -67,6 +67,7 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
   const syntax::Select& select = *table.select;
   if (!table.recursive || select.operation != syntax::Select::SetOperation::kUnion)
     return std::nullopt;
+  RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
   WorkingTable working{.name = table.name};
   CommonTables around = before;
   const CommonTables own{

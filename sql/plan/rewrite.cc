@@ -14,13 +14,50 @@ namespace {
 
 using logical::RelationPtr;
 
+// Turns (a AND b) OR (a AND c) into a AND (b OR c), so that `a` can become a join key.
+ExpressionPtr Factor(const ExpressionPtr& condition) {
+  const auto* const any = As<OrExpression>(condition);
+  if (any == nullptr || VolatilityOf(*condition) == Volatility::kVolatile) return condition;
+  std::vector<Conditions> branches;
+  for (const ExpressionPtr& branch : any->terms) branches.push_back(TermsOf(branch));
+  Conditions common;
+  for (const ExpressionPtr& term : TermsOf(any->terms.front())) {
+    const auto same = [&](const ExpressionPtr& other) { return Alike(*term, *other); };
+    const auto has = [&](const Conditions& branch) { return std::ranges::any_of(branch, same); };
+    if (!std::ranges::all_of(branches, has)) continue;
+    for (Conditions& branch : branches) std::erase_if(branch, same);
+    common.push_back(term);
+  }
+  if (common.empty()) return condition;
+  OrExpression rest;
+  for (Conditions& branch : branches) rest.terms.push_back(MakeAnd(std::move(branch)));
+  common.push_back(MakeExpression(kBooleanType, std::move(rest)));
+  return MakeAnd(std::move(common));
+}
+
+// Returns what an OR over several tables implies for the columns `own` alone, or null. For example,
+// (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4) implies a.x = 1 OR a.x = 3.
+ExpressionPtr RestrictionOf(const ExpressionPtr& condition, const AttributeSet& own,
+                            const AttributeSet& others) {
+  const auto* const any = As<OrExpression>(condition);
+  if (any == nullptr || !AttributesOf(*condition).HasAnyOf(others)) return nullptr;
+  OrExpression restriction;
+  for (const ExpressionPtr& branch : any->terms) {
+    Conditions terms = TermsOf(branch);
+    Conditions within = TakeWithin(&terms, own, others);
+    if (within.empty()) return nullptr;
+    restriction.terms.push_back(MakeAnd(std::move(within)));
+  }
+  return MakeExpression(kBooleanType, std::move(restriction));
+}
+
 // Adds the terms of a condition, folded, without those that always hold.
 void AddTerms(const ExpressionPtr& condition, Conditions* terms) {
   if (const auto* all = As<AndExpression>(condition)) {
     for (const ExpressionPtr& term : all->terms) AddTerms(term, terms);
     return;
   }
-  ExpressionPtr folded = Fold(condition);
+  ExpressionPtr folded = Factor(Fold(condition));
   if (As<AndExpression>(folded) != nullptr) return AddTerms(folded, terms);
   const Constant* const constant = As<Constant>(folded);
   if (constant != nullptr && !constant->value.is_null() && constant->value.boolean()) return;
@@ -163,6 +200,10 @@ class PushDown {
     node.input = Into(std::move(node.input), {});
     return Make(std::move(node));
   }
+  RelationPtr operator()(logical::LockRows node) {
+    node.input = Into(std::move(node.input), std::exchange(conditions_, {}));
+    return Make(std::move(node));
+  }
   RelationPtr operator()(logical::Window node) {
     node.input = Into(std::move(node.input), {});
     return Make(std::move(node));
@@ -225,9 +266,13 @@ RelationPtr PushDown::operator()(logical::Join node) {
 
   RelationPtr joined;
   for (RelationPtr& input : node.inputs) {
+    AttributeSet others = all;
+    others.Remove(input->attributes);
+    for (size_t i = 0, written = terms.size(); i < written; ++i) {
+      if (ExpressionPtr implied = RestrictionOf(terms[i], input->attributes, others))
+        terms.push_back(std::move(implied));
+    }
     if (logical::As<logical::Scan>(input) == nullptr) {
-      AttributeSet others = all;
-      others.Remove(input->attributes);
       Conditions below = TakeWithin(&terms, input->attributes, others);
       input = Into(std::move(input), std::move(below));
     }

@@ -17,13 +17,13 @@ constexpr Type kTimestamptzType{TypeId::kTimestamptz};
 constexpr Type kIntervalType{TypeId::kInterval};
 
 constexpr std::string_view kRowFunctions[] = {
-    "generate_series", "unnest",          "generate_subscripts",    "regexp_split_to_table",
-    "string_to_table", "_pg_expandarray", "pg_partition_ancestors", "pg_sleep"};
+    "generate_series", "unnest",          "generate_subscripts",   "regexp_split_to_table",
+    "string_to_table", "_pg_expandarray", "pg_partition_ancestors"};
 
-using Arguments = std::vector<ExpressionPtr>;
+using CallArguments = std::vector<ExpressionPtr>;
 
 // Infers the element type of generate_series() from its arguments.
-Type SeriesType(const Arguments& arguments) {
+Type SeriesType(const CallArguments& arguments) {
   Type widest = kIntegerType;
   bool times = arguments.size() == 3 && arguments[2]->type.id == TypeId::kInterval;
   bool zoned = false;
@@ -41,12 +41,12 @@ Type SeriesType(const Arguments& arguments) {
   return zoned || !plain ? kTimestamptzType : kTimestampType;
 }
 
-absl::StatusOr<RowFunction> Series(Binding* binding, Arguments arguments, int position) {
+absl::StatusOr<RowFunction> Series(Binding* binding, CallArguments arguments, int position) {
   const Type type = SeriesType(arguments);
   const bool times = type == kTimestampType || type == kTimestamptzType;
   if (arguments.size() > 3 || arguments.size() < (times ? 3 : 2))
     return NoSuchFunction("generate_series", arguments, position);
-  Arguments cast;
+  CallArguments cast;
   for (size_t i = 0; i < arguments.size(); ++i) {
     const Type& wanted = times && i == 2 ? kIntervalType : type;
     if (!Resolver::CanCast(arguments[i]->type, wanted, CastContext::kImplicit))
@@ -61,7 +61,7 @@ absl::StatusOr<RowFunction> Series(Binding* binding, Arguments arguments, int po
                      .columns = {{.name = "generate_series", .type = type}}};
 }
 
-absl::StatusOr<RowFunction> Unnest(std::string_view name, Arguments arguments, int position) {
+absl::StatusOr<RowFunction> Unnest(std::string_view name, CallArguments arguments, int position) {
   RowFunction function{.function = "unnest", .arguments = {}, .columns = {}};
   for (const ExpressionPtr& argument : arguments) {
     if (argument->type.id == TypeId::kUnknown) {
@@ -70,9 +70,8 @@ absl::StatusOr<RowFunction> Unnest(std::string_view name, Arguments arguments, i
                       position);
     }
     if (!argument->type.array) return NoSuchFunction(name, arguments, position);
-    Type element = argument->type;
-    element.array = false;
-    function.columns.push_back({.name = name, .type = element});
+
+    function.columns.push_back({.name = name, .type = ElementTypeOf(argument->type)});
   }
   if (arguments.empty()) return NoSuchFunction(name, arguments, position);
   function.arguments = std::move(arguments);
@@ -81,16 +80,21 @@ absl::StatusOr<RowFunction> Unnest(std::string_view name, Arguments arguments, i
 
 // Builds unnest(array_function(arguments)).
 absl::StatusOr<RowFunction> UnnestCall(Binding* binding, std::string_view name,
-                                       const char* array_function, Arguments arguments,
+                                       const char* array_function, CallArguments arguments,
                                        int position) {
   ASSIGN_OR_RETURN(ExpressionPtr array,
                    binding->resolver().MakeCall(array_function, std::move(arguments), position));
-  return Unnest(name, {std::move(array)}, position);
+  const Call* const call = As<Call>(array);
+  const bool named = call != nullptr && !call->function->column.empty();
+  ASSIGN_OR_RETURN(RowFunction function,
+                   Unnest(named ? call->function->column : name, {array}, position));
+  function.named_columns = named;
+  return function;
 }
 
 // Binds a function of schema isochron. Arguments and result are text; the callee validates them.
 absl::StatusOr<RowFunction> AskCluster(Binding* binding, const syntax::Name& name,
-                                       Arguments arguments, int position) {
+                                       CallArguments arguments, int position) {
   for (ExpressionPtr& argument : arguments) {
     ASSIGN_OR_RETURN(argument, binding->resolver().Cast(std::move(argument), kTextType,
                                                         CastContext::kExplicit, position));
@@ -100,16 +104,36 @@ absl::StatusOr<RowFunction> AskCluster(Binding* binding, const syntax::Name& nam
                      .columns = {{.name = name[1], .type = kTextType}}};
 }
 
-absl::StatusOr<RowFunction> Sleep(Binding* binding, Arguments arguments, int position) {
-  if (arguments.size() != 1) return NoSuchFunction("pg_sleep", arguments, position);
-  ASSIGN_OR_RETURN(arguments[0], binding->resolver().Cast(std::move(arguments[0]), kDoubleType,
-                                                          CastContext::kImplicit, position));
-  return RowFunction{.function = "pg_catalog.pg_sleep",
-                     .arguments = std::move(arguments),
-                     .columns = {{.name = "pg_sleep", .type = {TypeId::kVoid}}}};
+Function WaitingFunction(std::string name, const Type& result) {
+  Function function{.name = std::move(name), .arguments = {}, .result = result};
+  function.evaluate = [](const Function& self, Arguments, const Evaluation&, Datum*) {
+    return NotSupported(absl::StrCat("a call of ", self.name, " in this clause"));
+  };
+  function.strict = false;
+  function.volatility = Volatility::kVolatile;
+  function.waits = true;
+  return function;
 }
 
 }  // namespace
+
+const Function& ClusterCall() {
+  static const Function kCall = WaitingFunction("isochron", kTextType);
+  return kCall;
+}
+
+bool IsClusterFunction(const syntax::Name& name) {
+  return name.size() > 1 && name[name.size() - 2] == "isochron";
+}
+
+absl::StatusOr<ExpressionPtr> MakeSleep(Binding* binding, std::vector<ExpressionPtr> arguments,
+                                        int position) {
+  static const Function kSleep = WaitingFunction("pg_sleep", {TypeId::kVoid});
+  if (arguments.size() != 1) return NoSuchFunction("pg_sleep", arguments, position);
+  ASSIGN_OR_RETURN(arguments[0], binding->resolver().Cast(std::move(arguments[0]), kDoubleType,
+                                                          CastContext::kImplicit, position));
+  return MakeExpression(kSleep.result, Call{&kSleep, std::move(arguments)});
+}
 
 absl::Status NoSuchFunction(std::string_view name, const std::vector<ExpressionPtr>& arguments,
                             int position) {
@@ -139,7 +163,7 @@ absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position) {
 }
 
 bool IsRowFunction(const syntax::Name& name) {
-  if (name.size() > 1 && name[name.size() - 2] == "isochron") return true;
+  if (IsClusterFunction(name) || ReturnsSet(name.back())) return true;
   return std::find(std::begin(kRowFunctions), std::end(kRowFunctions), name.back()) !=
          std::end(kRowFunctions);
 }
@@ -149,6 +173,11 @@ absl::StatusOr<std::string> FunctionName(const Binding& binding, const syntax::N
   if (name.size() == 1) return name[0];
   const std::string& schema = name[name.size() - 2];
   if (schema == "pg_catalog" || schema == "information_schema") return name.back();
+  // The functions of extensions are built in, but are named with the extension's schema.
+  for (const char* const extension : {"uuid-ossp", "pgcrypto"}) {
+    const Table* const created = binding.catalog().FindExtension(extension);
+    if (created != nullptr && created->schema == schema) return name.back();
+  }
   if (!binding.catalog().HasSchema(schema)) {
     return SqlError(sqlstate::kInvalidSchema,
                     absl::StrCat("schema \"", schema, "\" does not exist"), position);
@@ -159,12 +188,13 @@ absl::StatusOr<std::string> FunctionName(const Binding& binding, const syntax::N
 
 absl::StatusOr<RowFunction> ResolveRowFunction(Binding* binding, const syntax::Name& name,
                                                std::vector<ExpressionPtr> arguments, int position) {
-  if (name.size() > 1 && name[name.size() - 2] == "isochron")
-    return AskCluster(binding, name, std::move(arguments), position);
+  if (IsClusterFunction(name)) return AskCluster(binding, name, std::move(arguments), position);
   ASSIGN_OR_RETURN(const std::string function, FunctionName(*binding, name, position));
   if (function == "generate_series") return Series(binding, std::move(arguments), position);
-  if (function == "pg_sleep") return Sleep(binding, std::move(arguments), position);
+
   if (function == "unnest") return Unnest("unnest", std::move(arguments), position);
+  if (ReturnsSet(function))
+    return UnnestCall(binding, name.back(), function.c_str(), std::move(arguments), position);
   if (function == "generate_subscripts") {
     return UnnestCall(binding, "generate_subscripts", "generate_subscripts", std::move(arguments),
                       position);

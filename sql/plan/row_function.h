@@ -26,13 +26,20 @@ struct RowFunction {
   std::vector<ExpressionPtr> arguments;
   std::vector<Column> columns;
   bool with_ordinality = false;  // Its last column is the row's number.
+  bool named_columns = false;    // A table alias does not rename its only column.
 };
 
-// Whether RowFunction::function is pg_sleep() or a function of schema isochron. Each call of these
-// has an effect of its own.
+// Whether RowFunction::function belongs to schema isochron. Each such call has its own effect.
 inline bool MayWait(std::string_view function) {
   return function.find('.') != std::string_view::npos;
 }
+
+// Calls a function of schema isochron where only one value can stand. The first argument is the
+// function's qualified name.
+const Function& ClusterCall();
+bool IsClusterFunction(const syntax::Name& name);
+absl::StatusOr<ExpressionPtr> MakeSleep(Binding* binding, std::vector<ExpressionPtr> arguments,
+                                        int position);
 
 bool IsRowFunction(const syntax::Name& name);
 // Requires IsRowFunction(name). Fails with 42883 if the arguments do not fit.

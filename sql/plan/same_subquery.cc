@@ -84,6 +84,7 @@ class SubqueryShape {
   }
   void Add(const logical::WorkingTable& node) {
     AddWorkingTable(node.table);
+    if (node.query != nullptr) numbers_.push_back(node.table);
     Add(node.columns);
   }
   void Add(const logical::Computed& node) { AddAll(node.attribute, node.value); }
@@ -109,6 +110,7 @@ class SubqueryShape {
   }
   void Add(const logical::Distinct& node) { AddAll(node.input, node.keys); }
   void Add(const logical::Sort& node) { AddAll(node.input, node.keys); }
+  void Add(const logical::LockRows&) { volatile_ = true; }
   void Add(const logical::Limit& node) { AddAll(node.input, node.count, node.offset); }
   void Add(const logical::SetOperation& node) {
     AddAll(node.kind, node.all, node.inputs, node.columns);

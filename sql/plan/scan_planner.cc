@@ -1,13 +1,23 @@
 // Plans table scans and subqueries.
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/physical_planner.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
 // --- Tables ---
+
+Layout RowLayout(const Table& table, Attribute first) {
+  Layout layout(table.columns.size());
+  std::iota(layout.begin(), layout.end(), first);
+  return layout;
+}
 
 Layout PhysicalPlanner::LayoutOf(const TableColumns& table, const AttributeSet& wanted,
                                  const std::vector<ExpressionPtr>& filter) {
@@ -22,6 +32,12 @@ Layout PhysicalPlanner::LayoutOf(const TableColumns& table, const AttributeSet& 
 
 ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& path,
                                    const Layout& layout, const Layout& outer) {
+  if (const Table& table = *scan.table.table; table.view && !table.view->populated) {
+    mistake_.Update(SqlError(
+        {.sqlstate = sqlstate::kNotInPrerequisiteState,
+         .message = absl::StrCat("materialized view \"", table.name, "\" has not been populated"),
+         .hint = "Use the REFRESH MATERIALIZED VIEW command."}));
+  }
   ScanPlan plan{.table = scan.table.table,
                 .index = path.index,
                 .columns = {},
@@ -49,17 +65,19 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
 Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                            const Wanted& wanted) {
   const TableColumns& table = scan.table;
-  if (table.table->kind == Table::Kind::kSystemView) {
+  if (table.table->indexes.empty()) {
     Layout layout = LayoutOf(table, wanted.attributes, conditions);
     SystemViewPlan view{.view = table.table, .columns = {}};
     for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
     return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
   }
   AccessPath path = ChooseAccess({.table = table,
-                                  .conditions = std::move(conditions),
+                                  .conditions = conditions,
                                   .wanted = wanted.attributes,
                                   .order = wanted.order,
                                   .rows_wanted = wanted.rows});
+  // Without locks, a row need not match the index entry that led to it.
+  if (scan.lock == RowLock::kNone) path.filter = conditions;
   Layout layout = LayoutOf(table, wanted.attributes, path.filter);
   ScanPlan plan = MakeScan(scan, path, layout, {});
   const bool is_long = path.covering && path.entries >= kManyEntries;
@@ -72,10 +90,101 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   }
   Step step = MakeStep(std::move(plan), std::move(layout), rows, std::move(path.ordering));
   step.long_scan = is_long;
+  if (frame_ != nullptr && frame_->repeated && scan.lock == RowLock::kShared)
+    AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
   return step;
 }
 
+Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wanted) {
+  Wanted below = wanted;
+  below.first = nullptr;  // Any number of rows may be skipped.
+  LockRowsPlan plan{.input = nullptr, .tables = {}, .lock = node.lock};
+  Layout columns;
+  for (const TableColumns& table : node.tables) {
+    plan.tables.push_back(table.table);
+    for (const Attribute column : RowLayout(*table.table, table.first)) {
+      columns.push_back(column);
+      below.attributes.Add(column);
+    }
+  }
+  const Step input = StartWith(Build(*node.input, below), columns);
+  plan.input = input.plan;
+  return MakeStep(std::move(plan), input.layout, input.plan->rows, input.ordering);
+}
+
 // --- Subqueries ---
+
+namespace {
+
+// Adds a key and its probe if the condition equates a column in `own` with an outer value.
+void AddHashKey(const ExpressionPtr& condition, const AttributeSet& own, HashedScan* hashed) {
+  const Call* const call = As<Call>(condition);
+  if (call == nullptr || call->function->comparison != Comparison::kEqual) return;
+  for (const size_t side : {0, 1}) {
+    if (!own.HasAll(AttributesOf(*call->arguments[side])) ||
+        own.HasAnyOf(AttributesOf(*call->arguments[1 - side])))
+      continue;
+    hashed->keys.push_back(Relabelled(call->arguments[side], call->function->arguments[0]));
+    hashed->probes.push_back(call->arguments[1 - side]);
+    return;
+  }
+}
+
+}  // namespace
+
+// The switch comes when the single runs have cost as much as reading all rows would. The total is
+// then at most twice that of the better choice, however many outer rows there are.
+void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions conditions,
+                                    const Wanted& wanted, double cost, Step* step) {
+  constexpr double kTestsPerRead = 10;  // Testing a kept row is much cheaper than reading one.
+  constexpr double kLookupsMin = 16;    // A few lookups must not lock a whole table.
+  if (VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) return;
+  AttributeSet own;
+  own.AddRange(scan.table.first, scan.table.table->columns.size());
+  const Conditions correlated = TakeIf(&conditions, [&](const ExpressionPtr& condition) {
+    return !own.HasAll(AttributesOf(*condition));
+  });
+  HashedScan hashed{.number = step->plan->step};
+  for (const ExpressionPtr& condition : correlated) AddHashKey(condition, own, &hashed);
+
+  Wanted read{.attributes = AttributesOf(correlated)};
+  for (const Attribute attribute : step->layout) read.attributes.Add(attribute);
+  if (step->ordering.Satisfies(wanted.order)) read.order = wanted.order;
+  for (const OrderColumn& column : read.order) read.attributes.Add(column.attribute);
+  if (!std::ranges::all_of(read.order,
+                           [&](const OrderColumn& column) { return own.Has(column.attribute); }))
+    return;
+  const AccessPath path =
+      ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
+  double tests = path.rows;
+  for (size_t i = 0; i < hashed.keys.size(); ++i) tests *= kEqualSelectivity;
+  const bool only_keys = !correlated.empty() && hashed.keys.size() == correlated.size();
+  if (!only_keys && tests > kTestsPerRead * (kRoundTripCost + cost)) return;
+  hashed.after_runs = static_cast<size_t>(
+      cost >= path.cost ? 1
+                        : std::max(kLookupsMin, kKeepCost * path.cost / (kRoundTripCost + cost)));
+
+  Frame* const frame = std::exchange(frame_, nullptr);
+  Step all = StartWith(Scan(scan, std::move(conditions), read), step->layout);
+  frame_ = frame;
+  if (!all.ordering.Satisfies(read.order)) {
+    SortPlan sort{.input = all.plan, .keys = {}};
+    for (const OrderColumn& column : read.order)
+      sort.keys.push_back({Lower(binding_.Ref(column.attribute), all.layout), column.order});
+    all = MakeStep(std::move(sort), all.layout, all.plan->rows);
+  }
+  hashed.all = all.plan;
+  hashed.keys = Lower(hashed.keys, all.layout);
+  hashed.probes = Lower(hashed.probes, {});
+  hashed.condition = MakeAnd(Lower(correlated, all.layout));
+  std::get<ScanPlan>(step->plan->node).hashed = std::make_shared<HashedScan>(std::move(hashed));
+  step->ordering = {.columns = read.order};
+  step->long_scan = false;
+}
+
+PhysicalPlanner::Frame PhysicalPlanner::FrameFor(const AttributeSet& outer) const {
+  return {.around = frame_, .repeated = !outer.empty() || (frame_ != nullptr && frame_->repeated)};
+}
 
 PhysicalPlanner::Arguments PhysicalPlanner::ArgumentsOf(const Frame& frame, const Layout& layout) {
   Arguments arguments;
@@ -86,7 +195,7 @@ PhysicalPlanner::Arguments PhysicalPlanner::ArgumentsOf(const Frame& frame, cons
 }
 
 Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
-  Frame frame{.around = frame_};
+  Frame frame = FrameFor(OuterAttributesOf(*subquery.query));
   frame_ = &frame;
   Wanted wanted;
   std::vector<Query::Column> columns;
@@ -103,7 +212,8 @@ Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
   SubqueryPlan plan{.kind = subquery.kind,
                     .input = std::move(input.plan),
                     .subquery = std::move(query.plan),
-                    .arguments = ArgumentsOf(frame, input.layout)};
+                    .arguments = ArgumentsOf(frame, input.layout),
+                    .guard = Lower(subquery.guard, input.layout)};
   input.layout.push_back(subquery.result);
   return MakeStep(std::move(plan), std::move(input.layout), rows, std::move(input.ordering));
 }
@@ -123,7 +233,7 @@ Step PhysicalPlanner::BuildNode(const logical::Apply& node, const Wanted& wanted
 Step PhysicalPlanner::LateralJoin(JoinKind kind, Step left, const logical::Relation& right,
                                   const std::vector<ExpressionPtr>& conditions,
                                   const AttributeSet& wanted) {
-  Frame frame{.around = frame_};
+  Frame frame = FrameFor(OuterAttributesOf(right));
   frame_ = &frame;
   Wanted inside{.attributes = wanted};
   for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &inside.attributes);

@@ -34,11 +34,18 @@ absl::Status AmbiguousColumn(std::string_view column, int position) {
 
 }  // namespace
 
-void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star) {
+void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star, ColumnId id) {
   columns_.push_back({.name = name,
                       .attribute = attribute,
                       .table = static_cast<uint32_t>(tables_.size() - 1),
-                      .in_star = in_star});
+                      .in_star = in_star,
+                      .range = tables_.back().name,
+                      .relation = tables_.back().relation,
+                      .id = id});
+}
+
+void Scope::SetPresence(Attribute presence) {
+  for (TableEntry& table : tables_) table.presence = table.presence.value_or(presence);
 }
 
 absl::Status Scope::Append(const Scope& other, int position) {
@@ -67,6 +74,7 @@ void Scope::AppendQualified(const Scope& other) {
   const uint32_t tables = static_cast<uint32_t>(tables_.size());
   tables_.insert(tables_.end(), other.tables_.begin(), other.tables_.end());
   for (Column column : other.columns_) {
+    if (!column.in_star) continue;
     column.table += tables;
     column.alone = false;
     column.in_star = false;
@@ -86,13 +94,12 @@ void Scope::Merge(std::string_view name, Attribute attribute, Attribute left, At
                   {.name = name, .attribute = attribute});
 }
 
-absl::StatusOr<std::optional<Attribute>> Scope::FindHere(std::string_view column,
-                                                         int position) const {
-  std::optional<Attribute> found;
+absl::StatusOr<const Scope::Column*> Scope::FindHere(std::string_view column, int position) const {
+  const Column* found = nullptr;
   for (const Column& candidate : columns_) {
     if (!candidate.alone || candidate.name != column) continue;
-    if (found.has_value()) return AmbiguousColumn(column, position);
-    found = candidate.attribute;
+    if (found != nullptr) return AmbiguousColumn(column, position);
+    found = &candidate;
   }
   return found;
 }
@@ -102,36 +109,42 @@ bool Scope::HasAnyOf(const AttributeSet& attributes) const {
                      [&](const Column& column) { return attributes.Has(column.attribute); });
 }
 
-absl::StatusOr<Attribute> Scope::Find(const syntax::Name& name, int position) const {
+absl::StatusOr<const Scope::Column*> Scope::Find(const syntax::Name& name, int position) const {
   if (name.size() > 1) return FindQualified(name, position);
   for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
-    ASSIGN_OR_RETURN(const std::optional<Attribute> found, scope->FindHere(name[0], position));
-    if (found.has_value()) return *found;
-  }
-  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
-    if (scope->FindTable({}, name[0])) return NotSupported("a whole row as a value", position);
+    ASSIGN_OR_RETURN(const Column* const found, scope->FindHere(name[0], position));
+    if (found != nullptr) return found;
   }
   return NoSuchColumn(name[0], position);
 }
 
-absl::StatusOr<Attribute> Scope::FindQualified(const syntax::Name& name, int position) const {
+absl::StatusOr<const Scope::Column*> Scope::FindQualified(const syntax::Name& name,
+                                                          int position) const {
   const std::string& column = name.back();
   const std::string& table = name[name.size() - 2];
   const std::string_view schema = name.size() > 2 ? name[name.size() - 3] : std::string_view();
   for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
     const std::optional<uint32_t> place = scope->FindTable(schema, table);
     if (!place.has_value()) continue;
-    std::optional<Attribute> found;
+    const Column* found = nullptr;
     for (const Column& candidate : scope->columns_) {
       if (candidate.table != *place || candidate.name != column) continue;
-      if (found.has_value()) return AmbiguousColumn(column, position);
-      found = candidate.attribute;
+      if (found != nullptr) return AmbiguousColumn(column, position);
+      found = &candidate;
     }
-    if (found.has_value()) return *found;
+    if (found != nullptr) return found;
     return SqlError(sqlstate::kUndefinedColumn,
                     absl::StrCat("column ", table, ".", column, " does not exist"), position);
   }
   return NoSuchTable(table, position);
+}
+
+const Scope::TableEntry* Scope::FindRange(const syntax::Name& name) const {
+  const std::string_view schema = name.size() > 1 ? name[name.size() - 2] : std::string_view();
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    if (const auto place = scope->FindTable(schema, name.back())) return &scope->tables_[*place];
+  }
+  return nullptr;
 }
 
 std::optional<uint32_t> Scope::FindTable(std::string_view schema, std::string_view name) const {

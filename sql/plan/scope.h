@@ -54,6 +54,9 @@ class Scope {
     // merged.
     bool alone = true;
     bool in_star = true;
+    std::string_view range = {};      // The name of `table`.
+    const Table* relation = nullptr;  // With `id`, its origin if `table` is in the catalog.
+    ColumnId id = {};
   };
   // A table of FROM, by its alias if it has one.
   struct TableEntry {
@@ -61,6 +64,10 @@ class Scope {
     std::string_view schema = {};  // Set only for a table without an alias.
     std::string_view hidden = {};  // The table's real name, if an alias hides it.
     bool working_table = false;
+    const Table* relation = nullptr;  // Set for a table or view of the catalog.
+    bool scalar = false;  // A function of one column, whose whole row is that column's value.
+    // In an outer join, an attribute that is null exactly if the table's row is missing.
+    std::optional<Attribute> presence = {};
   };
   static constexpr uint32_t kNoTable = UINT32_MAX;
 
@@ -70,7 +77,9 @@ class Scope {
 
   void AddTable(TableEntry entry) { tables_.push_back(entry); }
   // Adds a column to the most recently added table.
-  void AddColumn(std::string_view name, Attribute attribute, bool in_star = true);
+  void AddColumn(std::string_view name, Attribute attribute, bool in_star = true, ColumnId id = {});
+  // Sets TableEntry::presence for the tables that have none yet.
+  void SetPresence(Attribute presence);
   // Appends the tables and columns of `other`. Fails with 42712 on a duplicate table name.
   absl::Status Append(const Scope& other, int position);
   // Like Append(), but only qualified names find the new columns.
@@ -88,10 +97,12 @@ class Scope {
   bool HasAnyOf(const AttributeSet& attributes) const;
 
   // Resolves a column name. Fails with 42703, 42702 or 42P01, with PostgreSQL's hints.
-  absl::StatusOr<Attribute> Find(const syntax::Name& name, int position) const;
-  // Resolves an unqualified name in this scope only. Returns nullopt if it is unknown, and fails
+  absl::StatusOr<const Column*> Find(const syntax::Name& name, int position) const;
+  // Resolves the name of a FROM item. Returns null if it is unknown.
+  const TableEntry* FindRange(const syntax::Name& name) const;
+  // Resolves an unqualified name in this scope only. Returns null if it is unknown, and fails
   // with 42702 if it is ambiguous.
-  absl::StatusOr<std::optional<Attribute>> FindHere(std::string_view column, int position) const;
+  absl::StatusOr<const Column*> FindHere(std::string_view column, int position) const;
   // Expands * or table.* into columns.
   absl::StatusOr<std::vector<Column>> Star(const syntax::Name& table, int position) const;
 
@@ -99,7 +110,7 @@ class Scope {
   std::optional<uint32_t> FindTable(std::string_view schema, std::string_view name) const;
   absl::Status NoSuchColumn(std::string_view column, int position) const;
   absl::Status NoSuchTable(std::string_view table, int position) const;
-  absl::StatusOr<Attribute> FindQualified(const syntax::Name& name, int position) const;
+  absl::StatusOr<const Column*> FindQualified(const syntax::Name& name, int position) const;
 
   const Scope* outer_;
   const CommonTables* with_;

@@ -17,21 +17,23 @@ namespace {
 
 using logical::RelationPtr;
 
-// FOR UPDATE and FOR SHARE lock the rows of all tables in FROM, including those in its subqueries.
-void LockScans(RelationPtr* relation, RowLock lock) {
+// Collects the tables of FROM, including those in its subqueries.
+void CollectScans(RelationPtr* relation, std::vector<logical::Scan*>* scans) {
   if (auto* scan = logical::As<logical::Scan>(*relation)) {
-    scan->lock = lock;
+    if (scan->table.table->kind == Table::Kind::kStored) scans->push_back(scan);
+  } else if (auto* apply = logical::As<logical::Apply>(*relation)) {
+    CollectScans(&apply->input, scans);
   } else if (auto* join = logical::As<logical::Join>(*relation)) {
-    for (RelationPtr& input : join->inputs) LockScans(&input, lock);
+    for (RelationPtr& input : join->inputs) CollectScans(&input, scans);
   } else if (auto* pair = logical::As<logical::PairJoin>(*relation)) {
-    LockScans(&pair->left, lock);
-    LockScans(&pair->right, lock);
+    CollectScans(&pair->left, scans);
+    CollectScans(&pair->right, scans);
   } else if (auto* extend = logical::As<logical::Extend>(*relation)) {
-    LockScans(&extend->input, lock);
+    CollectScans(&extend->input, scans);
   } else if (auto* sort = logical::As<logical::Sort>(*relation)) {
-    LockScans(&sort->input, lock);
+    CollectScans(&sort->input, scans);
   } else if (auto* limit = logical::As<logical::Limit>(*relation)) {
-    LockScans(&limit->input, lock);
+    CollectScans(&limit->input, scans);
   }
 }
 
@@ -48,11 +50,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
       BindItems(&binding_, scope_, select_.items,
                 {.name = "SELECT", .aggregates = true, .windows = true, .row_functions = true},
                 &found_));
-  if (select_.locking != syntax::Select::Locking::kNone) {
-    binding_.LocksRows();
-    LockScans(&relation_, select_.locking == syntax::Select::Locking::kUpdate ? RowLock::kExclusive
-                                                                              : RowLock::kShared);
-  }
+  std::vector<TableColumns> unlocked = LockTables();
   if (select_.where != nullptr) {
     ASSIGN_OR_RETURN(relation_,
                      BindWhere(&binding_, scope_, *select_.where, kWhere, std::move(relation_)));
@@ -64,14 +62,52 @@ absl::StatusOr<Query> SelectBinder::Bind() {
   if (!SortsBeforeRowFunctions()) RETURN_IF_ERROR(AddRowFunctions());
   if (OnlyDistinctRows()) {
     RETURN_IF_ERROR(ResolveUnknown(&binding_, &columns_));
+    for (const Query::Column& column : columns_)
+      RETURN_IF_ERROR(CheckComparable(*column.value, "equality"));
     Deduplicate();
   }
   if (!order_.empty() || !distinct_on_.empty()) Sort();
+  if (!unlocked.empty()) {
+    const bool update = select_.locking == syntax::Select::Locking::kUpdate;
+    relation_ =
+        logical::Make(logical::LockRows{.input = std::move(relation_),
+                                        .tables = std::move(unlocked),
+                                        .lock = update ? RowLock::kExclusive : RowLock::kShared});
+  }
   RETURN_IF_ERROR(AddRowFunctions());
-  ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, std::move(relation_)));
+  ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, scope_, std::move(relation_)));
   // Subqueries of the select list run only for the rows that remain after LIMIT.
   relation_ = ApplySubqueries(std::move(relation_), std::move(found_.subqueries));
   return Query{.relation = std::move(relation_), .columns = std::move(columns_)};
+}
+
+std::vector<TableColumns> SelectBinder::LockTables() {
+  using Wait = syntax::Select::LockWait;
+  if (select_.locking == syntax::Select::Locking::kNone) return {};
+  binding_.LocksRows();
+  const bool update = select_.locking == syntax::Select::Locking::kUpdate;
+  std::vector<logical::Scan*> scans;
+  CollectScans(&relation_, &scans);
+  std::vector<TableColumns> unlocked;
+  for (logical::Scan* const scan : scans) {
+    // A table that OF does not name is read as in any other query.
+    const auto left_out = [&](const Scope::Column& column) {
+      return scan->table.Has(column.attribute) && column.table != Scope::kNoTable &&
+             std::ranges::count(select_.locked_names, column.range) == 0;
+    };
+    if (!select_.locked_names.empty() && std::ranges::any_of(scope_.columns(), left_out)) continue;
+    if (!relation_->attributes.Has(scan->table.first)) continue;
+    if (select_.lock_wait == Wait::kSkip) {
+      scan->lock = RowLock::kNone;
+      unlocked.push_back(scan->table);
+      binding_.CountVolatileCall();  // A second run would find other rows.
+    } else if (select_.lock_wait == Wait::kError) {
+      scan->lock = update ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
+    } else if (update) {
+      scan->lock = RowLock::kExclusive;
+    }
+  }
+  return unlocked;
 }
 
 // --- Keys: output columns by position, name or expression ---
@@ -85,10 +121,12 @@ absl::Status SelectBinder::BindKeys() {
     ASSIGN_OR_RETURN(Key key, BindKey(*order.expression, "ORDER BY"));
     key.order = {.descending = order.descending,
                  .nulls_first = order.nulls_first.value_or(order.descending)};
+    RETURN_IF_ERROR(CheckComparable(*ValueOf(key), "ordering"));
     order_.push_back(std::move(key));
   }
   for (const syntax::ExpressionPtr& expression : select_.distinct_on) {
     ASSIGN_OR_RETURN(Key key, BindKey(*expression, "DISTINCT ON"));
+    RETURN_IF_ERROR(CheckComparable(*ValueOf(key), "equality"));
     distinct_on_.push_back(std::move(key));
   }
   return absl::OkStatus();
@@ -116,9 +154,9 @@ absl::StatusOr<ExpressionPtr> SelectBinder::BindGroup(const syntax::Expression& 
   const auto* const name = std::get_if<syntax::ColumnName>(&expression.node);
   bool of_from = false;
   if (name != nullptr && name->name.size() == 1) {
-    ASSIGN_OR_RETURN(const std::optional<Attribute> here,
+    ASSIGN_OR_RETURN(const Scope::Column* const here,
                      scope_.FindHere(name->name[0], expression.position));
-    of_from = here.has_value();
+    of_from = here != nullptr;
   }
   if (!of_from) {
     ASSIGN_OR_RETURN(const std::optional<size_t> column,
@@ -153,6 +191,7 @@ absl::Status SelectBinder::Group() {
   for (const syntax::ExpressionPtr& expression : select_.group_by) {
     ASSIGN_OR_RETURN(ExpressionPtr group, BindGroup(*expression));
     RETURN_IF_ERROR(CheckGroup(*group, expression->position));
+    RETURN_IF_ERROR(CheckComparable(*group, "equality"));
     groups.push_back(std::move(group));
   }
   const AttributeSet below = DependenciesOf(found_, AttributesOf(groups));
@@ -189,8 +228,10 @@ absl::Status SelectBinder::RegroupAll(Grouping* grouping) {
   }
   for (logical::FunctionScan& function : found_.row_functions)
     RETURN_IF_ERROR(grouping->Regroup(&function.arguments));
-  for (const logical::Subquery& subquery : found_.subqueries)
+  for (logical::Subquery& subquery : found_.subqueries) {
+    RETURN_IF_ERROR(grouping->Regroup(&subquery.guard));
     RETURN_IF_ERROR(grouping->Check(subquery));
+  }
   return absl::OkStatus();
 }
 
@@ -323,22 +364,32 @@ void SelectBinder::Sort() {
 }
 
 absl::StatusOr<RelationPtr> BindLimit(Binding* binding, const syntax::Select& select,
-                                      RelationPtr relation) {
+                                      const Scope& scope, RelationPtr relation) {
   if (select.limit == nullptr && select.offset == nullptr) return relation;
+  Found found;
   const auto to_count = [&](const syntax::ExpressionPtr& expression,
                             const char* name) -> absl::StatusOr<ExpressionPtr> {
     if (expression == nullptr) return ExpressionPtr();
-    Found found;
-    const Scope nothing;
-    ExpressionBinder binder(binding, &nothing, {.name = name, .subqueries = false}, &found);
+    ExpressionBinder binder(binding, &scope, {.name = name}, &found);
     ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(*expression));
+    if (scope.HasAnyOf(DependenciesOf(found, AttributesOf(*bound)))) {
+      return SqlError(sqlstate::kInvalidColumnReference,
+                      absl::StrCat("argument of ", name, " must not contain variables"),
+                      expression->position);
+    }
     return binding->resolver().Cast(std::move(bound), kBigintType, CastContext::kAssignment,
                                     expression->position);
   };
   ASSIGN_OR_RETURN(ExpressionPtr count, to_count(select.limit, "LIMIT"));
   ASSIGN_OR_RETURN(ExpressionPtr offset, to_count(select.offset, "OFFSET"));
-  return logical::Make(logical::Limit{
+  relation = logical::Make(logical::Limit{
       .input = std::move(relation), .count = std::move(count), .offset = std::move(offset)});
+  if (found.subqueries.empty()) return relation;
+  return logical::Make(
+      logical::PairJoin{.kind = JoinKind::kInner,
+                        .left = ApplySubqueries(logical::OneRow(), std::move(found.subqueries)),
+                        .right = std::move(relation),
+                        .conditions = {}});
 }
 
 }  // namespace sql

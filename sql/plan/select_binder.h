@@ -43,6 +43,8 @@ class SelectBinder {
   AttributeSet KeyAttributes() const;
 
   absl::Status CheckLocking() const;
+  // Sets the lock mode of the scans. Returns the tables that SKIP LOCKED has yet to lock.
+  std::vector<TableColumns> LockTables();
   absl::Status CheckDistinct() const;
   void Deduplicate();
   void Sort();
@@ -71,7 +73,7 @@ class SelectBinder {
 
 // Puts the query's LIMIT and OFFSET on top of `relation`.
 absl::StatusOr<logical::RelationPtr> BindLimit(Binding* binding, const syntax::Select& select,
-                                               logical::RelationPtr relation);
+                                               const Scope& scope, logical::RelationPtr relation);
 
 }  // namespace sql
 

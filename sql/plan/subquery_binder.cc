@@ -232,10 +232,16 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
   const Attribute result = binding_.Add(name, type);
   logical::Subquery subquery{
       .kind = kind, .query = std::move(query), .value = std::move(value), .result = result};
-  if (found_.share_subqueries) {
-    for (const logical::Subquery& other : found_.subqueries) {
-      if (SameSubquery(other, subquery)) return binding_.Ref(other.result);
-    }
+  // A volatile condition cannot be evaluated a second time, so it and the later ones guard nothing.
+  const auto repeatable = std::ranges::find_if(guards_, [](const ExpressionPtr& guard) {
+    return VolatilityOf(*guard) == Volatility::kVolatile;
+  });
+  if (repeatable != guards_.begin()) subquery.guard = MakeAnd({guards_.begin(), repeatable});
+  for (logical::Subquery& other : found_.subqueries) {
+    if (!found_.share_subqueries || !SameSubquery(other, subquery)) continue;
+    if (!other.guard || !subquery.guard || !Alike(*other.guard, *subquery.guard))
+      other.guard = nullptr;
+    return binding_.Ref(other.result);
   }
   found_.subqueries.push_back(std::move(subquery));
   return binding_.Ref(result);
@@ -259,6 +265,20 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subquery&
   return BindSubquery(node, std::move(query), position);
 }
 
+absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindRowSubquery(
+    const syntax::Subquery& node, int position) {
+  ASSIGN_OR_RETURN(Query query, BindInnerQuery(*node.select));
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
+  ASSIGN_OR_RETURN(const ExpressionPtr row,
+                   binding_.resolver().MakeRow(ValuesOf(query), {}, position));
+  ASSIGN_OR_RETURN(const ExpressionPtr result,
+                   AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), row,
+                               row->type, "subquery"));
+  std::vector<ExpressionPtr> values;
+  for (size_t i = 0; i < query.columns.size(); ++i) values.push_back(MakeFieldAt(result, i));
+  return values;
+}
+
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subquery& node,
                                                              Query query, int position) {
   if (node.kind == syntax::Subquery::Kind::kAny || node.kind == syntax::Subquery::Kind::kAll)
@@ -275,8 +295,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subqu
     return AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), std::move(value),
                        type, "subquery");
   }
-  if (type.array) return NotSupported("an array of more than one dimension", position);
-  type.array = true;
+  type = type.array ? BaseTypeOf(type) : ArrayTypeOf(type);
   return AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation), std::move(value), type,
                      "array");
 }
@@ -291,8 +310,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Sub
   RETURN_IF_ERROR(OneColumn(query.columns.size(), 1, position));
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
   ExpressionPtr value = query.columns[0].value;
-  Type type = value->type;
-  type.array = true;
+  const Type type = ArrayTypeOf(value->type);
   query.relation = WithoutOrder(std::move(query.relation), {value});
   ASSIGN_OR_RETURN(ExpressionPtr all,
                    AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation),

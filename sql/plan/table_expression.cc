@@ -13,14 +13,19 @@
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 
 absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const Table* table,
                                                   const Type& type) {
+  return BindTableExpression(Catalog(0, {}), text, table, type);
+}
+
+absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
+                                                  const Table* table, const Type& type) {
   ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
-  const Catalog nothing(0, {});
-  Binding binding(nothing, {});
+  Binding binding(catalog, {});
   Scope scope;
   Clause clause{.name = "DEFAULT expressions", .subqueries = false};
   if (table != nullptr) {
@@ -39,9 +44,11 @@ absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const
   if (!binding.parameters().types.empty()) {
     return SqlError(sqlstate::kUndefinedParameter, "there is no parameter $1", written->position);
   }
-  ASSIGN_OR_RETURN(ExpressionPtr cast,
-                   binding.resolver().Cast(*std::move(bound), type, CastContext::kAssignment,
-                                           written->position));
+  if (type == kUnknownType && (*bound)->type != kUnknownType) return Fold(*bound);
+  ASSIGN_OR_RETURN(
+      ExpressionPtr cast,
+      binding.resolver().Cast(*std::move(bound), type == kUnknownType ? kTextType : type,
+                              CastContext::kAssignment, written->position));
   return Fold(cast);
 }
 
@@ -49,7 +56,7 @@ namespace {
 
 struct BoundTable {
   std::vector<ExpressionPtr> defaults = {};  // An entry is null until its first use.
-  std::optional<std::vector<ExpressionPtr>> checks = {};
+  std::optional<TableRules> rules = {};
 };
 struct BoundTables final : Catalog::Kept {
   std::map<TableId, BoundTable> tables;
@@ -60,31 +67,121 @@ BoundTable& BoundOf(const Catalog& catalog, const Table& table) {
   return static_cast<BoundTables&>(*catalog.kept()).tables[table.id];
 }
 
+// A column without a default takes that of its domain.
+std::string DefaultText(const Column& column) {
+  if (!column.default_text.empty()) return column.default_text;
+  for (const Type* type = &column.type; IsDomain(*type); type = &type->definition->base) {
+    if (!type->definition->default_text.empty()) return type->definition->default_text;
+  }
+  return "NULL";
+}
+
+absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table& table,
+                                             size_t position) {
+  const Column& column = table.columns[position];
+  ASSIGN_OR_RETURN(ExpressionPtr value,
+                   BindTableExpression(catalog, column.generated_text, &table, column.type));
+  return ComputedColumn{position, std::move(value)};
+}
+
+absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table) {
+  TableRules rules{.table = &table};
+  for (const Check& check : table.checks) {
+    ASSIGN_OR_RETURN(rules.checks.emplace_back(),
+                     BindTableExpression(catalog, check.text, &table, kBooleanType));
+  }
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    if (!table.columns[i].generated() || table.columns[i].is_index_expression()) continue;
+    ASSIGN_OR_RETURN(rules.generated.emplace_back(), BindGenerated(catalog, table, i));
+  }
+  for (const Index& index : table.indexes) {
+    ASSIGN_OR_RETURN(rules.indexes.emplace_back(), BindIndexRules(catalog, table, index));
+  }
+  for (const ForeignKey& key : table.foreign_keys) {
+    ASSIGN_OR_RETURN(rules.parents.emplace_back(), BindReference(catalog, table, key));
+  }
+  for (const Catalog::Reference& from : catalog.ReferencesTo(table.id)) {
+    ASSIGN_OR_RETURN(rules.children.emplace_back(), BindReference(catalog, *from.table, *from.key));
+  }
+  return rules;
+}
+
 }  // namespace
 
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column) {
-  const std::string& text = table.columns[column].default_text;
-  const Type& type = table.columns[column].type;
-  if (text.empty()) return MakeConstant(type, Datum());
+  const Column& defined = table.columns[column];
+  if (defined.generated() || (defined.default_text.empty() && !IsDomain(defined.type)))
+    return MakeConstant(defined.type, Datum());
   std::vector<ExpressionPtr>& defaults = BoundOf(catalog, table).defaults;
   defaults.resize(table.columns.size());
   if (defaults[column] == nullptr) {
-    ASSIGN_OR_RETURN(defaults[column], BindTableExpression(text, nullptr, type));
+    ASSIGN_OR_RETURN(defaults[column],
+                     BindTableExpression(catalog, DefaultText(defined), nullptr, defined.type));
   }
   return defaults[column];
 }
 
-absl::StatusOr<std::vector<ExpressionPtr>> ChecksOf(const Catalog& catalog, const Table& table) {
-  if (table.checks.empty()) return std::vector<ExpressionPtr>();
-  std::optional<std::vector<ExpressionPtr>>& kept = BoundOf(catalog, table).checks;
-  if (kept.has_value()) return *kept;
-  std::vector<ExpressionPtr> checks;
-  for (const Check& check : table.checks) {
-    ASSIGN_OR_RETURN(ExpressionPtr bound, BindTableExpression(check.text, &table, kBooleanType));
-    checks.push_back(std::move(bound));
+absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& table) {
+  std::optional<TableRules>& kept = BoundOf(catalog, table).rules;
+  if (kept.has_value()) return &*kept;
+  ASSIGN_OR_RETURN(TableRules rules, BindRules(catalog, table));
+  // Another session may have bound them during an interrupt check, and may be using them.
+  if (!kept.has_value()) kept = std::move(rules);
+  return &*kept;
+}
+
+absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
+                                          const Index& index) {
+  IndexRules rules;
+  if (index.partial()) {
+    ASSIGN_OR_RETURN(rules.predicate,
+                     BindTableExpression(catalog, index.predicate_text, &table, kBooleanType));
+    AddAttributes(*rules.predicate, &rules.inputs);
   }
-  kept = checks;
-  return checks;
+  for (const IndexColumn& key : index.columns) {
+    if (!table.columns[key.column].is_index_expression()) continue;
+    ASSIGN_OR_RETURN(rules.expressions.emplace_back(), BindGenerated(catalog, table, key.column));
+    AddAttributes(*rules.expressions.back().value, &rules.inputs);
+  }
+  return rules;
+}
+
+absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
+                                             const ForeignKey& key) {
+  const Table* const parent = catalog.FindTable(key.referenced_table);
+  const Index* const index = parent ? parent->FindUniqueKey(key.referenced_columns) : nullptr;
+  if (index == nullptr) return InternalError("a foreign key references no unique index");
+  BoundReference reference{.definition = &key,
+                           .child = &child,
+                           .parent = parent,
+                           .parent_index = index,
+                           .child_columns = child.PositionsOf(key.columns),
+                           .parent_columns = parent->PositionsOf(key.referenced_columns)};
+  Binding binding(catalog, {});
+  binding.AddTable(child);
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    Type type = PlainTypeOf(parent->columns[reference.parent_columns[i]].type);
+    // All integers have the same key encoding. A value that is too wide simply has no parent.
+    if (IsInteger(type.id)) type.id = TypeId::kBigint;
+    ASSIGN_OR_RETURN(reference.child_key.emplace_back(),
+                     binding.resolver().Cast(binding.Ref(reference.child_columns[i]), type,
+                                             CastContext::kAssignment, -1));
+  }
+  return reference;
+}
+
+absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std::string& text,
+                                              const ExpressionPtr& value) {
+  ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
+  Binding binding(catalog, {});
+  const Attribute attribute = binding.Add("value", value->type);
+  binding.Define(attribute, value);
+  Scope scope;
+  scope.AddTable({.name = {}});
+  scope.AddColumn("value", attribute);
+  Found found;
+  return ExpressionBinder(&binding, &scope, {.name = "CHECK", .subqueries = false}, &found)
+      .BindCondition(*written);
 }
 
 absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,

@@ -1,5 +1,5 @@
-// Binds a table's DEFAULT and CHECK expressions, which the catalog stores as text. Each is bound
-// once and cached in the Catalog object.
+// Binds a table's defaults and rules, which the catalog stores as text. DefaultOf() and RulesOf()
+// cache their results in the Catalog object, so they must run on its loop.
 #ifndef SQL_PLAN_TABLE_EXPRESSION_H_
 #define SQL_PLAN_TABLE_EXPRESSION_H_
 
@@ -13,13 +13,21 @@
 #include "sql/catalog/table.h"
 #include "sql/expression/expression.h"
 #include "sql/plan/binding.h"
+#include "sql/plan/table_rules.h"
 
 namespace sql {
 
 // Returns the column's DEFAULT expression, or a NULL constant if it has none.
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column);
-// Returns the CHECK expressions, bound to a row of the table.
-absl::StatusOr<std::vector<ExpressionPtr>> ChecksOf(const Catalog& catalog, const Table& table);
+absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& table);
+
+absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
+                                          const Index& index);
+absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
+                                             const ForeignKey& key);
+// Binds a domain's CHECK, in which VALUE stands for `value`.
+absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std::string& text,
+                                              const ExpressionPtr& value);
 
 // Casts `value` for assignment to the column. Fails with 42804 if no such cast exists.
 absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,

@@ -3,12 +3,15 @@
 #define SQL_PLAN_TYPE_NAME_H_
 
 #include "absl/status/statusor.h"
+#include "sql/catalog/catalog.h"
 #include "sql/syntax/expression.h"
 #include "sql/types/type.h"
 
 namespace sql {
 
 // Fails with 42704 for an unknown type, and with 22023 for an invalid modifier.
+absl::StatusOr<Type> BindType(const Catalog& catalog, const syntax::TypeName& name);
+// Finds built-in types only.
 absl::StatusOr<Type> BindType(const syntax::TypeName& name);
 
 }  // namespace sql

@@ -147,7 +147,7 @@ StoredRow IndexCodec::Encode(const Row& row) const {
   ColumnWriter writer;
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     const Column& column = table_.columns[i];
-    if (!held_[i]) continue;
+    if (!held_[i] || (rows_ == nullptr && column.is_index_expression())) continue;
     const bool in_key = place_in_key_[i] < columns_in_key && KeyHasAll(column.type, row[i]);
     const bool is_missing = row[i].is_null() && column.missing.is_null();
     if (!in_key && !is_missing) writer.Append(column.id, column.type, row[i]);

@@ -41,6 +41,17 @@ std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> rang
   return rows_->CutAtShards(std::move(ranges));
 }
 
+Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn::Key> keys) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->LockExistence(std::move(keys)));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> keys,
+                                                          RowLock lock) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->TryLock(std::move(keys), lock));
+}
+
 absl::Status LoopRows::Put(txn::Key key, std::string value) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());

@@ -25,6 +25,11 @@ class LoopRows final : public RowAccess {
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
+      std::vector<txn::Key> keys) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
+                                                           RowLock lock) override;
+  PendingChecks* pending_checks() override { return rows_->pending_checks(); }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/convert_indirection.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -10,15 +11,24 @@ namespace {
 
 absl::Status RefuseParts(const PgQuery__ResTarget& target, Conversion* conversion) {
   if (target.n_indirection == 0) return absl::OkStatus();
-  return NotSupported("assignment to an array element or a field", conversion->At(target.location));
+  return NotSupported("INSERT into an array element or a field", conversion->At(target.location));
 }
 
 // Extracts one column's value from SET (a, b) = (1, 2). In PostgreSQL's tree, each column refers to
 // the whole row.
-absl::StatusOr<ExpressionPtr> FromRow(const PgQuery__MultiAssignRef& part, int position,
+absl::StatusOr<ExpressionPtr> FromRow(const PgQuery__MultiAssignRef& part, Assignment* assignment,
                                       Conversion* conversion) {
+  if (part.source->node_case == PG_QUERY__NODE__NODE_SUB_LINK &&
+      part.source->sub_link->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
+    assignment->row_size = static_cast<size_t>(part.ncolumns);
+    assignment->row_position = static_cast<size_t>(part.colno - 1);
+    return ToExpression(part.colno == 1 ? part.source : nullptr, conversion);
+  }
   if (part.source->node_case != PG_QUERY__NODE__NODE_ROW_EXPR) {
-    return NotSupported("SET (...) = (SELECT ...)", position);
+    return SqlError(
+        sqlstate::kFeatureNotSupported,
+        "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression",
+        assignment->position);
   }
   const PgQuery__RowExpr& row = *part.source->row_expr;
   if (row.n_args != static_cast<size_t>(part.ncolumns)) {
@@ -32,13 +42,19 @@ absl::StatusOr<std::vector<Assignment>> ToAssignments(PgNodes nodes, Conversion*
   std::vector<Assignment> result;
   for (const PgQuery__Node* node : nodes) {
     const PgQuery__ResTarget& target = *node->res_target;
-    RETURN_IF_ERROR(RefuseParts(target, conversion));
+
     Assignment& assignment = result.emplace_back();
     assignment.column = target.name;
     assignment.position = conversion->At(target.location);
+    if (target.n_indirection > 0) {
+      ExpressionPtr column = MakeExpression(ColumnName{{target.name}}, assignment.position);
+      ASSIGN_OR_RETURN(assignment.part,
+                       ToIndirection(std::move(column),
+                                     List(target.n_indirection, target.indirection), conversion));
+    }
     if (target.val->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
       ASSIGN_OR_RETURN(assignment.value,
-                       FromRow(*target.val->multi_assign_ref, assignment.position, conversion));
+                       FromRow(*target.val->multi_assign_ref, &assignment, conversion));
     } else {
       ASSIGN_OR_RETURN(assignment.value, ToExpression(target.val, conversion));
     }
@@ -47,7 +63,6 @@ absl::StatusOr<std::vector<Assignment>> ToAssignments(PgNodes nodes, Conversion*
 }
 
 absl::Status CheckConflictColumn(const PgQuery__IndexElem& column, int position) {
-  if (column.expr != nullptr) return NotSupported("ON CONFLICT with an expression", position);
   if (column.n_collation > 0) return NotSupported("ON CONFLICT with a collation", position);
   if (column.n_opclass > 0) return NotSupported("ON CONFLICT with an operator class", position);
   const bool ordered = column.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT;
@@ -64,13 +79,16 @@ absl::StatusOr<std::unique_ptr<OnConflict>> ToOnConflict(const PgQuery__OnConfli
   auto result = std::make_unique<OnConflict>();
   result->position = conversion->At(written->location);
   if (const PgQuery__InferClause* infer = written->infer; infer != nullptr) {
-    if (infer->where_clause != nullptr) {
-      return NotSupported("ON CONFLICT with a partial index", conversion->At(infer->location));
-    }
+    ASSIGN_OR_RETURN(result->index_predicate, ToExpression(infer->where_clause, conversion));
     result->constraint = infer->conname;
     for (const PgQuery__Node* node : List(infer->n_index_elems, infer->index_elems)) {
       RETURN_IF_ERROR(CheckConflictColumn(*node->index_elem, conversion->At(infer->location)));
-      result->columns.emplace_back(node->index_elem->name);
+      if (node->index_elem->expr == nullptr) {
+        result->columns.emplace_back(node->index_elem->name);
+      } else {
+        ASSIGN_OR_RETURN(result->expressions.emplace_back(),
+                         ToExpression(node->index_elem->expr, conversion));
+      }
     }
   }
   result->update = written->action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_UPDATE;

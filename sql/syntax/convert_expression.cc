@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/convert_indirection.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -251,22 +252,8 @@ Converted FromCast(const PgQuery__TypeCast& written, Conversion* conversion) {
 // Converts a chain of array[index] and (row).name.
 Converted FromSubscripts(const PgQuery__AIndirection& written, Conversion* conversion) {
   ASSIGN_OR_RETURN(ExpressionPtr result, ToExpression(written.arg, conversion));
-  const int position = result->position;
-  for (const PgQuery__Node* node : List(written.n_indirection, written.indirection)) {
-    if (node->node_case == PG_QUERY__NODE__NODE_STRING) {
-      result =
-          MakeExpression(Field{.row = std::move(result), .name = node->string->sval}, position);
-      continue;
-    }
-    if (node->node_case != PG_QUERY__NODE__NODE_A_INDICES) {
-      return NotSupported("all fields of a composite value", position);
-    }
-    if (node->a_indices->is_slice) return NotSupported("a slice of an array", position);
-    ASSIGN_OR_RETURN(ExpressionPtr index, ToExpression(node->a_indices->uidx, conversion));
-    result =
-        MakeExpression(Subscript{.array = std::move(result), .index = std::move(index)}, position);
-  }
-  return result;
+  return ToIndirection(std::move(result), List(written.n_indirection, written.indirection),
+                       conversion);
 }
 
 template <typename Made>
@@ -383,6 +370,29 @@ absl::StatusOr<Expressions> ToExpressions(PgNodes nodes, Conversion* conversion)
     ASSIGN_OR_RETURN(result.emplace_back(), ToExpression(node, conversion));
   }
   return result;
+}
+
+absl::StatusOr<ExpressionPtr> ToIndirection(ExpressionPtr base, PgNodes chain,
+                                            Conversion* conversion) {
+  const int position = base->position;
+  bool continues = false;
+  for (const PgQuery__Node* node : chain) {
+    const bool indices = node->node_case == PG_QUERY__NODE__NODE_A_INDICES;
+    if (indices) {
+      Subscript subscript{.array = std::move(base),
+                          .index = nullptr,
+                          .slice = node->a_indices->is_slice != 0,
+                          .continues = continues};
+      ASSIGN_OR_RETURN(subscript.lower, ToExpression(node->a_indices->lidx, conversion));
+      ASSIGN_OR_RETURN(subscript.index, ToExpression(node->a_indices->uidx, conversion));
+      base = MakeExpression(std::move(subscript), position);
+    } else {
+      const bool named = node->node_case == PG_QUERY__NODE__NODE_STRING;
+      base = MakeExpression(Field{std::move(base), named ? node->string->sval : ""}, position);
+    }
+    continues = indices;
+  }
+  return base;
 }
 
 }  // namespace sql::syntax

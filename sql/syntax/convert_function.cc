@@ -56,7 +56,16 @@ absl::StatusOr<ExpressionPtr> ToFunctionCall(const PgQuery__FuncCall& call,
                       .star = call.agg_star != 0,
                       .distinct = call.agg_distinct != 0};
   conversion->functions.insert(result.name.back());
-  ASSIGN_OR_RETURN(result.arguments, ToExpressions(List(call.n_args, call.args), conversion));
+  for (const PgQuery__Node* argument : List(call.n_args, call.args)) {
+    if (argument->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR) {
+      result.argument_names.emplace_back(argument->named_arg_expr->name);
+      argument = argument->named_arg_expr->arg;
+    } else if (!result.argument_names.empty()) {
+      return SqlError(sqlstate::kSyntaxError, "positional argument cannot follow named argument",
+                      position);
+    }
+    ASSIGN_OR_RETURN(result.arguments.emplace_back(), ToExpression(argument, conversion));
+  }
   ASSIGN_OR_RETURN(result.order_by, ToOrderBy(List(call.n_agg_order, call.agg_order), conversion));
   ASSIGN_OR_RETURN(result.filter, ToExpression(call.agg_filter, conversion));
   ASSIGN_OR_RETURN(result.over, ToWindow(call.over, conversion));

@@ -34,19 +34,24 @@ absl::StatusOr<FromItemPtr> FromFunction(const PgQuery__RangeFunction& written,
   ASSIGN_OR_RETURN(ExpressionPtr call, ToExpression(first.items[0], conversion));
   const int position = call->position;
   if (written.n_functions > 1) return NotSupported("ROWS FROM", position);
-  if (written.n_coldeflist > 0 ||
-      (first.n_items > 1 && first.items[1]->node_case == PG_QUERY__NODE__NODE_LIST)) {
-    return NotSupported("a column definition list", position);
+  if (first.n_items > 1 && first.items[1]->node_case == PG_QUERY__NODE__NODE_LIST) {
+    return NotSupported("ROWS FROM", position);
   }
   if (!std::holds_alternative<FunctionCall>(call->node)) {
     return NotSupported("this function in FROM", position);
   }
   Alias alias = ToAlias(written.alias);
+  std::vector<TypeName> types;
+  for (const PgQuery__Node* node : List(written.n_coldeflist, written.coldeflist)) {
+    alias.columns.emplace_back(node->column_def->colname);
+    ASSIGN_OR_RETURN(types.emplace_back(), ToTypeName(*node->column_def->type_name, conversion));
+  }
   return MakeFromItem(FunctionTable{.call = std::move(call),
                                     .lateral = written.lateral != 0,
                                     .with_ordinality = written.ordinality != 0,
                                     .alias = std::move(alias.name),
-                                    .column_aliases = std::move(alias.columns)},
+                                    .column_aliases = std::move(alias.columns),
+                                    .column_types = std::move(types)},
                       position);
 }
 
@@ -57,9 +62,10 @@ absl::StatusOr<FromItemPtr> FromJoin(const PgQuery__JoinExpr& written, Conversio
   ASSIGN_OR_RETURN(join.left, ToFromItem(*written.larg, conversion));
   ASSIGN_OR_RETURN(join.right, ToFromItem(*written.rarg, conversion));
   const int position = join.left->position;
-  if (written.alias != nullptr || written.join_using_alias != nullptr) {
-    return NotSupported("an alias of a join", position);
-  }
+  if (written.join_using_alias != nullptr) return NotSupported("an alias of USING", position);
+  Alias alias = ToAlias(written.alias);
+  join.alias = std::move(alias.name);
+  join.column_aliases = std::move(alias.columns);
   ASSIGN_OR_RETURN(join.on, ToExpression(written.quals, conversion));
   join.using_columns = ToStrings(List(written.n_using_clause, written.using_clause));
   join.natural = written.is_natural != 0;
@@ -135,7 +141,7 @@ bool HasLockable(const FromItem& item, absl::string_view name) {
   return subquery != nullptr && subquery->alias == name;
 }
 
-// Checks the names after FOR UPDATE OF. The query locks the rows of its other tables too.
+// Checks the names after FOR UPDATE OF.
 absl::Status CheckLockedNames(PgNodes names, absl::string_view clause, const Select& select) {
   for (const PgQuery__Node* node : names) {
     const absl::string_view name = node->range_var->relname;
@@ -168,15 +174,21 @@ absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
   for (const PgQuery__Node* node : List(written.n_locking_clause, written.locking_clause)) {
     const PgQuery__LockingClause& clause = *node->locking_clause;
     if (clause.wait_policy == PG_QUERY__LOCK_WAIT_POLICY__LockWaitSkip) {
-      return NotSupported("SKIP LOCKED");
+      if (written.n_locking_clause > 1)
+        return NotSupported("SKIP LOCKED with several locking clauses");
+      select->lock_wait = Select::LockWait::kSkip;
     }
     if (clause.wait_policy == PG_QUERY__LOCK_WAIT_POLICY__LockWaitError) {
-      return NotSupported("NOWAIT");
+      select->lock_wait = Select::LockWait::kError;
     }
     const bool update = clause.strength >= PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORNOKEYUPDATE;
     RETURN_IF_ERROR(CheckLockedNames(List(clause.n_locked_rels, clause.locked_rels),
                                      update ? "FOR UPDATE" : "FOR SHARE", *select));
-    // The strongest locking clause wins.
+    for (const PgQuery__Node* name : List(clause.n_locked_rels, clause.locked_rels)) {
+      if (written.n_locking_clause == 1)
+        select->locked_names.emplace_back(name->range_var->relname);
+    }
+    // Of several locking clauses, the strongest applies to all tables.
     select->locking =
         std::max(select->locking, update ? Select::Locking::kUpdate : Select::Locking::kShare);
   }
@@ -209,6 +221,22 @@ absl::Status ReadQuery(const PgQuery__SelectStmt& written, Select* select, Conve
     select->position = select->values.front().front()->position;
   }
   return absl::OkStatus();
+}
+
+// Returns null unless the query of a WITH clause is an INSERT, UPDATE or DELETE.
+absl::StatusOr<std::unique_ptr<Statement>> ToWithChange(const PgQuery__Node& node,
+                                                        Conversion* conversion) {
+  auto change = std::make_unique<Statement>();
+  if (node.node_case == PG_QUERY__NODE__NODE_INSERT_STMT) {
+    ASSIGN_OR_RETURN(change->node, ToInsert(*node.insert_stmt, conversion));
+  } else if (node.node_case == PG_QUERY__NODE__NODE_UPDATE_STMT) {
+    ASSIGN_OR_RETURN(change->node, ToUpdate(*node.update_stmt, conversion));
+  } else if (node.node_case == PG_QUERY__NODE__NODE_DELETE_STMT) {
+    ASSIGN_OR_RETURN(change->node, ToDelete(*node.delete_stmt, conversion));
+  } else {
+    return nullptr;
+  }
+  return change;
 }
 
 absl::Status ReadSetOperation(const PgQuery__SelectStmt& written, Select* select,
@@ -282,6 +310,9 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
     table.column_aliases = ToStrings(List(written.n_aliascolnames, written.aliascolnames));
     table.recursive = with->recursive != 0;
     table.position = conversion->At(written.location);
+    table.materialized = written.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
+    ASSIGN_OR_RETURN(table.change, ToWithChange(*written.ctequery, conversion));
+    if (table.change != nullptr) continue;
     absl::StatusOr<std::unique_ptr<Select>> select = ToSelect(written.ctequery, "WITH", conversion);
     if (!select.ok()) return At(table.position, std::move(select).status());
     table.select = *std::move(select);

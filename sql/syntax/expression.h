@@ -72,6 +72,7 @@ struct FunctionCall {
   std::vector<OrderBy> order_by = {};
   ExpressionPtr filter = {};
   std::unique_ptr<WindowDefinition> over = {};
+  std::vector<std::string> argument_names = {};  // The names of the last arguments: f(1, b => 2).
 };
 
 // Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,
@@ -177,10 +178,13 @@ struct ArrayOf {
 struct RowOf {
   Expressions elements;
 };
-// An array subscript: `array[index]`.
+// An array subscript: `array[index]`, or the slice `array[lower:index]`, whose bounds may be null.
 struct Subscript {
   ExpressionPtr array;
   ExpressionPtr index;
+  ExpressionPtr lower = {};
+  bool slice = false;
+  bool continues = false;  // `array` is the previous subscript of a[1][2], as opposed to (a[1])[2].
 };
 // The selection of a row's field: `(row).name`. The name is empty for `(row).*`.
 struct Field {

@@ -116,6 +116,7 @@ struct Assignment {
   // For SET (a, b) = (SELECT ...), in which only the first assignment has a value.
   size_t row_size = 0;
   size_t row_position = 0;
+  ExpressionPtr part = {};  // The target of SET column[1].name. Null for a whole column.
 };
 
 struct OnConflict {

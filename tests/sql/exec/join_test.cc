@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "runtime/random.h"
+#include "sql/plan/table_expression.h"
 #include "tests/sql/exec/plan_builder.h"
 #include "tests/sql/exec/statement_runner.h"
 
@@ -147,7 +148,9 @@ class LookupJoins : public ::testing::Test {
   const Table& items() const { return *runner_.tables()->FindTable("", "items"); }
 
   void Insert(const std::vector<Row>& rows) {
-    InsertPlan insert{.table = &items(), .input = MakeValues(rows, 3), .checks = {}};
+    InsertPlan insert{.table = &items(),
+                      .rules = *RulesOf(*runner_.tables(), items()),
+                      .input = MakeValues(rows, 3)};
     runner_.Run(MakePlan(std::move(insert), {}));
   }
 

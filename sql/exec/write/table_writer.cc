@@ -1,11 +1,12 @@
-#include "sql/exec/table_writer.h"
+#include "sql/exec/write/table_writer.h"
 
 #include <algorithm>
 #include <numeric>
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/constraints.h"
+#include "sql/exec/write/constraint_queue.h"
+#include "sql/exec/write/constraints.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -13,25 +14,30 @@ namespace sql {
 
 using runtime::Task;
 
-TableWriter::TableWriter(const Table* table, const std::vector<size_t>* assigned,
+TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
-    : table_(*table), context_(*context), locked_(context->writes) {
+    : table_(*rules->table), rules_(*rules), context_(*context), locked_(context->writes) {
+  std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
+  for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
+  needs_old_rows_ = !rules->parents.empty();
   parts_.reserve(table_.indexes.size());
   for (const Index& index : table_.indexes) {
     Part& part = parts_.emplace_back(Part{.index = &index,
                                           .codec = IndexCodec(*context->catalog, table_, index),
+                                          .rows = IndexRows(rules->Of(index)),
                                           .primary = &index == &table_.primary()});
-    part.touched = assigned == nullptr || IsTouched(part, *assigned);
+    part.touched = assigned == nullptr || IsTouched(part, changing);
     part.doubtful = index.unique && index.state == Index::State::kFilling;
     if (part.doubtful) part.owner = part.codec.OwnerColumns();
     needs_old_rows_ = needs_old_rows_ || part.touched;
+    moves_unique_keys_ |= part.touched && (index.unique || part.primary);
   }
 }
 
-// Whether the index contains an assigned column. In the primary index, only key columns count.
+// Whether the index depends on an assigned column. In the primary index, only key columns count.
 bool TableWriter::IsTouched(const Part& part, const std::vector<size_t>& assigned) const {
   return std::any_of(assigned.begin(), assigned.end(), [&](size_t column) {
-    if (!part.primary) return part.codec.Covers({column});
+    if (!part.primary) return part.codec.Covers({column}) || part.rows.Reads(column);
     return std::any_of(part.index->columns.begin(), part.index->columns.end(),
                        [&](const IndexColumn& key) { return key.column == column; });
   });
@@ -45,42 +51,55 @@ bool TableWriter::IsUniqueIn(const Part& part, const Row& row) {
                       [&](const IndexColumn& column) { return row[column.column].is_null(); });
 }
 
-void TableWriter::AddEntry(const Part& part, const Change& change,
-                           std::vector<Entry>* entries) const {
-  const bool updates = change.before != nullptr && change.after != nullptr;
-  if (updates && !part.touched) {
-    if (part.primary) {
-      entries->push_back(
-          {.part = &part, .change = &change, .added = part.codec.Encode(*change.after)});
-    }
-    return;
-  }
+absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
+                                   std::vector<Entry>* entries) const {
   Entry entry = {.part = &part, .change = &change};
-  if (change.after != nullptr) {
+  if (change.before != nullptr && change.after != nullptr && !part.touched) {
+    if (!part.primary) return absl::OkStatus();
     entry.added = part.codec.Encode(*change.after);
-    entry.is_checked = IsUniqueIn(part, *change.after);
+    entries->push_back(std::move(entry));
+    return absl::OkStatus();
   }
-  if (change.before != nullptr) entry.removed = part.codec.KeyOf(*change.before);
-  if (updates && *entry.removed == entry.added->key) {
-    if (!part.primary && part.codec.Encode(*change.before).value == entry.added->value) return;
+  // An updated row may enter or leave a partial index.
+  Row before_place;
+  Row after_place;
+  ASSIGN_OR_RETURN(const Row* const before, part.rows.Completed(change.before, &before_place));
+  ASSIGN_OR_RETURN(const Row* const after, part.rows.Completed(change.after, &after_place));
+  if (after != nullptr) {
+    entry.added = part.codec.Encode(*after);
+    entry.is_checked = IsUniqueIn(part, *after);
+  }
+  if (before != nullptr) entry.removed = part.codec.KeyOf(*before);
+  if (before != nullptr && after != nullptr && *entry.removed == entry.added->key) {
+    if (!part.primary && part.codec.Encode(*before).value == entry.added->value)
+      return absl::OkStatus();
     if (!part.doubtful) {
       entry.removed.reset();
       entry.is_checked = false;
     }
   }
   entries->push_back(std::move(entry));
+  return absl::OkStatus();
 }
 
-Task<absl::Status> TableWriter::Write(std::vector<Change> changes) {
+Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
   std::vector<Entry> entries;
   entries.reserve(changes.size() * parts_.size());
-  CO_RETURN_IF_ERROR(Guarded([&] {
+  CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
     for (const Change& change : changes) {
-      for (const Part& part : parts_) AddEntry(part, change, &entries);
+      for (const Part& part : parts_) RETURN_IF_ERROR(AddEntry(part, change, &entries));
+      if (pass != Pass::kRemovals)
+        RETURN_IF_ERROR(context_.constraints->Note(rules_, change.before, change.after));
     }
+    return absl::OkStatus();
   }));
   std::vector<txn::Key> keys;
-  for (const Entry& entry : entries) {
+  for (Entry& entry : entries) {
+    if (pass == Pass::kAdditions) entry.removed.reset();
+    if (pass == Pass::kRemovals) {
+      entry.added.reset();
+      entry.is_checked = false;
+    }
     if (entry.is_checked) keys.push_back(entry.added->key);
     if (entry.removed && entry.part->doubtful) keys.push_back(*entry.removed);
   }
@@ -124,7 +143,11 @@ absl::Status TableWriter::Check(std::vector<Entry>* entries) {
   for (const Entry& entry : *entries) {
     if (!entry.is_checked) continue;
     if (locked_.At(entry.added->key)) {
-      return UniqueViolation(table_, *entry.part->index, *entry.change->after, context_);
+      const Index& index = *entry.part->index;
+      Row row = *entry.change->after;
+      RETURN_IF_ERROR(entry.part->rows.Complete(&row).status());
+      return UniqueViolation(table_, index, ValuesAt(row, KeyColumnsOf(index)),
+                             context_.session->format());
     }
     locked_.NoteWrite(entry.added->key, true);
   }
@@ -133,19 +156,29 @@ absl::Status TableWriter::Check(std::vector<Entry>* entries) {
 
 Task<absl::Status> TableWriter::ReadConflicts(const std::vector<Row>* rows) {
   std::vector<txn::Key> keys;
-  CO_RETURN_IF_ERROR(Guarded([&] {
-    for (const Row& row : *rows) {
-      for (txn::Key& key : UniqueKeys(row, nullptr)) keys.push_back(std::move(key));
-    }
-  }));
+  for (const Row& row : *rows) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::Key> own,
+                        Guarded([&] { return UniqueKeys(row, nullptr); }));
+    for (txn::Key& key : own) keys.push_back(std::move(key));
+  }
   co_return co_await locked_.Read(std::move(keys));
 }
 
-std::vector<txn::Key> TableWriter::UniqueKeys(const Row& row, const Index* index) const {
+absl::StatusOr<std::optional<txn::Key>> TableWriter::UniqueKeyIn(const Part& part, const Row& row) {
+  if (!part.primary && !part.index->unique) return std::nullopt;
+  Row place;
+  ASSIGN_OR_RETURN(const Row* const indexed, part.rows.Completed(&row, &place));
+  if (indexed == nullptr || !IsUniqueIn(part, *indexed)) return std::nullopt;
+  return part.codec.KeyOf(*indexed);
+}
+
+absl::StatusOr<std::vector<txn::Key>> TableWriter::UniqueKeys(const Row& row,
+                                                              const Index* index) const {
   std::vector<txn::Key> keys;
   for (const Part& part : parts_) {
     if (index != nullptr && part.index != index) continue;
-    if (IsUniqueIn(part, row)) keys.push_back(part.codec.KeyOf(row));
+    ASSIGN_OR_RETURN(std::optional<txn::Key> key, UniqueKeyIn(part, row));
+    if (key) keys.push_back(*std::move(key));
   }
   return keys;
 }
@@ -153,12 +186,13 @@ std::vector<txn::Key> TableWriter::UniqueKeys(const Row& row, const Index* index
 absl::StatusOr<std::optional<txn::Key>> TableWriter::ConflictOf(const Row& row,
                                                                 const Index* index) const {
   for (const Part& part : parts_) {
-    if ((index != nullptr && part.index != index) || !IsUniqueIn(part, row)) continue;
-    txn::Key key = part.codec.KeyOf(row);
-    const std::optional<std::string>& value = locked_.At(key);
+    if (index != nullptr && part.index != index) continue;
+    ASSIGN_OR_RETURN(std::optional<txn::Key> key, UniqueKeyIn(part, row));
+    if (!key) continue;
+    const std::optional<std::string>& value = locked_.At(*key);
     if (!value) continue;
     if (part.primary || index == nullptr) return key;
-    return part.codec.RowKey(key, *value);
+    return part.codec.RowKey(*key, *value);
   }
   return std::nullopt;
 }

@@ -1,13 +1,14 @@
 // DeferredWrites: holds a statement's writes back until it ends.
 //
-// Subqueries in RETURNING run after rows have changed, but must see the tables as they were when
-// the statement began. They read the transaction directly. TableWriter goes through this class, so
-// its uniqueness checks do see the statement's earlier writes.
+// Subqueries in RETURNING, and the other parts of a statement with a data-modifying WITH query, run
+// after rows have changed but must see the tables as they were when the statement began. They read
+// the transaction directly. TableWriter goes through this class, so its uniqueness checks do see
+// the statement's earlier writes.
 //
 // Owner:  the statement's top cursor.
 // Bounds: the writes count against the statement's memory.
-#ifndef SQL_EXEC_DEFERRED_WRITES_H_
-#define SQL_EXEC_DEFERRED_WRITES_H_
+#ifndef SQL_EXEC_WRITE_DEFERRED_WRITES_H_
+#define SQL_EXEC_WRITE_DEFERRED_WRITES_H_
 
 #include <map>
 #include <optional>
@@ -32,6 +33,7 @@ class DeferredWrites final : public RowAccess {
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
+  bool Holds(const txn::Key& key) const { return writes_.contains(key); }
   // Passes all writes on to the transaction.
   absl::Status Flush();
 
@@ -45,4 +47,4 @@ class DeferredWrites final : public RowAccess {
 
 }  // namespace sql
 
-#endif  // SQL_EXEC_DEFERRED_WRITES_H_
+#endif  // SQL_EXEC_WRITE_DEFERRED_WRITES_H_

@@ -1,4 +1,4 @@
-#include "sql/exec/constraints.h"
+#include "sql/exec/write/constraints.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -12,23 +12,29 @@ namespace sql {
 
 namespace {
 
-std::string TextOf(const Column& column, const Datum& value, const ExecutionContext& context) {
-  return value.is_null() ? "null" : ToText(column.type, value, context.session->format());
+std::string TextOf(const Column& column, const Datum& value, const FormatOptions& format) {
+  return value.is_null() ? "null" : ToText(column.type, value, format);
 }
 
 }  // namespace
 
-RowConstraints::RowConstraints(const Table* table, const std::vector<ExpressionPtr>* checks,
-                               const ExecutionContext* context)
-    : table_(*table), checks_(*checks), context_(*context) {
+RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* context)
+    : table_(*rules->table), rules_(*rules), context_(*context) {
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].not_null) not_null_.push_back(i);
   }
 }
 
-absl::Status RowConstraints::Check(const Row& row) const {
-  if (row.size() < table_.columns.size())
+absl::Status RowConstraints::Apply(Row* row) const {
+  if (row->size() < table_.columns.size())
     return InternalError("a row has fewer values than its table has columns");
+  for (const ComputedColumn& generated : rules_.generated) {
+    ASSIGN_OR_RETURN((*row)[generated.column], Evaluate(*generated.value, On(&context_, row)));
+  }
+  return Guarded([&] { return Check(*row); });
+}
+
+absl::Status RowConstraints::Check(const Row& row) const {
   for (const size_t i : not_null_) {
     if (!row[i].is_null()) continue;
     const std::string& column = table_.columns[i].name;
@@ -37,10 +43,11 @@ absl::Status RowConstraints::Check(const Row& row) const {
                                              table_.name, "\" violates not-null constraint"),
                      .detail = FailingRow(row),
                      .table = table_.name,
-                     .column = column});
+                     .column = column,
+                     .schema = table_.schema});
   }
-  for (size_t i = 0; i < checks_.size(); ++i) {
-    ASSIGN_OR_RETURN(const Datum satisfied, Evaluate(*checks_[i], On(&context_, &row)));
+  for (size_t i = 0; i < rules_.checks.size(); ++i) {
+    ASSIGN_OR_RETURN(const Datum satisfied, Evaluate(*rules_.checks[i], On(&context_, &row)));
     if (satisfied.is_null() || satisfied.boolean()) continue;
     const std::string& check = table_.checks[i].name;
     return SqlError({.sqlstate = sqlstate::kCheckViolation,
@@ -48,20 +55,21 @@ absl::Status RowConstraints::Check(const Row& row) const {
                                              "\" violates check constraint \"", check, "\""),
                      .detail = FailingRow(row),
                      .table = table_.name,
-                     .constraint = check});
+                     .constraint = check,
+                     .schema = table_.schema});
   }
   return absl::OkStatus();
 }
 
 std::string RowConstraints::FailingRow(const Row& row) const {
-  constexpr size_t kValueBytesMax = 64;
+  constexpr size_t kShownBytesMax = 64;
   std::vector<std::string> values;
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].hidden) continue;
-    std::string value = TextOf(table_.columns[i], row[i], context_);
-    if (value.size() > kValueBytesMax) {
+    std::string value = TextOf(table_.columns[i], row[i], context_.session->format());
+    if (value.size() > kShownBytesMax) {
       // Truncate at a UTF-8 character boundary.
-      size_t end = kValueBytesMax;
+      size_t end = kShownBytesMax;
       while (end > 0 && (static_cast<unsigned char>(value[end]) & 0xC0) == 0x80) --end;
       value = absl::StrCat(value.substr(0, end), "...");
     }
@@ -70,14 +78,14 @@ std::string RowConstraints::FailingRow(const Row& row) const {
   return absl::StrCat("Failing row contains (", absl::StrJoin(values, ", "), ").");
 }
 
-absl::Status UniqueViolation(const Table& table, const Index& index, const Row& row,
-                             const ExecutionContext& context) {
+absl::Status UniqueViolation(const Table& table, const Index& index, const Row& key,
+                             const FormatOptions& format) {
   std::vector<std::string> names;
   std::vector<std::string> values;
   for (const IndexColumn& part : index.columns) {
     const Column& column = table.columns[part.column];
-    names.push_back(column.name);
-    values.push_back(TextOf(column, row[part.column], context));
+    names.push_back(column.is_index_expression() ? column.generated_text : column.name);
+    values.push_back(TextOf(column, key[values.size()], format));
   }
   return SqlError({.sqlstate = sqlstate::kUniqueViolation,
                    .message = absl::StrCat("duplicate key value violates unique constraint \"",
@@ -85,7 +93,21 @@ absl::Status UniqueViolation(const Table& table, const Index& index, const Row& 
                    .detail = absl::StrCat("Key (", absl::StrJoin(names, ", "), ")=(",
                                           absl::StrJoin(values, ", "), ") already exists."),
                    .table = table.name,
-                   .constraint = index.name});
+                   .constraint = index.name,
+                   .schema = table.schema});
+}
+
+Row ValuesAt(const Row& row, const std::vector<size_t>& columns) {
+  Row values;
+  values.reserve(columns.size());
+  for (const size_t column : columns) values.push_back(row[column]);
+  return values;
+}
+
+std::vector<size_t> KeyColumnsOf(const Index& index) {
+  std::vector<size_t> columns;
+  for (const IndexColumn& key : index.columns) columns.push_back(key.column);
+  return columns;
 }
 
 }  // namespace sql

@@ -3,10 +3,12 @@
 //
 // Before any write, the affected keys of unique indexes are read in one call with exclusive locks.
 // A transaction reads its own writes, so the check also sees rows from earlier calls.
-#ifndef SQL_EXEC_TABLE_WRITER_H_
-#define SQL_EXEC_TABLE_WRITER_H_
+// Foreign keys and deferrable constraints are left to the statement's ConstraintQueue.
+#ifndef SQL_EXEC_WRITE_TABLE_WRITER_H_
+#define SQL_EXEC_WRITE_TABLE_WRITER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -15,7 +17,8 @@
 #include "runtime/task.h"
 #include "sql/catalog/table.h"
 #include "sql/exec/execute.h"
-#include "sql/exec/locked_rows.h"
+#include "sql/exec/write/index_rows.h"
+#include "sql/exec/write/locked_rows.h"
 #include "sql/rows/row_codec.h"
 
 namespace sql {
@@ -24,7 +27,8 @@ class TableWriter {
  public:
   // `assigned` lists the columns that an update may change; null means any column. All arguments
   // must outlive this object.
-  TableWriter(const Table* table, const std::vector<size_t>* assigned, ExecutionContext* context);
+  TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
+              ExecutionContext* context);
 
   struct Change {
     const Row* before = nullptr;  // Null for an insert.
@@ -35,14 +39,19 @@ class TableWriter {
 
   // Applies the changes as one set, so a row may take a key that another row gives up. A unique
   // violation (23505) writes nothing. The rows must outlive the call.
-  runtime::Task<absl::Status> Write(std::vector<Change> changes);
+  //
+  // A set of several batches is written in two passes: first all removals, then all additions.
+  enum class Pass : uint8_t { kBoth, kRemovals, kAdditions };
+  runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass = Pass::kBoth);
+  // Whether an update may change a unique key. Otherwise each batch can be written on its own.
+  bool moves_unique_keys() const { return moves_unique_keys_; }
 
   // --- For ON CONFLICT, before Write() ---
 
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
   runtime::Task<absl::Status> ReadConflicts(const std::vector<Row>* rows);
   // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.
-  std::vector<txn::Key> UniqueKeys(const Row& row, const Index* index) const;
+  absl::StatusOr<std::vector<txn::Key>> UniqueKeys(const Row& row, const Index* index) const;
   // Returns the primary key of the row that conflicts with `row` in `index`, if any. If `index` is
   // null, returns the key of a conflicting entry in any unique index.
   absl::StatusOr<std::optional<txn::Key>> ConflictOf(const Row& row, const Index* index) const;
@@ -55,6 +64,7 @@ class TableWriter {
   struct Part {
     const Index* index = nullptr;
     IndexCodec codec;
+    IndexRows rows;
     bool primary = false;
     bool touched = false;  // An update may change this index's entries.
     // The index is being backfilled, so an entry may belong to another row with the same values.
@@ -73,18 +83,21 @@ class TableWriter {
 
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
   static bool IsUniqueIn(const Part& part, const Row& row);
-  void AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
+  static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
+  absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
   absl::StatusOr<bool> IsOwn(const Entry& entry) const;
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(std::vector<Entry>* entries);
 
   const Table& table_;
+  const TableRules& rules_;
   ExecutionContext& context_;
   std::vector<Part> parts_;
   bool needs_old_rows_ = false;
+  bool moves_unique_keys_ = false;
   LockedRows locked_;
 };
 
 }  // namespace sql
 
-#endif  // SQL_EXEC_TABLE_WRITER_H_
+#endif  // SQL_EXEC_WRITE_TABLE_WRITER_H_

@@ -1,11 +1,13 @@
-#include "sql/exec/on_conflict.h"
+#include "sql/exec/write/on_conflict.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
+#include "sql/exec/waiting_calls.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -33,11 +35,12 @@ bool IsColumn(const ExpressionPtr& expression, size_t slot) {
 OnConflict::OnConflict(const InsertPlan* plan, const RowConstraints* constraints,
                        ExecutionContext* context)
     : table_(*plan->table),
+      rules_(*plan->rules),
       conflict_(*plan->conflict),
       constraints_(*constraints),
       context_(*context),
       assigned_(AssignedColumns()),
-      writer_(plan->table, &assigned_, context),
+      writer_(plan->rules, &assigned_, context),
       memory_(context) {}
 
 std::vector<size_t> OnConflict::AssignedColumns() const {
@@ -51,12 +54,18 @@ std::vector<size_t> OnConflict::AssignedColumns() const {
 // Whether DO UPDATE may change a column of the arbiter index. Assigning the same column of
 // `excluded` changes nothing.
 bool OnConflict::MovesArbiter() const {
-  return updates() && std::any_of(conflict_.index->columns.begin(), conflict_.index->columns.end(),
-                                  [&](const IndexColumn& part) {
-                                    const ExpressionPtr& value = conflict_.update[part.column];
-                                    return !IsColumn(value, part.column) &&
-                                           !IsColumn(value, part.column + table_.columns.size());
-                                  });
+  if (!updates()) return false;
+  const std::vector<size_t> keys = KeyColumnsOf(*conflict_.index);
+  AttributeSet inputs = rules_.Of(*conflict_.index).inputs;
+  for (const ComputedColumn& generated : rules_.generated) {
+    if (inputs.Has(generated.column) || std::ranges::count(keys, generated.column) > 0)
+      AddAttributes(*generated.value, &inputs);
+  }
+  return std::ranges::any_of(assigned_, [&](size_t column) {
+    return inputs.Has(column) ||
+           (std::ranges::count(keys, column) > 0 &&
+            !IsColumn(conflict_.update[column], column + table_.columns.size()));
+  });
 }
 
 Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
@@ -91,9 +100,8 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
       continue;
     }
     const size_t i = updates++;
-    CO_ASSIGN_OR_RETURN(std::optional<Row> updated, Guarded([&] {
-                          return Updated(existing[i], std::move(decision.refused[i]));
-                        }));
+    CO_ASSIGN_OR_RETURN(std::optional<Row> updated,
+                        co_await Updated(existing[i], std::move(decision.refused[i])));
     if (!updated) continue;
     CO_RETURN_IF_ERROR(NoteWritten(decision.refused_by[i]));
     rows->push_back(*std::move(updated));
@@ -117,7 +125,7 @@ absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
       continue;
     }
     if (rows.size() > 1) {
-      std::vector<txn::Key> keys = writer_.UniqueKeys(row, conflict_.index);
+      ASSIGN_OR_RETURN(std::vector<txn::Key> keys, writer_.UniqueKeys(row, conflict_.index));
       const bool again = std::any_of(keys.begin(), keys.end(),
                                      [&](const txn::Key& key) { return claimed.contains(key); });
       if (again && updates()) return WrittenTwice();
@@ -131,19 +139,28 @@ absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
   return decision;
 }
 
-absl::StatusOr<std::optional<Row>> OnConflict::Updated(const Row& existing, Row refused) const {
+Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row refused) {
   Row both = existing;
   std::move(refused.begin(), refused.end(), std::back_inserter(both));
+  if (conflict_.subqueries != nullptr) {
+    RowStore input(context_.memory);
+    CO_RETURN_IF_ERROR(input.Add(std::move(both)));
+    context_.working_tables[conflict_.working_table] = &input;
+    const CursorPtr subqueries = OpenPlan(*conflict_.subqueries, &context_);
+    CO_ASSIGN_OR_RETURN(Batch extended, co_await subqueries->Next());
+    both = std::move(extended.front());
+  }
   if (conflict_.condition != nullptr) {
-    ASSIGN_OR_RETURN(const bool holds, Holds(*conflict_.condition, On(&context_, &both)));
-    if (!holds) return std::nullopt;
+    CO_ASSIGN_OR_RETURN(const Datum holds,
+                        co_await EvaluateWaiting(conflict_.condition.get(), &both, &context_));
+    if (!IsTrue(holds)) co_return std::nullopt;
   }
-  Row updated = existing;
   for (const size_t i : assigned_) {
-    ASSIGN_OR_RETURN(updated[i], Evaluate(*conflict_.update[i], On(&context_, &both)));
+    CO_ASSIGN_OR_RETURN(existing[i],
+                        co_await EvaluateWaiting(conflict_.update[i].get(), &both, &context_));
   }
-  RETURN_IF_ERROR(constraints_.Check(updated));
-  return updated;
+  CO_RETURN_IF_ERROR(constraints_.Apply(&existing));
+  co_return existing;
 }
 
 absl::Status OnConflict::NoteWritten(const txn::Key& key) {

@@ -3,12 +3,11 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/constraints.h"
-#include "sql/exec/memory_hold.h"
-#include "sql/exec/on_conflict.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
-#include "sql/exec/table_writer.h"
-#include "sql/types/internal_error.h"
+#include "sql/exec/write/constraints.h"
+#include "sql/exec/write/on_conflict.h"
+#include "sql/exec/write/table_writer.h"
 
 namespace sql {
 
@@ -16,8 +15,8 @@ using runtime::Task;
 
 namespace {
 
-// Whether an INSERT takes its rows from VALUES or COPY. A source that scans a table could see the
-// statement's own inserts.
+// Whether an INSERT takes its rows from VALUES, COPY or a function. A source that scans a table
+// could see the statement's own inserts.
 bool ReadsNoTable(const Plan& plan) {
   if (const auto* const filter = std::get_if<FilterPlan>(&plan.node)) {
     return ReadsNoTable(*filter->input);
@@ -25,7 +24,8 @@ bool ReadsNoTable(const Plan& plan) {
   if (const auto* const project = std::get_if<ProjectPlan>(&plan.node)) {
     return ReadsNoTable(*project->input);
   }
-  return std::holds_alternative<ValuesPlan>(plan.node);
+  return std::holds_alternative<ValuesPlan>(plan.node) ||
+         std::holds_alternative<FunctionScanPlan>(plan.node);
 }
 
 class InsertCursor final : public Cursor {
@@ -34,45 +34,33 @@ class InsertCursor final : public Cursor {
       : plan_(*plan),
         input_(std::move(input)),
         context_(*context),
-        constraints_(plan->table, &plan->checks, context),
-        memory_(context) {
+        constraints_(plan->rules, context),
+        streams_(ReadsNoTable(*plan->input)),
+        read_(context->memory) {
     if (plan->conflict) {
       on_conflict_.emplace(plan, &constraints_, context);
     } else {
-      writer_.emplace(plan->table, nullptr, context);
+      writer_.emplace(plan->rules, nullptr, context);
     }
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!begun_ && !ReadsNoTable(*plan_.input)) CO_RETURN_IF_ERROR(co_await ReadAll());
+    if (!begun_ && !streams_) CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &read_));
     begun_ = true;
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await NextProposed());
       if (batch.empty()) co_return batch;
-      for (const Row& row : batch)
-        CO_RETURN_IF_ERROR(Guarded([&] { return constraints_.Check(row); }));
+      for (Row& row : batch) CO_RETURN_IF_ERROR(constraints_.Apply(&row));
       CO_RETURN_IF_ERROR(co_await Write(&batch));
-      context_.rows_changed += batch.size();
+      if (plan_.counted) context_.rows_changed += batch.size();
       if (batch.empty() || plan_.returning.empty()) continue;
       co_return batch;
     }
   }
 
  private:
-  Task<absl::Status> ReadAll() {
-    for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-      if (batch.empty()) co_return absl::OkStatus();
-      for (Row& row : batch) {
-        CO_RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
-        read_.push_back(std::move(row));
-      }
-    }
-  }
-
   Task<absl::StatusOr<Batch>> NextProposed() {
-    if (next_ < read_.size()) co_return TakeBatch(&read_, &next_);
-    if (!read_.empty()) co_return Batch();
+    if (!streams_) co_return read_.TakeBatch(&next_);
     co_return co_await input_->Next();
   }
 
@@ -91,9 +79,9 @@ class InsertCursor final : public Cursor {
   std::optional<OnConflict> on_conflict_;  // Either this or `writer_` is set.
   std::optional<TableWriter> writer_;
   bool begun_ = false;
-  std::vector<Row> read_;
+  const bool streams_;
+  RowStore read_;
   size_t next_ = 0;
-  MemoryHold memory_;
 };
 
 }  // namespace

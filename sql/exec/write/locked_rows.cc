@@ -1,4 +1,4 @@
-#include "sql/exec/locked_rows.h"
+#include "sql/exec/write/locked_rows.h"
 
 #include <utility>
 

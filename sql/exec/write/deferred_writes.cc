@@ -1,4 +1,4 @@
-#include "sql/exec/deferred_writes.h"
+#include "sql/exec/write/deferred_writes.h"
 
 #include <utility>
 

@@ -1,8 +1,8 @@
 // LockedRows: caches the rows that a statement reads with exclusive locks before it writes.
 //
 // Keys are read in one batch, and each key is read only once.
-#ifndef SQL_EXEC_LOCKED_ROWS_H_
-#define SQL_EXEC_LOCKED_ROWS_H_
+#ifndef SQL_EXEC_WRITE_LOCKED_ROWS_H_
+#define SQL_EXEC_WRITE_LOCKED_ROWS_H_
 
 #include <optional>
 #include <string>
@@ -35,4 +35,4 @@ class LockedRows {
 
 }  // namespace sql
 
-#endif  // SQL_EXEC_LOCKED_ROWS_H_
+#endif  // SQL_EXEC_WRITE_LOCKED_ROWS_H_

@@ -1,6 +1,6 @@
 // OnConflict: runs INSERT ... ON CONFLICT. It inserts new rows and skips or updates existing ones.
-#ifndef SQL_EXEC_ON_CONFLICT_H_
-#define SQL_EXEC_ON_CONFLICT_H_
+#ifndef SQL_EXEC_WRITE_ON_CONFLICT_H_
+#define SQL_EXEC_WRITE_ON_CONFLICT_H_
 
 #include <cstddef>
 #include <optional>
@@ -10,10 +10,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
-#include "sql/exec/constraints.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/memory_hold.h"
-#include "sql/exec/table_writer.h"
+#include "sql/exec/write/constraints.h"
+#include "sql/exec/write/table_writer.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -37,7 +37,7 @@ class OnConflict {
   };
   // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the
   // WHERE clause rejects the update.
-  absl::StatusOr<std::optional<Row>> Updated(const Row& existing, Row refused) const;
+  runtime::Task<absl::StatusOr<std::optional<Row>>> Updated(Row existing, Row refused);
 
   bool updates() const { return !conflict_.update.empty(); }
   std::vector<size_t> AssignedColumns() const;
@@ -47,9 +47,10 @@ class OnConflict {
   absl::Status NoteWritten(const txn::Key& key);
 
   const Table& table_;
+  const TableRules& rules_;
   const InsertPlan::Conflict& conflict_;
   const RowConstraints& constraints_;
-  const ExecutionContext& context_;
+  ExecutionContext& context_;
   const std::vector<size_t> assigned_;
   TableWriter writer_;
   // The keys of the rows that this command has written. Used only for DO UPDATE.
@@ -59,4 +60,4 @@ class OnConflict {
 
 }  // namespace sql
 
-#endif  // SQL_EXEC_ON_CONFLICT_H_
+#endif  // SQL_EXEC_WRITE_ON_CONFLICT_H_

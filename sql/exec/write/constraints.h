@@ -1,0 +1,46 @@
+// Checks new rows against NOT NULL and CHECK constraints, and builds PostgreSQL's error for a
+// unique violation.
+#ifndef SQL_EXEC_WRITE_CONSTRAINTS_H_
+#define SQL_EXEC_WRITE_CONSTRAINTS_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/catalog/table.h"
+#include "sql/exec/execute.h"
+#include "sql/expression/expression.h"
+#include "sql/plan/table_rules.h"
+
+namespace sql {
+
+class RowConstraints {
+ public:
+  // Both arguments must outlive this object.
+  RowConstraints(const TableRules* rules, const ExecutionContext* context);
+
+  // Computes the generated columns of a new row, then fails with 23502 (NOT NULL) or 23514 (CHECK).
+  absl::Status Apply(Row* row) const;
+
+ private:
+  absl::Status Check(const Row& row) const;
+  std::string FailingRow(const Row& row) const;
+
+  const Table& table_;
+  const TableRules& rules_;
+  const ExecutionContext& context_;
+  std::vector<size_t> not_null_;
+};
+
+// Returns the error 23505 for duplicate values of the columns of `index`.
+absl::Status UniqueViolation(const Table& table, const Index& index, const Row& key,
+                             const FormatOptions& format);
+
+// Returns the values of `columns`.
+Row ValuesAt(const Row& row, const std::vector<size_t>& columns);
+std::vector<size_t> KeyColumnsOf(const Index& index);
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_WRITE_CONSTRAINTS_H_

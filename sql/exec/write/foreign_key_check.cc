@@ -1,0 +1,188 @@
+#include "sql/exec/write/foreign_key_check.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/spill/row_store.h"
+#include "sql/exec/step.h"
+#include "sql/exec/write/constraints.h"
+#include "sql/plan/reference_planner.h"
+#include "sql/plan/table_expression.h"
+#include "sql/rows/row_codec.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The memory of a check outside a statement, which has no temporary file.
+constexpr size_t kCheckBytesMax = size_t{1} << 30;
+
+absl::Status ReferenceError(const BoundReference& reference, ChangedSide side, std::string detail) {
+  const std::string& name = reference.definition->name;
+  const std::string& child = reference.child->name;
+  const std::string violates = absl::StrCat("\" violates foreign key constraint \"", name, "\"");
+  return SqlError(
+      {.sqlstate = sqlstate::kForeignKeyViolation,
+       .message = side == ChangedSide::kChild
+                      ? absl::StrCat("insert or update on table \"", child, violates)
+                      : absl::StrCat("update or delete on table \"", reference.parent->name,
+                                     violates, " on table \"", child, "\""),
+       .detail = std::move(detail),
+       .table = child,
+       .constraint = name,
+       .schema = reference.child->schema});
+}
+
+absl::StatusOr<PlanPtr> PlanSearchOnLoop(const Catalog& catalog, const BoundReference& reference) {
+  const runtime::OnLoop on_loop;
+  return PlanChildSearch(catalog, reference);
+}
+
+}  // namespace
+
+absl::Status ReferenceViolation(const BoundReference& reference, ChangedSide side, const Row& key,
+                                const FormatOptions& format) {
+  const bool child = side == ChangedSide::kChild;
+  std::vector<std::string> names;
+  std::vector<std::string> values;
+  for (size_t i = 0; i < key.size(); ++i) {
+    names.push_back(child ? reference.child->columns[reference.child_columns[i]].name
+                          : reference.parent->columns[reference.parent_columns[i]].name);
+    values.push_back(ToText(reference.child_key[i]->type, key[i], format));
+  }
+  return ReferenceError(
+      reference, side,
+      absl::StrCat("Key (", absl::StrJoin(names, ", "), ")=(", absl::StrJoin(values, ", "),
+                   child ? ") is not present in" : ") is still referenced from", " table \"",
+                   (child ? reference.parent : reference.child)->name, "\"."));
+}
+
+absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, const Row& row,
+                                              const SessionFacts* session) {
+  const Evaluation in{.row = &row, .session = session};
+  Row key;
+  for (const ExpressionPtr& part : reference.child_key) {
+    ASSIGN_OR_RETURN(key.emplace_back(), Evaluate(*part, in));
+  }
+  const auto nulls = std::ranges::count_if(key, &Datum::is_null);
+  if (nulls == 0) return key;
+  if (nulls == std::ssize(key) || !reference.definition->match_full) return std::nullopt;
+  return ReferenceError(reference, ChangedSide::kChild,
+                        "MATCH FULL does not allow mixing of null and nonnull key values.");
+}
+
+Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context, const BoundReference* reference,
+                                              Batch keys) {
+  const IndexCodec codec(*context.catalog, *reference->parent, *reference->parent_index);
+  Row parent(reference->parent->columns.size());
+  absl::flat_hash_set<txn::Key> seen;
+  Batch missing;
+  for (size_t next = 0; next < keys.size();) {
+    std::vector<txn::Key> entries;
+    Batch asked;
+    for (Row& key : TakeBatch(&keys, &next)) {
+      for (size_t i = 0; i < key.size(); ++i) parent[reference->parent_columns[i]] = key[i];
+      txn::Key entry = codec.KeyOf(parent);
+      if (!seen.insert(entry).second) continue;
+      entries.push_back(std::move(entry));
+      asked.push_back(std::move(key));
+    }
+    if (entries.empty()) continue;
+    CO_ASSIGN_OR_RETURN(const std::vector<bool> exist,
+                        co_await context.rows->LockExistence(std::move(entries)));
+    for (size_t i = 0; i < asked.size(); ++i) {
+      if (!exist[i]) missing.push_back(std::move(asked[i]));
+    }
+  }
+  co_return missing;
+}
+
+Task<absl::Status> FindChildren(CheckContext context, const BoundReference* reference,
+                                const RowStore* keys, KeySink found) {
+  if (keys->empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const PlanPtr plan, PlanSearchOnLoop(*context.catalog, *reference));
+  ExecutionContext run{.rows = context.rows,
+                       .session = context.session,
+                       .catalog = context.catalog,
+                       .memory = context.memory};
+  run.working_tables.push_back(keys);
+  const CursorPtr search = OpenPlan(*plan, &run);
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(Batch batch, co_await search->Next());
+    if (batch.empty()) co_return absl::OkStatus();
+    for (Row& key : batch) key.resize(reference->child_key.size());
+    CO_RETURN_IF_ERROR(found(std::move(batch)));
+  }
+}
+
+Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* reference,
+                                   ChangedSide side, Batch keys) {
+  CO_ASSIGN_OR_RETURN(Batch missing,
+                      co_await KeysWithoutParent(context, reference, std::move(keys)));
+  MemoryBudget own_memory(kCheckBytesMax);
+  if (context.memory == nullptr) context.memory = &own_memory;
+  RowStore orphans(context.memory);
+  for (Row& key : missing) CO_RETURN_IF_ERROR(orphans.Add(std::move(key)));
+  const KeySink fail = [&](const Batch& found) {
+    return ReferenceViolation(*reference, side, found.front(), *context.format);
+  };
+  co_return co_await FindChildren(context, reference, &orphans, fail);
+}
+
+Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const Table* table,
+                                           const Index* index, Batch keys) {
+  const IndexCodec codec(*context.catalog, *table, *index);
+  Batch duplicated;
+  for (Row& key : keys) {
+    size_t entries = 0;
+    for (std::optional<txn::KeyRange> rest = codec.WithPrefix(key); rest && entries < 2;) {
+      txn::ScanQuery query{.range = *rest, .rows_max = 2};
+      CO_ASSIGN_OR_RETURN(txn::ScanPage page,
+                          co_await context.rows->Scan(std::move(query), RowLock::kShared));
+      entries += page.rows.size();
+      rest = std::move(page.rest);
+    }
+    if (entries > 1) duplicated.push_back(std::move(key));
+  }
+  co_return duplicated;
+}
+
+Task<absl::Status> ValidateReferences(CheckContext context, const Table* child,
+                                      const ForeignKey* key, const Batch* rows) {
+  CO_ASSIGN_OR_RETURN(const BoundReference reference,
+                      BindReference(*context.catalog, *child, *key));
+  Batch keys;
+  for (const Row& row : *rows) {
+    CO_ASSIGN_OR_RETURN(std::optional<Row> values, ChildKeyOf(reference, row, context.session));
+    if (values) keys.push_back(*std::move(values));
+  }
+  CO_ASSIGN_OR_RETURN(const Batch missing,
+                      co_await KeysWithoutParent(context, &reference, std::move(keys)));
+  if (missing.empty()) co_return absl::OkStatus();
+  co_return ReferenceViolation(reference, ChangedSide::kChild, missing.front(), *context.format);
+}
+
+Task<absl::Status> ValidateVanishedParents(CheckContext context, const Table* child,
+                                           const ForeignKey* key, const Batch* rows) {
+  CO_ASSIGN_OR_RETURN(const BoundReference reference,
+                      BindReference(*context.catalog, *child, *key));
+  Batch keys;
+  for (const Row& row : *rows) {
+    Row values = ValuesAt(row, reference.parent_columns);
+    if (std::ranges::none_of(values, &Datum::is_null)) keys.push_back(std::move(values));
+  }
+  co_return co_await CheckReferences(context, &reference, ChangedSide::kChild, std::move(keys));
+}
+
+}  // namespace sql

@@ -1,0 +1,66 @@
+// Checks foreign keys and deferrable unique constraints against the rows that a transaction sees.
+//
+// A foreign key is violated for a key that has a child row and no parent row. A check locks the
+// existence of the parent's index entry, so others may update the parent but not delete it or change
+// its key. A search for children locks the range in which they would be.
+#ifndef SQL_EXEC_WRITE_FOREIGN_KEY_CHECK_H_
+#define SQL_EXEC_WRITE_FOREIGN_KEY_CHECK_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/execute.h"
+#include "sql/plan/table_rules.h"
+
+namespace sql {
+
+// Everything that it points to must outlive the check.
+struct CheckContext {
+  RowAccess* rows = nullptr;
+  const Catalog* catalog = nullptr;
+  const FormatOptions* format = nullptr;
+  // These two are set during a statement.
+  const SessionFacts* session = nullptr;
+  MemoryBudget* memory = nullptr;
+};
+
+// The table whose change put a foreign key in doubt. It decides the text of the error.
+enum class ChangedSide : uint8_t { kChild, kParent };
+
+// Returns the key of a child row, or nullopt if its nulls exempt it. Fails with 23503 if MATCH FULL
+// forbids them.
+absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, const Row& row,
+                                              const SessionFacts* session);
+// Returns a subset of `keys`, without duplicates.
+runtime::Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context,
+                                                       const BoundReference* reference, Batch keys);
+// Passes those of `keys` that have a child to `found`, until it fails. Needs `context.memory`.
+using KeySink = std::function<absl::Status(Batch keys)>;
+runtime::Task<absl::Status> FindChildren(CheckContext context, const BoundReference* reference,
+                                         const RowStore* keys, KeySink found);
+// Fails with 23503 if the foreign key is violated for one of `keys`.
+runtime::Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* reference,
+                                            ChangedSide side, Batch keys);
+absl::Status ReferenceViolation(const BoundReference& reference, ChangedSide side, const Row& key,
+                                const FormatOptions& format);
+
+// Returns those of `keys` for which the index of a deferrable constraint has several entries.
+runtime::Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const Table* table,
+                                                    const Index* index, Batch keys);
+
+// --- For ADD CONSTRAINT and VALIDATE CONSTRAINT ---
+
+// Fails with 23503 if one of the child's `rows` has no parent.
+runtime::Task<absl::Status> ValidateReferences(CheckContext context, const Table* child,
+                                               const ForeignKey* key, const Batch* rows);
+// Fails with 23503 if one of the parent's former `rows` has left a child behind.
+runtime::Task<absl::Status> ValidateVanishedParents(CheckContext context, const Table* child,
+                                                    const ForeignKey* key, const Batch* rows);
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_WRITE_FOREIGN_KEY_CHECK_H_

@@ -1,0 +1,155 @@
+#include "sql/exec/write/pending_checks.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/write/constraints.h"
+#include "sql/plan/table_expression.h"
+#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+size_t BytesOfKeys(const Batch& keys) {
+  size_t bytes = 0;
+  for (const Row& key : keys) bytes += BytesOf(key);
+  return bytes;
+}
+
+const ForeignKey* FindForeignKey(const Table& table, const std::string& name) {
+  const auto found = std::ranges::find(table.foreign_keys, name, &ForeignKey::name);
+  return found == table.foreign_keys.end() ? nullptr : &*found;
+}
+
+// Returns nullopt if the table has no constraint of this name.
+std::optional<Deferral> DeferralOf(const Table& table, const std::string& name) {
+  if (const ForeignKey* const key = FindForeignKey(table, name)) return key->deferral;
+  const Index* const index = table.FindIndex(name);
+  if (index != nullptr && index->constraint) return index->deferral;
+  if (std::ranges::count(table.checks, name, &Check::name) > 0) return Deferral::kNotDeferrable;
+  return std::nullopt;
+}
+
+// Returns the tables that have a constraint of this name, from the first schema that has one.
+absl::StatusOr<std::vector<const Table*>> FindOwners(const Catalog& catalog,
+                                                     const syntax::Name& name) {
+  std::vector<std::string> path = catalog.lookup_path();
+  if (name.size() > 1) {
+    const std::string& written = name[name.size() - 2];
+    const Table* const schema = catalog.FindSchema(written);
+    if (schema == nullptr) {
+      return SqlError(sqlstate::kInvalidSchema,
+                      absl::StrCat("schema \"", written, "\" does not exist"));
+    }
+    path = {schema->name};
+  }
+  for (const std::string& schema : path) {
+    std::vector<const Table*> owners;
+    for (const auto& table : catalog.database_objects()) {
+      if (table->schema == schema && DeferralOf(*table, name.back())) owners.push_back(table.get());
+    }
+    if (!owners.empty()) return owners;
+  }
+  return SqlError(sqlstate::kUndefinedObject,
+                  absl::StrCat("constraint \"", name.back(), "\" does not exist"));
+}
+
+Task<absl::Status> CheckAgain(CheckContext context, PendingChecks::Constraint constraint,
+                              ChangedSide side, Batch keys) {
+  const Table* const table = context.catalog->FindTable(constraint.first);
+  if (const ForeignKey* const key = FindForeignKey(*table, constraint.second)) {
+    CO_ASSIGN_OR_RETURN(const BoundReference reference,
+                        BindReference(*context.catalog, *table, *key));
+    co_return co_await CheckReferences(context, &reference, side, std::move(keys));
+  }
+  const Index* const index = table->FindIndex(constraint.second);
+  if (index == nullptr) co_return InternalError("a deferred constraint has no index");
+  CO_ASSIGN_OR_RETURN(const Batch duplicated,
+                      co_await DuplicatedKeys(context, table, index, std::move(keys)));
+  if (duplicated.empty()) co_return absl::OkStatus();
+  co_return UniqueViolation(*table, *index, duplicated.front(), *context.format);
+}
+
+}  // namespace
+
+bool PendingChecks::IsDeferred(const Constraint& constraint, Deferral declared) const {
+  if (declared == Deferral::kNotDeferrable) return false;
+  const auto named = state_.deferred.find(constraint);
+  if (named != state_.deferred.end()) return named->second;
+  return state_.all_deferred.value_or(declared == Deferral::kInitiallyDeferred);
+}
+
+absl::Status PendingChecks::Add(Violations violations) {
+  constexpr size_t kBytesMax = size_t{256} << 20;
+  state_.bytes += BytesOfKeys(violations.keys);
+  if (state_.bytes > kBytesMax) {
+    return SqlError({.sqlstate = sqlstate::kLimitExceeded,
+                     .message = "the keys that violate deferred constraints exceed 256 MB",
+                     .hint = "Write the referenced rows first."});
+  }
+  state_.violations.push_back(std::make_shared<const Violations>(std::move(violations)));
+  return absl::OkStatus();
+}
+
+bool PendingChecks::Concerns(TableId table) const {
+  return std::ranges::any_of(state_.violations, [&](const auto& violations) {
+    return violations->constraint.first == table || violations->parent == table;
+  });
+}
+
+Task<absl::Status> PendingChecks::Set(CheckContext context,
+                                      const syntax::SetConstraints* statement) {
+  if (statement->names.empty()) {
+    state_.all_deferred = statement->deferred;
+    state_.deferred.clear();
+  }
+  for (const syntax::Name& name : statement->names) {
+    CO_ASSIGN_OR_RETURN(const std::vector<const Table*> owners, FindOwners(*context.catalog, name));
+    for (const Table* const table : owners) {
+      if (statement->deferred && DeferralOf(*table, name.back()) == Deferral::kNotDeferrable) {
+        co_return SqlError(sqlstate::kWrongObjectType,
+                           absl::StrCat("constraint \"", name.back(), "\" is not deferrable"));
+      }
+      state_.deferred[{table->id, name.back()}] = statement->deferred;
+    }
+  }
+  co_return co_await Run(context, /*all=*/false);
+}
+
+Task<absl::Status> PendingChecks::Run(CheckContext context, bool all) {
+  std::map<std::pair<Constraint, ChangedSide>, Batch> due;
+  std::vector<std::shared_ptr<const Violations>> later;
+  size_t later_bytes = 0;
+  for (const auto& violations : state_.violations) {
+    const Constraint& constraint = violations->constraint;
+    const Table* const table = context.catalog->FindTable(constraint.first);
+    const std::optional<Deferral> declared =
+        table != nullptr ? DeferralOf(*table, constraint.second) : std::nullopt;
+    if (!declared) continue;  // The transaction has dropped the constraint.
+    if (all || !IsDeferred(constraint, *declared)) {
+      Batch& keys = due[{constraint, violations->side}];
+      keys.insert(keys.end(), violations->keys.begin(), violations->keys.end());
+    } else {
+      later.push_back(violations);
+      later_bytes += BytesOfKeys(violations->keys);
+    }
+  }
+  for (auto& [check, keys] : due)
+    CO_RETURN_IF_ERROR(co_await CheckAgain(context, check.first, check.second, std::move(keys)));
+  state_.violations = std::move(later);
+  state_.bytes = later_bytes;
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,154 @@
+// Binds the uses of WITH queries and of views.
+//
+// Both are bound again at each use, so each use gets its own best plan. A WITH query that writes or
+// is volatile is materialized instead: it is planned once, and all uses read the same rows.
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/change_planner.h"
+#include "sql/plan/query_binder.h"
+#include "sql/plan/rewrite.h"
+#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+namespace {
+
+const CommonTablePlan* FindMaterialized(Binding* binding, const syntax::CommonTable& table) {
+  const auto found =
+      std::ranges::find(binding->materialized(), &table, &Binding::Materialized::source);
+  return found == binding->materialized().end() ? nullptr : &found->plan;
+}
+
+const CommonTablePlan& Materialize(Binding* binding, const syntax::CommonTable& table,
+                                   PlanPtr plan) {
+  binding->materialized().push_back({&table, {binding->AddWorkingTable(), std::move(plan)}});
+  return binding->materialized().back().plan;
+}
+
+Query ReadMaterialized(Binding* binding, const CommonTablePlan& plan) {
+  logical::WorkingTable rows{
+      .table = plan.table, .columns = {}, .rows = plan.query->rows, .query = plan.query};
+  Query query;
+  for (const OutputColumn& column : plan.query->output) {
+    rows.columns.push_back(binding->Add(column.name, column.type));
+    query.columns.push_back({column.name, binding->Ref(rows.columns.back())});
+  }
+  query.relation = logical::Make(std::move(rows));
+  return query;
+}
+
+// Whether the query depends neither on an outer row nor on the iteration of a recursion.
+bool RunsOncePerStatement(const Query& query, const CommonTables& with) {
+  for (const CommonTables* around = &with; around != nullptr; around = around->outer) {
+    if (around->working != nullptr) return false;
+  }
+  return OuterAttributesOf(*query.relation).empty() &&
+         std::ranges::all_of(query.columns, [&](const Query::Column& column) {
+           return query.relation->attributes.HasAll(AttributesOf(*column.value));
+         });
+}
+
+}  // namespace
+
+absl::Status BindChanges(Binding* binding, const std::vector<syntax::CommonTable>& with) {
+  for (size_t i = 0; i < with.size(); ++i) {
+    if (with[i].change == nullptr) continue;
+    const CommonTables before{.tables = &with, .visible = i};
+    ChangePlanner planner(binding, ChangePlanner::Role::kWithQuery, &before);
+    ASSIGN_OR_RETURN(const Step step, planner.Plan(*with[i].change));
+    RETURN_IF_ERROR(planner.planner().status());
+    Materialize(binding, with[i], step.plan);
+    binding->HoldWrites();
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckCommonTables(Binding* binding, const std::vector<syntax::CommonTable>& with) {
+  std::set<std::string_view> names;
+  for (const syntax::CommonTable& table : with) {
+    if (table.change != nullptr && FindMaterialized(binding, table) == nullptr) {
+      return SqlError(sqlstate::kFeatureNotSupported,
+                      "WITH clause containing a data-modifying statement must be at the top level",
+                      table.position);
+    }
+    if (names.insert(table.name).second) continue;
+    return SqlError(sqlstate::kDuplicateAlias,
+                    absl::StrCat("WITH query name \"", table.name, "\" specified more than once"),
+                    table.position);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with, size_t index,
+                                      int position) {
+  const syntax::CommonTable& table = (*with.tables)[index];
+  if (const CommonTablePlan* const plan = FindMaterialized(binding, table)) {
+    if (table.change == nullptr || !plan->query->output.empty())
+      return ReadMaterialized(binding, *plan);
+    return SqlError(
+        sqlstate::kFeatureNotSupported,
+        absl::StrCat("WITH query \"", table.name, "\" does not have a RETURNING clause"), position);
+  }
+  const CommonTables before{.tables = with.tables,
+                            .visible = index,
+                            .scope = with.scope,
+                            .outer = with.outer,
+                            .defining = table.recursive ? &table : nullptr};
+  const size_t volatile_calls = binding->volatile_calls();
+  ASSIGN_OR_RETURN(std::optional<Query> query, BindRecursion(binding, table, with.scope, before));
+  if (!query.has_value()) {
+    ASSIGN_OR_RETURN(query, BindQuery(binding, *table.select, with.scope, &before));
+  }
+  const bool is_volatile = binding->volatile_calls() != volatile_calls;
+  if ((is_volatile || table.materialized) && RunsOncePerStatement(*query, with)) {
+    RETURN_IF_ERROR(ResolveUnknown(binding, &query->columns));
+    query->relation = Simplify(std::move(query->relation));
+    PhysicalPlanner planner(binding);
+    const Step step = planner.Build(*query);
+    RETURN_IF_ERROR(planner.status());
+    return ReadMaterialized(binding, Materialize(binding, table, step.plan));
+  }
+  if (!binding->UseFirst(&table) && is_volatile)
+    return NotSupported("using a correlated WITH query twice that calls volatile functions",
+                        position);
+  return *std::move(query);
+}
+
+absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position) {
+  constexpr size_t kViewDepthMax = 64;
+  std::vector<TableId>& open = binding->open_views();
+  if (std::ranges::count(open, view.id) > 0) {
+    return SqlError(
+        sqlstate::kInvalidObjectDefinition,
+        absl::StrCat("infinite recursion detected in rules for relation \"", view.name, "\""));
+  }
+  if (open.size() == kViewDepthMax) {
+    return SqlError(sqlstate::kStatementTooComplex,
+                    absl::StrCat("views are nested more than ", kViewDepthMax, " deep"));
+  }
+  ASSIGN_OR_RETURN(const syntax::Select* const select, binding->ParseView(view));
+  open.push_back(view.id);
+  absl::StatusOr<Query> query = BindQuery(binding, *select, nullptr, nullptr);
+  open.pop_back();
+  if (!query.ok()) {
+    // A position in the view's text means nothing to the client.
+    ErrorReport report = ReportOf(query.status());
+    if (std::exchange(report.position, position) < 0) return query;
+    return SqlError(std::move(report));
+  }
+  if (query->columns.size() < view.columns.size())
+    return InternalError("a view has more columns than its query");
+  query->columns.resize(view.columns.size());
+  for (size_t i = 0; i < view.columns.size(); ++i) query->columns[i].name = view.columns[i].name;
+  return query;
+}
+
+}  // namespace sql

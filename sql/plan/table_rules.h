@@ -1,0 +1,53 @@
+// TableRules: the bound constraints and expressions that every write to a table must obey.
+//
+// RulesOf() (table_expression.h) builds them once per catalog. They are immutable and point into
+// that catalog. Column references are positions in a row of the table.
+#ifndef SQL_PLAN_TABLE_RULES_H_
+#define SQL_PLAN_TABLE_RULES_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "sql/catalog/table.h"
+#include "sql/plan/attribute.h"
+
+namespace sql {
+
+struct ComputedColumn {
+  size_t column = 0;
+  ExpressionPtr value;
+};
+
+struct IndexRules {
+  ExpressionPtr predicate = {};  // Null unless the index is partial.
+  std::vector<ComputedColumn> expressions = {};
+  AttributeSet inputs = {};  // The columns that `predicate` and `expressions` read.
+};
+
+// A foreign key. A "key" of it has one value for each of its columns, in the parent's types.
+struct BoundReference {
+  const ForeignKey* definition = nullptr;
+  const Table* child = nullptr;
+  const Table* parent = nullptr;
+  const Index* parent_index = nullptr;
+  std::vector<size_t> child_columns = {};
+  std::vector<size_t> parent_columns = {};
+  std::vector<ExpressionPtr> child_key = {};  // Computes the key from a row of the child.
+};
+
+struct TableRules {
+  const Table* table = nullptr;
+  std::vector<ExpressionPtr> checks = {};      // Parallel to Table::checks.
+  std::vector<ComputedColumn> generated = {};  // The stored generated columns.
+  std::vector<IndexRules> indexes = {};        // Parallel to Table::indexes.
+  std::vector<BoundReference> parents = {};    // The table's own foreign keys.
+  std::vector<BoundReference> children = {};   // The foreign keys that reference the table.
+
+  const IndexRules& Of(const Index& index) const {
+    return indexes[static_cast<size_t>(&index - table->indexes.data())];
+  }
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_TABLE_RULES_H_
