@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/number_functions.h"
 #include "sql/types/error.h"
@@ -70,6 +71,10 @@ absl::StatusOr<Decimal> Computed(int weight, int scale, void (*compute)(mpfr_ptr
   const std::string first = a.ToText(), second = b.ToText();
   // The operands' digits count too, because they cancel in the logarithm of a number close to 1.
   const size_t digits = std::max(weight, 0) + scale + 2 * kGuard + first.size() + second.size();
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  constexpr size_t kQuickDigitsMax = 2000;
+  const runtime::SelfContained alone;
+  if (digits > kQuickDigitsMax) alone.LeaveLoop();
   Float x(first, digits), y(second, digits);
   compute(x.get(), y.get());
   // Rounding in two steps restores an exact half, which binary digits can only approximate.

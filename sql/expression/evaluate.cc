@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,13 @@ Truth TruthOf(bool value) { return value ? Truth::kTrue : Truth::kFalse; }
 
 const Datum* ValueAt(const Row* values, size_t index) {
   return values != nullptr && index < values->size() ? &(*values)[index] : MissingValue();
+}
+
+// Whether a function of this value may take more than a millisecond.
+bool IsLarge(const Datum& value) {
+  constexpr size_t kTextBytes = 256 << 10, kNumberBytes = 4 << 10;
+  if (value.kind() == Datum::Kind::kText) return value.text().size() > kTextBytes;
+  return value.kind() == Datum::Kind::kDecimal && value.bytes() > kNumberBytes;
 }
 
 // Evaluates a tree without copying values. Results point into the row or the plan, or to a Datum
@@ -199,11 +207,14 @@ class Evaluator {
 
   const Datum* Invoke(const Function& function, const Type& type,
                       absl::Span<const Datum* const> values, Datum* place) {
-    if (function.strict) {
-      for (const Datum* const value : values) {
-        if (value->is_null()) return Put(place, Datum());
-      }
+    bool large = false;
+    for (const Datum* const value : values) {
+      if (function.strict && value->is_null()) return Put(place, Datum());
+      large |= IsLarge(*value);
     }
+    // Not every function checks for interrupts, so other sessions must not wait for a long call.
+    std::optional<runtime::SelfContained> alone;
+    if (large && function.volatility == Volatility::kImmutable) alone.emplace().LeaveLoop();
     absl::Status status = function.evaluate(function, Arguments(values, &type), in_, place);
     if (status.ok()) return place;
     error_ = std::move(status);

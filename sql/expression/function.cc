@@ -99,13 +99,15 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
 std::vector<Function> BuildFunctions() {
   std::vector<Function> functions = ComparisonOperators();
   for (const FunctionEntries& entries :
-       {TextFunctions(),    TextFormatFunctions(), JsonBuildingFunctions(),  JsonReadingFunctions(),
-        JsonbFunctions(),   EnumFunctions(),       RangeFunctions(),         NetworkFunctions(),
-        BitFunctions(),     ExtensionFunctions(),  RegexFunctions(),         NumberFunctions(),
-        TimeFunctions(),    MomentTextFunctions(), MomentReadingFunctions(), NumberTextFunctions(),
-        ArrayFunctions(),   SystemFunctions(),     CatalogFunctions(),       PrivilegeFunctions(),
-        WaitingFunctions(), RowIdFunctions(),      ComparisonFunctions(),    NumberOperators(),
-        TextOperators(),    TimeOperators()}) {
+       {TextFunctions(),          TextFormatFunctions(), JsonBuildingFunctions(),
+        JsonReadingFunctions(),   JsonbFunctions(),      JsonPathFunctions(),
+        EnumFunctions(),          RangeFunctions(),      NetworkFunctions(),
+        BitFunctions(),           ExtensionFunctions(),  RegexFunctions(),
+        NumberFunctions(),        TimeFunctions(),       MomentTextFunctions(),
+        MomentReadingFunctions(), NumberTextFunctions(), ArrayFunctions(),
+        SystemFunctions(),        CatalogFunctions(),    PrivilegeFunctions(),
+        WaitingFunctions(),       RowIdFunctions(),      ComparisonFunctions(),
+        NumberOperators(),        TextOperators(),       TimeOperators()}) {
     for (const FunctionEntry& entry : entries) {
       std::vector<Function> some = FunctionsOf(entry);
       std::move(some.begin(), some.end(), std::back_inserter(functions));

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/number_functions.h"
@@ -152,6 +153,7 @@ absl::StatusOr<Decimal> DecimalDivisor(const Decimal& a, const Decimal& b) {
   if (!a.is_number() || !b.is_number()) return Decimal::OfKind(Decimal::Kind::kNaN);
   Decimal greater = AbsoluteDecimal(a), less = AbsoluteDecimal(b);
   while (less.sign() != 0) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
     ASSIGN_OR_RETURN(Decimal rest, Decimal::Remainder(greater, less));
     greater = std::exchange(less, std::move(rest));
   }
@@ -177,6 +179,7 @@ absl::StatusOr<Decimal> Factorial(int64_t value) {
   }
   Decimal product(1);
   for (int64_t factor = 2; factor <= value; ++factor) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
     ASSIGN_OR_RETURN(product, Decimal::Multiply(product, Decimal(factor)));
   }
   return product;

@@ -176,12 +176,61 @@ absl::StatusOr<Array> Split(const std::string& text, const std::string& pattern)
   return SplitWithFlags(text, pattern, "");
 }
 
-absl::StatusOr<int64_t> CountMatches(const std::string& text, const std::string& pattern) {
-  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, ""));
+// Returns an optional integer argument. Its default is also its smallest valid value.
+absl::StatusOr<int64_t> NumberAt(Arguments arguments, size_t index, const char* name,
+                                 int64_t least) {
+  const int64_t value = index < arguments.size() ? arguments[index].integer() : least;
+  if (value >= least) return value;
+  return SqlError(sqlstate::kInvalidParameter,
+                  absl::StrCat("invalid value for parameter \"", name, "\": ", value));
+}
+
+// Takes the text, the pattern and the start from the first three arguments.
+absl::StatusOr<RegexMatcher> MatcherOf(Arguments arguments, size_t flags_index) {
+  ASSIGN_OR_RETURN(const int64_t start, NumberAt(arguments, 2, "start", 1));
+  ASSIGN_OR_RETURN(
+      RegexMatcher matcher,
+      RegexMatcher::Make(arguments[0].text(), arguments[1].text(),
+                         flags_index < arguments.size() ? arguments[flags_index].text() : ""));
+  matcher.StartAfter(static_cast<size_t>(start - 1));
+  return matcher;
+}
+
+absl::StatusOr<int64_t> CountMatches(Arguments arguments) {
+  ASSIGN_OR_RETURN(RegexMatcher matcher, MatcherOf(arguments, 3));
   for (int64_t count = 0;; ++count) {
     ASSIGN_OR_RETURN(const bool found, matcher.Next());
     if (!found) return count;
   }
+}
+
+// Finds the match that the fourth argument numbers, and in it the group that follows the flags.
+absl::StatusOr<std::optional<absl::string_view>> NthMatch(Arguments arguments, size_t flags_index) {
+  ASSIGN_OR_RETURN(int64_t left, NumberAt(arguments, 3, "n", 1));
+  ASSIGN_OR_RETURN(const int64_t group, NumberAt(arguments, flags_index + 1, "subexpr", 0));
+  ASSIGN_OR_RETURN(RegexMatcher matcher, MatcherOf(arguments, flags_index));
+  for (; left > 0; --left) {
+    ASSIGN_OR_RETURN(const bool found, matcher.Next());
+    if (!found) return std::nullopt;
+  }
+  ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, matcher.Captures());
+  if (group == 1 && groups.size() == 1) return groups[0];
+  return group < std::ssize(groups) ? groups[static_cast<size_t>(group)] : std::nullopt;
+}
+absl::StatusOr<Datum> TextOfNthMatch(Arguments arguments) {
+  ASSIGN_OR_RETURN(const std::optional<absl::string_view> match, NthMatch(arguments, 4));
+  return TextOf(match);
+}
+absl::StatusOr<int64_t> PositionOfNthMatch(const std::string& text, Arguments arguments) {
+  ASSIGN_OR_RETURN(const int64_t at_end, NumberAt(arguments, 4, "endoption", 0));
+  if (at_end > 1)
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("invalid value for parameter \"endoption\": ", at_end));
+  ASSIGN_OR_RETURN(const std::optional<absl::string_view> match, NthMatch(arguments, 5));
+  if (!match) return 0;
+  const auto offset =
+      static_cast<size_t>((at_end == 1 ? match->end() : match->begin()) - text.data());
+  return static_cast<int64_t>(CharactersOf({text.data(), offset})) + 1;
 }
 
 // --- LIKE's escapes, and SIMILAR TO ---
@@ -270,7 +319,9 @@ constexpr FunctionEntry kRegexFunctions[] = {
     {"regexp_match(text, text, text) text[]", Wrap<MatchFirst>},
     {"regexp_like(text, text) bool", Wrap<MatchesPlain>},
     {"regexp_like(text, text, text) bool", Wrap<MatchesWithFlags>},
-    {"regexp_count(text, text) int4", Wrap<CountMatches>},
+    {"regexp_substr(text, text, int4?, int4?, text?, int4?) text", Wrap<TextOfNthMatch>},
+    {"regexp_instr(text, text, int4?, int4?, int4?, text?, int4?) int4", Wrap<PositionOfNthMatch>},
+    {"regexp_count(text, text, int4?, text?) int4", Wrap<CountMatches>},
     {"regexp_replace(text, text, text) text", Wrap<ReplaceFirst>},
     {"regexp_replace(text, text, text, text) text", Wrap<ReplaceWithFlags>},
     {"regexp_replace(text, text, text, int4) text", Wrap<ReplaceAllFrom>},

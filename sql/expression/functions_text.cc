@@ -1,6 +1,7 @@
 // String functions. Lengths and positions count characters, and positions start at 1.
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <limits>
 #include <string>
 
@@ -8,6 +9,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
@@ -20,11 +22,17 @@ namespace sql {
 namespace {
 
 // Appends the first `bytes` bytes of an endless repetition of `text`.
-void AppendRepeated(std::string* out, absl::string_view text, size_t bytes) {
+absl::Status AppendRepeated(std::string* out, absl::string_view text, size_t bytes) {
   const size_t begin = out->size(), end = begin + bytes;
   out->reserve(end);
   out->append(text.data(), std::min(text.size(), bytes));
-  while (out->size() < end) out->append(*out, begin, end - out->size());
+  // Each copy is a whole number of repetitions, of about a megabyte at most.
+  const size_t step = text.empty() ? 0 : ((size_t{1} << 20) / text.size() + 1) * text.size();
+  while (out->size() < end) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    out->append(*out, begin, std::min(step, end - out->size()));
+  }
+  return absl::OkStatus();
 }
 
 int64_t Length(const std::string& text) { return static_cast<int64_t>(CharactersOf(text)); }
@@ -34,8 +42,18 @@ int64_t LengthWithoutBlanks(const std::string& text) {
 int64_t Bytes(const std::string& text) { return static_cast<int64_t>(text.size()); }
 int64_t Bits(const std::string& text) { return Bytes(text) * 8; }
 
-std::string LowerText(const std::string& text) { return ToLower(text); }
-std::string UpperText(const std::string& text) { return ToUpper(text); }
+template <auto kConvert>
+absl::StatusOr<std::string> ConvertCase(const std::string& text) {
+  constexpr size_t kPieceCharacters = 8192;
+  if (text.size() <= kPieceCharacters) return kConvert(text);
+  std::string result;
+  for (absl::string_view rest = text; !rest.empty();) {
+    const size_t bytes = OffsetOf(rest, kPieceCharacters);
+    RETURN_IF_ERROR(AppendLimited(&result, {kConvert(rest.substr(0, bytes))}));
+    rest.remove_prefix(bytes);
+  }
+  return result;
+}
 std::string InitialCapitals(const std::string& text) { return ToTitle(text); }
 
 // --- Substrings ---
@@ -71,13 +89,20 @@ std::string Right(const std::string& text, int64_t count) {
   return From<false>(text, count < 0 ? 1 - count : length - count + 1, length + 1);
 }
 
+// Takes linear time. std::string::find() can take quadratic time, and cannot be interrupted.
+size_t FindPart(absl::string_view text, absl::string_view part, size_t from = 0) {
+  const void* const found =
+      memmem(text.data() + from, text.size() - from, part.data(), part.size());
+  return found == nullptr ? text.npos : static_cast<const char*>(found) - text.data();
+}
+
 int64_t Position(const std::string& text, const std::string& part) {
-  const size_t found = text.find(part);
+  const size_t found = FindPart(text, part);
   if (found == text.npos) return 0;
   return static_cast<int64_t>(CharactersOf(absl::string_view(text).substr(0, found))) + 1;
 }
 int64_t BytePosition(const std::string& text, const std::string& part) {
-  return static_cast<int64_t>(text.find(part) + 1);  // Yields 0 if not found (npos + 1).
+  return static_cast<int64_t>(FindPart(text, part) + 1);  // Yields 0 if not found (npos + 1).
 }
 bool StartsWith(const std::string& text, const std::string& prefix) {
   return text.compare(0, prefix.size(), prefix) == 0;
@@ -112,7 +137,7 @@ absl::StatusOr<std::string> SplitPart(const std::string& text, const std::string
   for (int64_t left = std::abs(field);; --left) {
     size_t cut = std::string::npos;
     if (!backward) {
-      cut = text.find(separator, begin);
+      cut = FindPart(text, separator, begin);
     } else if (end >= separator.size()) {
       cut = text.rfind(separator, end - separator.size());
     }
@@ -174,7 +199,7 @@ absl::StatusOr<std::string> Pad(const std::string& text, int64_t length, const s
   std::string result;
   result.reserve(text.size() + padding);
   if (!kLeft) result += text;
-  AppendRepeated(&result, fill, padding);
+  RETURN_IF_ERROR(AppendRepeated(&result, fill, padding));
   if (kLeft) result += text;
   return result;
 }
@@ -188,7 +213,7 @@ absl::StatusOr<std::string> Repeat(const std::string& text, int64_t count) {
   const size_t bytes = text.size() * static_cast<size_t>(count);
   RETURN_IF_ERROR(CheckValueBytes(bytes));
   std::string result;
-  AppendRepeated(&result, text, bytes);
+  RETURN_IF_ERROR(AppendRepeated(&result, text, bytes));
   return result;
 }
 
@@ -199,7 +224,7 @@ absl::StatusOr<std::string> Replace(const std::string& text, const std::string& 
   if (from.empty()) return text;
   std::string result;
   absl::string_view rest = text;
-  for (size_t at = rest.find(from); at != rest.npos; at = rest.find(from)) {
+  for (size_t at = FindPart(rest, from); at != rest.npos; at = FindPart(rest, from)) {
     RETURN_IF_ERROR(AppendLimited(&result, {rest.substr(0, at), to}));
     rest.remove_prefix(at + from.size());
   }
@@ -278,8 +303,8 @@ constexpr FunctionEntry kTextFunctions[] = {
     {"octet_length(bytea) int4", Wrap<Bytes>},
     {"bit_length(text) int4", Wrap<Bits>},
     {"bit_length(bytea) int4", Wrap<Bits>},
-    {"lower(text) text", Wrap<LowerText>},
-    {"upper(text) text", Wrap<UpperText>},
+    {"lower(text) text", Wrap<ConvertCase<ToLower>>},
+    {"upper(text) text", Wrap<ConvertCase<ToUpper>>},
     {"initcap(text) text", Wrap<InitialCapitals>},
 
     {"substr(text, int4) text", Wrap<SubstringFrom<false>>},

@@ -26,6 +26,7 @@
 #include "sql/types/number_text.h"
 #include "sql/types/utf8.h"
 #include "sql/types/value_limit.h"
+#include "storage/coding.h"
 
 namespace sql {
 namespace {
@@ -246,6 +247,15 @@ absl::StatusOr<std::string> Decode(const std::string& text, const std::string& e
   return bytes;
 }
 
+// Implements convert_to() and convert_from().
+absl::StatusOr<std::string> AsUtf8(const std::string& bytes, const std::string& encoding) {
+  if (!absl::EqualsIgnoreCase(encoding, "utf8") && !absl::EqualsIgnoreCase(encoding, "utf-8")) {
+    return NotSupported(absl::StrCat("the encoding \"", encoding, "\""));
+  }
+  RETURN_IF_ERROR(CheckText(bytes));
+  return bytes;
+}
+
 // --- Digests ---
 
 std::string Digest(const EVP_MD* method, absl::string_view bytes) {
@@ -265,6 +275,15 @@ std::string Sha(const std::string& bytes) {
   return Digest(kMethod(), bytes);
 }
 
+// Applications derive the keys of advisory locks from hashtext(). The value is the same on all
+// nodes and in all versions, but differs from PostgreSQL's.
+int64_t HashText(const Function& self, const std::string& text, Arguments arguments) {
+  const int64_t seed = arguments.size() > 1 ? arguments[1].integer() : 0;
+  const auto hash =
+      storage::Decoder(Digest(EVP_sha256(), absl::StrCat(seed, " ", text))).TakeFixed64();
+  return self.result == kBigintType ? static_cast<int64_t>(hash) : static_cast<int32_t>(hash);
+}
+
 constexpr FunctionEntry kTextFormatFunctions[] = {
     {"concat(any...) text", Wrap<Concat>, kStable | kTakesNulls},
     {"concat_ws(text, any...) text", Wrap<ConcatWithSeparator>, kStable | kTakesNulls},
@@ -280,6 +299,10 @@ constexpr FunctionEntry kTextFormatFunctions[] = {
 
     {"encode(bytea, text) text", Wrap<Encode>},
     {"decode(text, text) bytea", Wrap<Decode>},
+    {"convert_to(text, name) bytea", Wrap<AsUtf8>},
+    {"convert_from(bytea, name) text", Wrap<AsUtf8>},
+    {"hashtext(text) int4", Wrap<HashText>},
+    {"hashtextextended(text, int8) int8", Wrap<HashText>},
     {"md5(text) text", Wrap<Md5>},
     {"md5(bytea) text", Wrap<Md5>},
     {"sha224(bytea) bytea", Wrap<Sha<EVP_sha224>>},

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/match.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
 #include "sql/types/error.h"
@@ -23,6 +24,7 @@ absl::StatusOr<bool> MatchWildcards(absl::string_view text, absl::string_view pa
   absl::string_view pattern_behind_any, text_behind_any;
   bool has_any = false;
   for (int64_t steps = MatchingBudget(text); steps > 0; --steps) {
+    if (steps % kStepsPerInterruptCheck == 0) RETURN_IF_ERROR(runtime::CheckInterrupt());
     if (!pattern.empty() && pattern[0] == '%') {
       pattern.remove_prefix(1);
       if (pattern.empty()) return true;
@@ -72,6 +74,7 @@ int64_t MatchingBudget(absl::string_view text) {
 }
 
 absl::Status MatchingBudgetExceeded() {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
                    .message = "pattern is too expensive to match against this text",
                    .hint = "Simplify the pattern, or apply it to a shorter text."});

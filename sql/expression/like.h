@@ -14,7 +14,9 @@ namespace sql {
 // The number of steps that LIKE or a regular expression may take on `text`. Matching cannot be
 // interrupted, so it fails with MatchingBudgetExceeded() (54001) instead of stalling the node.
 int64_t MatchingBudget(absl::string_view text);
+// An interrupt also ends the budget. This then returns the reason for it.
 absl::Status MatchingBudgetExceeded();
+inline constexpr int64_t kStepsPerInterruptCheck = 4096;
 
 // Fails with 22025 if matching reaches a backslash at the end of the pattern.
 absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern);

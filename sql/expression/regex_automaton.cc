@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "runtime/interrupt.h"
+#include "sql/expression/like.h"
+
 namespace sql::regex {
 namespace {
 
@@ -177,7 +180,7 @@ Automaton::Transition Automaton::Compute(int16_t state, char32_t character, int6
     state = Intern(std::move(kept.threads), kept.previous);
   }
   ++visit_;
-  *steps -= kStepsPerTransition;
+  *steps = runtime::Interrupted() ? -1 : *steps - kStepsPerTransition;
   Transition transition;
   Threads group, next;
   for (const int thread : states_[state].threads) {
@@ -211,6 +214,7 @@ void Automaton::Scan(absl::string_view text, size_t from, size_t to, int64_t* st
   }
   int16_t state = *initial;
   for (size_t at = from; --*steps >= 0;) {
+    if (*steps % kStepsPerInterruptCheck == 0 && runtime::Interrupted()) *steps = 0;
     const size_t here = at;
     const char32_t character = Pass(text, backward, &at);
     Transition transition = Cached(state, character);

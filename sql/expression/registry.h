@@ -45,6 +45,7 @@ FunctionEntries TimeFunctions();
 FunctionEntries JsonBuildingFunctions();
 FunctionEntries JsonReadingFunctions();
 FunctionEntries JsonbFunctions();
+FunctionEntries JsonPathFunctions();
 FunctionEntries EnumFunctions();
 FunctionEntries RangeFunctions();
 FunctionEntries NetworkFunctions();

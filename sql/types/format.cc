@@ -18,6 +18,7 @@
 #include "sql/types/interval.h"
 #include "sql/types/interval_style.h"
 #include "sql/types/json/json_text.h"
+#include "sql/types/json/jsonpath.h"
 #include "sql/types/network.h"
 #include "sql/types/number_text.h"
 #include "sql/types/time_zone.h"
@@ -85,6 +86,10 @@ absl::StatusOr<Datum> StringFromText(const Type& type, absl::string_view text) {
 }
 
 absl::StatusOr<Datum> JsonFromText(TypeId type, absl::string_view text) {
+  if (type == TypeId::kJsonpath) {
+    ASSIGN_OR_RETURN(const JsonPath path, ParseJsonPath(text));
+    return Datum(JsonPathText(path));
+  }
   RETURN_IF_ERROR(CheckText(text));
   if (type == TypeId::kJsonb) return Wrap(ParseJsonb(text));
   RETURN_IF_ERROR(CheckJson(text));
@@ -207,6 +212,7 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
       return Wrap(ParseUuid(text));
     case TypeId::kJson:
     case TypeId::kJsonb:
+    case TypeId::kJsonpath:
       return JsonFromText(type.id, text);
     case TypeId::kEnum:
       return EnumOfName(type, text);

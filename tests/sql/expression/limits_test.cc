@@ -10,17 +10,17 @@
 namespace sql {
 namespace {
 
-TEST(ValueLimit, AllowsAHundredMegabytes) {
-  EXPECT_EQ(Answer("octet_length(repeat('x', 100000000) || 'y')"), "100000001");
+TEST(ValueLimit, AllowsTwoHundredMegabytes) {
+  EXPECT_EQ(Answer("octet_length(repeat('x', 200000000) || 'y')"), "200000001");
 }
 
 TEST(ValueLimit, RefusesLargerValues) {
   for (const char* const call : {
            "repeat('x', 1000000000)",
-           "lpad('x', 200000000)",
-           "rpad('x', 50000000, '€')",
-           "repeat('x', 70000000) || repeat('x', 70000000)",
-           "concat_ws(repeat('x', 70000000), 1, 2, 3)",
+           "lpad('x', 300000000)",
+           "rpad('x', 100000000, '€')",
+           "repeat('x', 140000000) || repeat('x', 140000000)",
+           "concat_ws(repeat('x', 140000000), 1, 2, 3)",
            "replace(repeat('x', 1000), 'x', repeat('y', 1000000))",
            "regexp_replace(repeat('x', 1000), '', repeat('y', 1000000), 'g')",
            "format('%999999999s', 1)",
@@ -42,6 +42,12 @@ TEST(ValueLimit, AbridgesAnErrorThatQuotesAHugeValue) {
   const std::string error = Answer("repeat('é', 1000000)::int");
   EXPECT_LT(error.size(), 200000u);
   EXPECT_TRUE(error.starts_with("22P02") && error.ends_with("é..."));
+}
+
+TEST(ValueLimit, RefusesDeepJson) {
+  EXPECT_EQ(Answer("length((repeat('[', 1000) || repeat(']', 1000))::jsonb::text)"), "2000");
+  EXPECT_EQ(Answer("repeat('[', 100000)::json"), "54001: stack depth limit exceeded");
+  EXPECT_EQ(Answer("repeat('(', 100000)::jsonpath"), "54001: jsonpath is too complex");
 }
 
 TEST(PatternLimit, NestedRepetitionsDoNotBacktrack) {
