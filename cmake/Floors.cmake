@@ -7,8 +7,8 @@
 
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
-    sql/catalog sql/rows sql/expression sql/plan sql/exec sql/schema sql/roles sql/views
-    sql/coordination sql/session sql/wire cluster shardmaster server/http server
+    sql/catalog sql/rows sql/expression sql/plan sql/exec sql/define sql/migration sql/roles
+    sql/views sql/coordination sql/session sql/wire cluster shardmaster server/http server
     workload/checker workload simulation cli)
 
 # gather_sources(<out> <target> <source> ...)

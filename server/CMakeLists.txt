@@ -8,7 +8,7 @@ add_floor(
           session_loops.cc shard_map_copy.cc
   PROTOS experiments/faults.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
-         sql/schema sql/session sql/wire cluster shardmaster server/http
+         sql/migration sql/session sql/wire cluster shardmaster server/http
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -6,7 +6,7 @@
 #include "runtime/run_on.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "sql/schema/table_shards.h"
+#include "sql/migration/table_shards.h"
 #include "sql/session/counted_tables.h"
 
 namespace server {

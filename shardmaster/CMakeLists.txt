@@ -21,5 +21,5 @@ add_floor(
     reshape.cc
     wants.cc
     keys_in_use.cc
-  FLOORS runtime storage paxos txn sql/catalog sql/schema sql/session cluster
+  FLOORS runtime storage paxos txn sql/catalog sql/define sql/migration sql/session cluster
   PACKAGES absl::status absl::statusor absl::strings absl::span)

@@ -1,5 +1,5 @@
 // NewShards: creates dedicated shards for tables, and passes the tables' placement settings to the
-// shard master (sql/schema/table_shards.h).
+// shard master (sql/migration/table_shards.h).
 //
 // One transaction allocates the shard numbers and writes their rows. All nodes are then notified
 // and create their replicas. A node that is down does so when gossip reaches it.
@@ -18,7 +18,7 @@
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "shardmaster/master.h"
-#include "sql/schema/table_shards.h"
+#include "sql/migration/table_shards.h"
 #include "txn/gateway/gateway.h"
 
 namespace isochron::server {

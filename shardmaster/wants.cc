@@ -5,8 +5,8 @@
 
 #include "shardmaster/keys_in_use.h"
 #include "sql/catalog/key_space.h"
+#include "sql/define/storage_parameters.h"
 #include "sql/rows/row_family.h"
-#include "sql/schema/create_table.h"
 
 namespace shardmaster {
 

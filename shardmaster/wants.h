@@ -6,7 +6,7 @@
 #include "cluster/master.pb.h"
 #include "shardmaster/kernel/picture.h"
 #include "sql/catalog/catalog.h"
-#include "sql/schema/table_shards.h"
+#include "sql/migration/table_shards.h"
 
 namespace shardmaster {
 

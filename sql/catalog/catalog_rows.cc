@@ -1,13 +1,14 @@
 #include "sql/catalog/catalog_rows.h"
 
-#include <algorithm>
-#include <iterator>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/removals.h"
+#include "storage/coding.h"
 #include "storage/key_encoding.h"
 
 namespace sql {
@@ -16,57 +17,101 @@ using runtime::Task;
 
 namespace {
 
+// The lists of changes form a ring of this many rows.
+constexpr uint64_t kChangeLists = 256;
+// If more definitions have changed, a scan of all of them replaces the reads by key.
+constexpr size_t kChangesMax = 1000;
+
+storage::Key ChangeListKey(uint64_t version) {
+  return SystemKey(SystemRows::kCatalogChanges, version % kChangeLists);
+}
+
 absl::StatusOr<CatalogVersion> VersionIn(const txn::Values& values) {
   if (!values.front()) return CatalogVersion();
   return DecodeVersion(*values.front());
 }
 
-txn::ScanQuery AllTables() {
-  return {.range = storage::PrefixRange(SystemPrefix(SystemRows::kTables))};
-}
-
-void Append(txn::ScanPage page, std::vector<txn::ScannedRow>* rows) {
-  std::move(page.rows.begin(), page.rows.end(), std::back_inserter(*rows));
-}
-
-const Table* Find(const Tables& tables, TableId id) {
-  for (const auto& table : tables) {
-    if (table->id == id) return table.get();
+// Returns the objects that the versions after `from` changed, or nullopt if that is not recorded.
+Task<absl::StatusOr<std::optional<std::set<TableId>>>> ReadChangedIds(txn::ReadOnly* reads,
+                                                                      uint64_t from, uint64_t to) {
+  if (from >= to || to - from > kChangeLists) co_return std::nullopt;
+  std::vector<txn::Key> keys;
+  for (uint64_t version = from + 1; version <= to; ++version)
+    keys.push_back(ChangeListKey(version));
+  CO_ASSIGN_OR_RETURN(const txn::Values lists, co_await reads->Get(std::move(keys)));
+  std::set<TableId> ids;
+  for (const std::optional<std::string>& list : lists) {
+    if (!list) co_return std::nullopt;
+    storage::Decoder record(*list);
+    if (record.TakeVarint() != ++from) co_return std::nullopt;
+    while (!record.at_end() && !record.failed()) ids.emplace(record.TakeVarint());
+    CO_RETURN_IF_ERROR(record.Finish("a list of catalog changes"));
   }
-  return nullptr;
+  co_return ids;
 }
 
-// Returns the table and all tables that it is interleaved in, sorted by id.
-Tables WithAncestors(const Tables& tables, const std::shared_ptr<const Table>& table) {
-  Tables path = {table};
-  while (path.back()->interleave_in) {
-    const auto parent = std::find_if(tables.begin(), tables.end(), [&path](const auto& each) {
-      return each->id == *path.back()->interleave_in;
-    });
-    path.push_back(*parent);
+Task<absl::StatusOr<CatalogChanges>> ReadDefinitions(txn::ReadOnly* reads, std::set<TableId> ids) {
+  std::vector<txn::Key> keys;
+  keys.reserve(ids.size());
+  for (const TableId id : ids) keys.push_back(DefinitionKey(id));
+  CO_ASSIGN_OR_RETURN(const txn::Values records, co_await reads->Get(std::move(keys)));
+  CatalogChanges changes;
+  for (const TableId id : ids) {
+    const std::optional<std::string>& record = records[changes.size()];
+    std::shared_ptr<const Table>& definition = changes[id];
+    if (!record) continue;
+    CO_ASSIGN_OR_RETURN(Table table, DecodeTable(*record));
+    definition = std::make_shared<const Table>(std::move(table));
   }
-  std::sort(path.begin(), path.end(), [](const auto& a, const auto& b) { return a->id < b->id; });
-  return path;
+  co_return changes;
+}
+
+Task<absl::StatusOr<Catalog::Objects>> ReadAllDefinitions(txn::ReadOnly* reads) {
+  Catalog::Objects objects;
+  txn::ScanQuery query{.range = storage::PrefixRange(SystemPrefix(SystemRows::kTables))};
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
+    for (const txn::ScannedRow& row : page.rows) {
+      CO_ASSIGN_OR_RETURN(Table table, DecodeTable(row.value));
+      objects.push_back(std::make_shared<const Table>(std::move(table)));
+    }
+    if (!page.rest) co_return objects;
+    query.range = *page.rest;
+  }
 }
 
 }  // namespace
 
-absl::StatusOr<Tables> TableDecoder::Decode(std::vector<txn::ScannedRow> rows) {
-  Tables tables;
-  std::map<std::string, std::shared_ptr<const Table>> decoded;
-  for (txn::ScannedRow& row : rows) {
-    const auto known = last_.find(row.value);
-    if (known != last_.end()) {
-      tables.push_back(known->second);
-    } else {
-      ASSIGN_OR_RETURN(Table table, DecodeTable(row.value));
-      tables.push_back(std::make_shared<const Table>(std::move(table)));
+Catalog::Objects ApplyChanges(const Catalog::Objects& objects, const CatalogChanges& changes) {
+  Catalog::Objects result;
+  result.reserve(objects.size() + changes.size());
+  auto next = objects.begin();
+  for (const auto& [id, definition] : changes) {
+    for (; next != objects.end() && (*next)->id <= id; ++next) {
+      if ((*next)->id != id) result.push_back(*next);
     }
-    decoded.emplace(std::move(row.value), tables.back());
+    if (definition != nullptr) result.push_back(definition);
   }
-  last_ = std::move(decoded);
-  return tables;
+  result.insert(result.end(), next, objects.end());
+  return result;
 }
+
+CatalogChanges ChangesBetween(const Catalog::Objects& before, const Catalog::Objects& after) {
+  CatalogChanges changes;
+  auto old = before.begin();
+  for (const std::shared_ptr<const Table>& object : after) {
+    bool kept = false;
+    for (; old != before.end() && (*old)->id <= object->id; ++old) {
+      kept = *old == object;
+      if (!kept) changes[(*old)->id] = nullptr;
+    }
+    if (!kept) changes[object->id] = object;
+  }
+  for (; old != before.end(); ++old) changes[(*old)->id] = nullptr;
+  return changes;
+}
+
+storage::Key DefinitionKey(TableId id) { return SystemKey(SystemRows::kTables, id.value()); }
 
 Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads) {
   CO_ASSIGN_OR_RETURN(const txn::Values values,
@@ -74,63 +119,38 @@ Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads) {
   co_return VersionIn(values);
 }
 
+Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
+    txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known) {
+  if (known != nullptr) {
+    CO_ASSIGN_OR_RETURN(auto ids, co_await ReadChangedIds(reads, known->version(), version));
+    if (ids && ids->size() <= kChangesMax) {
+      CO_ASSIGN_OR_RETURN(const CatalogChanges changes,
+                          co_await ReadDefinitions(reads, *std::move(ids)));
+      co_return std::make_shared<const Catalog>(version, ApplyChanges(known->objects(), changes));
+    }
+  }
+  CO_ASSIGN_OR_RETURN(Catalog::Objects objects, co_await ReadAllDefinitions(reads));
+  co_return std::make_shared<const Catalog>(version, std::move(objects));
+}
+
 Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction) {
   CO_ASSIGN_OR_RETURN(const txn::Values values,
-                      co_await transaction->Get({SystemPrefix(SystemRows::kCatalogVersion)},
-                                                txn::LockMode::kExclusive));
+                      co_await transaction->GetLast({SystemPrefix(SystemRows::kCatalogVersion)},
+                                                    txn::LockMode::kExclusive));
   co_return VersionIn(values);
 }
 
-Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTables(txn::ReadOnly* reads) {
-  std::vector<txn::ScannedRow> rows;
-  txn::ScanQuery query = AllTables();
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
-    const std::optional<storage::KeyRange> rest = page.rest;
-    Append(std::move(page), &rows);
-    if (!rest) co_return rows;
-    query.range = *rest;
-  }
+absl::Status WriteVersion(txn::Transaction* transaction, const CatalogVersion& version) {
+  return transaction->Put(SystemPrefix(SystemRows::kCatalogVersion), EncodeVersion(version));
 }
 
-Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTables(txn::Transaction* transaction) {
-  std::vector<txn::ScannedRow> rows;
-  txn::ScanQuery query = AllTables();
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page,
-                        co_await transaction->Scan(query, txn::LockMode::kShared));
-    const std::optional<storage::KeyRange> rest = page.rest;
-    Append(std::move(page), &rows);
-    if (!rest) co_return rows;
-    query.range = *rest;
-  }
-}
-
-absl::Status WriteChange(txn::Transaction* transaction, const Tables& before, const Tables& after,
-                         const CatalogVersion& version) {
-  RETURN_IF_ERROR(
-      transaction->Put(SystemPrefix(SystemRows::kCatalogVersion), EncodeVersion(version)));
-  for (const auto& table : after) {
-    if (Find(before, table->id) == table.get()) continue;
-    RETURN_IF_ERROR(
-        transaction->Put(SystemKey(SystemRows::kTables, table->id.value()), EncodeTable(*table)));
-  }
-  for (const auto& table : before) {
-    const Table* const now = Find(after, table->id);
-    if (now == table.get()) continue;
-    if (now == nullptr) {
-      RETURN_IF_ERROR(transaction->Delete(SystemKey(SystemRows::kTables, table->id.value())));
-    }
-    for (const Index& index : table->indexes) {
-      if (now != nullptr && now->FindIndex(index.id) != nullptr) continue;
-      const RemovedIndex removed{.tables = WithAncestors(before, table),
-                                 .table = table->id,
-                                 .index = index.id,
-                                 .from = version.in_force_from};
-      RETURN_IF_ERROR(transaction->Put(RemovalKey(removed), EncodeRemoved(removed)));
-    }
-  }
-  return absl::OkStatus();
+absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
+                             const CatalogChanges& changes) {
+  if (changes.size() > kChangesMax) return transaction->Delete(ChangeListKey(version));
+  std::string record;
+  storage::AppendVarint(version, &record);
+  for (const auto& [id, definition] : changes) storage::AppendVarint(id.value(), &record);
+  return transaction->Put(ChangeListKey(version), std::move(record));
 }
 
 }  // namespace sql

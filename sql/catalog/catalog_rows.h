@@ -1,46 +1,41 @@
-// Reads the catalog's rows, in a snapshot or with locks, and writes the rows of a schema change.
+// Reads and writes the catalog's rows: the definitions, the version, and the list of recent changes.
 #ifndef SQL_CATALOG_CATALOG_ROWS_H_
 #define SQL_CATALOG_CATALOG_ROWS_H_
 
 #include <map>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
-#include "runtime/time.h"
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/catalog_records.h"
-#include "sql/catalog/table.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"
 
 namespace sql {
 
-using Tables = std::vector<std::shared_ptr<const Table>>;  // Sorted by id.
+// New definitions by id. Null stands for a dropped object.
+using CatalogChanges = std::map<TableId, std::shared_ptr<const Table>>;
 
-// Decodes tables, reusing the objects of tables that are unchanged since the last call. Plans and
-// sessions can thus detect a change by comparing pointers, and only changed tables are decoded.
-class TableDecoder {
- public:
-  absl::StatusOr<Tables> Decode(std::vector<txn::ScannedRow> rows);
+Catalog::Objects ApplyChanges(const Catalog::Objects& objects, const CatalogChanges& changes);
+// The inverse of ApplyChanges(). It compares pointers.
+CatalogChanges ChangesBetween(const Catalog::Objects& before, const Catalog::Objects& after);
 
- private:
-  std::map<std::string, std::shared_ptr<const Table>> last_;  // Keyed by the encoded record.
-};
+storage::Key DefinitionKey(TableId id);
 
 runtime::Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads);
-runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTables(txn::ReadOnly* reads);
-// Reads and locks the version row, which blocks other catalog changes until the transaction ends.
-runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);
-runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTables(
-    txn::Transaction* transaction);
+// Reads the catalog of a snapshot, whose version row says `version`. If `known` is a recent
+// predecessor, only the changed definitions are read. It may be null.
+runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
+    txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known);
 
-// Writes the difference between `before` and `after`, and schedules dropped indexes for removal
-// once `version` is in force. `after` may be in any order.
-absl::Status WriteChange(txn::Transaction* transaction, const Tables& before, const Tables& after,
-                         const CatalogVersion& version);
+// Locks the version row without wounding its holder. This must be the transaction's last lock.
+runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);
+// These two require LockVersion().
+absl::Status WriteVersion(txn::Transaction* transaction, const CatalogVersion& version);
+absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
+                             const CatalogChanges& changes);
 
 }  // namespace sql
 

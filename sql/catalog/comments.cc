@@ -13,15 +13,6 @@ namespace sql {
 
 using runtime::Task;
 
-namespace {
-
-Task<absl::Status> PutComment(txn::Transaction* transaction, storage::Key key, std::string text) {
-  if (text.empty()) co_return transaction->Delete(std::move(key));
-  co_return transaction->Put(std::move(key), std::move(text));
-}
-
-}  // namespace
-
 storage::Key CommentKey(TableId table, CommentOn kind, absl::string_view name) {
   storage::Key key = SystemKey(SystemRows::kComments, table.value());
   key.push_back(static_cast<char>(kind));
@@ -31,6 +22,15 @@ storage::Key CommentKey(TableId table, CommentOn kind, absl::string_view name) {
 
 storage::Key CommentKey(TableId table, ColumnId column) {
   return CommentKey(table, CommentOn::kColumn, absl::StrCat(column.value()));
+}
+
+storage::Key CommentKey(const Table& object, TableId database) {
+  if (object.id == kInitialDatabase) return CommentKey(TableId(0), CommentOn::kDatabase);
+  if (object.kind != Table::Kind::kSchema || object.id.value() >= kFirstTableId) {
+    return CommentKey(object.id, CommentOn::kTable);
+  }
+  return CommentKey(database == kInitialDatabase ? TableId(0) : database, CommentOn::kSchema,
+                    object.name);
 }
 
 std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table) {
@@ -50,14 +50,23 @@ std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table) {
     objects[CommentKey(table.id, CommentOn::kConstraint, table.checks[i].name)] = {
         .kind = ObjectClass::kConstraint, .oid = OidOfCheck(table, i)};
   }
+  for (const ForeignKey& key : table.foreign_keys) {
+    objects[CommentKey(table.id, CommentOn::kConstraint, key.name)] = {
+        .kind = ObjectClass::kConstraint, .oid = key.oid};
+  }
+  if (table.kind == Table::Kind::kDatabase && table.initial_schema) {
+    objects[CommentKey(table.id, CommentOn::kSchema, "public")] = {.kind = ObjectClass::kSchema,
+                                                                   .oid = OidOfSchema("public")};
+  }
   return objects;
 }
 
-Task<absl::Status> WriteComment(txn::Gateway* gateway, storage::Key key, std::string text) {
-  const txn::Gateway::Body write = [&key, &text](txn::Transaction* transaction) {
-    return PutComment(transaction, key, text);
-  };
-  co_return (co_await gateway->Run(write)).status();
+TableId CommentedObject(absl::string_view key) {
+  uint64_t id = 0;
+  for (const char byte : key.substr(SystemPrefix(SystemRows::kComments).size(), sizeof(id))) {
+    id = id << 8 | static_cast<uint8_t>(byte);
+  }
+  return TableId(id);
 }
 
 Task<absl::StatusOr<CommentRows>> ReadComments(txn::ReadOnly* reads) {
@@ -67,27 +76,6 @@ Task<absl::StatusOr<CommentRows>> ReadComments(txn::ReadOnly* reads) {
     CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
     for (txn::ScannedRow& row : page.rows) rows.emplace(std::move(row.key), std::move(row.value));
     if (!page.rest) co_return rows;
-    query.range = *page.rest;
-  }
-}
-
-Task<absl::Status> DropStaleComments(txn::Transaction* transaction, const Table* before,
-                                     const Table* after) {
-  // A COMMENT concurrent with a DROP can leave an orphaned row. Checking `before` as well keeps a
-  // new object of the same name from inheriting that comment.
-  const std::map<storage::Key, ObjectAddress> old_objects = CommentableObjects(*before);
-  std::map<storage::Key, ObjectAddress> new_objects;
-  if (after != nullptr) new_objects = CommentableObjects(*after);
-  txn::ScanQuery query{
-      .range = storage::PrefixRange(SystemKey(SystemRows::kComments, before->id.value()))};
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
-                        co_await transaction->Scan(query, txn::LockMode::kShared));
-    for (const txn::ScannedRow& row : page.rows) {
-      if (old_objects.contains(row.key) && new_objects.contains(row.key)) continue;
-      CO_RETURN_IF_ERROR(transaction->Delete(row.key));
-    }
-    if (!page.rest) co_return absl::OkStatus();
     query.range = *page.rest;
   }
 }

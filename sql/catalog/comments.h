@@ -16,9 +16,7 @@
 #include "storage/key_range.h"
 
 namespace txn {
-class Gateway;
 class ReadOnly;
-class Transaction;
 }  // namespace txn
 
 namespace sql {
@@ -34,25 +32,22 @@ enum class CommentOn : char {
   kRole = 'r',
 };
 
-// `table` is 0 for a schema, the database and a role. `name` is empty for a table and the database.
+// `table` is 0 for a role.
 // An index is known by its name, because TRUNCATE changes its id.
 storage::Key CommentKey(TableId table, CommentOn kind, absl::string_view name = {});
 // A column is known by its id, so that it can be renamed.
 storage::Key CommentKey(TableId table, ColumnId column);
+// The comment on a whole object of any kind. A built-in schema has one in each `database`.
+storage::Key CommentKey(const Table& object, TableId database);
 
 // The table and its columns, indexes and constraints, by the keys of their comments.
 std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table);
 
-// Commits in a transaction of its own. An empty text removes the comment.
-runtime::Task<absl::Status> WriteComment(txn::Gateway* gateway, storage::Key key, std::string text);
+// The first argument of the CommentKey() call that returned `key`.
+TableId CommentedObject(absl::string_view key);
 
 using CommentRows = std::map<storage::Key, std::string>;
 runtime::Task<absl::StatusOr<CommentRows>> ReadComments(txn::ReadOnly* reads);
-
-// Part of a schema change: deletes the comments of all objects that are not in both versions of a
-// table. `after` is null if the table is dropped.
-runtime::Task<absl::Status> DropStaleComments(txn::Transaction* transaction, const Table* before,
-                                              const Table* after);
 
 }  // namespace sql
 

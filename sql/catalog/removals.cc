@@ -1,10 +1,13 @@
 #include "sql/catalog/removals.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/key_space.h"
+#include "storage/coding.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/gateway.h"
 
@@ -12,8 +15,40 @@ namespace sql {
 
 using runtime::Task;
 
+namespace {
+
+// A build's commit clears its claim and deletes its records, so both must come from one snapshot.
+Task<absl::StatusOr<bool>> IsBeingBuilt(txn::ReadOnly* reads, const RemovedIndex* removed) {
+  if (removed->claim == 0) co_return false;
+  CO_ASSIGN_OR_RETURN(const txn::Values found,
+                      co_await reads->Get({DefinitionKey(removed->table)}));
+  if (!found.front()) co_return false;
+  CO_ASSIGN_OR_RETURN(const Table table, DecodeTable(*found.front()));
+  co_return table.build_claim == removed->claim;
+}
+
+}  // namespace
+
+RemovedIndex RemovalOf(const Catalog& catalog, const Table& table, IndexId index, uint64_t claim) {
+  RemovedIndex removed{.tables = {},
+                       .table = table.id,
+                       .index = index,
+                       .from = runtime::Timestamp::Min(),
+                       .claim = claim};
+  if (index == kNoIndex) return removed;
+  removed.tables.push_back(std::make_shared<const Table>(table));
+  while (const std::optional<TableId> parent = removed.tables.back()->interleave_in) {
+    removed.tables.push_back(std::make_shared<const Table>(*catalog.FindTable(*parent)));
+  }
+  std::ranges::sort(removed.tables, {}, &Table::id);
+  return removed;
+}
+
 storage::Key RemovalKey(const RemovedIndex& removed) {
-  return SystemKey(SystemRows::kRemovals, removed.table.value() << 32 | removed.index.value());
+  storage::Key key =
+      SystemKey(SystemRows::kRemovals, removed.table.value() << 32 | removed.index.value());
+  if (removed.claim != 0) storage::AppendFixed64(removed.claim, &key);
+  return key;
 }
 
 Task<absl::StatusOr<std::vector<RemovedIndex>>> ReadRemovals(txn::Gateway* gateway) {
@@ -24,7 +59,8 @@ Task<absl::StatusOr<std::vector<RemovedIndex>>> ReadRemovals(txn::Gateway* gatew
     CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
     for (const txn::ScannedRow& row : page.rows) {
       CO_ASSIGN_OR_RETURN(RemovedIndex removed, DecodeRemoved(row.value));
-      removals.push_back(std::move(removed));
+      CO_ASSIGN_OR_RETURN(const bool building, co_await IsBeingBuilt(reads.get(), &removed));
+      if (!building) removals.push_back(std::move(removed));
     }
     if (!page.rest) co_return removals;
     query.range = *page.rest;

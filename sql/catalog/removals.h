@@ -1,6 +1,9 @@
 // Removals: records of dropped indexes whose entries are still in the store. The transaction that
 // drops an index writes the record, and the node that has deleted the entries deletes it. Ids are
 // never reused, so leftover entries are harmless in the meantime.
+//
+// A build writes such records for its own output before it starts. They take effect when the table
+// no longer has the build's claim, unless the build's commit has deleted them (SC-CLAIM).
 #ifndef SQL_CATALOG_REMOVALS_H_
 #define SQL_CATALOG_REMOVALS_H_
 
@@ -9,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/catalog_records.h"
 #include "storage/key_range.h"
 
@@ -18,9 +22,15 @@ class Gateway;
 
 namespace sql {
 
+// In a removal, this stands for the working rows of a build, or without a claim for all keys of
+// the object.
+inline constexpr IndexId kNoIndex = IndexId(0);
+
+RemovedIndex RemovalOf(const Catalog& catalog, const Table& table, IndexId index,
+                       uint64_t claim = 0);
 storage::Key RemovalKey(const RemovedIndex& removed);
 
-// Returns all unfinished removals.
+// Returns the unfinished removals that have taken effect.
 runtime::Task<absl::StatusOr<std::vector<RemovedIndex>>> ReadRemovals(txn::Gateway* gateway);
 // Deletes the removal record. Call it after all entries of the index have been deleted.
 runtime::Task<absl::Status> FinishRemoval(txn::Gateway* gateway, RemovedIndex removed);

@@ -1,6 +1,7 @@
 #include "sql/catalog/table_ids.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,12 +18,18 @@ using runtime::Task;
 
 namespace {
 
-storage::GroupId GroupOf(TableId table, const txn::ShardMap& map) {
+constexpr uint32_t kIdsPerBlock = 64;
+
+uint32_t PartOf(TableId id) { return static_cast<uint32_t>(id.value() / kIdsPerPart); }
+
+// The shard in which a part's next table would start.
+storage::GroupId GroupOf(uint32_t part, const txn::ShardMap& map) {
+  const TableId table(uint64_t{part} * kIdsPerPart + kTableIdsEnd);
   const std::optional<txn::ShardLocation> shard = map.Find(TableRange(table).start);
   return shard ? shard->group : storage::GroupId();
 }
 
-Task<absl::Status> TakeNext(txn::Transaction* transaction, uint32_t part, uint64_t* taken) {
+Task<absl::Status> ReserveBlock(txn::Transaction* transaction, uint32_t part, uint64_t* taken) {
   const storage::Key key = SystemKey(SystemRows::kTableIds, part);
   CO_ASSIGN_OR_RETURN(const txn::Values last,
                       co_await transaction->Get({key}, txn::LockMode::kExclusive));
@@ -32,37 +39,47 @@ Task<absl::Status> TakeNext(txn::Transaction* transaction, uint32_t part, uint64
     *taken = record.TakeVarint() + 1;
     CO_RETURN_IF_ERROR(record.Finish("the last id of a table"));
   }
-  if (*taken % kIdsPerPart >= kTableIdsEnd) {
+  if (*taken % kIdsPerPart + kIdsPerBlock > kTableIdsEnd) {
     co_return absl::ResourceExhaustedError("there are no ids left for new tables in this shard");
   }
   std::string record;
-  storage::AppendVarint(*taken, &record);
+  storage::AppendVarint(*taken + kIdsPerBlock - 1, &record);
   co_return transaction->Put(key, std::move(record));
+}
+
+uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) {
+  std::array<storage::GroupId, kOwnShardsPart> groups;
+  for (uint32_t part = 0; part < kOwnShardsPart; ++part) groups[part] = GroupOf(part, map);
+  std::map<storage::GroupId, size_t> tables;
+  for (const auto& table : catalog.tables()) {
+    if (PartOf(table->id) < kOwnShardsPart) ++tables[groups[PartOf(table->id)]];
+  }
+  const auto count = [&tables](storage::GroupId group) { return tables[group]; };
+  return static_cast<uint32_t>(std::ranges::min_element(groups, {}, count) - groups.begin());
 }
 
 }  // namespace
 
-uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) {
-  std::map<storage::GroupId, size_t> tables;
-  for (const auto& table : catalog.tables()) ++tables[GroupOf(table->id, map)];
-  uint32_t best = 0;
-  size_t fewest = catalog.tables().size() + 1;
-  for (uint32_t part = 0; part < kOwnShardsPart; ++part) {
-    const size_t here = tables[GroupOf(TableId(uint64_t{part} * kIdsPerPart + kFirstTableId), map)];
-    if (here < fewest) {
-      best = part;
-      fewest = here;
-    }
+Task<absl::StatusOr<TableId>> TableIds::Take(const Catalog* catalog, bool own_shards) {
+  const uint32_t part =
+      own_shards ? kOwnShardsPart : PartWithFewestTables(*catalog, gateway_.map());
+  std::deque<TableId>& reserved = reserved_[part];
+  if (reserved.empty()) {
+    uint64_t first = 0;
+    const txn::Gateway::Body reserve = [part, &first](txn::Transaction* transaction) {
+      return ReserveBlock(transaction, part, &first);
+    };
+    const absl::Status status = (co_await gateway_.Run(reserve)).status();
+    // A lost block is harmless, so the client's transaction can be retried.
+    if (absl::IsUnknown(status)) co_return absl::AbortedError("no table ids could be reserved");
+    CO_RETURN_IF_ERROR(status);
+    for (uint32_t i = 0; i < kIdsPerBlock; ++i) reserved.emplace_back(first + i);
   }
-  return best;
+  const TableId id = reserved.front();
+  reserved.pop_front();
+  co_return id;
 }
 
-Task<absl::StatusOr<TableId>> TakeTableId(txn::Gateway* gateway, uint32_t part) {
-  uint64_t taken = 0;
-  CO_RETURN_IF_ERROR((co_await gateway->Run([part, &taken](txn::Transaction* transaction) {
-                       return TakeNext(transaction, part, &taken);
-                     })).status());
-  co_return TableId(taken);
-}
+void TableIds::GiveBack(TableId id) { reserved_[PartOf(id)].push_front(id); }
 
 }  // namespace sql

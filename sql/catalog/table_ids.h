@@ -3,7 +3,8 @@
 #define SQL_CATALOG_TABLE_IDS_H_
 
 #include <cstdint>
-#include <memory>
+#include <deque>
+#include <map>
 
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
@@ -11,16 +12,26 @@
 
 namespace txn {
 class Gateway;
-class ShardMap;
 }  // namespace txn
 
 namespace sql {
 
-// Returns a part of the id space whose shard has the fewest tables, according to `map`.
-uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map);
+// Reserves ids in blocks, in transactions of its own. An id is never assigned twice.
+//
+// Concurrency: the loop of the gateway, which outlives this object.
+class TableIds {
+ public:
+  explicit TableIds(txn::Gateway* gateway) : gateway_(*gateway) {}
 
-// Allocates the next id in `part`. An id is never assigned twice.
-runtime::Task<absl::StatusOr<TableId>> TakeTableId(txn::Gateway* gateway, uint32_t part);
+  // Returns an id for a table with dedicated shards, or else one in the shard with the fewest tables.
+  runtime::Task<absl::StatusOr<TableId>> Take(const Catalog* catalog, bool own_shards);
+  // Takes back an id that was not used.
+  void GiveBack(TableId id);
+
+ private:
+  txn::Gateway& gateway_;
+  std::map<uint32_t, std::deque<TableId>> reserved_;  // By part.
+};
 
 }  // namespace sql
 

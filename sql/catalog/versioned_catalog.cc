@@ -2,51 +2,39 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
-#include <optional>
 #include <utility>
-#include <vector>
 
 #include "runtime/event.h"
-#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/catalog/catalog_rows.h"
-#include "sql/catalog/comments.h"
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/table_ids.h"
-#include "truetime/truetime.h"
-#include "txn/gateway/gateway.h"
 
 namespace sql {
 
 using runtime::Duration;
 using runtime::Task;
 using runtime::Timestamp;
-using runtime::operator""ms;
-using runtime::operator""ns;
 
 namespace {
 
-constexpr Duration kNotice = VersionedCatalog::kNotice;
-// A lease with less than kLeftMin remaining is renewed before it is returned. With less than
-// kLeftGood, it is renewed in the background.
-constexpr Duration kLeftMin = kNotice / 4;
-constexpr Duration kLeftGood = kNotice / 2;
-constexpr int kRenewalsMax = 10;
+// A lease with less time than kLeftMin is not used, and one with less than kLeftGood is renewed.
+constexpr Duration kLeftMin = VersionedCatalog::kLeaseLength / 4;
+constexpr Duration kLeftGood = VersionedCatalog::kLeaseLength / 2;
+// The slowest renewal that the length of a lease allows for.
+constexpr Duration kRenewalMax = std::chrono::seconds(1);
+// Changes tend to come in series, so there is no lease for this long after a change.
+constexpr Duration kQuietAfterChange = std::chrono::seconds(1);
+// A loop asks for a lease after this many requests with no longer pause between them.
+constexpr int kBusyRequests = 16;
+constexpr Duration kBusyPauseMax = std::chrono::milliseconds(500);
 // The number of past catalogs to cache.
 constexpr size_t kPastMax = 8;
-// The time allowed for a change's commit, doubled on each retry. It adds to the delay before the
-// change comes into force.
-constexpr Duration kCommitMin = 50ms;
-constexpr Duration kCommitMax = 5'000ms;
-constexpr int kAttemptsMax = 50;
 
-// A catalog and the time range in which it is known to be in force.
+// A catalog and the timestamps at which it is known to be in force.
 struct InForce {
   std::shared_ptr<const Catalog> catalog;
-  Timestamp from;
-  Timestamp through;
+  Timestamp from = Timestamp::Max();
+  Timestamp through = Timestamp::Min();
 
   bool Contains(Timestamp time) const { return from <= time && time <= through; }
 };
@@ -55,275 +43,189 @@ struct InForce {
 
 class VersionedCatalog::Core {
  public:
-  Core(txn::Gateway* gateway, truetime::TrueTime* truetime, Duration lease)
+  Core(txn::Gateway* gateway, truetime::TrueTime* truetime, Duration overrun)
       : gateway_(*gateway),
         truetime_(*truetime),
-        lease_(lease),
-        scope_(runtime::Executor::Current()) {}
+        overrun_(overrun),
+        scope_(runtime::Executor::Current()) {
+    not_loading_.Set();
+  }
 
+  std::optional<CatalogLease> Leased();
   Task<absl::StatusOr<CatalogLease>> Newest();
+  Task<absl::StatusOr<CatalogLease>> Read(txn::ReadBound bound);
   Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(Timestamp timestamp);
-  Task<absl::StatusOr<CatalogLease>> Change(CatalogChange change);
-  Task<absl::StatusOr<TableId>> NewTableId(Place place);
+  uint64_t NewDraftVersion() { return ++draft_version_; }
+  truetime::TrueTime& truetime() { return truetime_; }
   Task<void> Close() { return scope_.Close(); }
 
  private:
-  // The result of one attempt at a schema change.
-  struct Attempt {
-    Timestamp in_force_from = Timestamp::Min();
-    bool changed = false;
-  };
+  InForce* Find(uint64_t version);
+  // Records that a read at `at` found this version row. Its catalog must be in the cache.
+  CatalogLease Observe(const CatalogVersion& version, Timestamp at);
+  // Adds the catalog that `reads` sees to the cache.
+  Task<absl::Status> Load(txn::ReadOnly* reads, uint64_t version);
+  // Reads the version row at its leader, which need not wait for unrelated commits.
+  Task<absl::StatusOr<CatalogLease>> Confirm();
 
-  // --- Leases ---
-
-  // Returns a lease that is usable now, or nullopt. If a newer catalog is known but not in force
-  // yet, sets `*next` to its start.
-  std::optional<CatalogLease> Usable(std::optional<Timestamp>* next) const;
-  // Reads the newest catalog and extends its lease. Concurrent callers share one read.
-  Task<absl::Status> Renew();
-  void BeginRenewal();
+  bool WantsRenewal(Timestamp now) const;
   Task<void> RunRenewal();
-  Task<absl::Status> ReadNewest();
-
-  // --- Earlier catalog versions ---
-
-  Task<absl::StatusOr<InForce>> Load(Timestamp timestamp);
-
-  // --- Changes ---
-
-  Task<absl::Status> Write(txn::Transaction* transaction, const CatalogChange* change,
-                           Duration commit_max, Attempt* attempt);
-  Task<absl::Status> Commit(txn::Transaction* transaction);
-  Task<absl::StatusOr<CatalogLease>> AwaitForce(Timestamp from);
+  Task<absl::Status> Renew();
 
   txn::Gateway& gateway_;
   truetime::TrueTime& truetime_;
-  const Duration lease_;
-  TableDecoder decoder_;
-  // The newest known catalog, and its predecessor while the newest is not in force yet.
-  std::optional<InForce> newest_;
-  std::optional<InForce> previous_;
-  std::deque<InForce> past_;
+  const Duration overrun_;
+  uint64_t draft_version_ = uint64_t{1} << 63;
 
+  InForce newest_;
+  Timestamp changed_ = Timestamp::Min();  // About when `newest_` was committed.
+  std::deque<InForce> past_;
+  runtime::Event not_loading_;
+
+  int requests_ = 0;  // Since the last pause, up to kBusyRequests.
+  Timestamp last_request_ = Timestamp::Min();
   bool renewing_ = false;
-  runtime::Event renewed_;
-  absl::Status renewal_;
+  Duration last_renewal_ = kRenewalMax;
+  Duration renewal_ = {};  // The shorter of the last two renewals, which ignores a failover.
   runtime::TaskScope scope_;
 };
 
-// --- Leases ---
+// --- The cache ---
 
-std::optional<CatalogLease> VersionedCatalog::Core::Usable(std::optional<Timestamp>* next) const {
-  if (!newest_) return std::nullopt;
-  const truetime::Interval now = truetime_.Now();
-  // A commit from now on has a timestamp above `earliest`.
-  const bool in_force = newest_->from <= now.earliest;
-  if (!in_force) *next = newest_->from;
-  const std::optional<InForce>& present = in_force ? newest_ : previous_;
-  if (!present || present->through < now.latest + (in_force ? kLeftMin : 0ns)) return std::nullopt;
-  return CatalogLease{present->catalog, present->through};
-}
-
-Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Newest() {
-  for (int renewals = 0; renewals < kRenewalsMax;) {
-    std::optional<Timestamp> next;
-    const std::optional<CatalogLease> lease = Usable(&next);
-    if (lease) {
-      if (!next && lease->through < truetime_.Now().latest + kLeftGood) BeginRenewal();
-      co_return *lease;
-    }
-    if (next) {
-      CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(*next));
-    } else {
-      CO_RETURN_IF_ERROR(co_await Renew());
-      ++renewals;
-    }
+InForce* VersionedCatalog::Core::Find(uint64_t version) {
+  if (newest_.catalog != nullptr && newest_.catalog->version() == version) return &newest_;
+  for (InForce& past : past_) {
+    if (past.catalog->version() == version) return &past;
   }
-  co_return absl::UnavailableError(
-      "the catalog cannot be read as fast as its leases end: the system's shard is too slow");
+  return nullptr;
 }
 
-void VersionedCatalog::Core::BeginRenewal() {
-  if (renewing_ || scope_.closed()) return;
-  renewing_ = true;
-  renewed_.Reset();
-  scope_.Spawn(RunRenewal());
+CatalogLease VersionedCatalog::Core::Observe(const CatalogVersion& version, Timestamp at) {
+  InForce& known = *Find(version.version);
+  known.from = std::min(known.from, std::max(at, version.in_force_from));
+  known.through = std::max(known.through, std::max(at, version.frozen_through) + overrun_);
+  changed_ = std::max(changed_, version.in_force_from);
+  return {known.catalog, at};
 }
 
-Task<absl::Status> VersionedCatalog::Core::Renew() {
-  if (scope_.closed()) co_return absl::CancelledError("the catalog was closed");
-  BeginRenewal();
-  CO_RETURN_IF_ERROR(co_await renewed_.Wait());
-  co_return renewal_;
-}
-
-Task<void> VersionedCatalog::Core::RunRenewal() {
-  renewal_ = co_await ReadNewest();
-  renewing_ = false;
-  renewed_.Set();
-}
-
-Task<absl::Status> VersionedCatalog::Core::ReadNewest() {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  CO_ASSIGN_OR_RETURN(const CatalogVersion version, co_await ReadVersion(reads.get()));
-  // A change that this read missed commits later, so it comes into force after the lease ends.
-  const Timestamp through = *reads->timestamp() + lease_;
-  if (newest_ && newest_->catalog->version() == version.version) {
-    newest_->through = std::max(newest_->through, through);
-    co_return absl::OkStatus();
-  }
-  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await ReadTables(reads.get()));
-  CO_ASSIGN_OR_RETURN(Tables tables, decoder_.Decode(std::move(rows)));
-  std::optional<InForce> previous;
-  if (version.in_force_from > truetime_.Now().earliest) {
-    if (newest_ && newest_->catalog->version() + 1 == version.version) {
-      previous = newest_;
-    } else {
-      CO_ASSIGN_OR_RETURN(previous, co_await Load(version.before));
-    }
-    previous->through = version.in_force_from - 1ns;
-  }
-  previous_ = std::move(previous);
-  newest_ = InForce{std::make_shared<const Catalog>(version.version, std::move(tables)),
-                    version.in_force_from, through};
+Task<absl::Status> VersionedCatalog::Core::Load(txn::ReadOnly* reads, uint64_t version) {
+  // After a change, all sessions ask for the same version. Only the first one loads it.
+  while (!not_loading_.is_set()) CO_RETURN_IF_ERROR(co_await not_loading_.Wait());
+  if (Find(version) != nullptr) co_return absl::OkStatus();
+  not_loading_.Reset();
+  auto catalog = co_await ReadCatalog(reads, version, newest_.catalog);
+  not_loading_.Set();
+  CO_RETURN_IF_ERROR(catalog.status());
+  InForce loaded{.catalog = *std::move(catalog)};
+  if (newest_.catalog == nullptr || newest_.catalog->version() < version)
+    std::swap(loaded, newest_);
+  if (loaded.catalog != nullptr) past_.push_front(std::move(loaded));
+  if (past_.size() > kPastMax) past_.pop_back();
   co_return absl::OkStatus();
 }
 
-// --- Earlier catalog versions ---
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Read(txn::ReadBound bound) {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(bound);
+  CO_ASSIGN_OR_RETURN(const CatalogVersion version, co_await ReadVersion(reads.get()));
+  const Timestamp at = *reads->timestamp();
+  // In the older format, a version came into force some time after its commit.
+  if (bound.kind == txn::ReadBound::Kind::kAt && version.before != Timestamp::Min() &&
+      version.before < at && at < version.in_force_from) {
+    co_return co_await Read(txn::ReadBound::At(version.before));
+  }
+  while (Find(version.version) == nullptr) {
+    CO_RETURN_IF_ERROR(co_await Load(reads.get(), version.version));
+  }
+  co_return Observe(version, at);
+}
+
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Confirm() {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
+  CO_ASSIGN_OR_RETURN(const CatalogVersion version, co_await ReadVersion(reads.get()));
+  if (Find(version.version) == nullptr) co_return co_await Read(txn::ReadBound::Strong());
+  co_return Observe(version, *reads->timestamp());
+}
+
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Newest() {
+  if (std::optional<CatalogLease> lease = Leased()) co_return *std::move(lease);
+  co_return co_await Confirm();
+}
 
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
     Timestamp timestamp) {
-  if (newest_ && newest_->Contains(timestamp)) co_return newest_->catalog;
-  if (previous_ && previous_->Contains(timestamp)) co_return previous_->catalog;
+  if (newest_.Contains(timestamp)) co_return newest_.catalog;
   for (const InForce& past : past_) {
     if (past.Contains(timestamp)) co_return past.catalog;
   }
-  CO_ASSIGN_OR_RETURN(InForce loaded, co_await Load(timestamp));
-  const std::shared_ptr<const Catalog> catalog = loaded.catalog;
-  const bool kept = std::any_of(past_.begin(), past_.end(), [&catalog](const InForce& past) {
-    return past.catalog == catalog;
-  });
-  if (!kept) past_.push_front(std::move(loaded));
-  if (past_.size() > kPastMax) past_.pop_back();
-  co_return catalog;
+  CO_ASSIGN_OR_RETURN(CatalogLease read, co_await Read(txn::ReadBound::At(timestamp)));
+  co_return std::move(read.catalog);
 }
 
-Task<absl::StatusOr<InForce>> VersionedCatalog::Core::Load(Timestamp timestamp) {
-  std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::At(timestamp));
-  CO_ASSIGN_OR_RETURN(CatalogVersion version, co_await ReadVersion(reads.get()));
-  if (version.in_force_from > timestamp) {
-    reads = gateway_.BeginReadOnly(txn::ReadBound::At(version.before));
-    CO_ASSIGN_OR_RETURN(version, co_await ReadVersion(reads.get()));
+// --- The lease ---
+
+std::optional<CatalogLease> VersionedCatalog::Core::Leased() {
+  const Timestamp now = truetime_.Now().latest;
+  if (std::exchange(last_request_, now) < now - kBusyPauseMax) requests_ = 0;
+  requests_ = std::min(requests_ + 1, kBusyRequests);
+  if (requests_ == kBusyRequests && !renewing_ && WantsRenewal(now) && !scope_.closed()) {
+    renewing_ = true;
+    scope_.Spawn(RunRenewal());
   }
-  for (InForce& past : past_) {
-    if (past.catalog->version() != version.version) continue;
-    past.through = std::max(past.through, timestamp);
-    co_return past;
-  }
-  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await ReadTables(reads.get()));
-  TableDecoder decoder;
-  CO_ASSIGN_OR_RETURN(Tables tables, decoder.Decode(std::move(rows)));
-  co_return InForce{std::make_shared<const Catalog>(version.version, std::move(tables)),
-                    version.in_force_from, timestamp};
+  if (newest_.catalog == nullptr || newest_.through - kLeftMin < now) return std::nullopt;
+  return CatalogLease{newest_.catalog, newest_.through};
 }
 
-// --- Changes ---
-
-Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Change(CatalogChange change) {
-  std::optional<txn::Age> age;
-  Duration commit_max = kCommitMin;
-  for (int attempts = 1;; ++attempts) {
-    const std::unique_ptr<txn::Transaction> transaction = gateway_.Begin(age);
-    age = transaction->age();
-    Attempt attempt;
-    absl::Status written = co_await Write(transaction.get(), &change, commit_max, &attempt);
-    if (written.ok() && !attempt.changed) co_return co_await Newest();
-    // Ignore cancellation from here on: the change may commit, and the caller must learn the
-    // outcome.
-    if (written.ok())
-      written = co_await runtime::Under(&scope_.cancel_scope(), Commit(transaction.get()));
-    if (written.ok()) {
-      co_return co_await runtime::Under(&scope_.cancel_scope(), AwaitForce(attempt.in_force_from));
-    }
-    co_await transaction->Rollback();
-    if (!absl::IsAborted(written) || attempts == kAttemptsMax) co_return written;
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::min(commit_max / 10, kNotice)));
-    commit_max = std::min(2 * commit_max, kCommitMax);
-  }
+bool VersionedCatalog::Core::WantsRenewal(Timestamp now) const {
+  return newest_.catalog != nullptr && newest_.through - kLeftGood - renewal_ < now &&
+         changed_ < now - kQuietAfterChange;
 }
 
-// Holds the lock on the version row throughout, which serializes changes. Each change waits until
-// the previous change is in force.
-Task<absl::Status> VersionedCatalog::Core::Write(txn::Transaction* transaction,
-                                                 const CatalogChange* change, Duration commit_max,
-                                                 Attempt* attempt) {
-  CO_ASSIGN_OR_RETURN(const CatalogVersion last, co_await LockVersion(transaction));
-  CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(last.in_force_from));
-  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await ReadTables(transaction));
-  CO_ASSIGN_OR_RETURN(const Tables before, TableDecoder().Decode(std::move(rows)));
-  Tables after = before;
-  CO_RETURN_IF_ERROR((*change)(&after));
-  attempt->changed = after != before;
-  if (!attempt->changed) co_return absl::OkStatus();
-  std::map<TableId, const Table*> remaining;
-  for (const auto& table : after) remaining[table->id] = table.get();
-  for (const auto& table : before) {
-    const Table* const edited = remaining[table->id];
-    if (edited == table.get()) continue;
-    CO_RETURN_IF_ERROR(co_await DropStaleComments(transaction, table.get(), edited));
-  }
-  // The commit's timestamp will be between `now.earliest` and `commit_by`.
-  const truetime::Interval now = truetime_.Now();
-  const Timestamp commit_by = now.latest + commit_max;
-  attempt->in_force_from = commit_by + kNotice;
-  transaction->CommitBy(commit_by);
-  co_return WriteChange(transaction, before, after,
-                        {.version = last.version + 1,
-                         .in_force_from = attempt->in_force_from,
-                         .before = now.earliest - 1ns});
+Task<void> VersionedCatalog::Core::RunRenewal() {
+  // A failure costs only time, because sessions can work without a lease.
+  if (!(co_await Renew()).ok()) requests_ = 0;
+  renewing_ = false;
 }
 
-Task<absl::Status> VersionedCatalog::Core::Commit(txn::Transaction* transaction) {
-  const absl::Status committed = (co_await transaction->Commit()).status();
-  if (!absl::IsUnknown(committed) || !transaction->coordinator()) co_return committed;
-  const absl::StatusOr<txn::Outcome> outcome =
-      co_await gateway_.Conclude(transaction->id(), *transaction->coordinator());
-  if (!outcome.ok()) co_return committed;  // The outcome is still unknown.
-  co_return outcome->committed ? absl::OkStatus() : absl::AbortedError(outcome->why);
-}
-
-Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::AwaitForce(Timestamp from) {
-  CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(from));
-  absl::StatusOr<CatalogLease> lease = co_await Newest();
-  if (!absl::IsUnavailable(lease.status())) co_return lease;
-  // UNAVAILABLE would tell the client that nothing was done.
-  co_return absl::UnknownError("the catalog could not be read after its change was committed");
-}
-
-Task<absl::StatusOr<TableId>> VersionedCatalog::Core::NewTableId(Place place) {
-  if (place == Place::kOwnShards) co_return co_await TakeTableId(&gateway_, kOwnShardsPart);
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await Newest());
-  co_return co_await TakeTableId(&gateway_, PartWithFewestTables(*lease.catalog, gateway_.map()));
+Task<absl::Status> VersionedCatalog::Core::Renew() {
+  const runtime::MonotonicTime start = runtime::Executor::Current().Now();
+  // All loops of the cluster share one lease, so another may have renewed it.
+  CO_RETURN_IF_ERROR((co_await Confirm()).status());
+  if (!WantsRenewal(truetime_.Now().latest)) co_return absl::OkStatus();
+  const std::unique_ptr<txn::Transaction> transaction = gateway_.Begin();
+  CO_ASSIGN_OR_RETURN(CatalogVersion version, co_await LockVersion(transaction.get()));
+  if (version.version != newest_.catalog->version()) co_return absl::OkStatus();
+  newest_.through = std::max(newest_.through, version.frozen_through);
+  if (!WantsRenewal(truetime_.Now().latest)) co_return absl::OkStatus();
+  // An unsafe clock could choose a distant end, which would block all changes until then.
+  const Timestamp end = truetime_.Now().latest + kLeaseLength + 3 * renewal_;
+  CO_RETURN_IF_ERROR(truetime_.CheckSafe());
+  version.frozen_through = std::max(version.frozen_through, end);
+  CO_RETURN_IF_ERROR(WriteVersion(transaction.get(), version));
+  CO_ASSIGN_OR_RETURN(const Timestamp committed, co_await transaction->Commit());
+  if (Find(version.version) != nullptr) Observe(version, committed);
+  const Duration took = std::min(runtime::Executor::Current().Now() - start, kRenewalMax);
+  renewal_ = std::min(took, std::exchange(last_renewal_, took));
+  co_return absl::OkStatus();
 }
 
 // --- VersionedCatalog ---
 
 VersionedCatalog::VersionedCatalog(txn::Gateway* gateway, truetime::TrueTime* truetime,
-                                   Duration lease)
-    : core_(std::make_unique<Core>(gateway, truetime, lease)) {}
+                                   Duration overrun)
+    : core_(std::make_unique<Core>(gateway, truetime, overrun)) {}
 
 VersionedCatalog::~VersionedCatalog() = default;
 
+std::optional<CatalogLease> VersionedCatalog::Leased() { return core_->Leased(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Newest() { return core_->Newest(); }
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() {
+  return core_->Read(txn::ReadBound::Strong());
+}
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::At(Timestamp timestamp) {
   return core_->At(timestamp);
 }
-Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Change(CatalogChange change) {
-  return core_->Change(std::move(change));
-}
-Task<absl::StatusOr<TableId>> VersionedCatalog::NewTableId(Place place) {
-  return core_->NewTableId(place);
-}
+uint64_t VersionedCatalog::NewDraftVersion() { return core_->NewDraftVersion(); }
+truetime::TrueTime& VersionedCatalog::truetime() { return core_->truetime(); }
 Task<void> VersionedCatalog::Close() { return core_->Close(); }
 
 }  // namespace sql

@@ -1,76 +1,58 @@
-// VersionedCatalog: tracks which catalog is in force at each timestamp (SC-VERSIONED).
+// VersionedCatalog: a cache of the catalog, and the schema lease that keeps it valid.
 //
-//   CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await catalogs.Newest());
-//   ... plan and run with *lease.catalog, then commit at or before lease.through ...
+// The catalog at a timestamp is the content of its rows at that timestamp (SC-VERSIONED). The version
+// row also holds the schema lease: a timestamp at or below which no change may commit (SC-LEASE).
+// Within the lease, the cache answers without a message. Otherwise each request reads the version row.
 //
-// The catalog is stored as ordinary rows in the system key range. A change that commits at c comes
-// into force no earlier than c + kNotice. A node that reads the catalog at r therefore knows which
-// version is in force up to r + kNotice, without further messages. This is the schema lease.
+// A change must wait for the end of the lease. So the lease is extended only while requests are
+// frequent and the catalog has not changed recently.
 //
-// A transaction that commits within the lease of the catalog it was planned with has used the
-// catalog in force at its commit timestamp. The transaction layer refuses a later timestamp
-// (Transaction::CommitBy()). No node ever waits for another node's cache.
-//
-// Place:       one per node, on the loop of its gateway, which outlives it.
-// Concurrency: one loop.
+// Place:       one per gateway, on its loop. The gateway outlives it.
+// Concurrency: one loop; any number of calls at a time.
 #ifndef SQL_CATALOG_VERSIONED_CATALOG_H_
 #define SQL_CATALOG_VERSIONED_CATALOG_H_
 
-#include <functional>
 #include <memory>
-#include <vector>
+#include <optional>
 
-#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
-
-namespace txn {
-class Gateway;
-}
-namespace truetime {
-class TrueTime;
-}
+#include "truetime/truetime.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 
-// A callback that adds, replaces and removes tables. Returning an error aborts the schema change.
-using CatalogChange =
-    std::function<absl::Status(std::vector<std::shared_ptr<const Table>>* tables)>;
-
 struct CatalogLease {
   std::shared_ptr<const Catalog> catalog;
-  // The catalog is in force for all commit timestamps up to and including this one.
+  // The catalog does not change at or below this timestamp, which may have passed.
   runtime::Timestamp through;
 };
 
 class VersionedCatalog {
  public:
-  // The minimum delay between a change's commit and its coming into force.
-  static constexpr runtime::Duration kNotice = std::chrono::milliseconds(200);
+  // The length of a schema lease, apart from an allowance for the time that a renewal takes.
+  static constexpr runtime::Duration kLeaseLength = std::chrono::milliseconds(200);
 
-  // `lease` is how long a catalog stays valid after it was read. More than kNotice breaks
-  // SC-VERSIONED.
+  // A positive `overrun` trusts the cache beyond its lease, which breaks SC-VERSIONED.
   VersionedCatalog(txn::Gateway* gateway, truetime::TrueTime* truetime,
-                   runtime::Duration lease = kNotice);
+                   runtime::Duration overrun = {});
   ~VersionedCatalog();
   VersionedCatalog(const VersionedCatalog&) = delete;
   VersionedCatalog& operator=(const VersionedCatalog&) = delete;
 
-  // Returns the catalog for current reads and writes. It does not wait while the lease has enough
-  // time left, and renews the lease ahead of expiry.
+  // Returns the cached catalog if its lease leaves enough time for a commit.
+  std::optional<CatalogLease> Leased();
+  // Returns a catalog with all changes that were acknowledged before the call.
   runtime::Task<absl::StatusOr<CatalogLease>> Newest();
-  // Returns the catalog that was in force at a past timestamp.
+  // Like Newest(), but always reads. `through` is the timestamp of that strong read.
+  runtime::Task<absl::StatusOr<CatalogLease>> ReadNewest();
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(runtime::Timestamp timestamp);
 
-  // Commits a change, waits until it is in force on all nodes, and returns the resulting catalog.
-  // Changes are serialized. `change` may run more than once, each time on the newest tables.
-  // Cancelling the caller has no effect once the commit has started.
-  runtime::Task<absl::StatusOr<CatalogLease>> Change(CatalogChange change);
-  // NewTableId() returns an id that was never used before. Ids spread new tables over the shards.
-  enum class Place : uint8_t { kAnyShard, kOwnShards };
-  runtime::Task<absl::StatusOr<TableId>> NewTableId(Place place = Place::kAnyShard);
+  // Returns a version number for an uncommitted catalog. No other catalog on this loop has it.
+  uint64_t NewDraftVersion();
+  truetime::TrueTime& truetime();
 
   // Stops the background work.
   runtime::Task<void> Close();

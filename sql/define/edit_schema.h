@@ -1,7 +1,7 @@
 // EditSchema: the meaning of a schema change, as a function from one catalog to the next.
 //
 // It reads and writes no rows. It returns the final definitions, and the work on rows that must
-// succeed before they hold. sql/schema does that work and commits the result.
+// succeed before they hold. sql/migration does that work and commits the result.
 #ifndef SQL_DEFINE_EDIT_SCHEMA_H_
 #define SQL_DEFINE_EDIT_SCHEMA_H_
 

@@ -16,8 +16,8 @@
 #include "sql/coordination/coordination.h"
 #include "sql/exec/execute.h"
 #include "sql/expression/row_ids.h"
+#include "sql/migration/schema_service.h"
 #include "sql/roles/roles.h"
-#include "sql/schema/schema_changes.h"
 #include "sql/session/counted_tables.h"
 #include "sql/session/database.h"
 #include "sql/session/long_texts.h"
@@ -42,8 +42,8 @@ class Database::Core {
                                            : std::make_shared<NodeShared>(world)),
         own_part_(shared_->PartOfThisLoop()),
         long_texts_(world, options.workspace),
-        catalogs_(gateway, truetime, CatalogLength(world)),
-        schema_(gateway, truetime, &catalogs_, options.table_shards),
+        catalogs_(gateway, truetime, LeaseOverrun(world)),
+        schema_(gateway, &catalogs_, options.table_shards),
         sizes_(options.row_counter, &catalogs_),
         internal_errors_(world->metrics().GetCounter(
             "isochron_sql_internal_errors_total",
@@ -55,7 +55,7 @@ class Database::Core {
   runtime::World& world() { return world_; }
   txn::Gateway& gateway() { return gateway_; }
   VersionedCatalog& catalogs() { return catalogs_; }
-  SchemaChanges& schema() { return schema_; }
+  SchemaService& schema() { return schema_; }
   StatementCache& statements() { return statements_; }
   CountedTables& sizes() { return sizes_; }
   Coordination& coordination() {
@@ -86,9 +86,8 @@ class Database::Core {
   void Unregister(int32_t process_id) { own_part_.sessions.erase(process_id); }
 
  private:
-  static runtime::Duration CatalogLength(runtime::World* world) {
-    constexpr runtime::Duration kNotice = VersionedCatalog::kNotice;
-    return world->experiments().Without("SC-VERSIONED") ? 10 * kNotice : kNotice;
+  static runtime::Duration LeaseOverrun(runtime::World* world) {
+    return std::chrono::seconds(world->experiments().Without("SC-VERSIONED") ? 2 : 0);
   }
 
   runtime::World& world_;
@@ -100,7 +99,7 @@ class Database::Core {
   NodeShared::LoopPart& own_part_;
   LongTexts long_texts_;
   VersionedCatalog catalogs_;
-  SchemaChanges schema_;
+  SchemaService schema_;
   StatementCache statements_;
   CountedTables sizes_;
   std::optional<Coordination> own_coordination_;

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -33,36 +32,6 @@ absl::Status NoSuchRelation(const syntax::Name& name, int position) {
   return SqlError(sqlstate::kUndefinedTable,
                   absl::StrCat("relation \"", absl::StrJoin(name, "."), "\" does not exist"),
                   position);
-}
-
-absl::StatusOr<DdlTargets> ResolveNewTable(const Catalog& catalog,
-                                           const syntax::CreateTable& create) {
-  const std::vector<std::string>& path = catalog.search_path();
-  if (create.table.size() > 1 || (!path.empty() && path.front() == "public")) return DdlTargets();
-  if (path.empty()) {
-    return SqlError(sqlstate::kInvalidSchema, "no schema has been selected to create in",
-                    create.position);
-  }
-  return SqlError(
-      sqlstate::kInsufficientPrivilege,
-      absl::StrCat("permission denied to create \"", path.front(), ".", create.table.back(), "\""));
-}
-
-absl::StatusOr<DdlTargets> ResolveExisting(const Catalog& catalog,
-                                           const std::vector<syntax::Name>& names, bool if_exists) {
-  const bool sees_public = std::ranges::count(catalog.search_path(), "public") > 0;
-  DdlTargets targets;
-  for (const syntax::Name& name : names) {
-    const Table* const table = name.size() == 1 ? catalog.FindTable("", name.back()) : nullptr;
-    if (table != nullptr && table->kind == Table::Kind::kSystemView) {
-      return SqlError(sqlstate::kInsufficientPrivilege,
-                      absl::StrCat("permission denied: \"", table->name, "\" is a system catalog"));
-    }
-    const bool visible = sees_public || name.size() > 1;
-    if (!visible && !if_exists) return NoSuchRelation(name, -1);
-    (visible ? targets.found : targets.skipped).push_back(name);
-  }
-  return targets;
 }
 
 }  // namespace
@@ -96,25 +65,6 @@ absl::StatusOr<const Table*> ResolveTable(const Catalog& catalog, const syntax::
       catalog.FindTable(name.size() > 1 ? name[name.size() - 2] : "", name.back());
   if (table == nullptr) return NoSuchRelation(name, position);
   return table;
-}
-
-absl::StatusOr<DdlTargets> ResolveDdlTargets(const Catalog& catalog,
-                                             const syntax::Statement& statement) {
-  if (const auto* create = syntax::CommandAs<syntax::CreateTable>(statement)) {
-    return ResolveNewTable(catalog, *create);
-  }
-  if (const auto* alter = syntax::CommandAs<syntax::AlterTable>(statement)) {
-    return ResolveExisting(catalog, {alter->table}, alter->if_exists);
-  }
-  if (const auto* index = syntax::CommandAs<syntax::CreateIndex>(statement)) {
-    return ResolveExisting(catalog, {index->table}, /*if_exists=*/false);
-  }
-  if (const auto* truncate = syntax::CommandAs<syntax::Truncate>(statement)) {
-    return ResolveExisting(catalog, truncate->tables, /*if_exists=*/false);
-  }
-  const auto* const drop = syntax::CommandAs<syntax::Drop>(statement);
-  if (drop == nullptr || drop->kind == syntax::Drop::Kind::kSchema) return DdlTargets();
-  return ResolveExisting(catalog, drop->names, drop->if_exists);
 }
 
 }  // namespace sql

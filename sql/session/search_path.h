@@ -28,15 +28,6 @@ const std::shared_ptr<const Catalog>& ApplySearchPath(const std::shared_ptr<cons
 absl::StatusOr<const Table*> ResolveTable(const Catalog& catalog, const syntax::Name& name,
                                           int position);
 
-// Schema changes take an unqualified name to be in public. This checks that the search path agrees.
-struct DdlTargets {
-  // The names that IF EXISTS skips because the search path does not find them.
-  std::vector<syntax::Name> skipped = {};
-  std::vector<syntax::Name> found = {};
-};
-absl::StatusOr<DdlTargets> ResolveDdlTargets(const Catalog& catalog,
-                                             const syntax::Statement& statement);
-
 }  // namespace sql
 
 #endif  // SQL_SESSION_SEARCH_PATH_H_

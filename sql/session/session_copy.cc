@@ -179,8 +179,7 @@ Task<absl::Status> Session::Core::CopyFrom(const syntax::Copy* copy, ResultSink*
 
 Task<absl::Status> Session::Core::Load(const syntax::Copy* copy, const CopyOptions* options,
                                        ResultSink* sink) {
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await database_.catalogs().Newest());
-  catalog_ = lease.catalog;
+  CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
   CO_ASSIGN_OR_RETURN(CopyTarget target, FindCopyTarget(*copy, VisibleCatalog()));
   std::vector<CopyColumn> columns;
   for (const Column& column : target.columns) columns.push_back({column.name, column.type});

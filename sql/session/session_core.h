@@ -124,23 +124,29 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> Show(const syntax::Show* show, ResultSink* sink);
   absl::StatusOr<StatementDescription> DescribeShow(const std::string& name) const;
   absl::Status DiscardAll();
-  runtime::Task<absl::Status> Truncate(const BoundStatement* bound, ResultSink* sink);
-  runtime::Task<absl::Status> DeleteRows(const ParsedText* deletions, SqlTransaction* transaction);
   void Warn(absl::string_view sqlstate, absl::string_view message);
   absl::Status RequireBlock(absl::string_view what) const;
 
   // --- Defined in session_tables.cc ---
   runtime::Task<absl::Status> LockTables(const syntax::LockTable* lock, ResultSink* sink);
   runtime::Task<absl::Status> TakeLocks(const syntax::LockTable* lock, SqlTransaction* transaction);
-  runtime::Task<absl::Status> RetakeLocks(SqlTransaction* transaction);
-  // ChangeSchema() under the session's access mode, search path and table locks.
-  runtime::Task<absl::Status> RunDdl(const syntax::Statement* statement, std::string command,
-                                     ResultSink* sink);
-  void WarnOfKeptDdl();
 
   // --- Defined in session_schema.cc ---
-  runtime::Task<absl::Status> ChangeSchema(const syntax::Statement* statement, ResultSink* sink);
+  runtime::Task<absl::Status> RunSchemaChange(const BoundStatement* bound,
+                                              SqlTransaction* transaction, ResultSink* sink);
+  // Returns the command tag.
+  runtime::Task<absl::StatusOr<std::string>> ChangeSchema(const BoundStatement* bound,
+                                                          SqlTransaction* transaction);
+  // Waits while another transaction runs an online build on one of the statement's tables.
+  runtime::Task<absl::StatusOr<SchemaStep>> DefineStep(const BoundStatement* bound,
+                                                       SqlTransaction* transaction);
+  // Runs the INSERT of CREATE TABLE AS or REFRESH, and returns its number of rows.
+  runtime::Task<absl::StatusOr<uint64_t>> Populate(std::string insert, const BoundStatement* bound,
+                                                   SqlTransaction* transaction);
   runtime::Task<absl::Status> Comment(const BoundStatement* bound, ResultSink* sink);
+  runtime::Task<absl::Status> WriteComment(const syntax::Comment* comment,
+                                           SqlTransaction* transaction);
+  // Sets `catalog_` to the block's catalog, or outside a block to the newest one.
   runtime::Task<absl::Status> UseNewestCatalog();
   runtime::Task<absl::Status> Maintain(const syntax::Maintenance* command, ResultSink* sink);
   runtime::Task<absl::Status> SetConstraints(const syntax::SetConstraints* set, ResultSink* sink);
@@ -262,9 +268,8 @@ class Session::Core final : public SessionFacts {
 
   // The effects of the current request (a text, or a batch up to Sync) that an error cannot undo.
   struct Progress {
-    bool lasting = false;         // The request has committed something, or may have.
-    bool schema_changed = false;  // The schema was changed in an implicit block.
-    uint64_t rows_copied = 0;     // Committed by a COPY that has not finished.
+    bool lasting = false;      // The request has committed something, or may have.
+    uint64_t rows_copied = 0;  // Committed by a COPY that has not finished.
   };
   Progress progress_;
   WaitingCalls calls_{&database_, &settings_, &block_, &notices_};

@@ -12,7 +12,7 @@ Task<absl::Status> Session::Core::StartPortal(Portal* portal, SqlTransaction* tr
   portal->read.clear();  // Discard the rows of an earlier attempt.
   CO_ASSIGN_OR_RETURN(portal->run,
                       co_await OpenQuery(&portal->bound, transaction, /*measure=*/false));
-  if (portal->run->plan().kind == PlannedStatement::Kind::kSelect) {
+  if (!portal->run->plan().changes_rows) {
     co_return co_await ReadBatch(portal, transaction);
   }
   // A write runs to completion, however few of its RETURNING rows the client fetches.
@@ -27,7 +27,7 @@ Task<absl::Status> Session::Core::ReadBatch(Portal* portal, SqlTransaction* tran
   absl::StatusOr<Batch> batch = co_await run.Next();
   transaction->ReadWith(nullptr);
   CO_RETURN_IF_ERROR(batch.status());
-  CO_RETURN_IF_ERROR(co_await transaction->CheckReadsOf(run.plan().catalog.get()));
+  CO_RETURN_IF_ERROR(co_await transaction->CheckReadsOf(&run.plan()));
   if (batch->empty()) {
     if (run.plan().kind != PlannedStatement::Kind::kSelect) portal->tag = run.Tag(0);
     portal->run.reset();

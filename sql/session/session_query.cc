@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
 #include "runtime/interrupt.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
@@ -68,7 +67,8 @@ SqlTransactionOptions Session::Core::ReadOptions() const {
 
 SqlTransactionOptions Session::Core::WriteOptions() {
   return {.lost_age = &lost_age_,
-          .timeline = explaining_ || settings_.effects().keep_timeline ? &timeline_ : nullptr};
+          .timeline = explaining_ || settings_.effects().keep_timeline ? &timeline_ : nullptr,
+          .advisory_locks = &calls_.locks()};
 }
 
 SqlTransactionOptions Session::Core::DefaultOptions() {
@@ -106,12 +106,13 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
                                         ResultSink* sink) {
   Attempts attempts(&database_);
   const Settings::Mark settings = settings_.Save();  // A query may call set_config().
+  const size_t notices = notices_.size();
   while (true) {
     HeldResults held(sink, options.read_only ? 0 : kHeldBytesMax);
     options.shown_id = &record_.transaction;
-    SqlTransaction transaction(&database_.gateway(), &database_.catalogs(), options);
+    SqlTransaction transaction(&database_.schema(), options);
     absl::Status status = co_await work(&transaction, &held);
-    if (status.ok()) status = co_await Commit(&transaction);
+    status = co_await (status.ok() ? Commit(&transaction) : transaction.Reconsider(status));
     if (status.ok()) {
       settings_.Commit();
       co_return co_await held.Release();
@@ -125,6 +126,7 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
       continue;
     }
     if (!absl::IsAborted(status)) co_return status;
+    notices_.resize(std::min(notices, notices_.size()));
     calls_.locks().UndoAttempt();
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
   }
@@ -132,14 +134,21 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
 
 // A block's first statement that touches rows can be retried, as the client has seen no data yet.
 Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
-  if (block_.transaction()->begun()) co_return co_await work(block_.transaction(), sink);
+  if (block_.transaction()->begun()) {
+    absl::Status status = co_await work(block_.transaction(), sink);
+    if (!status.ok()) status = co_await block_.transaction()->Reconsider(std::move(status));
+    co_return status;
+  }
+  const size_t notices = notices_.size();
   Attempts attempts(&database_);
   HeldResults held(sink, kHeldBytesMax);
   while (true) {
     absl::Status status = co_await work(block_.transaction(), &held);
     if (status.ok()) co_return co_await held.Release();
+    status = co_await block_.transaction()->Reconsider(std::move(status));
     if (!absl::IsAborted(status) || held.seen()) co_return status;
     held.Forget();
+    notices_.resize(std::min(notices, notices_.size()));
     calls_.locks().UndoAttempt();
     block_.Restart();
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
@@ -148,9 +157,8 @@ Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
 
 Task<absl::Status> Session::Core::Commit(SqlTransaction* transaction) {
   if (transaction->id().has_value()) last_transaction_ = transaction->id();
-  // Shield the commit: cancelling it would leave the outcome unknown. It has its own deadline.
   CO_ASSIGN_OR_RETURN(const std::optional<Timestamp> timestamp,
-                      co_await runtime::Shielded(transaction->Commit()));
+                      co_await transaction->Commit(&format_));
   Committed(timestamp);
   co_return absl::OkStatus();
 }
@@ -170,9 +178,11 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
   CO_ASSIGN_OR_RETURN(PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
+  for (const TableId relation : plan->relations) transaction->Use(relation);
   if (plan->writes && transaction->read_only()) co_return ReadOnlyViolation(NameOf(plan->kind));
-  if (plan->kind != PlannedStatement::Kind::kSelect) HideWritesFromPortals(*transaction);
-  if (std::ranges::any_of(query->statement->functions, NeedsRolesOrComments)) {
+  if (plan->changes_rows) HideWritesFromPortals(*transaction);
+  if (std::ranges::any_of(query->statement->functions, NeedsRolesOrComments) ||
+      std::ranges::any_of(plan->view_functions, NeedsRolesOrComments)) {
     CO_RETURN_IF_ERROR(co_await views_.LoadRolesAndComments(this));
   }
   if (plan->single_read && !block_.open()) transaction->ExpectOneRead();
@@ -208,7 +218,8 @@ Task<absl::Status> Session::Core::RunQueries(const ParsedText* queries, SqlTrans
   transaction->ExpectSeveral();
   for (const ParsedStatementPtr& parsed : *queries) {
     const BoundStatement query = BoundStatement::Of(parsed);
-    CO_RETURN_IF_ERROR(co_await RunQuery(&query, transaction, sink));
+    CO_RETURN_IF_ERROR(co_await (query.IsQuery() ? RunQuery(&query, transaction, sink)
+                                                 : RunSchemaChange(&query, transaction, sink)));
   }
   co_return absl::OkStatus();
 }

@@ -2,13 +2,16 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/define/named_objects.h"
+#include "sql/expression/object_lookup.h"
 #include "sql/roles/roles.h"
-#include "sql/schema/named_objects.h"
-#include "sql/schema/schema_changes.h"
 #include "sql/session/session_core.h"
+#include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -17,70 +20,176 @@ using runtime::Task;
 
 namespace {
 
-Task<absl::Status> CommentOnRole(const syntax::Comment* comment, storage::Key key,
-                                 const SessionFacts* session, SqlTransaction* transaction) {
+constexpr runtime::Duration kBusyTablePoll = std::chrono::milliseconds(50);
+// A transaction with locks waits only this long for another's build, which may be waiting for it.
+constexpr runtime::Duration kBusyTableWaitMax = std::chrono::seconds(5);
+
+Task<absl::Status> RequireRole(std::string name, const SessionFacts* session,
+                               SqlTransaction* transaction) {
+  if (name == session->user()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const std::optional<Role> role,
-                      co_await FindRole(transaction, comment->name, RowLock::kShared));
-  if (!role.has_value() && comment->name != session->user()) {
-    co_return SqlError(sqlstate::kUndefinedObject,
-                       absl::StrCat("role \"", comment->name, "\" does not exist"));
+                      co_await FindRole(transaction, name, RowLock::kShared));
+  if (role.has_value()) co_return absl::OkStatus();
+  co_return SqlError(sqlstate::kUndefinedObject,
+                     absl::StrCat("role \"", name, "\" does not exist"));
+}
+
+// As in PostgreSQL, a table cannot change under the session's cursors or deferred checks.
+absl::Status CheckNotInUse(const SchemaStep& step, absl::string_view command,
+                           const Portals& portals, const PendingChecks& checks) {
+  for (const auto& [id, object] : step.changes) {
+    const Table* const table = step.before->FindTable(id);
+    if (table == nullptr) continue;
+    const bool has_cursor = std::ranges::any_of(portals, [table](const auto& entry) {
+      return entry.second.run != nullptr &&
+             std::ranges::count(entry.second.run->plan().relations, table->id) > 0;
+    });
+    if (!has_cursor && !checks.Concerns(id)) continue;
+    return SqlError(sqlstate::kObjectInUse,
+                    absl::StrCat("cannot ", command, " \"", table->name, "\" because it ",
+                                 has_cursor ? "is being used by active queries in this session"
+                                            : "has pending trigger events"));
   }
-  if (comment->text.empty()) co_return transaction->Delete(std::move(key));
-  co_return transaction->Put(std::move(key), comment->text);
+  return absl::OkStatus();
+}
+
+// Makes later changes of the same tables wait, instead of failing at their commit.
+Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* transaction) {
+  bool locked = false;
+  for (const auto& [id, object] : step->changes) {
+    const Table* const table = transaction->migration().catalog().committed()->FindTable(id);
+    if (table == nullptr || !table->is_relation()) continue;
+    CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
+    locked = true;
+  }
+  // The previous holder may have changed a table. This statement can still be retried for that.
+  if (locked) co_return (co_await transaction->Catalog()).status();
+  co_return absl::OkStatus();
 }
 
 }  // namespace
 
-// An explicit block may change the schema until it first reads or writes a row, so migrations can
-// run between BEGIN and COMMIT. After that, its transaction could neither undo the change nor
-// continue with the old schema. An implicit block is committed before the change.
-Task<absl::Status> Session::Core::ChangeSchema(const syntax::Statement* statement,
-                                               ResultSink* sink) {
-  if (block_.open() && !block_.is_explicit()) CO_RETURN_IF_ERROR(co_await Sync());
-  if (block_.open()) {
-    if (block_.read_only()) {
-      co_return SqlError(sqlstate::kReadOnlyTransaction,
-                         "cannot change the schema in a read-only transaction");
-    }
-    if (block_.transaction()->begun()) {
-      co_return SqlError(
-          {.sqlstate = sqlstate::kFeatureNotSupported,
-           .message = "a change of the schema after other statements of a transaction is not "
-                      "supported yet",
-           .hint = "Run it before them, or outside of the transaction block."});
-    }
+Task<absl::Status> Session::Core::RunSchemaChange(const BoundStatement* bound,
+                                                  SqlTransaction* transaction, ResultSink* sink) {
+  const auto& change = std::get<syntax::SchemaChange>(bound->statement->node);
+  if (change.refused_in_block && block_.is_explicit()) {
+    co_return SqlError(sqlstate::kActiveTransaction,
+                       absl::StrCat(change.tag, " cannot run inside a transaction block"));
   }
-  CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
-  CO_ASSIGN_OR_RETURN(SchemaChanges::Result result,
-                      co_await database_.schema().Run(statement, this));
-  for (ErrorReport& notice : result.notices) notices_.push_back(std::move(notice));
-  co_return co_await sink->Complete(std::move(result.tag));
+  CO_ASSIGN_OR_RETURN(std::string tag, co_await ChangeSchema(bound, transaction));
+  co_return co_await sink->Complete(std::move(tag));
+}
+
+Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStatement* bound,
+                                                              SqlTransaction* transaction) {
+  std::string tag = std::get<syntax::SchemaChange>(bound->statement->node).tag;
+  if (transaction->read_only()) co_return ReadOnlyViolation(tag);
+  transaction->SetLockTimeout(settings_.effects().lock_timeout);
+  CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
+  CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
+  for (const std::string& role : step.edit.required_roles) {
+    CO_RETURN_IF_ERROR(co_await RequireRole(role, this, transaction));
+  }
+  notices_.insert(notices_.end(), step.edit.notices.begin(), step.edit.notices.end());
+  if (step.changes.empty() && step.affected.empty() && !step.edit.placement) co_return tag;
+
+  Migration& migration = transaction->migration();
+  RowJobContext context{
+      .before = VisibleCatalog(), .after = nullptr, .session = this, .views = &views_};
+  migration.Apply(step);
+  catalog_ = migration.catalog().current();
+  context.after = VisibleCatalog();
+  size_t online_rows = 0;
+  std::ignore = absl::SimpleAtoi(*settings_.Get("isochron.online_build_rows"), &online_rows);
+  CO_RETURN_IF_ERROR(co_await migration.Execute(&step, std::move(context), online_rows));
+  transaction->Begin();
+  CO_RETURN_IF_ERROR(co_await LockChangedTables(&step, transaction));
+  if (const auto& population = step.edit.population) {
+    CO_ASSIGN_OR_RETURN(const uint64_t rows,
+                        co_await Populate(population->insert_text, bound, transaction));
+    if (population->reports_rows) tag = absl::StrCat("SELECT ", rows);
+  }
+  co_return tag;
+}
+
+Task<absl::StatusOr<SchemaStep>> Session::Core::DefineStep(const BoundStatement* bound,
+                                                           SqlTransaction* transaction) {
+  const std::optional<runtime::Duration> timeout = settings_.effects().lock_timeout;
+  for (runtime::Duration waited{};; waited += kBusyTablePoll) {
+    CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+    Migration& migration = transaction->migration();
+    const EditContext context{
+        .catalog = &catalog(), .session = this, .parameter_types = bound->types};
+    CO_ASSIGN_OR_RETURN(SchemaStep step, co_await migration.Define(bound->statement, context));
+    const Table* const busy = migration.FindBusyTable(step);
+    if (busy == nullptr) co_return step;
+    migration.Discard(step);
+    if (timeout.has_value() && waited >= *timeout) {
+      co_return SqlError(sqlstate::kLockNotAvailable, "canceling statement due to lock timeout");
+    }
+    if ((transaction->begun() || migration.builds().claim() != 0) && waited >= kBusyTableWaitMax) {
+      co_return absl::AbortedError(
+          absl::StrCat("another transaction is changing table \"", busy->name, "\""));
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kBusyTablePoll));
+  }
+}
+
+Task<absl::StatusOr<uint64_t>> Session::Core::Populate(std::string insert,
+                                                       const BoundStatement* bound,
+                                                       SqlTransaction* transaction) {
+  CO_ASSIGN_OR_RETURN(const std::vector<syntax::Statement> parsed, syntax::Parse(insert));
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  CO_ASSIGN_OR_RETURN(PlannedStatement plan,
+                      PlanPopulation(parsed.front(), VisibleCatalog(), bound->types));
+  if (plan.parameters.size() > bound->parameters.size()) {
+    co_return SqlError(sqlstate::kUndefinedParameter,
+                       absl::StrCat("there is no parameter $", plan.parameters.size()));
+  }
+  for (const TableId relation : plan.relations) transaction->Use(relation);
+  HideWritesFromPortals(*transaction);
+  if (std::ranges::any_of(parsed.front().functions, NeedsRolesOrComments) ||
+      std::ranges::any_of(plan.view_functions, NeedsRolesOrComments)) {
+    CO_RETURN_IF_ERROR(co_await views_.LoadRolesAndComments(this));
+  }
+  QueryRun run(std::make_shared<const PlannedStatement>(std::move(plan)), transaction,
+               Environment(), bound->parameters);
+  CO_RETURN_IF_ERROR(run.Open());
+  // Without RETURNING, the first batch is the last.
+  CO_RETURN_IF_ERROR((co_await run.Next()).status());
+  co_return run.rows_changed();
 }
 
 Task<absl::Status> Session::Core::UseNewestCatalog() {
-  CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await database_.catalogs().Newest());
-  catalog_ = std::move(lease.catalog);
+  if (block_.transaction() != nullptr) {
+    CO_ASSIGN_OR_RETURN(catalog_, co_await block_.transaction()->Catalog());
+  } else {
+    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await database_.catalogs().Newest());
+    catalog_ = std::move(lease.catalog);
+  }
   co_return absl::OkStatus();
 }
 
-// A comment on a role commits with the session's transaction. Any other comment commits at once, so
-// that it does not prevent a later schema change in the same block.
 Task<absl::Status> Session::Core::Comment(const BoundStatement* bound, ResultSink* sink) {
-  const auto& comment = std::get<syntax::Comment>(bound->statement->node);
   CO_RETURN_IF_ERROR(CheckWritable("COMMENT"));
-  CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
-  CO_ASSIGN_OR_RETURN(const storage::Key key, FindCommentKey(comment, *this));
-  if (comment.kind == syntax::Comment::Kind::kRole) {
-    const Work work = [this, &comment, &key](SqlTransaction* transaction, ResultSink*) {
-      return CommentOnRole(&comment, key, this, transaction);
-    };
-    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
-  } else {
-    progress_.lasting = true;
-    CO_RETURN_IF_ERROR(co_await WriteComment(&database_.gateway(), key, comment.text));
-    if (block_.open()) block_.NoteSchemaChange();
-  }
+  const Work work = [this, bound](SqlTransaction* transaction, ResultSink*) {
+    return WriteComment(&std::get<syntax::Comment>(bound->statement->node), transaction);
+  };
+  CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
   co_return co_await sink->Complete("COMMENT");
+}
+
+Task<absl::Status> Session::Core::WriteComment(const syntax::Comment* comment,
+                                               SqlTransaction* transaction) {
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  CO_ASSIGN_OR_RETURN(storage::Key key, FindCommentKey(*comment, *this));
+  if (comment->kind == syntax::Comment::Kind::kRole) {
+    CO_RETURN_IF_ERROR(co_await RequireRole(comment->name, this, transaction));
+  }
+  // A comment must not commit after its object was dropped.
+  transaction->Use(CommentedObject(key));
+  if (comment->text.empty()) co_return transaction->Delete(std::move(key));
+  co_return transaction->Put(std::move(key), comment->text);
 }
 
 // The store compacts itself, so only ANALYZE has work to do after the checks.
@@ -104,7 +213,13 @@ Task<absl::Status> Session::Core::SetConstraints(const syntax::SetConstraints* s
     Warn(sqlstate::kNoActiveTransaction, "SET CONSTRAINTS can only be used in transaction blocks");
   }
   CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
-  CO_RETURN_IF_ERROR(CheckSetConstraints(*set, *this));
+  SqlTransaction* const transaction = block_.transaction();
+  PendingChecks none;  // Without a transaction that can write, only the names are checked.
+  const bool writable = transaction != nullptr && !transaction->is_snapshot();
+  if (writable) transaction->Begin();
+  const CheckContext context{.rows = transaction, .catalog = &catalog(), .format = &format_};
+  CO_RETURN_IF_ERROR(
+      co_await (writable ? transaction->pending_checks() : &none)->Set(context, set));
   co_return co_await sink->Complete("SET CONSTRAINTS");
 }
 

@@ -10,7 +10,6 @@
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/session/setting_table.h"
-#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -70,10 +69,9 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Update&) { return query(true); },
           [&](const syntax::Delete&) { return query(true); },
           [&](const syntax::Copy&) { return Copy(bound, sink); },
-          [&](const syntax::SchemaChange& change) {
-            return syntax::CommandAs<syntax::Truncate>(*bound->statement) != nullptr
-                       ? Truncate(bound, sink)
-                       : RunDdl(bound->statement, change.tag, sink);
+          [&](const syntax::SchemaChange&) {
+            return Transact(std::bind_front(&Core::RunSchemaChange, this, bound), /*writes=*/true,
+                            sink);
           },
           [&](const Control& control) { return ControlTransaction(&control, sink); },
           [&](const syntax::Set& set) {
@@ -181,7 +179,6 @@ Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control
   const bool read_only = block_.read_only();
   if (commits) {
     CO_RETURN_IF_ERROR(co_await CommitBlock());
-    progress_.schema_changed = false;
   } else {
     RollBackBlock();
   }
@@ -198,10 +195,9 @@ Task<absl::Status> Session::Core::CommitBlock() {
     co_return kept;
   }
   if (block_.transaction()->id().has_value()) last_transaction_ = block_.transaction()->id();
-  const bool schema_changed = block_.SchemaChangedSince(0);
-  const absl::StatusOr<std::optional<runtime::Timestamp>> timestamp = co_await block_.Commit();
+  const absl::StatusOr<std::optional<runtime::Timestamp>> timestamp =
+      co_await block_.Commit(&format_);
   if (!timestamp.ok()) {
-    if (schema_changed) WarnOfKeptDdl();
     ClosePortals();
     co_return timestamp.status();
   }
@@ -211,9 +207,6 @@ Task<absl::Status> Session::Core::CommitBlock() {
 }
 
 void Session::Core::RollBackBlock() {
-  if (std::exchange(progress_.schema_changed, false) || block_.SchemaChangedSince(0)) {
-    WarnOfKeptDdl();
-  }
   ClosePortals();
   block_.RollBack();
 }
@@ -222,7 +215,6 @@ absl::Status Session::Core::RollBackTo(const std::string& savepoint) {
   ASSIGN_OR_RETURN(const uint64_t number, block_.RollBackTo(savepoint));
   calls_.locks().RollBackTo(number);
   std::erase_if(portals_, [number](const auto& entry) { return entry.second.savepoint >= number; });
-  if (block_.SchemaChangedSince(number)) WarnOfKeptDdl();
   return absl::OkStatus();
 }
 
@@ -349,43 +341,6 @@ absl::Status Session::Core::DiscardAll() {
   calls_.locks().UnlockAll();
   settings_.ResetAll();
   return absl::OkStatus();
-}
-
-// --- The schema ---
-
-// Outside a block, the table gets new, empty indexes. Inside a block, TRUNCATE runs as a DELETE.
-Task<absl::Status> Session::Core::Truncate(const BoundStatement* bound, ResultSink* sink) {
-  const auto& truncate = *syntax::CommandAs<syntax::Truncate>(*bound->statement);
-  if (truncate.restart_identity) {
-    Warn("00000", "RESTART IDENTITY has no effect: generated values are never reused");
-  }
-  if (!block_.open()) co_return co_await RunDdl(bound->statement, "TRUNCATE TABLE", sink);
-  CO_RETURN_IF_ERROR(CheckWritable("TRUNCATE TABLE"));
-  std::vector<syntax::Statement> deletions;
-  for (const syntax::Name& name : truncate.tables) {
-    deletions.push_back(
-        {.node = syntax::Delete{.table = {.name = name}, .position = truncate.position}});
-  }
-  const std::shared_ptr<const ParsedText> queries = MakeParsedText(std::move(deletions));
-  const Work work = [this, queries = queries.get()](SqlTransaction* transaction, ResultSink*) {
-    return DeleteRows(queries, transaction);
-  };
-  CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
-  co_return co_await sink->Complete("TRUNCATE TABLE");
-}
-
-Task<absl::Status> Session::Core::DeleteRows(const ParsedText* deletions,
-                                             SqlTransaction* transaction) {
-  for (const ParsedStatementPtr& parsed : *deletions) {
-    const BoundStatement deletion = BoundStatement::Of(parsed);
-    CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
-                        co_await OpenQuery(&deletion, transaction, /*measure=*/false));
-    for (bool more = true; more;) {
-      CO_ASSIGN_OR_RETURN(const Batch batch, co_await run->Next());
-      more = !batch.empty();
-    }
-  }
-  co_return absl::OkStatus();
 }
 
 }  // namespace sql

@@ -136,10 +136,13 @@ Task<absl::Status> Session::Core::Run(std::string text, ResultSink* sink) {
 Task<absl::Status> Session::Core::RunAll(std::shared_ptr<const ParsedText> statements,
                                          ResultSink* sink) {
   const bool alone = statements->size() == 1;
-  const auto is_query = [](const ParsedStatementPtr& parsed) {
-    return BoundStatement::Of(parsed).IsQuery();
+  // A text of such statements can be retried as a whole.
+  const auto is_repeatable = [](const ParsedStatementPtr& parsed) {
+    return BoundStatement::Of(parsed).IsQuery() ||
+           std::holds_alternative<syntax::SchemaChange>(parsed->statement().node);
   };
-  if (!alone && !block_.open() && std::all_of(statements->begin(), statements->end(), is_query)) {
+  if (!alone && !block_.open() &&
+      std::all_of(statements->begin(), statements->end(), is_repeatable)) {
     const bool writes = std::any_of(
         statements->begin(), statements->end(),
         [](const ParsedStatementPtr& parsed) { return !BoundStatement::Of(parsed).IsPlainRead(); });
@@ -218,9 +221,9 @@ Task<absl::Status> Session::Core::Sync() {
     if (!block_.open()) ClosePortals();
     co_return absl::OkStatus();
   }
-  const absl::Status committed = co_await CommitBlock();
+  const absl::Status committed = co_await Bounded(CommitBlock());
   EndStatement();
-  co_return WithProgress(ForPeople(committed));
+  co_return committed;
 }
 
 Task<absl::Status> Session::Core::EndBatch() {

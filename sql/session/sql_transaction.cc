@@ -4,8 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/coordination/held_locks.h"
+#include "sql/migration/build_keys.h"
+#include "sql/migration/commits.h"
 #include "sql/rows/key_names.h"
 #include "sql/session/timeout_scope.h"
 #include "sql/types/error.h"
@@ -17,30 +21,15 @@ namespace sql {
 using runtime::Task;
 using runtime::Timestamp;
 
-namespace {
-
-bool KeepsDataOf(const Catalog& catalog, const Table& old) {
-  const Table* const table = catalog.FindTable(old.id);
-  const auto keeps_index = [&](const Index& index) {
-    return table->FindIndex(index.id) != nullptr;
-  };
-  const auto keeps_column = [&](const Column& column) {
-    return std::ranges::binary_search(table->columns, column.id, {}, &Column::id);
-  };
-  return table != nullptr && std::ranges::all_of(old.indexes, keeps_index) &&
-         std::ranges::all_of(old.columns, keeps_column);
-}
-
-}  // namespace
-
 absl::Status ReadOnlyViolation(absl::string_view command) {
   return SqlError(sqlstate::kReadOnlyTransaction,
                   absl::StrCat("cannot execute ", command, " in a read-only transaction"));
 }
 
-SqlTransaction::SqlTransaction(txn::Gateway* gateway, VersionedCatalog* catalogs,
-                               SqlTransactionOptions options)
-    : gateway_(*gateway), catalogs_(*catalogs), options_(std::move(options)) {}
+SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions options)
+    : schema_(*schema), options_(std::move(options)), catalog_(&schema->catalogs()) {
+  if (options_.lost_age != nullptr) age_ = *options_.lost_age;
+}
 
 SqlTransaction::~SqlTransaction() {
   if (transaction_ == nullptr) return;
@@ -55,43 +44,27 @@ std::optional<txn::TransactionId> SqlTransaction::id() const {
   return transaction_->id();
 }
 
-absl::Status SqlTransaction::CheckVersion(const CatalogLease& lease) {
-  if (catalog_ == nullptr || catalog_->version() == lease.catalog->version()) {
-    return absl::OkStatus();
-  }
-  return Lose("a change of the schema came into force while the transaction ran");
-}
-
-absl::Status SqlTransaction::Lose(std::string why) {
-  lost_ = true;
-  return absl::AbortedError(why);
-}
-
-Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalog() {
-  // A snapshot has one catalog from beginning to end.
-  if (snapshot_ != nullptr || (options_.at.has_value() && catalog_ != nullptr)) co_return catalog_;
-  if (options_.at.has_value()) {
-    CO_ASSIGN_OR_RETURN(catalog_, co_await catalogs_.At(*options_.at));
-    co_return catalog_;
-  }
-  CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await catalogs_.Newest());
-  if (begun()) CO_RETURN_IF_ERROR(CheckVersion(lease));
-  catalog_ = std::move(lease.catalog);
-  through_ = lease.through;
-  co_return catalog_;
+absl::Status SqlTransaction::NoteLoss(absl::Status status) {
+  lost_ = lost_ || absl::IsAborted(status);
+  return status;
 }
 
 RowAccess& SqlTransaction::Rows() {
-  used_ = true;
   if (rows_ != nullptr) return *rows_;
   if (options_.read_only) {
-    txn::ReadBound bound =
-        options_.at.has_value() ? txn::ReadBound::At(*options_.at) : txn::ReadBound::Strong();
-    bound.single = one_read_;
-    snapshot_ = gateway_.BeginReadOnly(bound);
+    txn::ReadBound bound{.single = one_read_};
+    if (options_.at.has_value()) {
+      bound = txn::ReadBound::At(*options_.at);
+    } else if (lease_.catalog != nullptr &&
+               lease_.through <= schema_.catalogs().truetime().Now().latest) {
+      // The catalog is known up to this timestamp, which was not in the past when the statement began.
+      bound = txn::ReadBound::At(lease_.through);
+    }
+    snapshot_ = schema_.gateway().BeginReadOnly(bound);
     rows_ = std::make_unique<SnapshotRows>(snapshot_.get());
   } else {
-    transaction_ = gateway_.Begin(options_.lost_age != nullptr ? *options_.lost_age : std::nullopt);
+    transaction_ = schema_.gateway().Begin(age_);
+    age_ = transaction_->age();
     if (options_.timeline != nullptr) transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
     beginning_ = transaction_->Save();
@@ -100,10 +73,96 @@ RowAccess& SqlTransaction::Rows() {
   return *rows_;
 }
 
+// --- The schema ---
+
+Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalog() {
+  if (!is_snapshot()) {
+    if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
+    CO_RETURN_IF_ERROR(NoteLoss(co_await catalog_.Refresh()));
+    co_return catalog_.current();
+  }
+  // A snapshot has one catalog from beginning to end.
+  if (lease_.catalog != nullptr && (begun() || options_.at.has_value())) co_return lease_.catalog;
+  VersionedCatalog& catalogs = schema_.catalogs();
+  if (options_.at.has_value()) {
+    CO_ASSIGN_OR_RETURN(lease_.catalog, co_await catalogs.At(*options_.at));
+  } else if (std::optional<CatalogLease> leased = catalogs.Leased()) {
+    lease_ = *std::move(leased);
+  } else {
+    CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.ReadNewest());
+  }
+  co_return lease_.catalog;
+}
+
+void SqlTransaction::Use(TableId object) {
+  if (catalog_.committed() != nullptr && object.value() >= kFirstTableId) catalog_.Use(object);
+}
+
+Migration& SqlTransaction::migration() {
+  if (migration_ != nullptr) return *migration_;
+  // An online build takes its first lock late, but must be older than the writers of that time.
+  if (!age_.has_value()) age_ = schema_.gateway().Begin()->age();
+  migration_ = std::make_unique<Migration>(&schema_, &catalog_, this, *age_);
+  return *migration_;
+}
+
+Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
+  if (!begun()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckSnapshot());
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> current, co_await Catalog());
+  // The transaction may have begun after the plan was made.
+  for (const TableId id : plan->relations) {
+    const Table& planned = *plan->catalog->FindTable(id);
+    const Table* const table = current->FindTable(id);
+    if (table != nullptr && table->revision == planned.revision) continue;
+    co_return NoteLoss(absl::AbortedError(
+        absl::StrCat("table ", planned.name, " was altered or dropped while a cursor was open")));
+  }
+  co_return absl::OkStatus();
+}
+
+// A locking read sees the newest rows, also those that a schema change has written or removed.
+Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
+  const std::string state = ReportOf(error).sqlstate;
+  const bool about_rows =
+      state.starts_with("22") || state.starts_with("23") || state.starts_with("XX");
+  if (transaction_ != nullptr && about_rows) {
+    absl::Status refreshed = co_await catalog_.Refresh();
+    if (absl::IsAborted(refreshed)) error = std::move(refreshed);
+  }
+  co_return NoteLoss(std::move(error));
+}
+
+void SqlTransaction::NoteRead(const txn::Key& key) {
+  if (is_snapshot()) return;
+  const TableId table = TableOfKey(key);
+  Use(table);
+  if (migration_ != nullptr && migration_->builds().IsUnfinished(table) &&
+      !key.starts_with(IndexPrefix(table, IndexId(0)))) {
+    reads_unfinished_build_ = true;
+  }
+}
+
+absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
+  const TableId table = TableOfKey(key);
+  if (catalog_.committed() == nullptr || table.value() < kFirstTableId) return absl::OkStatus();
+  TransactionCatalog::Usage& usage = catalog_.Use(table);
+  usage.written = true;
+  if (usage.build_claim == 0) return absl::OkStatus();
+  // SC-BUILD: another transaction's build must learn of each changed row.
+  const IndexId primary = catalog_.committed()->FindTable(table)->primary().id;
+  if (!key.starts_with(IndexPrefix(table, primary))) return absl::OkStatus();
+  schema_.Supervise(usage.build_claim);
+  Begin();
+  return transaction_->Put(ChangeLogKey(usage.build_claim, key, transaction_->id()), "");
+}
+
+// --- Reads ---
+
 absl::Status SqlTransaction::CheckSnapshot() const {
   if (snapshot_ == nullptr || options_.at.has_value()) return absl::OkStatus();
   const std::optional<Timestamp> timestamp = snapshot_->timestamp();
-  if (!timestamp.has_value() || *timestamp <= through_) return absl::OkStatus();
+  if (!timestamp.has_value() || *timestamp <= lease_.through) return absl::OkStatus();
   return absl::AbortedError("the snapshot is newer than this node's schema lease");
 }
 
@@ -112,23 +171,6 @@ Task<absl::Status> SqlTransaction::FixSnapshot() {
   std::vector<txn::Key> any_key = {SystemPrefix(SystemRows::kCatalogVersion)};
   CO_RETURN_IF_ERROR((co_await Get(std::move(any_key), RowLock::kShared)).status());
   co_return CheckSnapshot();
-}
-
-Task<absl::Status> SqlTransaction::CheckReadsOf(const sql::Catalog* planned) {
-  if (!begun()) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(CheckSnapshot());
-  std::shared_ptr<const sql::Catalog> current = catalog_;
-  if (!is_snapshot()) {
-    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await catalogs_.Newest());
-    current = std::move(lease.catalog);
-  }
-  if (current->version() == planned->version()) co_return absl::OkStatus();
-  for (const std::shared_ptr<const Table>& table : planned->tables()) {
-    if (KeepsDataOf(*current, *table)) continue;
-    co_return Lose(
-        absl::StrCat("table ", table->name, " was altered or dropped while a cursor was open"));
-  }
-  co_return absl::OkStatus();
 }
 
 std::shared_ptr<const txn::WriteBuffer> SqlTransaction::CopyWrites() const {
@@ -141,25 +183,43 @@ void SqlTransaction::ReadWith(const txn::WriteBuffer* writes) {
 }
 
 Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
-  const bool was_used = used_;
   for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
     txn::ScanQuery query{.range = *rest};
     CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
     rest = std::move(page.rest);
   }
-  used_ = was_used;
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit() {
+// --- The end ---
+
+Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
+  if (!pending_checks_.empty()) {
+    const CheckContext context{.rows = this, .catalog = catalog_.current().get(), .format = format};
+    CO_RETURN_IF_ERROR(co_await pending_checks_.RunAll(context));
+  }
+  if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
+  CO_ASSIGN_OR_RETURN(Timestamp latest, co_await catalog_.PrepareCommit(transaction_.get()));
+  if (options_.advisory_locks != nullptr && !transaction_->writes().empty()) {
+    CO_ASSIGN_OR_RETURN(const Timestamp held_until, options_.advisory_locks->CommitLimit());
+    latest = std::min(latest, held_until);
+  }
+  transaction_->CommitBy(latest);
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const FormatOptions* format) {
   if (transaction_ == nullptr) co_return std::nullopt;
-  // The lease is renewed, so that it lasts for as long as the commit may take.
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
-  CO_RETURN_IF_ERROR(CheckVersion(lease));
-  transaction_->CommitBy(lease.through);
-  absl::StatusOr<Timestamp> committed = co_await transaction_->Commit();
-  if (absl::IsUnknown(committed.status())) committed = co_await Conclude(committed.status());
-  CO_RETURN_IF_ERROR(committed.status());
+  absl::Status prepared = co_await PrepareCommit(format);
+  if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
+  // Cancelling the commit would leave its outcome unknown. It has its own deadline.
+  absl::StatusOr<Timestamp> committed = co_await runtime::Shielded(transaction_->Commit());
+  if (absl::IsUnknown(committed.status())) {
+    committed = co_await runtime::Shielded(
+        ConcludeCommit(&schema_.gateway(), transaction_.get(), committed.status()));
+  }
+  if (migration_ != nullptr) migration_->AfterCommit();
+  CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
   if (options_.timeline != nullptr) KeepTimeline();
   co_return *committed;
 }
@@ -167,43 +227,37 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit() {
 void SqlTransaction::KeepTimeline() {
   *options_.timeline = transaction_->timeline()->steps();
   for (txn::TimelineStep& step : *options_.timeline) {
-    if (catalog_ != nullptr) step.detail = NameKeysIn(*catalog_, step.detail);
+    if (catalog_.current() != nullptr) step.detail = NameKeysIn(*catalog_.current(), step.detail);
   }
-}
-
-// Asks the coordinator for the outcome of an unanswered commit, so that the client knows whether to
-// retry.
-Task<absl::StatusOr<Timestamp>> SqlTransaction::Conclude(absl::Status unknown) {
-  constexpr int kTriesMax = 3;  // Each try can last a full call timeout.
-  const std::optional<storage::GroupId> coordinator = transaction_->coordinator();
-  for (int tries = 0; coordinator.has_value() && tries < kTriesMax; ++tries) {
-    const absl::StatusOr<txn::Outcome> outcome =
-        co_await gateway_.Conclude(transaction_->id(), *coordinator);
-    if (absl::IsOutOfRange(outcome.status())) break;
-    if (!outcome.ok()) continue;
-    if (outcome->committed.has_value()) co_return *outcome->committed;
-    co_return Lose(outcome->why);
-  }
-  co_return unknown;
 }
 
 SqlTransaction::Savepoint SqlTransaction::Save() {
-  if (transaction_ == nullptr) return std::nullopt;
-  return transaction_->Save();
+  Savepoint savepoint{.definitions = catalog_.changes(), .checks = pending_checks_.Save()};
+  if (transaction_ != nullptr) savepoint.writes = transaction_->Save();
+  if (migration_ != nullptr) savepoint.migration = migration_->Save();
+  return savepoint;
 }
 
 void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
-  if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.value_or(beginning_));
+  catalog_.RollBackTo(savepoint.definitions);
+  pending_checks_.RollBackTo(savepoint.checks);
+  if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes.value_or(beginning_));
+  if (migration_ != nullptr) migration_->RollBackTo(savepoint.migration);
+}
+
+// --- The RowAccess interface ---
+
+template <typename T>
+Task<absl::StatusOr<T>> SqlTransaction::Read(Task<absl::StatusOr<T>> read) {
+  if (is_snapshot() || (!lock_timeout_.has_value() && !reads_unfinished_build_)) return read;
+  return ReadWithCare(std::move(read));
 }
 
 template <typename T>
-Task<absl::StatusOr<T>> SqlTransaction::Limited(Task<absl::StatusOr<T>> read) {
-  if (options_.read_only || !lock_timeout_.has_value()) return read;
-  return InTime(std::move(read));
-}
-
-template <typename T>
-Task<absl::StatusOr<T>> SqlTransaction::InTime(Task<absl::StatusOr<T>> read) {
+Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> read) {
+  if (std::exchange(reads_unfinished_build_, false)) {
+    CO_RETURN_IF_ERROR(co_await migration_->builds().Finish());
+  }
   // The timeout covers the whole read, since lock waits are the part that can take long.
   TimeoutScope scope(co_await runtime::CurrentCancelScope(),
                      {.after = lock_timeout_,
@@ -215,23 +269,37 @@ Task<absl::StatusOr<T>> SqlTransaction::InTime(Task<absl::StatusOr<T>> read) {
 }
 
 Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
-  return Limited(Rows().Get(std::move(keys), lock));
+  for (const txn::Key& key : keys) NoteRead(key);
+  return Read(Rows().Get(std::move(keys), lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
-  return Limited(Rows().Scan(std::move(query), lock));
+  NoteRead(query.range.start);
+  return Read(Rows().Scan(std::move(query), lock));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  return Limited(Rows().ScanEach(std::move(queries), lock, std::move(program)));
+  for (const txn::ScanQuery& query : queries) NoteRead(query.range.start);
+  return Read(Rows().ScanEach(std::move(queries), lock, std::move(program)));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::LockExistence(std::vector<txn::Key> keys) {
+  for (const txn::Key& key : keys) NoteRead(key);
+  return Read(Rows().LockExistence(std::move(keys)));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::TryLock(std::vector<txn::Key> keys,
+                                                                RowLock lock) {
+  for (const txn::Key& key : keys) NoteRead(key);
+  return Read(Rows().TryLock(std::move(keys), lock));
 }
 
 std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange> ranges) const {
   std::vector<txn::KeyRange> cut;
   for (txn::KeyRange& range : ranges) {
     for (;;) {
-      const std::optional<txn::ShardLocation> shard = gateway_.map().Find(range.start);
+      const std::optional<txn::ShardLocation> shard = schema_.gateway().map().Find(range.start);
       if (!shard || shard->range.Contains(range)) break;
       cut.push_back({range.start, shard->range.end});
       range.start = shard->range.end;
@@ -242,9 +310,13 @@ std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange
 }
 
 absl::Status SqlTransaction::Put(txn::Key key, std::string value) {
+  RETURN_IF_ERROR(NoteWrite(key));
   return Rows().Put(std::move(key), std::move(value));
 }
 
-absl::Status SqlTransaction::Delete(txn::Key key) { return Rows().Delete(std::move(key)); }
+absl::Status SqlTransaction::Delete(txn::Key key) {
+  RETURN_IF_ERROR(NoteWrite(key));
+  return Rows().Delete(std::move(key));
+}
 
 }  // namespace sql

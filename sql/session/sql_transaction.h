@@ -1,8 +1,8 @@
-// SqlTransaction: the state that one transaction's statements share: locks and writes or a
-// snapshot, and the catalog version that they are planned with.
+// SqlTransaction: the state that one transaction's statements share: locks and writes or a snapshot,
+// the catalog, schema changes and deferred constraints.
 //
 // Begins:      at the first read or write of a row. Reading the catalog does not begin it.
-// Catalog:     all statements must use the version in force at the commit timestamp (SC-VERSIONED).
+// Catalog:     the definitions that it uses must be in force at its commit timestamp (SC-VERSIONED).
 //              Otherwise the transaction fails with ABORTED and can be retried.
 // Read only:   rows come from one snapshot, without locks. Writes fail with 25006.
 // Ends:        with Commit(), or with a rollback in the destructor.
@@ -20,12 +20,15 @@
 #include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/catalog/versioned_catalog.h"
 #include "sql/exec/row_access.h"
+#include "sql/exec/write/pending_checks.h"
+#include "sql/migration/migration.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/timeline.h"
 
 namespace sql {
+
+class HeldLocks;
 
 struct SqlTransactionOptions {
   bool read_only = false;
@@ -38,6 +41,8 @@ struct SqlTransactionOptions {
   std::vector<txn::TimelineStep>* timeline = nullptr;
   // If not null, holds the transaction's id while it has one, for the session views.
   std::optional<txn::TransactionId>* shown_id = nullptr;
+  // If not null, writes commit only while these advisory locks are held.
+  const HeldLocks* advisory_locks = nullptr;
 };
 
 // Returns the error 25006 (read-only transaction) for a command such as "INSERT".
@@ -46,21 +51,35 @@ absl::Status ReadOnlyViolation(absl::string_view command);
 class SqlTransaction final : public RowAccess {
  public:
   // All pointers, including those in `options`, must outlive this object.
-  SqlTransaction(txn::Gateway* gateway, VersionedCatalog* catalogs, SqlTransactionOptions options);
+  SqlTransaction(SchemaService* schema, SqlTransactionOptions options);
   ~SqlTransaction() override;
 
   bool read_only() const { return options_.read_only || writes_refused_; }
   bool is_snapshot() const { return options_.read_only; }
   // Makes a transaction that takes locks read-only, or read-write again.
   void RefuseWrites(bool refuse) { writes_refused_ = refuse; }
-  // Whether rows were read or written. Lock() alone does not count.
-  bool used() const { return used_; }
-  bool begun() const { return transaction_ != nullptr || snapshot_ != nullptr; }
+  bool begun() const { return rows_ != nullptr; }
+  // For a statement that touches no row, but whose effect a new attempt would lose.
+  void Begin() { Rows(); }
   // Returns nullopt for a snapshot, and before the transaction has begun.
   std::optional<txn::TransactionId> id() const;
 
+  // --- The schema ---
+
   // Returns the catalog with which to plan the next statement.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Catalog();
+  // Declares that a statement relies on this definition. Reading or writing a table implies that.
+  void Use(TableId object);
+  // Requires a read-write transaction, and an earlier call of Catalog().
+  Migration& migration();
+  // Call after each read of a plan that outlives its statement. Fails with ABORTED if one of its
+  // tables has changed, because the rows may be gone.
+  runtime::Task<absl::Status> CheckReadsOf(const PlannedStatement* plan);
+  // Returns ABORTED if `error` may stem from an outdated definition, and otherwise `error`.
+  runtime::Task<absl::Status> Reconsider(absl::Status error);
+
+  // --- Reads ---
+
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
   void ExpectOneRead() { one_read_ = !several_; }
   void ExpectSeveral() { several_ = true; }
@@ -71,10 +90,6 @@ class SqlTransaction final : public RowAccess {
   absl::Status CheckSnapshot() const;
   // Chooses the timestamp of a snapshot now instead of at its first read.
   runtime::Task<absl::Status> FixSnapshot();
-  // Call after each read of a plan that outlives its statement. Fails with ABORTED if a table,
-  // index or column of the catalog `planned` has been dropped, because its data may be gone.
-  runtime::Task<absl::Status> CheckReadsOf(const sql::Catalog* planned);
-
   // After ReadWith() of a copy, reads see only the writes in that copy. ReadWith(nullptr) undoes
   // this.
   std::shared_ptr<const txn::WriteBuffer> CopyWrites() const;
@@ -82,53 +97,76 @@ class SqlTransaction final : public RowAccess {
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
-  // Returns the commit timestamp, or nullopt if there was nothing to commit. Fails with 40003 only
-  // if the outcome cannot be determined.
-  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit();
+  // --- The end ---
 
-  // A point to which writes can be rolled back; nullopt if the transaction had not begun.
-  using Savepoint = std::optional<txn::Transaction::Savepoint>;
+  // Checks the deferred constraints, completes the schema changes and commits. Only the last part
+  // ignores cancellation. Returns the timestamp, or nullopt if there was nothing to commit. Fails
+  // with 40003 only if the outcome cannot be determined.
+  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(
+      const FormatOptions* format);
+
+  // The default value is the beginning of the transaction.
+  struct Savepoint {
+    std::optional<txn::Transaction::Savepoint> writes = {};
+    CatalogChanges definitions = {};
+    Migration::State migration = {};
+    PendingChecks::Mark checks = {};
+  };
   Savepoint Save();
   void RollBackTo(const Savepoint& savepoint);
+
+  // --- The RowAccess interface ---
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
+      std::vector<txn::Key> keys) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
+                                                           RowLock lock) override;
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
+  PendingChecks* pending_checks() override { return &pending_checks_; }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
  private:
-  void KeepTimeline();
-  // Applies `lock_timeout_`, if set, to a locking read.
-  template <typename T>
-  runtime::Task<absl::StatusOr<T>> Limited(runtime::Task<absl::StatusOr<T>> read);
-  template <typename T>
-  runtime::Task<absl::StatusOr<T>> InTime(runtime::Task<absl::StatusOr<T>> read);
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> Conclude(absl::Status unknown);
   RowAccess& Rows();
-  absl::Status CheckVersion(const CatalogLease& lease);
-  // Marks the attempt as lost and returns ABORTED, for a reason unknown to txn::Transaction.
-  absl::Status Lose(std::string why);
+  void NoteRead(const txn::Key& key);
+  absl::Status NoteWrite(const txn::Key& key);
+  // Runs a read after the builds that NoteRead() found unfinished, and under `lock_timeout_`.
+  template <typename T>
+  runtime::Task<absl::StatusOr<T>> Read(runtime::Task<absl::StatusOr<T>> read);
+  template <typename T>
+  runtime::Task<absl::StatusOr<T>> ReadWithCare(runtime::Task<absl::StatusOr<T>> read);
 
-  txn::Gateway& gateway_;
-  VersionedCatalog& catalogs_;
+  runtime::Task<absl::Status> PrepareCommit(const FormatOptions* format);
+  void KeepTimeline();
+  // Returns `status`. If it is ABORTED, the next attempt inherits this one's age.
+  absl::Status NoteLoss(absl::Status status);
+
+  SchemaService& schema_;
   const SqlTransactionOptions options_;
   bool one_read_ = false;
   bool several_ = false;
   bool lost_ = false;
-  bool used_ = false;
   bool writes_refused_ = false;
+  bool reads_unfinished_build_ = false;
   std::optional<runtime::Duration> lock_timeout_;
 
-  std::shared_ptr<const sql::Catalog> catalog_;
-  runtime::Timestamp through_ = runtime::Timestamp::Max();  // The end of the schema lease.
-
-  std::unique_ptr<txn::Transaction> transaction_;
+  // The state of a read-only transaction.
+  CatalogLease lease_;
   std::unique_ptr<txn::ReadOnly> snapshot_;
-  std::unique_ptr<RowAccess> rows_;  // Wraps `transaction_` or `snapshot_`.
+
+  // The state of a read-write transaction.
+  TransactionCatalog catalog_;
+  std::optional<txn::Age> age_;
+  std::unique_ptr<txn::Transaction> transaction_;
   txn::Transaction::Savepoint beginning_ = {};
+  std::unique_ptr<Migration> migration_;
+  PendingChecks pending_checks_;
+
+  std::unique_ptr<RowAccess> rows_;  // Wraps `transaction_` or `snapshot_`.
 };
 
 }  // namespace sql

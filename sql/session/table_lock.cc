@@ -25,7 +25,15 @@ constexpr LockMarker kLockMarkers[] = {
     {"c", TableLockMode::kRowExclusive, TableLockMode::kShareRowExclusive},
 };
 
+txn::KeyRange MarkerRange(TableId table, const std::string& name) {
+  return storage::PrefixRange(IndexPrefix(table, IndexId(0)) + name);
+}
+
 }  // namespace
+
+runtime::Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction) {
+  return transaction->Lock(MarkerRange(table, kLockMarkers[0].name), RowLock::kExclusive);
+}
 
 runtime::Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
                                           SqlTransaction* transaction) {
@@ -33,8 +41,14 @@ runtime::Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog
     return lock.mode >= mode ? RowLock::kExclusive : RowLock::kShared;
   };
   const auto mark = [&](const std::string& name, RowLock how) {
-    return transaction->Lock(storage::PrefixRange(IndexPrefix(lock.table, IndexId(0)) + name), how);
+    return transaction->Lock(MarkerRange(lock.table, name), how);
   };
+  const Table& table = *catalog->FindTable(lock.table);
+  if (table.kind == Table::Kind::kView) {
+    for (const Dependency& used : table.view->dependencies) {
+      CO_RETURN_IF_ERROR(co_await TakeTableLock({used.object, lock.mode}, catalog, transaction));
+    }
+  }
   for (const LockMarker& marker : kLockMarkers) {
     if (lock.mode < marker.shared_from) break;
     CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));
@@ -50,7 +64,6 @@ runtime::Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog
     CO_RETURN_IF_ERROR(co_await mark("d", RowLock::kShared));
   }
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
-  const Table& table = *catalog->FindTable(lock.table);
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
     CO_RETURN_IF_ERROR(

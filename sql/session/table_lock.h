@@ -17,13 +17,14 @@ namespace sql {
 struct TableLock {
   TableId table;
   syntax::LockTable::Mode mode = syntax::LockTable::Mode::kAccessExclusive;
-
-  friend auto operator<=>(const TableLock&, const TableLock&) = default;
 };
 
 // `catalog` has the table, and `transaction` is not a snapshot.
 runtime::Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
                                           SqlTransaction* transaction);
+
+// The lock of a schema change. It conflicts with itself and every LOCK TABLE, but locks no rows.
+runtime::Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction);
 
 }  // namespace sql
 

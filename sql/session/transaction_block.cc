@@ -3,10 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -15,13 +14,19 @@ using runtime::Timestamp;
 
 void TransactionBlock::MakeTransaction() {
   options_.shown_id = &record_.transaction;
-  transaction_.emplace(&database_.gateway(), &database_.catalogs(), options_);
+  transaction_.emplace(&database_.schema(), options_);
   transaction_->RefuseWrites(writes_refused_);
-  for (Savepoint& savepoint : savepoints_) savepoint.writes.reset();
+  for (Savepoint& savepoint : savepoints_) savepoint.writes = {};
+}
+
+SqlTransaction& TransactionBlock::lock_holder() {
+  if (!transaction_->is_snapshot()) return *transaction_;
+  if (!snapshot_locks_) snapshot_locks_.emplace(&database_.schema(), SqlTransactionOptions());
+  return *snapshot_locks_;
 }
 
 void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
-  CHECK(!open_);
+  if (open_) return;
   open_ = true;
   explicit_ = is_explicit;
   options_ = std::move(options);
@@ -30,11 +35,12 @@ void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
 }
 
 absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
-  CHECK(open_);
+  if (!transaction_) return InternalError("the mode of a transaction is set outside a block");
   if (read_only() == options.read_only && options_.at == options.at) return absl::OkStatus();
-  // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay.
+  // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks of
+  // a snapshot would block its own writes.
   if (!transaction_->begun() &&
-      (savepoints_.empty() || (options_.read_only && options.read_only))) {
+      ((savepoints_.empty() && !snapshot_locks_) || (options_.read_only && options.read_only))) {
     options_ = options;
     writes_refused_ = false;
     MakeTransaction();
@@ -58,16 +64,16 @@ void TransactionBlock::End() {
   transaction_.reset();
   savepoints_.clear();
   settings_before_.reset();
-  locks_.clear();
-  schema_changed_.reset();
+  snapshot_locks_.reset();
   open_ = explicit_ = failed_ = writes_refused_ = false;
 }
 
-Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit() {
-  CHECK(open_ && !failed_);
-  // Shield the commit: cancelling it would leave the outcome unknown. It has its own deadline.
+Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit(
+    const FormatOptions* format) {
+  if (!open_ || failed_) co_return InternalError("there is no transaction to commit");
+  // For a snapshot, this confirms that its table locks were held to the end.
   absl::StatusOr<std::optional<Timestamp>> committed =
-      co_await runtime::Shielded(transaction_->Commit());
+      co_await (snapshot_locks_ ? snapshot_locks_ : transaction_)->Commit(format);
   if (committed.ok()) {
     settings_.Commit();
   } else {
@@ -84,10 +90,12 @@ void TransactionBlock::RollBack() {
 }
 
 void TransactionBlock::Fail() {
-  CHECK(open_);
+  if (!open_) return;
   failed_ = true;
   // Without savepoints the block cannot recover, so release its locks now.
-  if (savepoints_.empty()) transaction_.reset();
+  if (!savepoints_.empty()) return;
+  transaction_.reset();
+  snapshot_locks_.reset();
 }
 
 void TransactionBlock::Save(std::string name) {

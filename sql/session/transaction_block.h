@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,7 +18,6 @@
 #include "sql/session/database_core.h"
 #include "sql/session/settings.h"
 #include "sql/session/sql_transaction.h"
-#include "sql/session/table_lock.h"
 
 namespace sql {
 
@@ -37,7 +35,7 @@ class TransactionBlock {
   SqlTransaction* transaction() { return transaction_ ? &*transaction_ : nullptr; }
   const SqlTransaction* transaction() const { return transaction_ ? &*transaction_ : nullptr; }
 
-  // CHECKs that no block is open. SetMode() can change `options` until the transaction begins.
+  // Does nothing in an open block. SetMode() can change `options` until the transaction begins.
   void Open(bool is_explicit, SqlTransactionOptions options);
   // Handles BEGIN inside an implicit block.
   void MakeExplicit() { explicit_ = true; }
@@ -46,7 +44,8 @@ class TransactionBlock {
   absl::Status SetMode(SqlTransactionOptions options);
 
   // Ends the block, even on failure. Returns the commit timestamp if there was anything to commit.
-  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit();
+  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(
+      const FormatOptions* format);
   void RollBack();
   // Marks the block as failed. Without savepoints, its transaction is rolled back at once.
   void Fail();
@@ -62,11 +61,8 @@ class TransactionBlock {
   // Savepoints are numbered from 1 over the whole session.
   uint64_t last_savepoint() const { return last_savepoint_; }
 
-  void NoteSchemaChange() { schema_changed_ = last_savepoint_; }
-  // `savepoint` 0 stands for the beginning of the block.
-  bool SchemaChangedSince(uint64_t savepoint) const { return schema_changed_ >= savepoint; }
-  // The locks that LOCK TABLE has taken.
-  std::set<TableLock>& locks() { return locks_; }
+  // The transaction in which LOCK TABLE takes locks. A snapshot gets a second one for that.
+  SqlTransaction& lock_holder();
 
  private:
   struct Savepoint {
@@ -91,9 +87,8 @@ class TransactionBlock {
   bool writes_refused_ = false;  // The block became read-only too late to use a snapshot.
   // A new attempt takes the same address, because open cursors point to it.
   std::optional<SqlTransaction> transaction_;
-  std::set<TableLock> locks_;
+  std::optional<SqlTransaction> snapshot_locks_;
   uint64_t last_savepoint_ = 0;
-  std::optional<uint64_t> schema_changed_;  // last_savepoint_ at the latest schema change.
   std::optional<Settings::Mark> settings_before_;
   std::vector<Savepoint> savepoints_;  // Oldest first.
 };

@@ -20,5 +20,7 @@ add_floor(
     feature_names.cc
     tokens.cc
     stored_text.cc
+    convert_objects.cc
+    convert_view.cc
   FLOORS sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

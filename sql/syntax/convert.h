@@ -21,7 +21,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "sql/syntax/expression.h"
-#include "sql/syntax/schema_statement.h"
+#include "sql/syntax/statement.h"
 
 namespace sql::syntax {
 
@@ -93,15 +93,11 @@ absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& update, Conversion* c
 absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& remove, Conversion* conversion);
 absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& copy, absl::string_view text,
                             Conversion* conversion);
-absl::StatusOr<SchemaCommand::Node> ToCreateTable(const PgQuery__CreateStmt& create,
-                                                  Conversion* conversion);
-absl::StatusOr<SchemaCommand::Node> ToAlterTable(const PgQuery__AlterTableStmt& alter,
-                                                 Conversion* conversion);
-absl::StatusOr<SchemaCommand::Node> ToRename(const PgQuery__RenameStmt& rename,
-                                             Conversion* conversion);
-absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& create, Conversion* conversion);
-absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& drop, absl::string_view text,
-                            Conversion* conversion);
+// Converts a schema change. Passes any other statement on to ToUtility().
+absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
+                                               Conversion* conversion);
+// Returns the part of a query that holds its INTO clause, if it has one.
+PgQuery__SelectStmt* LeftmostSelect(PgQuery__SelectStmt* select);
 absl::StatusOr<TransactionControl> ToTransactionControl(const PgQuery__TransactionStmt& control,
                                                         Conversion* conversion);
 absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& set, Conversion* conversion);

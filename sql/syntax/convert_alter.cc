@@ -1,9 +1,10 @@
-// Converts ALTER TABLE.
+// Converts the ALTER statements of all kinds of schema objects.
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/syntax/convert_table.h"
 #include "sql/syntax/feature_names.h"
 #include "sql/syntax/pg_tree.h"
+#include "sql/syntax/tokens.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -17,25 +18,45 @@ absl::StatusOr<AlterTable::Action> ToAddColumn(const PgQuery__AlterTableCmd& com
   return add;
 }
 
-absl::StatusOr<AlterTable::Action> ToSetDefault(const PgQuery__AlterTableCmd& command,
+absl::StatusOr<AlterTable::Action> ToSetDefault(const char* column, PgQuery__Node* value,
                                                 Conversion* conversion) {
-  AlterTable::SetDefault set{.column = command.name, .value = {}};
-  if (command.def != nullptr) {
-    ASSIGN_OR_RETURN(set.value, ToExpression(command.def, conversion));
-    ASSIGN_OR_RETURN(set.text, TextOf(command.def));
+  AlterTable::SetDefault set{.column = column, .value = {}};
+  if (value != nullptr) {
+    ASSIGN_OR_RETURN(set.value, ToExpression(value, conversion));
+    ASSIGN_OR_RETURN(set.text, TextOf(value));
   }
   return set;
 }
 
-absl::StatusOr<AlterTable::Action> ToSetGenerated(const PgQuery__AlterTableCmd& command,
-                                                  int position) {
-  const PgQuery__List& options = *command.def->list;
-  const PgQuery__DefElem& first = *options.items[0]->def_elem;
-  if (options.n_items > 1 || absl::string_view(first.defname) != "generated") {
-    return NotSupported("changing the sequence of an identity column", position);
+absl::StatusOr<AlterTable::Action> ToSetType(const PgQuery__ColumnDef& written, const char* column,
+                                             Conversion* conversion) {
+  AlterTable::SetType set;
+  ASSIGN_OR_RETURN(set.column, ToColumnDefinition(written, nullptr, conversion));
+  set.column.name = column;
+  ASSIGN_OR_RETURN(set.using_text, ToExpressionText(written.raw_default, conversion));
+  return set;
+}
+
+absl::StatusOr<AlterTable::Action> ToAddIdentity(const PgQuery__AlterTableCmd& command,
+                                                 Conversion* conversion) {
+  const PgQuery__Constraint& written = *command.def->constraint;
+  AlterTable::AddIdentity add{.column = command.name, .always = *written.generated_when == 'a'};
+  ASSIGN_OR_RETURN(add.options,
+                   ToSequenceOptions(List(written.n_options, written.options), conversion));
+  return add;
+}
+
+absl::StatusOr<AlterTable::Action> ToSetIdentity(const PgQuery__AlterTableCmd& command,
+                                                 Conversion* conversion) {
+  const PgNodes options = List(command.def->list->n_items, command.def->list->items);
+  AlterTable::SetIdentity set{.column = command.name};
+  ASSIGN_OR_RETURN(set.options, ToSequenceOptions(options, conversion));
+  for (const PgQuery__Node* node : options) {
+    const PgQuery__DefElem& option = *node->def_elem;
+    if (absl::string_view(option.defname) == "generated")
+      set.always = option.arg->integer->ival == 'a';
   }
-  return AlterTable::SetGenerated{.column = command.name,
-                                  .always = first.arg->integer->ival == 'a'};
+  return set;
 }
 
 absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& command, int position,
@@ -44,9 +65,10 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
       return ToAddColumn(command, conversion);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
-      return AlterTable::DropColumn{.column = command.name, .if_exists = command.missing_ok != 0};
+      return AlterTable::DropColumn{command.name, command.missing_ok != 0,
+                                    Cascades(command.behavior)};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault:
-      return ToSetDefault(command, conversion);
+      return ToSetDefault(command.name, command.def, conversion);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropNotNull:
       return AlterTable::SetNotNull{
@@ -58,7 +80,8 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
       return AlterTable::AddConstraint{std::move(constraint)};
     }
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
-      return AlterTable::DropConstraint{.name = command.name, .if_exists = command.missing_ok != 0};
+      return AlterTable::DropConstraint{command.name, command.missing_ok != 0,
+                                        Cascades(command.behavior)};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions: {
       const PgQuery__List& options = *command.def->list;
       ASSIGN_OR_RETURN(std::vector<StorageParameter> storage,
@@ -66,7 +89,22 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
       return AlterTable::SetStorage{std::move(storage)};
     }
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity:
-      return ToSetGenerated(command, position);
+      return ToSetIdentity(command, conversion);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity:
+      return ToAddIdentity(command, conversion);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
+      return ToSetType(*command.def->column_def, command.name, conversion);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression:
+      return AlterTable::DropExpression{command.name, command.missing_ok != 0};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint:
+      return AlterTable::ValidateConstraint{command.name};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint: {
+      const PgQuery__Constraint& written = *command.def->constraint;
+      return AlterTable::AlterConstraint{written.conname,
+                                         {written.deferrable != 0, written.initdeferred != 0}};
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
+      return AlterTable::SetOwner{ToRoleName(command.newowner)};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
       return AlterTable::DropIdentity{.column = command.name, .if_exists = command.missing_ok != 0};
     default:
@@ -74,35 +112,157 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
   }
 }
 
+// Builds one ALTER statement from any of the parser's nodes for it.
+class AlterReader {
+ public:
+  AlterReader(absl::string_view text, Conversion* conversion)
+      : text_(text), conversion_(conversion) {}
+
+  template <typename Written>
+  absl::StatusOr<AlterTable> Convert(const Written& written) {
+    RETURN_IF_ERROR(Read(written));
+    if constexpr (requires {
+                    written.relation;
+                    written.missing_ok;
+                  }) {
+      alter_.if_exists = written.missing_ok != 0;
+    }
+    return std::move(alter_);
+  }
+
+ private:
+  // The parser puts a relation's name in `relation`, and any other name in `object`.
+  absl::Status ReadTarget(PgQuery__ObjectType type, const PgQuery__RangeVar* relation,
+                          const PgQuery__Node* object = nullptr) {
+    ASSIGN_OR_RETURN(alter_.kind, ToObjectKind(type, text_));
+    if (relation != nullptr) {
+      alter_.table = ToName(*relation, conversion_);
+      alter_.position = conversion_->At(relation->location);
+    } else if (object != nullptr) {
+      ASSIGN_OR_RETURN(alter_.table, ToObjectName(*object, conversion_));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Add(absl::StatusOr<AlterTable::Action> action) {
+    RETURN_IF_ERROR(action.status());
+    alter_.actions.push_back(*std::move(action));
+    return absl::OkStatus();
+  }
+
+  absl::Status Read(const PgQuery__AlterTableStmt& written) {
+    RETURN_IF_ERROR(ReadTarget(written.objtype, written.relation));
+    for (const PgQuery__Node* node : List(written.n_cmds, written.cmds)) {
+      RETURN_IF_ERROR(Add(ToAction(*node->alter_table_cmd, alter_.position, conversion_)));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Read(const PgQuery__RenameStmt& written) {
+    switch (written.rename_type) {
+      case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
+      case PG_QUERY__OBJECT_TYPE__OBJECT_ATTRIBUTE:
+        RETURN_IF_ERROR(ReadTarget(written.relation_type, written.relation));
+        return Add(AlterTable::RenameColumn{written.subname, written.newname});
+      case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
+      case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
+        RETURN_IF_ERROR(ReadTarget(written.relation != nullptr
+                                       ? PG_QUERY__OBJECT_TYPE__OBJECT_TABLE
+                                       : PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN,
+                                   written.relation, written.object));
+        return Add(AlterTable::RenameConstraint{written.subname, written.newname});
+      case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
+        return NotSupported("ALTER ROLE ... RENAME", 0);
+      default:
+        RETURN_IF_ERROR(ReadTarget(written.rename_type, written.relation, written.object));
+        if (alter_.table.empty()) alter_.table = {written.subname};  // A schema or a database.
+        return Add(AlterTable::RenameTable{written.newname});
+    }
+  }
+
+  absl::Status Read(const PgQuery__AlterObjectSchemaStmt& written) {
+    RETURN_IF_ERROR(ReadTarget(written.object_type, written.relation, written.object));
+    return Add(AlterTable::SetSchema{written.newschema});
+  }
+
+  absl::Status Read(const PgQuery__AlterOwnerStmt& written) {
+    RETURN_IF_ERROR(ReadTarget(written.object_type, written.relation, written.object));
+    return Add(AlterTable::SetOwner{ToRoleName(written.newowner)});
+  }
+
+  absl::Status Read(const PgQuery__AlterSeqStmt& written) {
+    RETURN_IF_ERROR(ReadTarget(PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE, written.sequence));
+    alter_.if_exists = written.missing_ok != 0;
+    return Add(ToSequenceOptions(List(written.n_options, written.options), conversion_));
+  }
+
+  absl::Status Read(const PgQuery__AlterEnumStmt& written) {
+    alter_.kind = ObjectKind::kType;
+    ASSIGN_OR_RETURN(
+        alter_.table,
+        ToRelationName(ToStrings(List(written.n_type_name, written.type_name)), conversion_));
+    // The tree does not tell an empty label from a missing one, but the keyword before the last does.
+    ASSIGN_OR_RETURN(const std::vector<SourceToken> tokens, Tokenize(std::string(text_)));
+    const PgQuery__Token keyword = tokens[tokens.size() - 2].kind;
+    if (keyword == PG_QUERY__TOKEN__TO)
+      return Add(AlterTable::RenameLabel{written.old_val, written.new_val});
+    AlterTable::AddLabel add{.label = written.new_val,
+                             .after = written.new_val_is_after != 0,
+                             .if_not_exists = written.skip_if_new_val_exists != 0};
+    if (keyword == PG_QUERY__TOKEN__BEFORE || keyword == PG_QUERY__TOKEN__AFTER) {
+      add.neighbor = written.new_val_neighbor;
+    }
+    return Add(std::move(add));
+  }
+
+  absl::Status Read(const PgQuery__AlterDomainStmt& written) {
+    alter_.kind = ObjectKind::kDomain;
+    ASSIGN_OR_RETURN(
+        alter_.table,
+        ToRelationName(ToStrings(List(written.n_type_name, written.type_name)), conversion_));
+    switch (*written.subtype) {
+      case 'T':
+        return Add(ToSetDefault(kDomainColumn, written.def, conversion_));
+      case 'N':
+      case 'O':
+        return Add(AlterTable::SetNotNull{kDomainColumn, *written.subtype == 'O'});
+      case 'X':
+        return Add(AlterTable::DropConstraint{written.name, written.missing_ok != 0});
+      case 'V':
+        return Add(AlterTable::ValidateConstraint{written.name});
+      default: {
+        ASSIGN_OR_RETURN(Constraint check, ToConstraint(*written.def->constraint, "", conversion_));
+        return Add(AlterTable::AddConstraint{std::move(check)});
+      }
+    }
+  }
+
+  const absl::string_view text_;
+  Conversion* const conversion_;
+  AlterTable alter_;
+};
+
 }  // namespace
 
-absl::StatusOr<SchemaCommand::Node> ToAlterTable(const PgQuery__AlterTableStmt& written,
-                                                 Conversion* conversion) {
-  AlterTable alter{.table = ToName(*written.relation, conversion),
-                   .if_exists = written.missing_ok != 0,
-                   .actions = {},
-                   .position = conversion->At(written.relation->location)};
-  for (const PgQuery__Node* node : List(written.n_cmds, written.cmds)) {
-    ASSIGN_OR_RETURN(AlterTable::Action action,
-                     ToAction(*node->alter_table_cmd, alter.position, conversion));
-    alter.actions.push_back(std::move(action));
+absl::StatusOr<AlterTable> ToAlter(const PgQuery__Node& node, absl::string_view text,
+                                   Conversion* conversion) {
+  AlterReader reader(text, conversion);
+  switch (node.node_case) {
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+      return reader.Convert(*node.rename_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+      return reader.Convert(*node.alter_object_schema_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+      return reader.Convert(*node.alter_owner_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_SEQ_STMT:
+      return reader.Convert(*node.alter_seq_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
+      return reader.Convert(*node.alter_enum_stmt);
+    case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
+      return reader.Convert(*node.alter_domain_stmt);
+    default:
+      return reader.Convert(*node.alter_table_stmt);
   }
-  return alter;
-}
-
-absl::StatusOr<SchemaCommand::Node> ToRename(const PgQuery__RenameStmt& written,
-                                             Conversion* conversion) {
-  AlterTable alter{.table = ToName(*written.relation, conversion),
-                   .if_exists = written.missing_ok != 0,
-                   .actions = {},
-                   .position = conversion->At(written.relation->location)};
-  if (written.rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) {
-    alter.actions.emplace_back(AlterTable::RenameTable{written.newname});
-  } else {
-    alter.actions.emplace_back(
-        AlterTable::RenameColumn{.from = written.subname, .to = written.newname});
-  }
-  return alter;
 }
 
 }  // namespace sql::syntax

@@ -1,5 +1,5 @@
 // VACUUM, ANALYZE, REINDEX and CLUSTER. Their options are checked here, and the objects that they
-// name in sql/schema/named_objects.h.
+// name in sql/define/named_objects.h.
 #include <set>
 #include <string>
 

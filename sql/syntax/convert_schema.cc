@@ -4,19 +4,13 @@
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/syntax/convert_table.h"
-#include "sql/syntax/feature_names.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
 namespace {
 
-// Rejects unsupported kinds of table, such as temporary, partitioned and inheriting tables.
+// Rejects unsupported kinds of table, such as partitioned and inheriting tables.
 absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
-  if (*written.relation->relpersistence == 't') return NotSupported("a temporary table", position);
-  if (written.oncommit > PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP) {
-    return SqlError(sqlstate::kInvalidTableDefinition,
-                    "ON COMMIT can only be used on temporary tables");
-  }
   if (written.partspec != nullptr || written.partbound != nullptr) {
     return NotSupported("a partitioned table", position);
   }
@@ -27,8 +21,8 @@ absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written, int position) {
-  if (written.expr != nullptr) return NotSupported("an index on an expression", position);
+absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written, int position,
+                                          Conversion* conversion) {
   if (written.n_opclassopts > 0) return NotSupported("an operator class parameter", position);
   ColumnOrder column{.column = written.name,
                      .descending = written.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC,
@@ -40,14 +34,14 @@ absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written, int
   Name name = ToStrings(List(written.n_opclass, written.opclass));
   if (name.size() == 2 && name.front() == "pg_catalog") name.erase(name.begin());
   column.operator_class = absl::StrJoin(name, ".");
+  ASSIGN_OR_RETURN(column.expression_text, ToExpressionText(written.expr, conversion));
   return column;
 }
 
 absl::Status CheckIncluded(const PgQuery__IndexElem& written, int position) {
-  if (written.expr != nullptr) return NotSupported("an index on an expression", position);
+  if (written.expr != nullptr) return NotSupported("an expression in INCLUDE", position);
   const auto refuse = [](absl::string_view what) {
-    constexpr char kInvalidObjectDefinition[] = "42P17";
-    return SqlError(kInvalidObjectDefinition,
+    return SqlError(sqlstate::kInvalidObjectDefinition,
                     absl::StrCat("including column does not support ", what));
   };
   if (written.n_collation > 0) return refuse("a collation");
@@ -57,15 +51,38 @@ absl::Status CheckIncluded(const PgQuery__IndexElem& written, int position) {
   return absl::OkStatus();
 }
 
+LikeClause ToLikeClause(const PgQuery__TableLikeClause& written, size_t before_column,
+                        Conversion* conversion) {
+  // The options are a bit set, and the library numbers the bits from 1.
+  const auto includes = [&written](PgQuery__TableLikeOption option) {
+    return (written.options & (1U << (option - 1))) != 0;
+  };
+  return {.source = ToName(*written.relation, conversion),
+          .before_column = before_column,
+          .comments = includes(PG_QUERY__TABLE_LIKE_OPTION__CREATE_TABLE_LIKE_COMMENTS),
+          .checks = includes(PG_QUERY__TABLE_LIKE_OPTION__CREATE_TABLE_LIKE_CONSTRAINTS),
+          .defaults = includes(PG_QUERY__TABLE_LIKE_OPTION__CREATE_TABLE_LIKE_DEFAULTS),
+          .generated = includes(PG_QUERY__TABLE_LIKE_OPTION__CREATE_TABLE_LIKE_GENERATED),
+          .identity = includes(PG_QUERY__TABLE_LIKE_OPTION__CREATE_TABLE_LIKE_IDENTITY),
+          .indexes = includes(PG_QUERY__TABLE_LIKE_OPTION__CREATE_TABLE_LIKE_INDEXES)};
+}
+
 }  // namespace
 
-absl::StatusOr<SchemaCommand::Node> ToCreateTable(const PgQuery__CreateStmt& written,
-                                                  Conversion* conversion) {
-  CreateTable table{.table = ToName(*written.relation, conversion),
-                    .if_not_exists = written.if_not_exists != 0,
-                    .columns = {},
-                    .unlogged = *written.relation->relpersistence == 'u',
-                    .position = conversion->At(written.relation->location)};
+CreateTable ToNewTable(const PgQuery__RangeVar& name, PgQuery__OnCommitAction on_commit,
+                       Conversion* conversion) {
+  return {.table = ToName(name, conversion),
+          .columns = {},
+          .unlogged = *name.relpersistence == 'u',
+          .temporary = *name.relpersistence == 't',
+          .on_commit = static_cast<OnCommit>(on_commit - PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP),
+          .position = conversion->At(name.location)};
+}
+
+absl::StatusOr<CreateTable> ToCreateTable(const PgQuery__CreateStmt& written,
+                                          Conversion* conversion) {
+  CreateTable table = ToNewTable(*written.relation, written.oncommit, conversion);
+  table.if_not_exists = written.if_not_exists != 0;
   RETURN_IF_ERROR(RefuseKinds(written, table.position));
   for (const PgQuery__Node* node : List(written.n_table_elts, written.table_elts)) {
     if (node->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
@@ -75,7 +92,8 @@ absl::StatusOr<SchemaCommand::Node> ToCreateTable(const PgQuery__CreateStmt& wri
       ASSIGN_OR_RETURN(Constraint constraint, ToConstraint(*node->constraint, "", conversion));
       table.constraints.push_back(std::move(constraint));
     } else {
-      return NotSupported("LIKE in CREATE TABLE", table.position);
+      table.likes.push_back(
+          ToLikeClause(*node->table_like_clause, table.columns.size(), conversion));
     }
   }
   ASSIGN_OR_RETURN(table.storage, ToStorage(List(written.n_options, written.options), conversion));
@@ -93,12 +111,12 @@ absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& written,
   if (const absl::string_view method = written.access_method; method != "btree") {
     return NotSupported(absl::StrCat("the index method ", method), index.position);
   }
-  if (written.where_clause != nullptr) return NotSupported("a partial index", index.position);
+  ASSIGN_OR_RETURN(index.predicate_text, ToExpressionText(written.where_clause, conversion));
   if (written.nulls_not_distinct) return NotSupported("NULLS NOT DISTINCT", index.position);
   if (*written.table_space != '\0') return NotSupported("TABLESPACE", index.position);
   for (const PgQuery__Node* node : List(written.n_index_params, written.index_params)) {
     ASSIGN_OR_RETURN(index.columns.emplace_back(),
-                     ToIndexColumn(*node->index_elem, index.position));
+                     ToIndexColumn(*node->index_elem, index.position, conversion));
   }
   for (const PgQuery__Node* node :
        List(written.n_index_including_params, written.index_including_params)) {
@@ -113,35 +131,11 @@ absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& written, absl::string_view 
                             Conversion* conversion) {
   Drop drop{.names = {},
             .if_exists = written.missing_ok != 0,
-            .cascade = written.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE,
+            .cascade = Cascades(written.behavior),
             .position = 0};
-  switch (written.remove_type) {
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
-      drop.kind = Drop::Kind::kTable;
-      break;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
-      drop.kind = Drop::Kind::kIndex;
-      break;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
-      drop.kind = Drop::Kind::kView;
-      break;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
-      drop.kind = Drop::Kind::kSchema;
-      break;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
-      drop.kind = Drop::Kind::kSequence;
-      break;
-    default:
-      return NotSupported(FeatureOf(text), 0);
-  }
-  for (PgQuery__Node* const node : List(written.n_objects, written.objects)) {
-    if (node->node_case == PG_QUERY__NODE__NODE_LIST) {
-      ASSIGN_OR_RETURN(
-          drop.names.emplace_back(),
-          ToRelationName(ToStrings(List(node->list->n_items, node->list->items)), conversion));
-    } else {
-      drop.names.push_back(ToStrings(PgNodes(&node, 1)));
-    }
+  ASSIGN_OR_RETURN(drop.kind, ToObjectKind(written.remove_type, text));
+  for (const PgQuery__Node* node : List(written.n_objects, written.objects)) {
+    ASSIGN_OR_RETURN(drop.names.emplace_back(), ToObjectName(*node, conversion));
   }
   return drop;
 }

@@ -17,6 +17,9 @@ using Converted = absl::StatusOr<Statement::Node>;
 absl::StatusOr<std::unique_ptr<Statement>> ToInner(const PgQuery__Node* node,
                                                    absl::string_view text, Conversion* conversion) {
   ASSIGN_OR_RETURN(Statement::Node inner, ToStatement(node, text, conversion));
+  if (const auto* const change = std::get_if<SchemaChange>(&inner)) {
+    return NotSupported(absl::StrCat("EXPLAIN or PREPARE of ", change->tag));
+  }
   return MakeInner(std::move(inner), text, *conversion);
 }
 
@@ -79,55 +82,15 @@ Converted ToExecute(const PgQuery__ExecuteStmt& written, absl::string_view text,
   return execute;
 }
 
-Truncate ToTruncate(const PgQuery__TruncateStmt& written, Conversion* conversion) {
-  Truncate truncate{.tables = {}, .restart_identity = written.restart_seqs != 0};
-  for (const PgQuery__Node* node : List(written.n_relations, written.relations)) {
-    if (truncate.tables.empty()) truncate.position = conversion->At(node->range_var->location);
-    truncate.tables.push_back(ToName(*node->range_var, conversion));
-  }
-  return truncate;
-}
-
-Converted Tagged(std::string tag, absl::StatusOr<SchemaCommand::Node> command) {
-  RETURN_IF_ERROR(command.status());
-  return SchemaChange{std::move(tag), std::make_shared<SchemaCommand>(*std::move(command))};
-}
-
-Converted ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
-                         Conversion* conversion) {
-  switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_CREATE_STMT:
-      return Tagged("CREATE TABLE", ToCreateTable(*node.create_stmt, conversion));
-    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
-      if (node.alter_table_stmt->objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) break;
-      return Tagged("ALTER TABLE", ToAlterTable(*node.alter_table_stmt, conversion));
-    case PG_QUERY__NODE__NODE_RENAME_STMT:
-      if (node.rename_stmt->rename_type != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE &&
-          (node.rename_stmt->rename_type != PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN ||
-           node.rename_stmt->relation_type != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE)) {
-        break;
-      }
-      return Tagged("ALTER TABLE", ToRename(*node.rename_stmt, conversion));
-    case PG_QUERY__NODE__NODE_INDEX_STMT:
-      return Tagged("CREATE INDEX", ToCreateIndex(*node.index_stmt, conversion));
-    case PG_QUERY__NODE__NODE_DROP_STMT: {
-      ASSIGN_OR_RETURN(const Drop drop, ToDrop(*node.drop_stmt, text, conversion));
-      return Tagged("DROP " + absl::AsciiStrToUpper(NameOf(drop.kind)), drop);
-    }
-    case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
-      return Tagged("TRUNCATE TABLE", ToTruncate(*node.truncate_stmt, conversion));
-    default:
-      break;
-  }
-  return ToUtility(node, text, conversion);
-}
-
 }  // namespace
 
 absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::string_view text,
                                             Conversion* conversion) {
   switch (node->node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT: {
+      if (LeftmostSelect(node->select_stmt)->into_clause != nullptr) {
+        return ToSchemaChange(*node, text, conversion);
+      }
       ASSIGN_OR_RETURN(std::unique_ptr<Select> select, ToSelect(*node->select_stmt, conversion));
       return std::move(*select);
     }
@@ -171,13 +134,6 @@ std::unique_ptr<Statement> MakeInner(Statement::Node node, absl::string_view tex
   statement->parameters = conversion.parameters();
   statement->functions.assign(conversion.functions.begin(), conversion.functions.end());
   return statement;
-}
-
-const char* NameOf(ObjectKind kind) {
-  static constexpr const char* kNames[] = {
-      "table", "index",  "view",      "schema",  "sequence", "materialized view",
-      "type",  "domain", "extension", "database"};
-  return kNames[static_cast<size_t>(kind)];
 }
 
 std::vector<std::string> ToStrings(PgNodes nodes) {

@@ -1,9 +1,11 @@
 #include "sql/syntax/convert_table.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/pg_tree.h"
@@ -12,42 +14,45 @@
 namespace sql::syntax {
 namespace {
 
-// An identity column has no sequence, so a sequence option may only repeat its default.
-struct SequenceOption {
-  absl::string_view name;
-  absl::string_view keyword;
-  absl::string_view default_value = {};
-};
-constexpr SequenceOption kSequenceOptions[] = {
-    {"start", "START WITH", "1"},
-    {"increment", "INCREMENT BY", "1"},
-    {"minvalue", "MINVALUE", "1"},
-    {"maxvalue", "MAXVALUE", "9223372036854775807"},
-    {"cycle", "CYCLE", "false"},
-    {"restart", "RESTART", "1"},
-    {"sequence_name", "SEQUENCE NAME"},
-    {"owned_by", "OWNED BY"},
-    {"as", "AS"},
-};
-
-absl::Status CheckIdentityOptions(PgNodes options, Conversion* conversion) {
-  RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
-  for (const PgQuery__Node* node : options) {
-    const PgQuery__DefElem& option = *node->def_elem;
-    if (option.arg == nullptr) continue;  // NO MINVALUE and NO MAXVALUE have no argument.
-    const absl::StatusOr<std::string> value = OptionValue(option, conversion);
-    if (absl::string_view(option.defname) == "cache" && value.ok() &&
-        (*value == "0" || value->starts_with('-'))) {
-      return SqlError(sqlstate::kInvalidParameter,
-                      absl::StrCat("CACHE (", *value, ") must be greater than zero"));
-    }
-    for (const SequenceOption& known : kSequenceOptions) {
-      if (known.name != option.defname || (value.ok() && *value == known.default_value)) continue;
-      return NotSupported(absl::StrCat(known.keyword, " for an identity column"),
-                          conversion->At(option.location));
-    }
+absl::StatusOr<SequenceOptions::Number> ToSequenceNumber(const PgQuery__DefElem& option,
+                                                         Conversion* conversion) {
+  if (option.arg == nullptr) return SequenceOptions::Number();
+  ASSIGN_OR_RETURN(const std::string text, OptionValue(option, conversion));
+  int64_t value = 0;
+  if (absl::SimpleAtoi(text, &value)) return SequenceOptions::Number{value};
+  if (text.find_first_of(".eE") != std::string::npos) {
+    return SqlError(sqlstate::kInvalidText,
+                    absl::StrCat("invalid input syntax for type bigint: \"", text, "\""));
   }
+  return SqlError(sqlstate::kNumberOutOfRange,
+                  absl::StrCat("value \"", text, "\" is out of range for type bigint"));
+}
+
+// In a column definition, DEFERRABLE and INITIALLY are separate items after their constraint.
+absl::Status ReadDeferrability(const PgQuery__Constraint& written, Constraint* preceding,
+                               int position) {
+  if (preceding == nullptr || preceding->kind == Constraint::Kind::kCheck) {
+    return SqlError(sqlstate::kSyntaxError, "misplaced DEFERRABLE clause", position);
+  }
+  Deferrability& timing = preceding->timing;
+  timing.initially_deferred |= written.contype == PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRED;
+  timing.deferrable = true;
   return absl::OkStatus();
+}
+
+Constraint::Action ToReferentialAction(char code) {
+  switch (code) {
+    case 'r':
+      return Constraint::Action::kRestrict;
+    case 'c':
+      return Constraint::Action::kCascade;
+    case 'n':
+      return Constraint::Action::kSetNull;
+    case 'd':
+      return Constraint::Action::kSetDefault;
+    default:
+      return Constraint::Action::kNoAction;
+  }
 }
 
 absl::Status CheckColumnConflicts(PgNodes constraints, const ColumnDefinition& column) {
@@ -65,6 +70,13 @@ absl::Status CheckColumnConflicts(PgNodes constraints, const ColumnDefinition& c
   }
   if (count(PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY) > 1) {
     return refuse("multiple identity specifications");
+  }
+  if (count(PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED) > 1) {
+    return refuse("multiple generation clauses specified");
+  }
+  if (!column.generated_text.empty() && (column.identity || !column.default_text.empty())) {
+    return refuse(absl::StrCat("both ", column.identity ? "identity" : "default",
+                               " and generation expression specified"));
   }
   if (count(PG_QUERY__CONSTR_TYPE__CONSTR_NULL) > 0 && (column.not_null || column.identity)) {
     return refuse("conflicting NULL/NOT NULL declarations");
@@ -88,18 +100,8 @@ absl::Status ReadColumnOptions(const PgQuery__ColumnDef& written, ColumnDefiniti
 }
 
 absl::Status RefuseOptions(const PgQuery__Constraint& written, int position) {
-  if (written.deferrable || written.initdeferred) return NotSupported("DEFERRABLE", position);
-  if (written.skip_validation) return NotSupported("NOT VALID", position);
   if (written.nulls_not_distinct) return NotSupported("NULLS NOT DISTINCT", position);
-  if (written.n_including > 0) return NotSupported("INCLUDE of a constraint", position);
-  if (*written.indexname != '\0') return NotSupported("USING INDEX", position);
   if (*written.indexspace != '\0') return NotSupported("USING INDEX TABLESPACE", position);
-  const auto acts = [](absl::string_view action) {
-    return !action.empty() && action != "a" && action != "r";
-  };
-  if (acts(written.fk_upd_action) || acts(written.fk_del_action)) {
-    return NotSupported("an action of a foreign key", position);
-  }
   return absl::OkStatus();
 }
 
@@ -109,10 +111,45 @@ absl::Status ReadForeignKey(const PgQuery__Constraint& written, const std::strin
   if (column.empty()) constraint->columns = ToStrings(List(written.n_fk_attrs, written.fk_attrs));
   constraint->referenced_table = ToName(*written.pktable, conversion);
   constraint->referenced_columns = ToStrings(List(written.n_pk_attrs, written.pk_attrs));
+  constraint->match_full = *written.fk_matchtype == 'f';
+  constraint->on_update = ToReferentialAction(*written.fk_upd_action);
+  constraint->on_delete = ToReferentialAction(*written.fk_del_action);
+  constraint->on_delete_columns =
+      ToStrings(List(written.n_fk_del_set_cols, written.fk_del_set_cols));
   return absl::OkStatus();
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> ToExpressionText(PgQuery__Node* node, Conversion* conversion) {
+  if (node == nullptr) return std::string();
+  RETURN_IF_ERROR(ToExpression(node, conversion).status());
+  return TextOf(node);
+}
+
+absl::StatusOr<SequenceOptions> ToSequenceOptions(PgNodes options, Conversion* conversion) {
+  RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
+  SequenceOptions result;
+  const std::map<absl::string_view, std::optional<SequenceOptions::Number>*> numbers = {
+      {"start", &result.start},  {"restart", &result.restart}, {"increment", &result.increment},
+      {"minvalue", &result.min}, {"maxvalue", &result.max},    {"cache", &result.cache}};
+  for (const PgQuery__Node* node : options) {
+    const PgQuery__DefElem& option = *node->def_elem;
+    const absl::string_view name = option.defname;
+    if (const auto number = numbers.find(name); number != numbers.end()) {
+      ASSIGN_OR_RETURN(*number->second, ToSequenceNumber(option, conversion));
+    } else if (name == "as") {
+      ASSIGN_OR_RETURN(result.type, ToTypeName(*option.arg->type_name, conversion));
+    } else if (name == "cycle") {
+      ASSIGN_OR_RETURN(result.cycle, BooleanOption(option, conversion));
+    } else if (name == "owned_by") {
+      result.owned_by = ToStrings(List(option.arg->list->n_items, option.arg->list->items));
+    } else if (name == "sequence_name") {
+      ASSIGN_OR_RETURN(result.name, ToObjectName(*option.arg, conversion));
+    }
+  }
+  return result;
+}
 
 absl::Status CheckCollation(PgNodes name, int position) {
   const std::string last = ToStrings(name).back();
@@ -124,7 +161,12 @@ absl::Status CheckCollation(PgNodes name, int position) {
 
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion) {
-  Constraint constraint{.name = written.conname, .position = conversion->At(written.location)};
+  Constraint constraint{.name = written.conname,
+                        .include = ToStrings(List(written.n_including, written.including)),
+                        .using_index = written.indexname,
+                        .timing = {written.deferrable != 0, written.initdeferred != 0},
+                        .not_valid = written.skip_validation != 0,
+                        .position = conversion->At(written.location)};
   if (!column.empty()) constraint.columns = {column};
   RETURN_IF_ERROR(RefuseOptions(written, constraint.position));
   ASSIGN_OR_RETURN(constraint.storage,
@@ -148,8 +190,6 @@ absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
     case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
       RETURN_IF_ERROR(ReadForeignKey(written, column, &constraint, conversion));
       return constraint;
-    case PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED:
-      return NotSupported("a generated column", constraint.position);
     case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
       return NotSupported("EXCLUDE", constraint.position);
     default:
@@ -164,6 +204,7 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
       .name = written.colname, .type = {}, .position = conversion->At(written.location)};
   ASSIGN_OR_RETURN(column.type, ToTypeName(*written.type_name, conversion));
   RETURN_IF_ERROR(ReadColumnOptions(written, &column, conversion));
+  Constraint* preceding = nullptr;
   for (const PgQuery__Node* node : List(written.n_constraints, written.constraints)) {
     const PgQuery__Constraint& constraint = *node->constraint;
     switch (constraint.contype) {
@@ -174,15 +215,23 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
       case PG_QUERY__CONSTR_TYPE__CONSTR_NOTNULL:
         column.not_null = true;
         break;
-      case PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY:
+      case PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY: {
         column.identity = true;
         column.generated_always = *constraint.generated_when == 'a';
-        RETURN_IF_ERROR(
-            CheckIdentityOptions(List(constraint.n_options, constraint.options), conversion));
+        ASSIGN_OR_RETURN(
+            column.sequence,
+            ToSequenceOptions(List(constraint.n_options, constraint.options), conversion));
         break;
+      }
+      case PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED: {
+        ASSIGN_OR_RETURN(column.generated_text, ToExpressionText(constraint.raw_expr, conversion));
+        break;
+      }
       case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRABLE:
       case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRED:
-        return NotSupported("DEFERRABLE", conversion->At(constraint.location));
+        RETURN_IF_ERROR(
+            ReadDeferrability(constraint, preceding, conversion->At(constraint.location)));
+        break;
       case PG_QUERY__CONSTR_TYPE__CONSTR_DEFAULT: {
         ASSIGN_OR_RETURN(column.default_value, ToExpression(constraint.raw_expr, conversion));
         ASSIGN_OR_RETURN(column.default_text, TextOf(constraint.raw_expr));
@@ -190,7 +239,7 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
       }
       default: {
         ASSIGN_OR_RETURN(Constraint converted, ToConstraint(constraint, column.name, conversion));
-        constraints->push_back(std::move(converted));
+        preceding = &constraints->emplace_back(std::move(converted));
       }
     }
   }

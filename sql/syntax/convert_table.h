@@ -1,4 +1,4 @@
-// Converts the clauses that CREATE TABLE and ALTER TABLE share.
+// Converts schema changes and the clauses that they share. ToSchemaChange() is the entry point.
 #ifndef SQL_SYNTAX_CONVERT_TABLE_H_
 #define SQL_SYNTAX_CONVERT_TABLE_H_
 
@@ -7,9 +7,43 @@
 
 #include "absl/status/statusor.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/schema_statement.h"
 
 namespace sql::syntax {
 
+// --- Statements ---
+
+absl::StatusOr<CreateTable> ToCreateTable(const PgQuery__CreateStmt& written,
+                                          Conversion* conversion);
+absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& written,
+                                          Conversion* conversion);
+absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& written, absl::string_view text,
+                            Conversion* conversion);
+absl::StatusOr<AlterTable> ToAlter(const PgQuery__Node& node, absl::string_view text,
+                                   Conversion* conversion);
+absl::StatusOr<CreateView> ToCreateView(const PgQuery__ViewStmt& written, absl::string_view text,
+                                        Conversion* conversion);
+absl::StatusOr<CreateTableAs> ToCreateTableAs(const PgQuery__CreateTableAsStmt& written,
+                                              absl::string_view text, Conversion* conversion);
+absl::StatusOr<CreateTableAs> ToSelectInto(PgQuery__SelectStmt* written, absl::string_view text,
+                                           Conversion* conversion);
+
+// --- Clauses ---
+
+// Fails with 0A000 and the name of the statement `text` for an unsupported kind.
+absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_view text);
+// `node` is a string, a list of strings or a type name.
+absl::StatusOr<Name> ToObjectName(const PgQuery__Node& node, Conversion* conversion);
+RoleName ToRoleName(const PgQuery__RoleSpec* role);
+inline bool Cascades(PgQuery__DropBehavior behavior) {
+  return behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+}
+// Returns a table without columns.
+CreateTable ToNewTable(const PgQuery__RangeVar& name, PgQuery__OnCommitAction on_commit,
+                       Conversion* conversion);
+// Checks that the expression is supported, and returns its text.
+absl::StatusOr<std::string> ToExpressionText(PgQuery__Node* node, Conversion* conversion);
+absl::StatusOr<SequenceOptions> ToSequenceOptions(PgNodes options, Conversion* conversion);
 // Appends the column's constraints to `constraints`.
 absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& written,
                                                     std::vector<Constraint>* constraints,

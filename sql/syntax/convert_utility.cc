@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
-#include "sql/syntax/convert.h"
+#include "sql/syntax/convert_table.h"
 #include "sql/syntax/feature_names.h"
 #include "sql/types/error.h"
 
@@ -58,7 +58,19 @@ absl::StatusOr<Comment::Kind> CommentKind(PgQuery__ObjectType type, absl::string
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
       return Comment::Kind::kRole;
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
-      return NotSupported("COMMENT ON CONSTRAINT ... ON DOMAIN", 0);
+      return Comment::Kind::kDomainConstraint;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
+      return Comment::Kind::kView;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+      return Comment::Kind::kMaterializedView;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+      return Comment::Kind::kSequence;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
+      return Comment::Kind::kType;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
+      return Comment::Kind::kDomain;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
+      return Comment::Kind::kExtension;
     default:
       return NotSupported(FeatureOf(text), 0);
   }
@@ -70,6 +82,15 @@ absl::StatusOr<Comment> ToComment(const PgQuery__CommentStmt& written, absl::str
   ASSIGN_OR_RETURN(comment.kind, CommentKind(written.objtype, text));
   if (written.object->node_case == PG_QUERY__NODE__NODE_STRING) {
     comment.name = written.object->string->sval;
+    return comment;
+  }
+  const PgQuery__Node* object = written.object;
+  if (comment.kind == Comment::Kind::kDomainConstraint) {
+    comment.name = object->list->items[1]->string->sval;
+    object = object->list->items[0];
+  }
+  if (object->node_case == PG_QUERY__NODE__NODE_TYPE_NAME) {
+    ASSIGN_OR_RETURN(comment.relation, ToObjectName(*object, conversion));
     return comment;
   }
   Name parts = ToStrings(List(written.object->list->n_items, written.object->list->items));

@@ -26,18 +26,12 @@ constexpr absl::string_view kCompoundKinds[] = {"OPERATOR CLASS", "OPERATOR FAMI
                                                 "USER MAPPING"};
 
 constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] = {
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType, "COLUMN ... TYPE"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression, "COLUMN ... DROP EXPRESSION"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics, "COLUMN ... SET STATISTICS"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions, "COLUMN ... SET (...)"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions, "COLUMN ... RESET (...)"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage, "COLUMN ... SET STORAGE"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression, "COLUMN ... SET COMPRESSION"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnGenericOptions, "COLUMN ... OPTIONS"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity, "COLUMN ... ADD GENERATED"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint, "TABLE ... ALTER CONSTRAINT"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint, "TABLE ... VALIDATE CONSTRAINT"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner, "TABLE ... OWNER TO"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn, "TABLE ... CLUSTER ON"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster, "TABLE ... SET WITHOUT CLUSTER"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "TABLE ... SET LOGGED"},
@@ -94,25 +88,14 @@ std::string FeatureOf(absl::string_view text) {
 
 std::string FeatureOf(const PgQuery__Node& statement, absl::string_view text) {
   switch (statement.node_case) {
-    case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT:
-      return statement.create_table_as_stmt->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW
-                 ? "CREATE MATERIALIZED VIEW"
-                 : "CREATE TABLE AS";
-    case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
-      return "REFRESH MATERIALIZED VIEW";
     case PG_QUERY__NODE__NODE_MERGE_STMT:
       return "MERGE";
     case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
       return "ALTER ROLE ... SET";
     case PG_QUERY__NODE__NODE_ALTER_TABLE_MOVE_ALL_STMT:
       return FeatureOf(text) + " ALL IN TABLESPACE";
-    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
-      return FeatureOf(text) + " ... SET SCHEMA";
-    case PG_QUERY__NODE__NODE_RENAME_STMT:
-      if (statement.rename_stmt->rename_type == PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT) {
-        return "ALTER TABLE ... RENAME CONSTRAINT";
-      }
-      return FeatureOf(text) + " ... RENAME";
+    case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
+      return "ALTER DATABASE ... SET";
     default:
       return FeatureOf(text);
   }

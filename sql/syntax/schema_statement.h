@@ -12,10 +12,46 @@
 
 namespace sql::syntax {
 
+// --- Clauses ---
+
 // One storage parameter of a `WITH (name = value)` clause.
 struct StorageParameter {
   std::string name;
   std::string value;
+  int position = -1;
+};
+
+// The options of CREATE SEQUENCE, ALTER SEQUENCE and identity columns. Omitted options are unset.
+struct SequenceOptions {
+  // NO MINVALUE, NO MAXVALUE and a plain RESTART have no value.
+  struct Number {
+    std::optional<int64_t> value;
+  };
+  std::optional<TypeName> type = {};
+  std::optional<Number> start = {};
+  std::optional<Number> restart = {};
+  std::optional<Number> increment = {};
+  std::optional<Number> min = {};
+  std::optional<Number> max = {};
+  std::optional<Number> cache = {};
+  std::optional<bool> cycle = {};
+  Name owned_by = {};  // A qualified column, or "none".
+  Name name = {};      // SEQUENCE NAME of an identity column.
+};
+
+// A role's name. It is empty for CURRENT_USER and its synonyms.
+using RoleName = std::string;
+
+struct Deferrability {
+  bool deferrable = false;
+  bool initially_deferred = false;
+};
+
+enum class OnCommit : uint8_t { kUnspecified, kPreserveRows, kDeleteRows, kDrop };
+
+// The source text of the query that defines a view or fills a table.
+struct QueryText {
+  std::string text;
   int position = -1;
 };
 
@@ -27,8 +63,10 @@ struct ColumnDefinition {
   std::string default_text = {};  // The default's SQL text, which the catalog stores.
   bool identity = false;          // The column is GENERATED ... AS IDENTITY.
   bool generated_always = false;
-  bool collated = false;    // A COLLATE clause is present.
-  bool compressed = false;  // COMPRESSION names a method.
+  SequenceOptions sequence = {};
+  std::string generated_text = {};  // The expression of GENERATED ALWAYS AS (...) STORED.
+  bool collated = false;            // A COLLATE clause is present.
+  bool compressed = false;          // COMPRESSION names a method.
   int position = -1;
 };
 
@@ -38,10 +76,12 @@ struct ColumnOrder {
   std::optional<bool> nulls_first = {};
   bool collated = false;  // A COLLATE clause is present.
   std::string operator_class = {};
+  std::string expression_text = {};  // Takes the place of `column`.
 };
 
 struct Constraint {
   enum class Kind : uint8_t { kPrimaryKey, kUnique, kCheck, kForeignKey };
+  enum class Action : uint8_t { kNoAction, kRestrict, kCascade, kSetNull, kSetDefault };
   Kind kind = Kind::kCheck;
   std::string name = {};  // If empty, a name is generated.
   std::vector<std::string> columns = {};
@@ -49,10 +89,32 @@ struct Constraint {
   std::string check_text = {};
   Name referenced_table = {};
   std::vector<std::string> referenced_columns = {};
+  bool match_full = false;
+  Action on_update = Action::kNoAction;
+  Action on_delete = Action::kNoAction;
+  std::vector<std::string> on_delete_columns = {};
+  std::vector<std::string> include = {};
+  std::string using_index = {};
+  Deferrability timing = {};
+  bool not_valid = false;
   bool no_inherit = false;
   std::vector<StorageParameter> storage = {};  // The parameters of the constraint's index.
   int position = -1;
 };
+
+// LIKE source INCLUDING ..., among the columns of CREATE TABLE.
+struct LikeClause {
+  Name source;
+  size_t before_column = 0;  // Its place in CreateTable::columns.
+  bool comments = false;
+  bool checks = false;
+  bool defaults = false;
+  bool generated = false;
+  bool identity = false;
+  bool indexes = false;
+};
+
+// --- Statements ---
 
 struct CreateTable {
   Name table;
@@ -62,9 +124,81 @@ struct CreateTable {
   std::vector<Constraint> constraints = {};
   std::vector<StorageParameter> storage = {};
   bool unlogged = false;
+  bool temporary = false;
+  OnCommit on_commit = OnCommit::kUnspecified;
+  std::vector<LikeClause> likes = {};
   int position = -1;
 };
 
+// CREATE TABLE AS, SELECT INTO and CREATE MATERIALIZED VIEW.
+struct CreateTableAs {
+  CreateTable table;  // It has no columns.
+  std::vector<std::string> column_names;
+  QueryText query;
+  bool materialized_view = false;
+  bool with_data = true;
+};
+
+struct Refresh {
+  Name view;
+  bool with_data = true;
+  bool concurrently = false;
+};
+
+struct CreateView {
+  Name view;
+  std::vector<std::string> column_names;
+  QueryText query;
+  std::vector<StorageParameter> options = {};  // WITH CHECK OPTION appears as check_option.
+  bool replace = false;
+  bool temporary = false;
+};
+
+struct CreateSequence {
+  Name sequence;
+  SequenceOptions options = {};
+  bool if_not_exists = false;
+  bool temporary = false;
+};
+
+struct CreateEnum {
+  Name type;
+  std::vector<std::string> labels;
+};
+
+struct CreateComposite {
+  Name type;
+  std::vector<ColumnDefinition> attributes = {};
+};
+
+// A domain is described like a table with one column of this name.
+inline constexpr char kDomainColumn[] = "value";
+
+struct CreateDomain {
+  Name type;
+  ColumnDefinition value = {};
+  std::vector<Constraint> checks = {};
+};
+
+struct CreateSchema {
+  std::string name;  // If empty, the owner's name.
+  RoleName owner = {};
+  bool if_not_exists = false;
+};
+
+struct CreateDatabase {
+  std::string name;
+  std::vector<StorageParameter> options = {};
+};
+
+struct CreateExtension {
+  std::string name;
+  std::string schema = {};
+  std::string version = {};
+  bool if_not_exists = false;
+};
+
+// ALTER of a table or any other kind of object. The kinds share most of their actions.
 struct AlterTable {
   struct AddColumn {
     ColumnDefinition column;
@@ -74,6 +208,11 @@ struct AlterTable {
   struct DropColumn {
     std::string column;
     bool if_exists = false;
+    bool cascade = false;
+  };
+  struct SetType {
+    ColumnDefinition column;
+    std::string using_text = {};
   };
   struct SetDefault {
     std::string column;
@@ -90,6 +229,18 @@ struct AlterTable {
   struct DropConstraint {
     std::string name;
     bool if_exists = false;
+    bool cascade = false;
+  };
+  struct ValidateConstraint {
+    std::string name;
+  };
+  struct AlterConstraint {
+    std::string name;
+    Deferrability timing;
+  };
+  struct RenameConstraint {
+    std::string from;
+    std::string to;
   };
   struct RenameColumn {
     std::string from;
@@ -98,24 +249,53 @@ struct AlterTable {
   struct RenameTable {
     std::string to;
   };
+  struct SetSchema {
+    std::string schema;
+  };
+  struct SetOwner {
+    RoleName owner;
+  };
   struct SetStorage {
     std::vector<StorageParameter> storage;
   };
-  struct SetGenerated {
+  struct AddIdentity {
     std::string column;
     bool always = false;
+    SequenceOptions options = {};
+  };
+  struct SetIdentity {
+    std::string column;
+    std::optional<bool> always = {};
+    SequenceOptions options = {};
   };
   struct DropIdentity {
     std::string column;
     bool if_exists = false;
   };
+  struct DropExpression {
+    std::string column;
+    bool if_exists = false;
+  };
+  struct AddLabel {
+    std::string label;
+    std::optional<std::string> neighbor = {};
+    bool after = true;
+    bool if_not_exists = false;
+  };
+  struct RenameLabel {
+    std::string from;
+    std::string to;
+  };
   using Action =
       std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
-                   RenameColumn, RenameTable, SetStorage, SetGenerated, DropIdentity>;
+                   RenameColumn, RenameTable, SetStorage, SetType, ValidateConstraint,
+                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, AddIdentity, SetIdentity,
+                   DropIdentity, DropExpression, SequenceOptions, AddLabel, RenameLabel>;
 
+  ObjectKind kind = ObjectKind::kTable;
   Name table;
   bool if_exists = false;
-  std::vector<Action> actions;
+  std::vector<Action> actions = {};
   int position = -1;
 };
 
@@ -124,6 +304,7 @@ struct CreateIndex {
   Name table;
   std::vector<ColumnOrder> columns;
   std::vector<std::string> include = {};
+  std::string predicate_text = {};
   bool unique = false;
   bool if_not_exists = false;
   std::vector<StorageParameter> storage = {};
@@ -142,11 +323,14 @@ struct Drop {
 struct Truncate {
   std::vector<Name> tables;
   bool restart_identity = false;
+  bool cascade = false;
   int position = -1;
 };
 
 struct SchemaCommand {
-  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate>;
+  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
+                            Refresh, CreateView, CreateSequence, CreateEnum, CreateComposite,
+                            CreateDomain, CreateSchema, CreateDatabase, CreateExtension>;
   Node node;
 };
 

@@ -1,7 +1,6 @@
 #include "sql/syntax/stored_text.h"
 
 #include <algorithm>
-#include <cstring>
 #include <map>
 #include <utility>
 
@@ -172,6 +171,40 @@ bool StartsQuery(const std::vector<SourceToken>& tokens) {
   return !tokens.empty() && tokens.back().kind == PG_QUERY__TOKEN__SELECT;
 }
 
+// Returns the last token of the select item that starts at `begin`.
+SourceToken LastOfItem(const std::vector<SourceToken>& tokens, size_t begin) {
+  static constexpr PgQuery__Token kEnds[] = {
+      PG_QUERY__TOKEN__ASCII_44, PG_QUERY__TOKEN__ASCII_41, PG_QUERY__TOKEN__FROM,
+      PG_QUERY__TOKEN__WHERE,    PG_QUERY__TOKEN__GROUP_P,  PG_QUERY__TOKEN__HAVING,
+      PG_QUERY__TOKEN__WINDOW,   PG_QUERY__TOKEN__UNION,    PG_QUERY__TOKEN__INTERSECT,
+      PG_QUERY__TOKEN__EXCEPT,   PG_QUERY__TOKEN__ORDER,    PG_QUERY__TOKEN__LIMIT,
+      PG_QUERY__TOKEN__OFFSET,   PG_QUERY__TOKEN__FETCH,    PG_QUERY__TOKEN__FOR};
+  // The token after one of these belongs to the item, as in IS DISTINCT FROM.
+  static constexpr PgQuery__Token kContinued[] = {PG_QUERY__TOKEN__AS, PG_QUERY__TOKEN__ASCII_46,
+                                                  PG_QUERY__TOKEN__DISTINCT,
+                                                  PG_QUERY__TOKEN__WITHIN};
+  auto token = std::ranges::lower_bound(tokens, begin, {}, &SourceToken::begin);
+  for (int depth = 0; token + 1 != tokens.end(); ++token) {
+    const PgQuery__Token kind = token->kind;
+    if (kind == PG_QUERY__TOKEN__ASCII_40 || kind == PG_QUERY__TOKEN__ASCII_91) ++depth;
+    if (kind == PG_QUERY__TOKEN__ASCII_41 || kind == PG_QUERY__TOKEN__ASCII_93) --depth;
+    if (depth > 0 || std::ranges::count(kContinued, kind) > 0) continue;
+    if (std::ranges::count(kEnds, token[1].kind) > 0) break;
+  }
+  return *token;
+}
+
+bool IsStarItem(const PgQuery__Node* item) {
+  const PgQuery__Node& value = *item->res_target->val;
+  PgNodes parts;
+  if (value.node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
+    parts = List(value.column_ref->n_fields, value.column_ref->fields);
+  } else if (value.node_case == PG_QUERY__NODE__NODE_A_INDIRECTION) {
+    parts = List(value.a_indirection->n_indirection, value.a_indirection->indirection);
+  }
+  return !parts.empty() && parts.back()->node_case == PG_QUERY__NODE__NODE_A_STAR;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<NameInText>> FindNames(const std::string& text) {
@@ -199,6 +232,27 @@ absl::StatusOr<std::string> ReplaceNames(const std::string& text, NameReplacer r
     if (absl::ascii_isalnum(text[done])) result += ' ';
   }
   return result.append(text, done);
+}
+
+std::optional<std::string> SetOutputAliases(const std::string& query,
+                                            const std::map<size_t, std::string>& aliases) {
+  const absl::StatusOr<PgTree> tree = PgTree::Parse(query);
+  const absl::StatusOr<std::vector<SourceToken>> tokens = Tokenize(query);
+  if (!tree.ok() || !tokens.ok()) return std::nullopt;
+  const PgQuery__SelectStmt& select = *LeftmostSelect(tree->statements()[0]->stmt->select_stmt);
+  const PgNodes items = List(select.n_target_list, select.target_list);
+  if (items.empty() || std::ranges::any_of(items, IsStarItem)) return std::nullopt;
+  std::string result;
+  size_t done = 0;
+  for (const auto& [position, alias] : aliases) {
+    const PgQuery__ResTarget& item = *items[position]->res_target;
+    const SourceToken last = LastOfItem(*tokens, item.location);
+    const bool aliased = *item.name != '\0';
+    result.append(query, done, (aliased ? last.begin : last.end) - done);
+    absl::StrAppend(&result, aliased ? "" : " AS ", alias);
+    done = last.end;
+  }
+  return result.append(query, done);
 }
 
 std::string ShortenNames(const std::string& text, NameIsVisible visible) {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -44,6 +45,11 @@ absl::StatusOr<std::vector<NameInText>> FindNames(const std::string& text);
 // Returns the new text for a name, or nullopt to keep it.
 using NameReplacer = absl::FunctionRef<std::optional<std::string>(const NameInText&)>;
 absl::StatusOr<std::string> ReplaceNames(const std::string& text, NameReplacer replace);
+
+// Gives new, quoted aliases to the outputs of a query, by position. Returns nullopt unless the query
+// has a select list without stars.
+std::optional<std::string> SetOutputAliases(const std::string& query,
+                                            const std::map<size_t, std::string>& aliases);
 
 // For display: removes the schema from each relation and type that a session finds without it.
 using NameIsVisible =

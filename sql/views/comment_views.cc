@@ -37,15 +37,16 @@ void AddComments(const CommentRows& rows, const txn::WriteBuffer* uncommitted,
   for (const auto& view : catalog.system_views()) add_all(*view);
   for (const auto& object : catalog.database_objects()) add_all(*object);
   for (const Table* const schema : catalog.schemas()) add_all(*schema);
-  for (const Table* const database : catalog.databases()) add_all(*database);
+  for (const Table* const database : catalog.databases()) {
+    add(CommentKey(*database, database->id), {ObjectClass::kDatabase, OidOf(*database)});
+  }
   for (const SchemaOid& schema : Schemas()) {
-    add(CommentKey(TableId(0), CommentOn::kSchema, schema.name),
+    add(CommentKey(*catalog.FindTable(TableId(schema.oid)), catalog.scope().database),
         {ObjectClass::kSchema, schema.oid});
   }
   for (const auto& [name, oid] : result->role_oids) {
     add(CommentKey(TableId(0), CommentOn::kRole, name), {ObjectClass::kRole, oid});
   }
-  add(CommentKey(TableId(0), CommentOn::kDatabase), {ObjectClass::kDatabase, kDatabaseOid});
 }
 
 }  // namespace

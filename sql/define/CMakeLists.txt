@@ -1,0 +1,27 @@
+add_floor(
+  sql/define
+  SOURCES
+    alter.cc
+    alter_column.cc
+    columns.cc
+    constraints.cc
+    create_table.cc
+    dependencies.cc
+    drop.cc
+    edit_schema.cc
+    editor.cc
+    indexes.cc
+    named_objects.cc
+    names.cc
+    namespaces.cc
+    renames.cc
+    row_work.cc
+    sequences.cc
+    split_points.cc
+    storage_hints.cc
+    table_placement.cc
+    texts.cc
+    user_types.cc
+    views.cc
+  FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
+  PACKAGES absl::status absl::statusor absl::strings)

@@ -1,0 +1,130 @@
+// ALTER: finds the object, and applies the actions in PostgreSQL's order.
+#include <cstdint>
+#include <variant>
+
+#include "runtime/status_macros.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/constraints.h"
+#include "sql/define/errors.h"
+#include "sql/define/indexes.h"
+#include "sql/define/names.h"
+#include "sql/define/namespaces.h"
+#include "sql/define/texts.h"
+
+namespace sql::define {
+namespace {
+
+using syntax::ObjectKind;
+
+template <typename... Actions>
+bool IsAnyOf(const AlterTable::Action& action) {
+  return (std::holds_alternative<Actions>(action) || ...);
+}
+
+// The actions of a statement run in passes, so that one may rely on another that follows it.
+enum class Pass : uint8_t {
+  kDrop,
+  kSetType,
+  kAddColumn,
+  kNotNull,
+  kAddKey,
+  kAddConstraint,
+  kOther
+};
+
+Pass PassOf(const AlterTable::Action& action) {
+  if (IsAnyOf<AlterTable::DropColumn, AlterTable::DropConstraint, AlterTable::DropIdentity,
+              AlterTable::DropExpression>(action)) {
+    return Pass::kDrop;
+  }
+  if (IsAnyOf<AlterTable::SetType>(action)) return Pass::kSetType;
+  if (IsAnyOf<AlterTable::AddColumn>(action)) return Pass::kAddColumn;
+  if (const auto* const set = std::get_if<AlterTable::SetDefault>(&action)) {
+    return set->text.empty() ? Pass::kDrop : Pass::kOther;
+  }
+  if (const auto* const set = std::get_if<AlterTable::SetNotNull>(&action)) {
+    return set->not_null ? Pass::kNotNull : Pass::kDrop;
+  }
+  if (const auto* const add = std::get_if<AlterTable::AddConstraint>(&action)) {
+    return add->constraint.kind <= syntax::Constraint::Kind::kUnique ? Pass::kAddKey
+                                                                     : Pass::kAddConstraint;
+  }
+  return Pass::kOther;
+}
+
+absl::Status CheckActionAllowed(const AlterTable::Action& action, const Table& object,
+                                ObjectKind written) {
+  if (IsAnyOf<AlterTable::AddLabel, AlterTable::RenameLabel>(action)) {
+    if (object.kind == Table::Kind::kEnum) return absl::OkStatus();
+    return Error(sqlstate::kWrongObjectType, object.name, " is not an enum");
+  }
+  // The grammar limits the actions of ALTER DOMAIN.
+  bool allowed = KindOf(object) == ObjectKind::kTable || written == ObjectKind::kDomain ||
+                 IsAnyOf<AlterTable::RenameTable, AlterTable::SetSchema, AlterTable::SetOwner,
+                         syntax::SequenceOptions>(action);
+  if (object.view) allowed |= IsAnyOf<AlterTable::RenameColumn, AlterTable::SetStorage>(action);
+  if (object.kind == Table::Kind::kView) allowed |= IsAnyOf<AlterTable::SetDefault>(action);
+  if (object.kind == Table::Kind::kComposite && written == ObjectKind::kType) {
+    allowed |= IsAnyOf<AlterTable::AddColumn, AlterTable::DropColumn, AlterTable::SetType,
+                       AlterTable::RenameColumn>(action);
+  }
+  if (allowed) return absl::OkStatus();
+  return Error(sqlstate::kWrongObjectType, "this ALTER action cannot be performed on ",
+               NameOf(KindOf(object)), " ", Quoted(object.name));
+}
+
+// Checks the expressions and foreign keys of a table once all its columns have their new types.
+absl::Status CheckNewTypes(const Editor& editor, Table* table) {
+  for (Column& column : table->columns) {
+    if (!column.generated()) continue;
+    RETURN_IF_ERROR(column.hidden ? DefineIndexExpression(editor, *table, &column)
+                                  : DefineGeneration(editor, *table, &column));
+  }
+  for (const Check& check : table->checks) {
+    RETURN_IF_ERROR(StoreExpression(editor, check.text, table, kBooleanType).status());
+  }
+  for (Index& index : table->indexes) RETURN_IF_ERROR(DefinePredicate(editor, *table, &index));
+  for (const Table* other : editor.DatabaseObjects()) {
+    for (const ForeignKey& key : other->foreign_keys) {
+      if (other != table && key.referenced_table != table->id) continue;
+      RETURN_IF_ERROR(CheckForeignKeyTypes(editor, *other, key));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor) {
+  const auto* const rename = std::get_if<AlterTable::RenameTable>(&written.actions.front());
+  if (rename == nullptr) return NotSupported("ALTER INDEX other than RENAME");
+  return RenameIndex(written.table.back(), rename->to, table, editor);
+}
+
+}  // namespace
+
+absl::Status Apply(const AlterTable& written, Editor* editor) {
+  const absl::StatusOr<CatalogObject> found = Resolve(*editor, written.kind, written.table);
+  if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
+  RETURN_IF_ERROR(RefuseSystemObject(*found->table));
+  // ALTER TABLE also applies to other relations, and pg_dump relies on that.
+  if (written.kind != ObjectKind::kTable) RETURN_IF_ERROR(CheckKind(*found, written.kind));
+  ASSIGN_OR_RETURN(Table* const table, EditObject(*found->table, editor));
+  if (found->index != nullptr) return AlterIndex(written, table, editor);
+
+  std::multimap<Pass, const AlterTable::Action*> passes;
+  for (const AlterTable::Action& action : written.actions) {
+    RETURN_IF_ERROR(CheckActionAllowed(action, *table, written.kind));
+    passes.emplace(PassOf(action), &action);
+  }
+  for (const auto& [pass, action] : passes) {
+    RETURN_IF_ERROR(
+        std::visit([&](const auto& each) { return Apply(each, table, editor); }, *action));
+  }
+  // Placement is not atomic with other actions, so an error would leave the statement half done.
+  if (editor->result().placement && passes.size() > 1) {
+    return NotSupported("placing a table together with other changes", written.position);
+  }
+  return passes.contains(Pass::kSetType) ? CheckNewTypes(*editor, table) : absl::OkStatus();
+}
+
+}  // namespace sql::define

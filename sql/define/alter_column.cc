@@ -1,0 +1,283 @@
+// The actions of ALTER TABLE on columns.
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/constraints.h"
+#include "sql/define/dependencies.h"
+#include "sql/define/drop.h"
+#include "sql/define/errors.h"
+#include "sql/define/indexes.h"
+#include "sql/define/names.h"
+#include "sql/define/sequences.h"
+#include "sql/define/storage_hints.h"
+#include "sql/define/user_types.h"
+#include "sql/expression/function.h"
+#include "sql/expression/identifier.h"
+#include "sql/plan/attribute.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/modifier.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::define {
+namespace {
+
+absl::StatusOr<Column*> EditColumn(Table* table, const std::string& name) {
+  ASSIGN_OR_RETURN(const size_t position, RequireColumn(*table, name));
+  return &table->columns[position];
+}
+
+absl::Status ColumnError(const char* state, const Table& table, const Column& column,
+                         const char* problem) {
+  return Error(state, OfRelation("column", column.name, table), " ", problem);
+}
+
+absl::Status RefuseIdentity(const Table& table, const Column& column) {
+  if (column.identity == Column::Identity::kNone) return absl::OkStatus();
+  return ColumnError(sqlstate::kSyntaxError, table, column, "is an identity column");
+}
+
+absl::Status RequireIdentity(const Table& table, const Column& column) {
+  if (column.identity != Column::Identity::kNone) return absl::OkStatus();
+  return ColumnError(sqlstate::kNotInPrerequisiteState, table, column, "is not an identity column");
+}
+
+// Decides what the existing rows hold in a new column. A value that is the same for all of them is
+// kept in the catalog, so no row is touched.
+absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
+  std::string text = column->default_text;
+  if (text.empty() && IsDomain(column->type)) text = column->type.definition->default_text;
+  if (!text.empty() || column->generated()) RETURN_IF_ERROR(RefuseStoredValues(*editor, *table));
+  if (column->generated()) {
+    RewriteRows(table, editor);
+    return DefineGeneration(*editor, *table, column);
+  }
+  if (text.empty()) text = "NULL";
+  editor->Publish();  // The default may use a new sequence.
+  ASSIGN_OR_RETURN(const StoredExpression value,
+                   StoreExpression(*editor, text, nullptr, column->type));
+  if (VolatilityOf(*value.bound) != Volatility::kVolatile) {
+    absl::StatusOr<Datum> constant = Evaluate(*value.bound, {.session = &editor->session()});
+    if (constant.ok()) {
+      column->missing = *std::move(constant);
+      return absl::OkStatus();
+    }
+    // The violation of a domain's constraint is an error only if the table has rows.
+    if (!HasDomainChecks(column->type)) return Relocated(constant.status(), -1);
+  }
+  RewriteRows(table, editor).new_values[column->id] = text;
+  return absl::OkStatus();
+}
+
+// Whether every stored value of one type is also, unchanged, a value of the other.
+bool KeepsValues(const Type& old_type, const Type& new_type) {
+  if (old_type == new_type) return true;
+  if (HasDomainChecks(new_type)) return false;
+  const Type from = BaseTypeOf(old_type);
+  const Type to = BaseTypeOf(new_type);
+  if (from == to) return true;
+  if (from.array || to.array) return false;
+  const auto is_string = [](TypeId id) { return id == TypeId::kText || id == TypeId::kVarchar; };
+  if (is_string(from.id) && is_string(to.id)) {
+    return to.modifier < 0 || (from.modifier >= 0 && from.modifier <= to.modifier);
+  }
+  if (from.id != to.id) return false;
+  if (from.id == TypeId::kNumeric) {
+    return to.modifier < 0 || (from.modifier >= 0 && BoundsOf(from).scale == BoundsOf(to).scale &&
+                               BoundsOf(from).precision <= BoundsOf(to).precision);
+  }
+  const bool has_seconds =
+      from.id == TypeId::kTime || from.id == TypeId::kTimestamp || from.id == TypeId::kTimestamptz;
+  return has_seconds && SecondDigits(from) <= SecondDigits(to);
+}
+
+absl::Status CheckTypeMayChange(const Editor& editor, const Table& table, const Column& column) {
+  for (const Dependent& dependent :
+       DependentsOf(editor, {Part::Kind::kColumn, table.id, column.name})) {
+    if (dependent.automatic) continue;
+    const bool view = dependent.part.kind == Part::Kind::kObject;
+    return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                     .message = absl::StrCat("cannot alter type of a column used by a ",
+                                             view ? "view or rule" : "generated column"),
+                     .detail = absl::StrCat(Describe(editor, dependent.part), " depends on column ",
+                                            Quoted(column.name))});
+  }
+  return RefuseStoredValues(editor, table);
+}
+
+// Returns the expression that computes the column's new value from the old row.
+absl::StatusOr<std::string> ConversionText(const Editor& editor, const AlterTable::SetType& action,
+                                           const Table& old, const Type& type) {
+  const std::string column = QuoteIdentifier(action.column.name);
+  const bool given = !action.using_text.empty();
+  ASSIGN_OR_RETURN(const StoredExpression value,
+                   StoreExpression(editor, given ? action.using_text : column, &old, kUnknownType));
+  const Type& from = value.bound->type;
+  if (from.id != TypeId::kUnknown && !Resolver::CanCast(from, type, CastContext::kAssignment)) {
+    return SqlError(
+        {.sqlstate = sqlstate::kDatatypeMismatch,
+         .message = absl::StrCat(given ? "result of USING clause for " : "", "column ",
+                                 Quoted(action.column.name),
+                                 " cannot be cast automatically to type ", TypeName(type)),
+         .hint = given ? "You might need to add an explicit cast."
+                       : absl::StrCat("You might need to specify \"USING ", column,
+                                      "::", TypeName(type), "\".")});
+  }
+  // Migration tools write `USING c::type` even where it changes nothing.
+  ASSIGN_OR_RETURN(const syntax::ExpressionPtr parsed, syntax::ParseExpression(value.text));
+  const auto* const cast = std::get_if<syntax::Cast>(&parsed->node);
+  const auto* const operand =
+      cast == nullptr ? nullptr : std::get_if<syntax::ColumnName>(&cast->operand->node);
+  const bool redundant = operand != nullptr && operand->name.back() == action.column.name &&
+                         KeepsValues(old.columns[*old.FindColumn(action.column.name)].type, from);
+  return redundant && KeepsValues(from, type) ? column : value.text;
+}
+
+// Checks the column's default, sequence and indexes against its new type.
+absl::Status AdaptToType(size_t position, Table* table, Editor* editor) {
+  const Column& column = table->columns[position];
+  if (!column.default_text.empty() &&
+      !Rebind(*editor, {Part::Kind::kDefault, table->id, column.name}, column.default_text).ok()) {
+    return Error(sqlstate::kDatatypeMismatch, "default for column ", Quoted(column.name),
+                 " cannot be cast automatically to type ", TypeName(column.type));
+  }
+  for (const Index& index : table->indexes) {
+    for (const IndexColumn& key : index.columns) {
+      if (key.column != position) continue;
+      RETURN_IF_ERROR(CheckKeyType(column.type));
+      if (key.operator_class.empty()) continue;
+      RETURN_IF_ERROR(CheckOperatorClass(key.operator_class, column.type));
+    }
+  }
+  if (column.identity == Column::Identity::kNone) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckIdentityType(column.type));
+  const Table* const sequence = FindIdentitySequence(*editor, *table, column);
+  if (sequence == nullptr) return absl::OkStatus();
+  const syntax::TypeName type{{"pg_catalog", std::string(ShortTypeName(column.type.id))}};
+  return Apply(syntax::SequenceOptions{.type = type}, editor->Edit(sequence->id), editor);
+}
+
+}  // namespace
+
+absl::Status Apply(const AlterTable::AddColumn& action, Table* table, Editor* editor) {
+  if (const std::optional<size_t> taken = table->FindColumn(action.column.name)) {
+    return editor->SkipIf(
+        action.if_not_exists,
+        ColumnError(sqlstate::kDuplicateColumn, *table, table->columns[*taken], "already exists"));
+  }
+  RETURN_IF_ERROR(DefineColumn(action.column, table, editor));
+  if (table->is_type()) return absl::OkStatus();
+  RETURN_IF_ERROR(FillNewColumn(&table->columns.back(), table, editor));
+  for (const syntax::Constraint& constraint : action.constraints) {
+    RETURN_IF_ERROR(AddConstraint(constraint, table, editor));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::DropColumn& action, Table* table, Editor* editor) {
+  const absl::Status exists = RequireColumn(*table, action.column).status();
+  if (!exists.ok()) return editor->SkipIf(action.if_exists, exists);
+  return DropParts({{Part::Kind::kColumn, table->id, action.column}}, action.cascade, editor);
+}
+
+absl::Status Apply(const AlterTable::SetType& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(const size_t position, RequireColumn(*table, action.column.name));
+  Column& column = table->columns[position];
+  ASSIGN_OR_RETURN(const Type type, BindColumnType(*editor, action.column, *table));
+  RETURN_IF_ERROR(CheckTypeMayChange(*editor, *table, column));
+  const Type old_type = std::exchange(column.type, type);
+  if (table->is_type()) return absl::OkStatus();
+
+  const Table& old = *editor->original().FindTable(table->id);
+  if (old.columns[*old.FindColumn(column.id)].type != old_type) {
+    return Error(sqlstate::kFeatureNotSupported, "cannot alter type of column ",
+                 Quoted(column.name), " twice");
+  }
+  if (column.generated() && !action.using_text.empty()) {
+    return Error(sqlstate::kInvalidColumnDefinition,
+                 "cannot specify USING when altering type of generated column");
+  }
+  ASSIGN_OR_RETURN(const std::string value, ConversionText(*editor, action, old, type));
+  if (value != QuoteIdentifier(column.name) || !KeepsValues(old_type, type)) {
+    if (HasKeyColumn(table->primary(), position)) {
+      RETURN_IF_ERROR(CheckKeyMayChange(*editor, *table));
+    }
+    RewriteRows(table, editor).new_values[column.id] =
+        column.generated() ? column.generated_text : value;
+    column.missing = {};
+  }
+  return AdaptToType(position, table, editor);
+}
+
+absl::Status Apply(const AlterTable::SetDefault& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(Column* const column, EditColumn(table, action.column));
+  RETURN_IF_ERROR(RefuseIdentity(*table, *column));
+  if (column->generated()) {
+    return ColumnError(sqlstate::kSyntaxError, *table, *column, "is a generated column");
+  }
+  return DefineDefault(*editor, action.text, column);
+}
+
+absl::Status Apply(const AlterTable::SetNotNull& action, Table* table, Editor* /*editor*/) {
+  ASSIGN_OR_RETURN(const size_t position, RequireColumn(*table, action.column));
+  table->columns[position].not_null = action.not_null;
+  if (action.not_null || table->is_type()) return absl::OkStatus();
+  RETURN_IF_ERROR(RefuseIdentity(*table, table->columns[position]));
+  if (!HasKeyColumn(table->primary(), position)) return absl::OkStatus();
+  return Error(sqlstate::kInvalidTableDefinition, "column ", Quoted(action.column),
+               " is in a primary key");
+}
+
+absl::Status Apply(const AlterTable::AddIdentity& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(Column* const column, EditColumn(table, action.column));
+  RETURN_IF_ERROR(CheckIdentityType(column->type));
+  const auto refuse = [&](const char* problem) {
+    return ColumnError(sqlstate::kNotInPrerequisiteState, *table, *column, problem);
+  };
+  if (!column->not_null) return refuse("must be declared NOT NULL before identity can be added");
+  if (column->identity != Column::Identity::kNone) return refuse("is already an identity column");
+  if (!column->default_text.empty() || column->generated()) {
+    return refuse("already has a default value");
+  }
+  column->identity = IdentityKind(action.always);
+  return AddOwnedSequence(action.options, *table, column, editor).status();
+}
+
+absl::Status Apply(const AlterTable::SetIdentity& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(Column* const column, EditColumn(table, action.column));
+  RETURN_IF_ERROR(RequireIdentity(*table, *column));
+  if (action.always) column->identity = IdentityKind(*action.always);
+  if (!HasOptions(action.options)) return absl::OkStatus();
+  const Table* const sequence = FindIdentitySequence(*editor, *table, *column);
+  if (sequence == nullptr) return NotSupported("a sequence option for a column with spread ids");
+  return Apply(action.options, editor->Edit(sequence->id), editor);
+}
+
+absl::Status Apply(const AlterTable::DropIdentity& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(Column* const column, EditColumn(table, action.column));
+  const absl::Status identity = RequireIdentity(*table, *column);
+  if (!identity.ok()) return editor->SkipIf(action.if_exists, identity);
+  column->identity = Column::Identity::kNone;
+  column->default_text.clear();
+  const Table* const sequence = FindIdentitySequence(*editor, *table, *column);
+  if (sequence == nullptr) return absl::OkStatus();
+  return DropParts({{Part::Kind::kObject, sequence->id}}, /*cascade=*/false, editor);
+}
+
+absl::Status Apply(const AlterTable::DropExpression& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(Column* const column, EditColumn(table, action.column));
+  if (!column->generated()) {
+    return editor->SkipIf(action.if_exists,
+                          ColumnError(sqlstate::kNotInPrerequisiteState, *table, *column,
+                                      "is not a stored generated column"));
+  }
+  column->generated_text.clear();
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

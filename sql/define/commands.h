@@ -1,0 +1,71 @@
+// One function for each statement, and one for each action of ALTER. An action receives the editor's
+// copy of an object whose kind allows the action.
+#ifndef SQL_DEFINE_COMMANDS_H_
+#define SQL_DEFINE_COMMANDS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "sql/define/editor.h"
+
+namespace sql::define {
+
+using syntax::AlterTable;
+
+// --- Statements ---
+
+absl::Status Apply(const syntax::CreateTable& written, Editor* editor);
+absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor);
+absl::Status Apply(const syntax::CreateIndex& written, Editor* editor);
+absl::Status Apply(const syntax::CreateView& written, Editor* editor);
+absl::Status Apply(const syntax::CreateSequence& written, Editor* editor);
+absl::Status Apply(const syntax::CreateEnum& written, Editor* editor);
+absl::Status Apply(const syntax::CreateComposite& written, Editor* editor);
+absl::Status Apply(const syntax::CreateDomain& written, Editor* editor);
+absl::Status Apply(const syntax::CreateSchema& written, Editor* editor);
+absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor);
+absl::Status Apply(const syntax::CreateExtension& written, Editor* editor);
+absl::Status Apply(const syntax::AlterTable& written, Editor* editor);
+absl::Status Apply(const syntax::Drop& written, Editor* editor);
+absl::Status Apply(const syntax::Truncate& written, Editor* editor);
+absl::Status Apply(const syntax::Refresh& written, Editor* editor);
+
+// --- Actions on columns (alter_column.cc) ---
+
+absl::Status Apply(const AlterTable::AddColumn& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::DropColumn& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetType& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetDefault& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetNotNull& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::AddIdentity& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetIdentity& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::DropIdentity& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::DropExpression& action, Table* table, Editor* editor);
+
+// --- Actions on constraints (constraints.cc) ---
+
+absl::Status Apply(const AlterTable::AddConstraint& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::DropConstraint& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::ValidateConstraint& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::AlterConstraint& action, Table* table, Editor* editor);
+
+// --- Actions on names and owners (renames.cc) ---
+
+absl::Status Apply(const AlterTable::RenameTable& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::RenameColumn& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::RenameConstraint& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor);
+absl::Status RenameIndex(const std::string& from, const std::string& to, Table* table,
+                         Editor* editor);
+
+// --- Actions for one kind of object ---
+
+absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::AddLabel& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* editor);
+absl::Status Apply(const syntax::SequenceOptions& action, Table* table, Editor* editor);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_COMMANDS_H_

@@ -1,0 +1,156 @@
+#include "sql/define/dependencies.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "sql/define/indexes.h"
+#include "sql/define/names.h"
+#include "sql/define/views.h"
+#include "sql/expression/identifier.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+std::vector<TableId> DependenciesOf(const Catalog& catalog, const Table& object) {
+  const Catalog scoped(catalog, {.database = object.database});
+  std::set<TableId> ids = {object.database};
+  if (const Table* const schema = scoped.FindSchema(object.schema)) ids.insert(schema->id);
+  if (object.interleave_in) ids.insert(*object.interleave_in);
+  if (object.sequence && object.sequence->owner_table) ids.insert(*object.sequence->owner_table);
+  for (const ForeignKey& key : object.foreign_keys) ids.insert(key.referenced_table);
+  for (const Column& column : object.columns) {
+    if (column.type.definition) ids.emplace(column.type.definition->oid);
+  }
+  if (object.view) {
+    for (const Dependency& used : object.view->dependencies) ids.insert(used.object);
+  }
+  for (const auto& [part, text] : define::TextsOf(object)) {
+    for (const Table* used : define::ObjectsIn(scoped, *text)) ids.insert(used->id);
+  }
+  ids.erase(object.id);
+  return {ids.begin(), ids.end()};
+}
+
+namespace define {
+namespace {
+
+// Some columns cannot be dropped alone: they stand for their index, their view or their domain.
+Part DroppablePart(const Table& object, const Part& part) {
+  if (part.kind != Part::Kind::kColumn) return part;
+  const size_t column = *object.FindColumn(part.name);
+  for (const Index& index : object.indexes) {
+    if (object.columns[column].hidden && HasKeyColumn(index, column)) {
+      return {Part::Kind::kIndex, object.id, index.name};
+    }
+  }
+  if (object.view || object.kind == Table::Kind::kDomain) return {Part::Kind::kObject, object.id};
+  return part;
+}
+
+void AddObjectDependents(const Table& object, const Table& other, std::vector<Dependent>* found) {
+  const Part whole{Part::Kind::kObject, other.id};
+  const bool owned = other.sequence && other.sequence->owner_table;
+  if (object.kind == Table::Kind::kSchema) {
+    if (other.schema == object.name) found->push_back({whole, owned});
+    return;
+  }
+  if (other.id == object.id || object.kind == Table::Kind::kExtension) return;
+  if (owned && other.sequence->owner_table == object.id) found->push_back({whole, true});
+  if (other.interleave_in == object.id) found->push_back({whole});
+  for (const ForeignKey& key : other.foreign_keys) {
+    if (key.referenced_table != object.id) continue;
+    found->push_back({{Part::Kind::kForeignKey, other.id, key.name}});
+  }
+  for (const Column& column : other.columns) {
+    if (!column.type.definition || column.type.definition->oid != OidOf(object)) continue;
+    found->push_back({DroppablePart(other, {Part::Kind::kColumn, other.id, column.name})});
+  }
+  for (const auto& [part, text] : TextsOf(other)) {
+    if (Mentions(*text, object)) found->push_back({DroppablePart(other, part)});
+  }
+}
+
+std::vector<Dependent> ColumnDependents(const Editor& editor, const Table& table, size_t position) {
+  const Column& column = table.columns[position];
+  std::vector<Dependent> found = {{{Part::Kind::kDefault, table.id, column.name}, true}};
+  for (const Index& index : table.indexes) {
+    if (!HasKeyColumn(index, position) && std::ranges::count(index.include, position) == 0) {
+      continue;
+    }
+    found.push_back({{Part::Kind::kIndex, table.id, index.name}, true});
+  }
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (std::ranges::count(key.columns, column.id) == 0) continue;
+    found.push_back({{Part::Kind::kForeignKey, table.id, key.name}, true});
+  }
+  for (const auto& [part, text] : TextsOf(table)) {
+    if (std::ranges::count(ColumnsIn(*text), column.name) == 0) continue;
+    const Part reader = DroppablePart(table, part);
+    found.push_back({reader, reader.kind != Part::Kind::kColumn});
+  }
+  for (const Table* other : editor.DatabaseObjects()) {
+    const bool owned = other->sequence && other->sequence->owner_table == table.id &&
+                       other->sequence->owner_column == column.id;
+    if (owned || ViewReads(*other, table.id, column.id)) {
+      found.push_back({{Part::Kind::kObject, other->id}, owned});
+    }
+  }
+  return found;
+}
+
+void AddIndexDependents(const Table& table, const Index* index, const Table& other,
+                        std::vector<Dependent>* found) {
+  for (const ForeignKey& key : other.foreign_keys) {
+    if (key.referenced_table == table.id && table.FindUniqueKey(key.referenced_columns) == index) {
+      found->push_back({{Part::Kind::kForeignKey, other.id, key.name}});
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
+  const Table& object = *editor.Find(part.object);
+  if (part.kind == Part::Kind::kColumn) {
+    return ColumnDependents(editor, object, *object.FindColumn(part.name));
+  }
+  std::vector<Dependent> found;
+  if (part.kind != Part::Kind::kObject && part.kind != Part::Kind::kIndex) return found;
+  for (const Table* other : editor.DatabaseObjects()) {
+    if (part.kind == Part::Kind::kObject) {
+      AddObjectDependents(object, *other, &found);
+    } else {
+      AddIndexDependents(object, object.FindIndex(part.name), *other, &found);
+    }
+  }
+  return found;
+}
+
+std::string Describe(const Editor& editor, const Part& part) {
+  const Table& object = *editor.Find(part.object);
+  const bool visible = object.schema.empty() ||
+                       std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
+  std::string whole = absl::StrCat(object.is_type() ? "type" : NameOf(KindOf(object)), " ",
+                                   visible ? QuoteIdentifier(object.name) : QualifiedName(object));
+  switch (part.kind) {
+    case Part::Kind::kObject:
+      return whole;
+    case Part::Kind::kColumn:
+      return absl::StrCat("column ", part.name, " of ", whole);
+    case Part::Kind::kDefault:
+      return absl::StrCat("default value for column ", part.name, " of ", whole);
+    case Part::Kind::kIndex:
+      if (!object.FindIndex(part.name)->constraint) return absl::StrCat("index ", part.name);
+      break;
+    case Part::Kind::kCheck:
+    case Part::Kind::kForeignKey:
+      break;
+  }
+  return absl::StrCat("constraint ", part.name, " on ", whole);
+}
+
+}  // namespace define
+}  // namespace sql

@@ -1,0 +1,229 @@
+#include "sql/define/drop.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/dependencies.h"
+#include "sql/define/errors.h"
+#include "sql/define/indexes.h"
+#include "sql/define/names.h"
+#include "sql/define/namespaces.h"
+#include "sql/define/sequences.h"
+
+namespace sql::define {
+namespace {
+
+using syntax::ObjectKind;
+
+// The parts that a DROP removes.
+class DropSet {
+ public:
+  DropSet(const Editor* editor, const std::vector<Part>& named) : editor_(*editor) {
+    for (const Part& part : named) Add(part);
+    // Add() appends to the list that this loop reads.
+    for (size_t next = 0; next < pending_.size();) {
+      const Edge edge = pending_[next++];
+      if (parts_.contains(edge.dependent) || DropsObject(edge.dependent.object)) continue;
+      cascaded_.push_back(edge);
+      Add(edge.dependent);
+    }
+  }
+
+  struct Edge {
+    Part dependent;
+    Part referenced;
+  };
+  const std::set<Part>& parts() const { return parts_; }
+  // The dependencies that only CASCADE may follow.
+  const std::vector<Edge>& cascaded() const { return cascaded_; }
+  bool DropsObject(TableId id) const { return parts_.contains({Part::Kind::kObject, id}); }
+
+ private:
+  void Add(const Part& part) {
+    if (!parts_.insert(part).second) return;
+    for (const Dependent& dependent : DependentsOf(editor_, part)) {
+      if (dependent.automatic) {
+        Add(dependent.part);
+      } else {
+        pending_.push_back({dependent.part, part});
+      }
+    }
+  }
+
+  const Editor& editor_;
+  std::set<Part> parts_;
+  std::vector<Edge> pending_;
+  std::vector<Edge> cascaded_;
+};
+
+absl::Status ReportCascade(const std::vector<Part>& named, const DropSet& set, bool cascade,
+                           Editor* editor) {
+  std::vector<std::string> lines;
+  for (const DropSet::Edge& edge : set.cascaded()) {
+    const std::string dependent = Describe(*editor, edge.dependent);
+    lines.push_back(
+        cascade ? absl::StrCat("drop cascades to ", dependent)
+                : absl::StrCat(dependent, " depends on ", Describe(*editor, edge.referenced)));
+  }
+  if (lines.empty()) return absl::OkStatus();
+  const std::string detail = absl::StrJoin(lines, "\n");
+  if (!cascade) {
+    const bool one = named.size() == 1;
+    return SqlError({.sqlstate = sqlstate::kDependentObjects,
+                     .message = absl::StrCat(
+                         "cannot drop ", one ? Describe(*editor, named[0]) : "desired object(s)",
+                         " because other objects depend on ", one ? "it" : "them"),
+                     .detail = detail,
+                     .hint = "Use DROP ... CASCADE to drop the dependent objects too."});
+  }
+  if (lines.size() == 1) {
+    editor->Notice(detail);
+  } else {
+    editor->Notice(absl::StrCat("drop cascades to ", lines.size(), " other objects"), detail);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ErasePart(const Part& part, Editor* editor) {
+  if (part.kind == Part::Kind::kObject) {
+    RemoveObject(*editor->Find(part.object), editor);
+    return absl::OkStatus();
+  }
+  Table* const table = editor->Edit(part.object);
+  const auto named = [&part](const auto& each) { return each.name == part.name; };
+  switch (part.kind) {
+    case Part::Kind::kForeignKey:
+      std::erase_if(table->foreign_keys, named);
+      break;
+    case Part::Kind::kCheck:
+      std::erase_if(table->checks, named);
+      break;
+    case Part::Kind::kDefault:
+      table->columns[*table->FindColumn(part.name)].default_text.clear();
+      break;
+    case Part::Kind::kIndex:
+      if (named(table->primary())) return UseRowIds(table, editor);
+      std::erase_if(table->indexes, named);
+      EraseUnusedHiddenColumns(table);
+      break;
+    default:
+      EraseColumn(*table->FindColumn(part.name), table);
+  }
+  return absl::OkStatus();
+}
+
+// Refuses to drop the index of a constraint, or the sequence of an identity column.
+absl::Status RefuseInternal(const Editor& editor, const CatalogObject& found) {
+  const Table& object = *found.table;
+  std::string what;
+  Part owner{Part::Kind::kObject, object.id};
+  if (found.index != nullptr && (found.index->constraint || found.index == &object.primary())) {
+    what = "index " + found.index->name;
+    if (found.index->constraint) owner = {Part::Kind::kIndex, object.id, found.index->name};
+  } else if (object.sequence && object.sequence->identity) {
+    what = Describe(editor, owner);
+    const Table& table = *editor.Find(*object.sequence->owner_table);
+    owner = {Part::Kind::kColumn, table.id,
+             table.columns[*table.FindColumn(object.sequence->owner_column)].name};
+  } else {
+    return absl::OkStatus();
+  }
+  return SqlError({.sqlstate = sqlstate::kDependentObjects,
+                   .message = absl::StrCat("cannot drop ", what, " because ",
+                                           Describe(editor, owner), " requires it"),
+                   .hint = absl::StrCat("You can drop ", Describe(editor, owner), " instead.")});
+}
+
+// DROP reports a missing relation under the kind that the statement names.
+absl::Status MissingForDrop(const absl::Status& error, ObjectKind kind, const std::string& name) {
+  if (!HasState(error, sqlstate::kUndefinedTable)) return error;
+  return Error(kind == ObjectKind::kIndex ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable,
+               NameOf(kind), " ", Quoted(name), " does not exist");
+}
+
+// Appends the tables that must be truncated together with `table`.
+absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<TableId>* tables,
+                                  Editor* editor) {
+  std::vector<const Table*> children = InterleavedIn(*editor, table.id);
+  for (const Catalog::Reference& reference : editor->original().ReferencesTo(table.id)) {
+    children.push_back(reference.table);
+  }
+  for (const Table* child : children) {
+    if (std::ranges::count(*tables, child->id) > 0) continue;
+    if (!cascade) {
+      const bool interleaved = child->interleave_in == table.id;
+      return SqlError(
+          {.sqlstate = sqlstate::kFeatureNotSupported,
+           .message = absl::StrCat("cannot truncate a table ",
+                                   interleaved ? "in which others are interleaved"
+                                               : "referenced in a foreign key constraint"),
+           .detail = absl::StrCat("Table ", Quoted(child->name),
+                                  interleaved ? " is interleaved in " : " references ",
+                                  Quoted(table.name), "."),
+           .hint = absl::StrCat("Truncate table ", Quoted(child->name),
+                                " at the same time, or use TRUNCATE ... CASCADE.")});
+    }
+    editor->Notice(absl::StrCat("truncate cascades to table ", Quoted(child->name)));
+    tables->push_back(child->id);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* editor) {
+  const DropSet set(editor, parts);
+  RETURN_IF_ERROR(ReportCascade(parts, set, cascade, editor));
+  for (const Part& part : set.parts()) {
+    if (part.kind != Part::Kind::kObject && set.DropsObject(part.object)) continue;
+    RETURN_IF_ERROR(ErasePart(part, editor));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::Drop& written, Editor* editor) {
+  std::vector<Part> parts;
+  for (const syntax::Name& name : written.names) {
+    const absl::StatusOr<CatalogObject> found = Resolve(*editor, written.kind, name);
+    if (!found.ok()) {
+      RETURN_IF_ERROR(editor->SkipIf(written.if_exists,
+                                     MissingForDrop(found.status(), written.kind, name.back())));
+      continue;
+    }
+    if (written.kind == ObjectKind::kDatabase) return DropDatabase(*found->table, editor);
+    RETURN_IF_ERROR(RefuseSystemObject(*found->table));
+    RETURN_IF_ERROR(CheckKind(*found, written.kind));
+    RETURN_IF_ERROR(RefuseInternal(*editor, *found));
+    parts.push_back(found->index != nullptr
+                        ? Part{Part::Kind::kIndex, found->table->id, found->index->name}
+                        : Part{Part::Kind::kObject, found->table->id});
+  }
+  return DropParts(parts, written.cascade, editor);
+}
+
+absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
+  std::vector<TableId> tables;
+  for (const syntax::Name& name : written.tables) {
+    ASSIGN_OR_RETURN(const Table* const table, Require(*editor, ObjectKind::kTable, name));
+    tables.push_back(table->id);
+  }
+  for (size_t next = 0; next < tables.size();) {
+    Table* const table = editor->Edit(tables[next++]);
+    RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
+    RenewIndexes(table);
+    if (!written.restart_identity) continue;
+    for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
+      Restart(*editor, owned->sequence->start, &*editor->Edit(owned->id)->sequence);
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

@@ -1,0 +1,19 @@
+// DROP and TRUNCATE. The stored rows are deleted later (sql/catalog/removals.h).
+#ifndef SQL_DEFINE_DROP_H_
+#define SQL_DEFINE_DROP_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/define/editor.h"
+#include "sql/define/texts.h"
+
+namespace sql::define {
+
+// Drops the parts and their dependents. Without `cascade`, it fails with 2BP01 if a dependent is
+// not automatic.
+absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* editor);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_DROP_H_

@@ -1,0 +1,89 @@
+#include "sql/define/edit_schema.h"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/row_work.h"
+#include "sql/define/user_types.h"
+#include "sql/expression/object_lookup.h"
+
+namespace sql {
+namespace {
+
+// Gives an OID to each new index and constraint.
+absl::Status AssignOids(const EditContext& context, Table* object) {
+  std::vector<uint32_t*> oids;
+  for (Index& index : object->indexes) oids.push_back(&index.oid);
+  for (Check& check : object->checks) oids.push_back(&check.oid);
+  for (ForeignKey& key : object->foreign_keys) oids.push_back(&key.oid);
+  std::set<uint32_t> used;
+  for (const uint32_t* oid : oids) used.insert(*oid);
+  const uint32_t block = OidOfArrayType(*object);
+  uint32_t next = block + 1;
+  for (uint32_t* oid : oids) {
+    if (*oid != 0) continue;
+    while (used.contains(next)) ++next;
+    *oid = next++;
+    if (*oid - block < kOidsPerObject) continue;
+    ASSIGN_OR_RETURN(const TableId id, context.new_id(/*own_shards=*/false));
+    *oid = static_cast<uint32_t>(id.value());
+  }
+  return absl::OkStatus();
+}
+
+// Refuses what the stored text could not evaluate later.
+absl::Status CheckStorable(const syntax::Statement& statement) {
+  const auto* const create = syntax::CommandAs<syntax::CreateTableAs>(statement);
+  if (create != nullptr && !create->materialized_view) return absl::OkStatus();
+  if (statement.parameters > 0) {
+    return define::Error(sqlstate::kUndefinedParameter, "there is no parameter $",
+                         statement.parameters);
+  }
+  if (create != nullptr || syntax::CommandAs<syntax::CreateView>(statement) != nullptr) {
+    return absl::OkStatus();
+  }
+  for (const std::string& function : statement.functions) {
+    if (!NeedsRolesOrComments(function)) continue;
+    return NotSupported(absl::StrCat(function, "() in a default or a check constraint"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
+                                      const EditContext& context) {
+  RETURN_IF_ERROR(CheckStorable(statement));
+  if (context.catalog->FindTable(context.catalog->scope().database) == nullptr) {
+    return define::Error(sqlstate::kInvalidDatabase, "database ",
+                         define::Quoted(context.session->database()), " does not exist");
+  }
+  define::Editor editor(&context);
+  RETURN_IF_ERROR(
+      std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
+                 std::get<syntax::SchemaChange>(statement.node).command->node));
+  RETURN_IF_ERROR(define::PropagateTypes(&editor));
+  RETURN_IF_ERROR(define::CheckDependentTexts(&editor));
+  ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
+  for (Table* object : editor.Changed()) {
+    RETURN_IF_ERROR(AssignOids(context, object));
+    // One unreadable record would make the whole catalog unreadable.
+    if (!DecodeTable(EncodeTable(*object)).ok()) {
+      return define::Error(sqlstate::kLimitExceeded, "the definition of ",
+                           define::Quoted(object->name), " cannot be stored");
+    }
+  }
+  editor.result().objects = editor.Snapshot();
+  return std::move(editor.result());
+}
+
+}  // namespace sql

@@ -1,0 +1,76 @@
+// Editor: the objects of a catalog while one statement changes them.
+//
+// It keeps a private copy of each edited object. All pointers to objects stay valid for the life of
+// the editor, but one that was obtained before Edit() still shows the old definition.
+#ifndef SQL_DEFINE_EDITOR_H_
+#define SQL_DEFINE_EDITOR_H_
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/catalog/oids.h"
+#include "sql/define/edit_schema.h"
+#include "sql/syntax/schema_statement.h"
+
+namespace sql::define {
+
+class Editor {
+ public:
+  // `context` must outlive the editor.
+  explicit Editor(const EditContext* context) : context_(*context) {}
+
+  const EditContext& context() const { return context_; }
+  const SessionFacts& session() const { return *context_.session; }
+  // The catalog before the statement.
+  const Catalog& original() const { return *context_.catalog; }
+  // The catalog in which to bind SQL text. It has the changes up to the last Publish().
+  const Catalog& catalog() const { return published_.empty() ? original() : *published_.back(); }
+  void Publish();
+
+  // --- Lookups, which see all changes ---
+
+  const Table* Find(TableId id) const;
+  // Finds a relation or an index.
+  CatalogObject FindRelation(const std::string& schema, const std::string& name) const;
+  // The relations, types and extensions of the session's database.
+  std::vector<const Table*> DatabaseObjects() const;
+  // The objects that were created or edited, and not removed.
+  std::vector<Table*> Changed();
+  // The objects of the cluster, sorted by id.
+  Catalog::Objects Snapshot() const;
+
+  // --- Changes ---
+
+  // Creates an object in the session's database, owned by its user.
+  absl::StatusOr<Table*> Create(Table::Kind kind, std::string schema, std::string name,
+                                bool own_shards = false);
+  Table* Edit(TableId id);
+  void Remove(TableId id) { removed_.insert(id); }
+  void SetOwner(const syntax::RoleName& role, Table* object);
+
+  // The row work that cannot be derived from the definitions (row_work.h).
+  RowWork& WorkOn(TableId table) { return work_.try_emplace(table, RowWork{table}).first->second; }
+  std::map<TableId, RowWork>& work() { return work_; }
+
+  SchemaEdit& result() { return result_; }
+  void Notice(std::string message, std::string detail = {});
+  // Implements IF EXISTS and IF NOT EXISTS: if `skip` is set, turns an error into a notice.
+  absl::Status SkipIf(bool skip, const absl::Status& error);
+
+ private:
+  const EditContext& context_;
+  std::vector<std::shared_ptr<const Catalog>> published_;
+  std::map<TableId, Table> edited_;
+  std::set<TableId> removed_;
+  std::map<TableId, RowWork> work_;
+  SchemaEdit result_;
+};
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_EDITOR_H_

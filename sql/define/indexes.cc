@@ -1,0 +1,330 @@
+#include "sql/define/indexes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/names.h"
+#include "sql/define/storage_hints.h"
+#include "sql/define/texts.h"
+#include "sql/expression/identifier.h"
+#include "sql/plan/column_name.h"
+#include "sql/rows/key_datum.h"
+#include "sql/syntax/parse.h"
+
+namespace sql::define {
+namespace {
+
+constexpr size_t kIndexColumnsMax = 32;
+constexpr char kRowIdColumn[] = "isochron_row_id";
+
+IndexId TakeIndexId(Table* table) {
+  return std::exchange(table->next_index, IndexId(table->next_index.value() + 1));
+}
+
+// Returns the word that stands for the column in a generated index name.
+std::string LabelOf(const Column& column) {
+  if (!column.is_index_expression()) return column.name;
+  const absl::StatusOr<syntax::ExpressionPtr> parsed =
+      syntax::ParseExpression(column.generated_text);
+  if (!parsed.ok() || ColumnNameOf(**parsed) == "?column?") return "expr";
+  return std::string(ColumnNameOf(**parsed));
+}
+
+std::string MakeIndexName(const Editor& editor, const Table& table, const Index& index,
+                          bool primary) {
+  if (primary) return MakeName(editor, table, {}, "pkey");
+  std::vector<std::string> labels;
+  const auto add = [&](size_t column) {
+    const std::string plain = LabelOf(table.columns[column]);
+    std::string label = plain;
+    for (int i = 1; std::ranges::count(labels, label) > 0; ++i) label = absl::StrCat(plain, i);
+    labels.push_back(std::move(label));
+  };
+  for (const IndexColumn& key : index.columns) add(key.column);
+  for (const size_t column : index.include) add(column);
+  return MakeName(editor, table, labels, index.constraint ? "key" : "idx");
+}
+
+absl::Status SetPrimaryIndex(Index index, Table* table, Editor* editor) {
+  for (const IndexColumn& key : index.columns) table->columns[key.column].not_null = true;
+  if (table->indexes.empty()) {
+    table->indexes.push_back(std::move(index));
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(CheckKeyMayChange(*editor, *table));
+  table->indexes.front() = std::move(index);
+  table->split_at.clear();  // The split points were values of the old key.
+  EraseUnusedHiddenColumns(table);
+  RewriteRows(table, editor);
+  return absl::OkStatus();
+}
+
+// Gives the index its id and, if it has none, its name.
+absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
+  if (primary && HasPrimaryKey(*table)) {
+    return Error(sqlstate::kInvalidTableDefinition, "multiple primary keys for table ",
+                 Quoted(table->name), " are not allowed");
+  }
+  if (index.columns.size() > kIndexColumnsMax) {
+    return Error(sqlstate::kLimitExceeded, "cannot use more than ", kIndexColumnsMax,
+                 " columns in an index");
+  }
+  for (const IndexColumn& key : index.columns) {
+    RETURN_IF_ERROR(CheckKeyType(table->columns[key.column].type));
+  }
+  if (index.name.empty()) index.name = MakeIndexName(*editor, *table, index, primary);
+  RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, index.name));
+  if (index.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, index.name));
+  if (index.id == IndexId()) index.id = TakeIndexId(table);
+  if (primary) return SetPrimaryIndex(std::move(index), table, editor);
+  table->indexes.push_back(std::move(index));
+  return absl::OkStatus();
+}
+
+absl::Status AddIncluded(const std::vector<std::string>& names, const Table& table, Index* index) {
+  for (const std::string& name : names) {
+    ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, name));
+    if (!HasKeyColumn(*index, column) && std::ranges::count(index->include, column) == 0) {
+      index->include.push_back(column);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Returns the position of the column that holds the expression's value.
+absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::string& text,
+                                          Table* table) {
+  Column column{.id = {},
+                .name = absl::StrCat("isochron_expression_", table->next_column.value()),
+                .type = {},
+                .hidden = true,
+                .generated_text = text};
+  RETURN_IF_ERROR(DefineIndexExpression(editor, *table, &column));
+  const std::vector<std::string> inputs = ColumnsIn(column.generated_text);
+  if (inputs.size() == 1 && QuoteIdentifier(inputs[0]) == column.generated_text) {
+    return RequireColumn(*table, inputs[0]);
+  }
+  RETURN_IF_ERROR(AppendColumn(std::move(column), table));
+  return table->columns.size() - 1;
+}
+
+absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& written, Table* table,
+                            Index* index) {
+  ASSIGN_OR_RETURN(const size_t column,
+                   written.expression_text.empty()
+                       ? RequireColumn(*table, written.column)
+                       : AddIndexExpression(editor, written.expression_text, table));
+  const Type& type = table->columns[column].type;
+  if (written.collated) RETURN_IF_ERROR(CheckCollatable(type));
+  if (!written.operator_class.empty()) {
+    RETURN_IF_ERROR(CheckOperatorClass(written.operator_class, type));
+  }
+  if (HasKeyColumn(*index, column)) return absl::OkStatus();  // A repetition changes no order.
+  const SortOrder order{written.descending, written.nulls_first.value_or(written.descending)};
+  index->columns.push_back({column, order, written.operator_class});
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Index> KeyOnColumns(const syntax::Constraint& written, bool primary,
+                                   const Table& table) {
+  Index index;
+  for (const std::string& name : written.columns) {
+    const absl::StatusOr<size_t> column = RequireColumn(table, name);
+    if (!column.ok()) {
+      return Error(sqlstate::kUndefinedColumn, "column ", Quoted(name),
+                   " named in key does not exist");
+    }
+    if (HasKeyColumn(index, *column)) {
+      return Error(sqlstate::kDuplicateColumn, "column ", Quoted(name), " appears twice in ",
+                   primary ? "primary key" : "unique", " constraint");
+    }
+    index.columns.push_back({*column});
+  }
+  RETURN_IF_ERROR(AddIncluded(written.include, table, &index));
+  return index;
+}
+
+// For USING INDEX: removes the index from the table and returns it.
+absl::StatusOr<Index> TakeIndexForKey(const std::string& name, Table* table) {
+  const auto found = std::ranges::find(table->indexes, name, &Index::name);
+  if (found == table->indexes.end()) {
+    return Error(sqlstate::kUndefinedObject, "index ", Quoted(name), " does not exist");
+  }
+  if (found->constraint) {
+    return Error(sqlstate::kNotInPrerequisiteState, "index ", Quoted(name),
+                 " is already associated with a constraint");
+  }
+  if (!found->unique || found->partial()) {
+    return Error(sqlstate::kWrongObjectType, Quoted(name),
+                 found->unique ? " is a partial index" : " is not a unique index");
+  }
+  for (const IndexColumn& key : found->columns) {
+    const bool expression = table->columns[key.column].hidden;
+    if (!expression && !key.order.descending && !key.order.nulls_first) continue;
+    return Error(sqlstate::kWrongObjectType, "index ", Quoted(name),
+                 expression ? " contains expressions" : " does not have default sorting behavior");
+  }
+  Index index = std::move(*found);
+  table->indexes.erase(found);
+  return index;
+}
+
+}  // namespace
+
+Deferral DeferralOf(const syntax::Deferrability& timing) {
+  if (timing.initially_deferred) return Deferral::kInitiallyDeferred;
+  return timing.deferrable ? Deferral::kInitiallyImmediate : Deferral::kNotDeferrable;
+}
+
+bool HasKeyColumn(const Index& index, size_t column) {
+  return std::ranges::count(index.columns, column, &IndexColumn::column) > 0;
+}
+
+bool HasPrimaryKey(const Table& table) {
+  return !table.indexes.empty() && !table.columns[table.primary().columns[0].column].hidden;
+}
+
+absl::Status CheckKeyType(const Type& type) {
+  if (IsKeyType(type)) return absl::OkStatus();
+  return NotSupported(absl::StrCat("an index on a column of type ", TypeName(type)));
+}
+
+absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Column* column) {
+  ASSIGN_OR_RETURN(StoredExpression stored,
+                   StoreExpression(editor, column->generated_text, &table, kUnknownType));
+  if (!stored.immutable()) {
+    return Error(sqlstate::kInvalidObjectDefinition,
+                 "functions in index expression must be marked IMMUTABLE");
+  }
+  column->generated_text = std::move(stored.text);
+  column->type = stored.bound->type;
+  return CheckKeyType(column->type);
+}
+
+absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* index) {
+  if (!index->partial()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(StoredExpression predicate,
+                   StoreExpression(editor, index->predicate_text, &table, kBooleanType));
+  if (!predicate.immutable()) {
+    return Error(sqlstate::kInvalidObjectDefinition,
+                 "functions in index predicate must be marked IMMUTABLE");
+  }
+  index->predicate_text = std::move(predicate.text);
+  return absl::OkStatus();
+}
+
+absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* editor) {
+  const bool primary = written.kind == syntax::Constraint::Kind::kPrimaryKey;
+  if (written.timing.deferrable && (primary || !written.using_index.empty())) {
+    return NotSupported(primary ? "a deferrable primary key" : "DEFERRABLE with USING INDEX");
+  }
+  RETURN_IF_ERROR(CheckIndexHints(written.storage));
+  ASSIGN_OR_RETURN(Index index, written.using_index.empty()
+                                    ? KeyOnColumns(written, primary, *table)
+                                    : TakeIndexForKey(written.using_index, table));
+  if (!written.name.empty()) index.name = written.name;
+  index.constraint = true;
+  index.deferral = DeferralOf(written.timing);
+  index.unique = !index.deferrable();
+  return AddIndex(std::move(index), primary, table, editor);
+}
+
+absl::Status UseRowIds(Table* table, Editor* editor) {
+  if (table->FindColumn(kRowIdColumn)) {
+    return Error(sqlstate::kDuplicateColumn, "column name ", Quoted(kRowIdColumn),
+                 " is reserved in a table without a primary key");
+  }
+  RETURN_IF_ERROR(AppendColumn({.id = {},
+                                .name = kRowIdColumn,
+                                .type = kBigintType,
+                                .hidden = true,
+                                .default_text = kRowIdDefault},
+                               table));
+  if (!table->indexes.empty()) {
+    editor->WorkOn(table->id).new_values[table->columns.back().id] = kRowIdDefault;
+  }
+  return SetPrimaryIndex({.id = TakeIndexId(table),
+                          .name = MakeName(*editor, *table, {}, kRowIdColumn),
+                          .unique = true,
+                          .columns = {{table->columns.size() - 1}}},
+                         table, editor);
+}
+
+absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, Table* table,
+                                      Editor* editor) {
+  Index copy = index;
+  copy.id = {};
+  copy.name.clear();
+  copy.oid = 0;
+  for (IndexColumn& key : copy.columns) {
+    const Column& column = source.columns[key.column];
+    ASSIGN_OR_RETURN(key.column, column.hidden
+                                     ? AddIndexExpression(*editor, column.generated_text, table)
+                                     : RequireColumn(*table, column.name));
+  }
+  for (size_t& column : copy.include) {
+    ASSIGN_OR_RETURN(column, RequireColumn(*table, source.columns[column].name));
+  }
+  RETURN_IF_ERROR(AddIndex(std::move(copy), &index == &source.primary(), table, editor));
+  return table->indexes.back().name;
+}
+
+absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
+  ASSIGN_OR_RETURN(const CatalogObject found,
+                   Resolve(*editor, syntax::ObjectKind::kTable, written.table));
+  RETURN_IF_ERROR(RefuseSystemObject(*found.table));
+  if (found.index != nullptr || found.table->kind != Table::Kind::kStored) {
+    return Error(sqlstate::kWrongObjectType, "cannot create index on relation ",
+                 Quoted(written.table.back()));
+  }
+  const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
+  if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
+  RETURN_IF_ERROR(CheckIndexHints(written.storage));
+  for (const syntax::StorageParameter& hint : written.storage) {
+    editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
+  }
+
+  Table* const table = editor->Edit(found.table->id);
+  Index index{.id = {}, .name = written.name, .unique = written.unique, .columns = {}};
+  for (const syntax::ColumnOrder& column : written.columns) {
+    RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
+  }
+  RETURN_IF_ERROR(AddIncluded(written.include, *table, &index));
+  index.predicate_text = written.predicate_text;
+  RETURN_IF_ERROR(DefinePredicate(*editor, *table, &index));
+  return AddIndex(std::move(index), /*primary=*/false, table, editor);
+}
+
+void RenewIndexes(Table* table) {
+  for (Index& index : table->indexes) index.id = TakeIndexId(table);
+}
+
+RowWork& RewriteRows(Table* table, Editor* editor) {
+  RowWork& work = editor->WorkOn(table->id);
+  if (std::exchange(work.rewrite, true)) return work;
+  RenewIndexes(table);
+  for (const Table* child : InterleavedIn(*editor, table->id)) {
+    RewriteRows(editor->Edit(child->id), editor);
+  }
+  return work;
+}
+
+std::vector<const Table*> InterleavedIn(const Editor& editor, TableId table) {
+  std::vector<const Table*> objects = editor.DatabaseObjects();
+  std::erase_if(objects, [table](const Table* object) { return object->interleave_in != table; });
+  return objects;
+}
+
+absl::Status CheckKeyMayChange(const Editor& editor, const Table& table) {
+  if (!table.interleave_in && InterleavedIn(editor, table.id).empty()) return absl::OkStatus();
+  return NotSupported("changing the primary key of an interleaved table or of its parent");
+}
+
+}  // namespace sql::define

@@ -1,0 +1,239 @@
+#include "sql/define/names.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/define/errors.h"
+#include "sql/expression/identifier.h"
+
+namespace sql::define {
+namespace {
+
+using syntax::ObjectKind;
+
+constexpr size_t kNameBytesMax = 63;
+
+// Truncates at a character boundary.
+absl::string_view Cut(absl::string_view text, size_t bytes) {
+  if (text.size() <= bytes) return text;
+  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xC0) == 0x80) --bytes;
+  return text.substr(0, bytes);
+}
+
+// Joins the parts of a name, shortening the longer of `table` and `columns` until it fits.
+std::string Join(absl::string_view table, absl::string_view columns, const std::string& label) {
+  const size_t rest = kNameBytesMax - label.size() - 1 - (columns.empty() ? 0 : 1);
+  size_t of_table = table.size();
+  size_t of_columns = columns.size();
+  while (of_table + of_columns > rest) --(of_table > of_columns ? of_table : of_columns);
+  return absl::StrCat(Cut(table, of_table), columns.empty() ? "" : "_", Cut(columns, of_columns),
+                      "_", label);
+}
+
+absl::StatusOr<CatalogObject> Existing(const Table* object, const char* state, const char* kind,
+                                       const std::string& name) {
+  if (object == nullptr) return Error(state, kind, " ", Quoted(name), " does not exist");
+  return CatalogObject{.table = object};
+}
+
+absl::StatusOr<CatalogObject> ResolveInSchema(const Editor& editor, ObjectKind kind,
+                                              const syntax::Name& name) {
+  std::vector<std::string> path = editor.catalog().lookup_path();
+  if (name.size() > 1) {
+    ASSIGN_OR_RETURN(const CatalogObject schema,
+                     Resolve(editor, ObjectKind::kSchema, {name[name.size() - 2]}));
+    path = {schema.table->name};
+  }
+  const bool type = kind == ObjectKind::kType || kind == ObjectKind::kDomain;
+  for (const std::string& schema : path) {
+    const CatalogObject found = type ? CatalogObject{editor.catalog().FindType(schema, name.back())}
+                                     : editor.FindRelation(schema, name.back());
+    if (found.table != nullptr) return found;
+  }
+  return Existing(nullptr, type ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable,
+                  type ? "type" : "relation", absl::StrJoin(name, "."));
+}
+
+absl::StatusOr<std::string> TemporarySchema(Editor* editor) {
+  const std::string& name = editor->original().scope().temporary_schema;
+  if (name.empty()) return NotSupported("a temporary object outside a client's session");
+  if (!editor->catalog().HasSchema(name)) {
+    RETURN_IF_ERROR(editor->Create(Table::Kind::kSchema, "", name).status());
+    editor->Publish();
+  }
+  return name;
+}
+
+}  // namespace
+
+ObjectKind KindOf(const Table& object) {
+  switch (object.kind) {
+    case Table::Kind::kStored:
+      return object.view ? ObjectKind::kMaterializedView : ObjectKind::kTable;
+    case Table::Kind::kSystemView:
+      break;
+    case Table::Kind::kComposite:
+    case Table::Kind::kEnum:
+      return ObjectKind::kType;
+    case Table::Kind::kView:
+      return ObjectKind::kView;
+    case Table::Kind::kSequence:
+      return ObjectKind::kSequence;
+    case Table::Kind::kDomain:
+      return ObjectKind::kDomain;
+    case Table::Kind::kSchema:
+      return ObjectKind::kSchema;
+    case Table::Kind::kExtension:
+      return ObjectKind::kExtension;
+    case Table::Kind::kDatabase:
+      return ObjectKind::kDatabase;
+  }
+  return ObjectKind::kTable;
+}
+
+std::string QualifiedName(const Table& object) {
+  return absl::StrCat(QuoteIdentifier(object.schema), ".", QuoteIdentifier(object.name));
+}
+
+std::string OfRelation(const char* part, const std::string& name, const Table& table) {
+  return absl::StrCat(part, " ", Quoted(name),
+                      table.kind == Table::Kind::kDomain ? " of domain " : " of relation ",
+                      Quoted(table.name));
+}
+
+absl::StatusOr<CatalogObject> Resolve(const Editor& editor, ObjectKind kind,
+                                      const syntax::Name& name) {
+  const Catalog& catalog = editor.catalog();
+  const std::string& last = name.back();
+  switch (kind) {
+    case ObjectKind::kSchema:
+      return Existing(catalog.FindSchema(last), sqlstate::kInvalidSchema, "schema", last);
+    case ObjectKind::kDatabase:
+      return Existing(catalog.FindDatabase(last), sqlstate::kInvalidDatabase, "database", last);
+    case ObjectKind::kExtension:
+      return Existing(catalog.FindExtension(last), sqlstate::kUndefinedObject, "extension", last);
+    default:
+      return ResolveInSchema(editor, kind, name);
+  }
+}
+
+absl::Status CheckKind(const CatalogObject& object, ObjectKind kind) {
+  const ObjectKind actual = object.index != nullptr ? ObjectKind::kIndex : KindOf(*object.table);
+  if (actual == kind || (actual == ObjectKind::kDomain && kind == ObjectKind::kType)) {
+    return absl::OkStatus();
+  }
+  return Error(sqlstate::kWrongObjectType,
+               Quoted(object.index != nullptr ? object.index->name : object.table->name),
+               kind == ObjectKind::kIndex ? " is not an " : " is not a ", NameOf(kind));
+}
+
+absl::Status RefuseSystemObject(const Table& object) {
+  if (object.kind == Table::Kind::kSystemView) {
+    return Error(sqlstate::kInsufficientPrivilege, "permission denied: ", Quoted(object.name),
+                 " is a system catalog");
+  }
+  if (object.kind == Table::Kind::kSchema && object.id.value() < kFirstTableId &&
+      object.name != "public") {
+    return Error(sqlstate::kInsufficientPrivilege, "permission denied: schema ",
+                 Quoted(object.name), " is a system schema");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<const Table*> Require(const Editor& editor, ObjectKind kind,
+                                     const syntax::Name& name) {
+  ASSIGN_OR_RETURN(const CatalogObject found, Resolve(editor, kind, name));
+  RETURN_IF_ERROR(RefuseSystemObject(*found.table));
+  RETURN_IF_ERROR(CheckKind(found, kind));
+  return found.table;
+}
+
+absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool temporary,
+                                           Editor* editor) {
+  const Catalog& catalog = editor->catalog();
+  std::string schema = "pg_temp";
+  if (name.size() > 1) {
+    schema = name[name.size() - 2];
+  } else if (!temporary) {
+    const std::vector<std::string>& path = catalog.scope().search_path;
+    const auto first = std::ranges::find_if(path, [&catalog](const std::string& listed) {
+      return listed == "pg_temp" || catalog.HasSchema(listed);
+    });
+    if (first == path.end()) {
+      return Error(sqlstate::kInvalidSchema, "no schema has been selected to create in");
+    }
+    schema = *first;
+  }
+  if (schema == "pg_temp" || schema == catalog.scope().temporary_schema) {
+    return TemporarySchema(editor);
+  }
+  ASSIGN_OR_RETURN(const CatalogObject found, Resolve(*editor, ObjectKind::kSchema, {schema}));
+  if (!RefuseSystemObject(*found.table).ok()) {
+    return Error(sqlstate::kInsufficientPrivilege, "permission denied to create ",
+                 Quoted(schema + "." + name.back()));
+  }
+  if (found.table->temporary()) {
+    return Error(sqlstate::kInvalidTableDefinition,
+                 "cannot create relations in temporary schemas of other sessions");
+  }
+  if (!temporary) return schema;
+  return Error(sqlstate::kInvalidTableDefinition,
+               "cannot create temporary relation in non-temporary schema");
+}
+
+absl::Status CheckRelationNameFree(const Editor& editor, const std::string& schema,
+                                   const std::string& name) {
+  if (editor.FindRelation(schema, name).table == nullptr) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateTable, "relation ", Quoted(name), " already exists");
+}
+
+absl::Status CheckTypeNameFree(const Editor& editor, const std::string& schema,
+                               const std::string& name) {
+  if (editor.catalog().FindType(schema, name) == nullptr) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateObject, "type ", Quoted(name), " already exists");
+}
+
+absl::StatusOr<Table*> CreateRelation(const syntax::Name& name, const NewRelation& options,
+                                      Editor* editor) {
+  ASSIGN_OR_RETURN(const std::string schema, CreationSchema(name, options.temporary, editor));
+  if (const absl::Status free = CheckRelationNameFree(*editor, schema, name.back()); !free.ok()) {
+    RETURN_IF_ERROR(editor->SkipIf(options.if_not_exists, free));
+    return nullptr;
+  }
+  RETURN_IF_ERROR(CheckTypeNameFree(*editor, schema, name.back()));
+  return editor->Create(options.kind, schema, name.back(), options.own_shards);
+}
+
+bool HasConstraint(const Table& table, const std::string& name) {
+  const Index* const index = table.FindIndex(name);
+  return (index != nullptr && index->constraint) ||
+         std::ranges::count(table.checks, name, &Check::name) > 0 ||
+         std::ranges::count(table.foreign_keys, name, &ForeignKey::name) > 0;
+}
+
+absl::Status CheckConstraintNameFree(const Table& table, const std::string& name) {
+  if (!HasConstraint(table, name)) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateObject, "constraint ", Quoted(name),
+               table.kind == Table::Kind::kDomain ? " for domain " : " for relation ",
+               Quoted(table.name), " already exists");
+}
+
+std::string MakeName(const Editor& editor, const Table& table,
+                     const std::vector<std::string>& columns, const std::string& label) {
+  const std::string joined = absl::StrJoin(columns, "_");
+  std::string name = Join(table.name, joined, label);
+  for (int number = 1;
+       HasConstraint(table, name) || editor.FindRelation(table.schema, name).table != nullptr;
+       ++number) {
+    name = Join(table.name, joined, absl::StrCat(label, number));
+  }
+  return name;
+}
+
+}  // namespace sql::define

@@ -1,0 +1,168 @@
+#include "sql/define/namespaces.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
+#include "sql/catalog/key_space.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/names.h"
+
+namespace sql::define {
+namespace {
+
+// The functions of these extensions are built in. Creating one only records it.
+struct Extension {
+  const char* name;
+  const char* version;
+};
+constexpr Extension kExtensions[] = {{"pgcrypto", "1.3"}, {"plpgsql", "1.0"}, {"uuid-ossp", "1.1"}};
+
+bool IsInitialSchema(const Table& object) {
+  return object.kind == Table::Kind::kSchema && object.id.value() < kFirstTableId;
+}
+
+// All databases have the same properties, so an option can only confirm them.
+absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
+  const std::set<std::string> locales = {"c", "posix", "c.utf8", "c.utf-8"};
+  const std::map<std::string, std::set<std::string>> supported = {
+      {"template", {"template0", "template1"}},
+      {"encoding", {"utf8", "utf-8", "unicode", "6"}},
+      {"locale", locales},
+      {"lc_collate", locales},
+      {"lc_ctype", locales},
+      {"locale_provider", {"libc"}},
+      {"strategy", {"wal_log", "file_copy"}},
+      {"tablespace", {"pg_default"}},
+      {"allow_connections", {"true", "on"}},
+      {"connection_limit", {"-1"}},
+      {"is_template", {"false", "off"}},
+      {"icu_locale", {}},
+      {"collation_version", {}},
+      {"oid", {}}};
+  const auto values = supported.find(option.name);
+  if (values == supported.end()) {
+    return Error(sqlstate::kSyntaxError, "option ", Quoted(option.name), " not recognized");
+  }
+  if (values->second.contains(absl::AsciiStrToLower(option.value))) return absl::OkStatus();
+  return NotSupported(absl::StrCat("a database with ", absl::AsciiStrToUpper(option.name), " ",
+                                   Quoted(option.value)),
+                      option.position);
+}
+
+}  // namespace
+
+absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name) {
+  if (name.starts_with("pg_")) {
+    return SqlError({.sqlstate = sqlstate::kReservedName,
+                     .message = absl::StrCat("unacceptable schema name ", Quoted(name)),
+                     .detail = "The prefix \"pg_\" is reserved for system schemas."});
+  }
+  if (!editor.catalog().HasSchema(name)) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateSchema, "schema ", Quoted(name), " already exists");
+}
+
+absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
+  std::string name = written.name.empty() ? written.owner : written.name;
+  if (name.empty()) name = editor->session().user();
+  if (const absl::Status free = CheckSchemaNameFree(*editor, name); !free.ok()) {
+    return editor->SkipIf(written.if_not_exists && HasState(free, sqlstate::kDuplicateSchema),
+                          free);
+  }
+  ASSIGN_OR_RETURN(Table* const schema, editor->Create(Table::Kind::kSchema, "", name));
+  editor->SetOwner(written.owner, schema);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Table*> EditObject(const Table& object, Editor* editor) {
+  if (!IsInitialSchema(object)) return editor->Edit(object.id);
+  RemoveObject(object, editor);
+  ASSIGN_OR_RETURN(Table* const schema, editor->Create(Table::Kind::kSchema, "", object.name));
+  editor->result().copied_comments.emplace_back(CommentKey(object, schema->database),
+                                                CommentKey(*schema, schema->database));
+  return schema;
+}
+
+void RemoveObject(const Table& object, Editor* editor) {
+  if (IsInitialSchema(object)) {
+    editor->Edit(editor->original().scope().database)->initial_schema = false;
+  } else {
+    editor->Remove(object.id);
+  }
+}
+
+absl::Status CheckDatabaseNameFree(const Editor& editor, const std::string& name) {
+  if (editor.catalog().FindDatabase(name) == nullptr && name != editor.session().database() &&
+      name != "template0" && name != "template1") {
+    return absl::OkStatus();
+  }
+  return Error(sqlstate::kDuplicateDatabase, "database ", Quoted(name), " already exists");
+}
+
+absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
+  RETURN_IF_ERROR(CheckDatabaseNameFree(*editor, written.name));
+  ASSIGN_OR_RETURN(Table* const database, editor->Create(Table::Kind::kDatabase, "", written.name));
+  database->database = database->id;
+  for (const syntax::StorageParameter& option : written.options) {
+    if (option.name == "owner") {
+      editor->SetOwner(option.value, database);
+    } else {
+      RETURN_IF_ERROR(CheckDatabaseOption(option));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckDatabaseUnused(const Editor& editor, const Table& database, const char* verb) {
+  if (database.id == editor.original().scope().database) {
+    return Error(sqlstate::kObjectInUse, "cannot ", verb, " the currently open database");
+  }
+  if (database.id.value() >= kFirstTableId) return absl::OkStatus();
+  return Error(sqlstate::kWrongObjectType, "cannot ", verb, " built-in database ",
+               Quoted(database.name));
+}
+
+absl::Status DropDatabase(const Table& database, Editor* editor) {
+  RETURN_IF_ERROR(CheckDatabaseUnused(*editor, database, "drop"));
+  for (const auto& object : editor->original().objects()) {
+    if (object->database == database.id) editor->Remove(object->id);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
+  if (editor->catalog().FindExtension(written.name) != nullptr) {
+    return editor->SkipIf(written.if_not_exists, Error(sqlstate::kDuplicateObject, "extension ",
+                                                       Quoted(written.name), " already exists"));
+  }
+  const Extension* const known = std::ranges::find(kExtensions, written.name, &Extension::name);
+  if (known == std::end(kExtensions)) {
+    return Error(sqlstate::kFeatureNotSupported, "extension ", Quoted(written.name),
+                 " is not available");
+  }
+  if (!written.version.empty() && written.version != known->version) {
+    return Error(sqlstate::kInvalidParameter, "extension ", Quoted(written.name),
+                 " has no installation script nor update path for version ",
+                 Quoted(written.version));
+  }
+  std::string schema = written.schema;
+  if (written.name == "plpgsql") {
+    schema = "pg_catalog";
+  } else if (schema.empty()) {
+    ASSIGN_OR_RETURN(schema, CreationSchema({written.name}, /*temporary=*/false, editor));
+  }
+  ASSIGN_OR_RETURN(const CatalogObject home,
+                   Resolve(*editor, syntax::ObjectKind::kSchema, {schema}));
+  ASSIGN_OR_RETURN(Table* const extension,
+                   editor->Create(Table::Kind::kExtension, home.table->name, written.name));
+  extension->extension_version = known->version;
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

@@ -1,0 +1,174 @@
+// RENAME, SET SCHEMA and OWNER TO. Stored SQL text follows the new names.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/indexes.h"
+#include "sql/define/names.h"
+#include "sql/define/namespaces.h"
+#include "sql/define/sequences.h"
+#include "sql/define/texts.h"
+#include "sql/define/views.h"
+#include "sql/expression/identifier.h"
+
+namespace sql::define {
+namespace {
+
+// Gives a relation or type another name, also in every text that mentions it.
+absl::Status Move(const std::string& schema, const std::string& name, Table* object,
+                  Editor* editor) {
+  const Table old = *object;
+  object->schema = schema;
+  object->name = name;
+  const auto follow = [&](const syntax::NameInText& found) -> std::optional<std::string> {
+    if (!found.names_object() || found.name != syntax::Name{old.schema, old.name}) {
+      return std::nullopt;
+    }
+    const std::string moved = QualifiedName(*object);
+    if (found.kind == syntax::NameInText::Kind::kRegclass) return QuoteLiteral(moved);
+    // The old name becomes an alias, because column references use it.
+    return found.bare && name != old.name ? absl::StrCat(moved, " ", QuoteIdentifier(old.name))
+                                          : moved;
+  };
+  for (const Table* user : editor->DatabaseObjects()) {
+    const auto mentions = [&old](const auto& entry) { return Mentions(*entry.second, old); };
+    if (std::ranges::none_of(TextsOf(*user), mentions)) continue;
+    for (const auto& [part, text] : TextsOf(*editor->Edit(user->id))) {
+      ASSIGN_OR_RETURN(*text, syntax::ReplaceNames(*text, follow));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MoveIfFree(const std::string& schema, const std::string& name, Table* object,
+                        Editor* editor) {
+  if (object->is_relation()) RETURN_IF_ERROR(CheckRelationNameFree(*editor, schema, name));
+  RETURN_IF_ERROR(CheckTypeNameFree(*editor, schema, name));
+  if (schema != object->schema) {
+    for (const Index& index : object->indexes) {
+      RETURN_IF_ERROR(CheckRelationNameFree(*editor, schema, index.name));
+    }
+  }
+  RETURN_IF_ERROR(Move(schema, name, object, editor));
+  // Users do not see the index of row ids, so its name must not get in their way later.
+  if (!object->indexes.empty() && !HasPrimaryKey(*object)) {
+    Index& index = object->indexes.front();
+    index.name.clear();
+    index.name = MakeName(*editor, *object, {}, object->columns[index.columns[0].column].name);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RenameSchema(const std::string& name, Table* schema, Editor* editor) {
+  RETURN_IF_ERROR(CheckSchemaNameFree(*editor, name));
+  if (schema->temporary()) return NotSupported("renaming a temporary schema");
+  for (const Table* object : editor->DatabaseObjects()) {
+    if (object->schema != schema->name) continue;
+    RETURN_IF_ERROR(Move(name, object->name, editor->Edit(object->id), editor));
+  }
+  schema->name = name;
+  return absl::OkStatus();
+}
+
+void MoveComment(const Table& table, CommentOn kind, const std::string& from, const std::string& to,
+                 Editor* editor) {
+  editor->result().copied_comments.emplace_back(CommentKey(table.id, kind, from),
+                                                CommentKey(table.id, kind, to));
+}
+
+template <typename T>
+bool RenameIn(std::vector<T>* parts, const std::string& from, const std::string& to) {
+  const auto found = std::ranges::find(*parts, from, &T::name);
+  if (found == parts->end()) return false;
+  found->name = to;
+  return true;
+}
+
+}  // namespace
+
+absl::Status Apply(const AlterTable::RenameTable& action, Table* table, Editor* editor) {
+  if (table->kind == Table::Kind::kSchema) return RenameSchema(action.to, table, editor);
+  if (table->kind != Table::Kind::kDatabase) {
+    return MoveIfFree(table->schema, action.to, table, editor);
+  }
+  RETURN_IF_ERROR(CheckDatabaseUnused(*editor, *table, "rename"));
+  RETURN_IF_ERROR(CheckDatabaseNameFree(*editor, action.to));
+  table->name = action.to;
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(const Table* const schema,
+                   Require(*editor, syntax::ObjectKind::kSchema, {action.schema}));
+  if (schema->temporary() || table->temporary()) {
+    return Error(sqlstate::kFeatureNotSupported,
+                 "cannot move objects into or out of temporary schemas");
+  }
+  if (table->sequence && table->sequence->owner_table) {
+    return Error(sqlstate::kFeatureNotSupported,
+                 "cannot move an owned sequence into another schema");
+  }
+  if (schema->name == table->schema) return absl::OkStatus();
+  for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
+    RETURN_IF_ERROR(MoveIfFree(schema->name, owned->name, editor->Edit(owned->id), editor));
+  }
+  return MoveIfFree(schema->name, table->name, table, editor);
+}
+
+absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor) {
+  editor->SetOwner(action.owner, table);
+  for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
+    editor->Edit(owned->id)->owner = table->owner;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::RenameColumn& action, Table* table, Editor* editor) {
+  ASSIGN_OR_RETURN(const size_t position, RequireColumn(*table, action.from));
+  if (table->FindColumn(action.to)) {
+    return Error(sqlstate::kDuplicateColumn, OfRelation("column", action.to, *table),
+                 " already exists");
+  }
+  const Column old = table->columns[position];
+  table->columns[position].name = action.to;
+  for (const auto& [part, text] : TextsOf(*table)) {
+    if (part.kind == Part::Kind::kObject) continue;
+    ASSIGN_OR_RETURN(*text, RenameColumnIn(*text, action.from, action.to));
+  }
+  return RenameColumnInViews(old, table, editor);
+}
+
+absl::Status RenameIndex(const std::string& from, const std::string& to, Table* table,
+                         Editor* editor) {
+  RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, to));
+  if (table->FindIndex(from)->constraint) {
+    RETURN_IF_ERROR(CheckConstraintNameFree(*table, to));
+    MoveComment(*table, CommentOn::kConstraint, from, to, editor);
+  }
+  MoveComment(*table, CommentOn::kIndex, from, to, editor);
+  RenameIn(&table->indexes, from, to);
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::RenameConstraint& action, Table* table, Editor* editor) {
+  if (!HasConstraint(*table, action.from)) {
+    return Error(sqlstate::kUndefinedObject, "constraint ", Quoted(action.from), " for ",
+                 NameOf(KindOf(*table)), " ", Quoted(table->name), " does not exist");
+  }
+  RETURN_IF_ERROR(CheckConstraintNameFree(*table, action.to));
+  if (!RenameIn(&table->checks, action.from, action.to) &&
+      !RenameIn(&table->foreign_keys, action.from, action.to)) {
+    return RenameIndex(action.from, action.to, table, editor);
+  }
+  MoveComment(*table, CommentOn::kConstraint, action.from, action.to, editor);
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

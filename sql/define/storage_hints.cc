@@ -1,0 +1,157 @@
+#include "sql/define/storage_hints.h"
+
+#include <cmath>
+#include <cstdint>
+#include <limits>
+#include <optional>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/strip.h"
+#include "absl/types/span.h"
+#include "runtime/status_macros.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+
+namespace sql {
+namespace {
+
+enum class HintKind : uint8_t { kBoolean, kBooleanOrAuto, kInteger, kReal };
+
+struct Hint {
+  absl::string_view name;
+  HintKind kind;
+  double min = 0;
+  double max = std::numeric_limits<int32_t>::max();
+};
+
+constexpr Hint kTableHints[] = {
+    {"fillfactor", HintKind::kInteger, 10, 100},
+    {"toast_tuple_target", HintKind::kInteger, 128, 8160},
+    {"parallel_workers", HintKind::kInteger, 0, 1024},
+    {"user_catalog_table", HintKind::kBoolean},
+    {"oids", HintKind::kBoolean},
+    {"autovacuum_analyze_threshold", HintKind::kInteger},
+    {"autovacuum_analyze_scale_factor", HintKind::kReal, 0, 100},
+};
+
+// These may also have the prefix "toast.".
+constexpr Hint kVacuumHints[] = {
+    {"autovacuum_enabled", HintKind::kBoolean},
+    {"autovacuum_vacuum_threshold", HintKind::kInteger},
+    {"autovacuum_vacuum_scale_factor", HintKind::kReal, 0, 100},
+    {"autovacuum_vacuum_insert_threshold", HintKind::kInteger, -1},
+    {"autovacuum_vacuum_insert_scale_factor", HintKind::kReal, 0, 100},
+    {"autovacuum_vacuum_cost_delay", HintKind::kReal, 0, 100},
+    {"autovacuum_vacuum_cost_limit", HintKind::kInteger, 1, 1e4},
+    {"autovacuum_freeze_min_age", HintKind::kInteger, 0, 1e9},
+    {"autovacuum_freeze_max_age", HintKind::kInteger, 1e5, 2e9},
+    {"autovacuum_freeze_table_age", HintKind::kInteger, 0, 2e9},
+    {"autovacuum_multixact_freeze_min_age", HintKind::kInteger, 0, 1e9},
+    {"autovacuum_multixact_freeze_max_age", HintKind::kInteger, 1e4, 2e9},
+    {"autovacuum_multixact_freeze_table_age", HintKind::kInteger, 0, 2e9},
+    {"log_autovacuum_min_duration", HintKind::kInteger, -1},
+    {"vacuum_index_cleanup", HintKind::kBooleanOrAuto},
+    {"vacuum_truncate", HintKind::kBoolean},
+};
+
+constexpr Hint kIndexHints[] = {
+    {"fillfactor", HintKind::kInteger, 10, 100},
+    {"deduplicate_items", HintKind::kBoolean},
+    {"vacuum_cleanup_index_scale_factor", HintKind::kReal, 0, 1e10},
+};
+
+const Hint* FindHint(absl::Span<const Hint> hints, absl::string_view name) {
+  for (const Hint& hint : hints) {
+    if (hint.name == name) return &hint;
+  }
+  return nullptr;
+}
+
+// `hint` is null if the parameter is unknown.
+absl::Status CheckHint(const Hint* hint, const syntax::StorageParameter& parameter) {
+  if (hint == nullptr) {
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("unrecognized parameter \"", parameter.name, "\""),
+                    parameter.position);
+  }
+  const auto invalid = [&](absl::string_view kind) {
+    return SqlError(
+        sqlstate::kInvalidParameter,
+        absl::StrCat("invalid value for ", kind, " option \"", hint->name, "\": ", parameter.value),
+        parameter.position);
+  };
+  const bool takes_auto = hint->kind == HintKind::kBooleanOrAuto;
+  if (takes_auto && absl::EqualsIgnoreCase(parameter.value, "auto")) return absl::OkStatus();
+  if (takes_auto || hint->kind == HintKind::kBoolean) {
+    const absl::StatusOr<Datum> on = FromText(kBooleanType, parameter.value, {});
+    if (!on.ok()) return invalid(takes_auto ? "enum" : "boolean");
+    if (hint->name != "oids" || !on->boolean()) return absl::OkStatus();
+    return SqlError(sqlstate::kFeatureNotSupported, "tables declared WITH OIDS are not supported");
+  }
+  double value = 0;
+  if (!absl::SimpleAtod(parameter.value, &value)) {
+    return invalid(hint->kind == HintKind::kInteger ? "integer" : "floating point");
+  }
+  if (hint->kind == HintKind::kInteger) value = std::rint(value);
+  if (value >= hint->min && value <= hint->max) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kInvalidParameter,
+                   .message = absl::StrCat("value ", parameter.value,
+                                           " out of bounds for option \"", hint->name, "\""),
+                   .detail = absl::StrFormat(R"(Valid values are between "%.0f" and "%.0f".)",
+                                             hint->min, hint->max),
+                   .position = parameter.position});
+}
+
+// Whether the operator class accepts the type. Returns nullopt for an unknown class.
+std::optional<bool> ClassAccepts(absl::string_view name, const Type& type) {
+  if (!absl::ConsumeSuffix(&name, "_ops")) return std::nullopt;
+  if (name == "array") return type.array;
+  // The pattern classes compare bytes, as all our indexes do.
+  const bool pattern = absl::ConsumeSuffix(&name, "_pattern");
+  const std::optional<TypeId> id = FindType(name);
+  if (!id || ShortTypeName(*id) != name || (pattern && !IsText(*id))) return std::nullopt;
+  const auto family = [](TypeId member) {
+    if (IsRegistered(member)) return TypeId::kOid;
+    return member == TypeId::kVarchar ? TypeId::kText : member;
+  };
+  return !type.array && family(*id) == family(type.id);
+}
+
+}  // namespace
+
+absl::Status CheckTableHint(const syntax::StorageParameter& parameter) {
+  const Hint* hint = FindHint(kTableHints, parameter.name);
+  if (hint == nullptr) hint = FindHint(kVacuumHints, absl::StripPrefix(parameter.name, "toast."));
+  return CheckHint(hint, parameter);
+}
+
+absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters) {
+  for (const syntax::StorageParameter& parameter : parameters) {
+    RETURN_IF_ERROR(CheckHint(FindHint(kIndexHints, parameter.name), parameter));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckOperatorClass(absl::string_view name, const Type& type) {
+  const std::optional<bool> accepts = ClassAccepts(name, type);
+  if (!accepts.has_value()) {
+    return SqlError(
+        sqlstate::kUndefinedObject,
+        absl::StrCat("operator class \"", name, R"(" does not exist for access method "btree")"));
+  }
+  if (*accepts) return absl::OkStatus();
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("operator class \"", name, "\" does not accept data type ",
+                               TypeName(PlainTypeOf(type))));
+}
+
+absl::Status CheckCollatable(const Type& type) {
+  if (IsText(type.id)) return absl::OkStatus();
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("collations are not supported by type ", TypeName(type)));
+}
+
+}  // namespace sql

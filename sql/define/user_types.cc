@@ -1,0 +1,259 @@
+#include "sql/define/user_types.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/constraints.h"
+#include "sql/define/dependencies.h"
+#include "sql/define/errors.h"
+#include "sql/define/names.h"
+#include "sql/define/texts.h"
+#include "sql/define/views.h"
+#include "sql/expression/identifier.h"
+#include "sql/expression/object_lookup.h"
+#include "sql/rows/column_coding.h"
+#include "sql/types/enum_value.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::define {
+namespace {
+
+absl::StatusOr<Table*> CreateType(Table::Kind kind, const syntax::Name& name, Editor* editor) {
+  ASSIGN_OR_RETURN(const std::string schema, CreationSchema(name, /*temporary=*/false, editor));
+  RETURN_IF_ERROR(CheckTypeNameFree(*editor, schema, name.back()));
+  if (kind == Table::Kind::kComposite) {
+    RETURN_IF_ERROR(CheckRelationNameFree(*editor, schema, name.back()));
+  }
+  return editor->Create(kind, schema, name.back());
+}
+
+// Derives the type that the object defines from its name, columns and checks.
+Type DeriveType(const Table& object, std::vector<EnumLabel> labels) {
+  if (!object.is_type()) return TypeDefinedBy(object);
+  TypeDefinition definition{.oid = OidOf(object),
+                            .array_oid = OidOfArrayType(object),
+                            .schema = object.schema,
+                            .name = object.name};
+  if (object.kind == Table::Kind::kEnum) {
+    definition.kind = TypeDefinition::Kind::kEnum;
+    definition.labels = std::move(labels);
+  } else if (object.kind == Table::Kind::kDomain) {
+    const Column& value = object.columns.front();
+    definition.kind = TypeDefinition::Kind::kDomain;
+    definition.base = value.type;
+    definition.not_null = value.not_null;
+    definition.default_text = value.default_text;
+    for (const Check& check : object.checks) {
+      definition.checks.push_back({check.name, check.text, check.validated});
+    }
+  } else {
+    for (const Column& column : object.columns) {
+      definition.fields.push_back({column.name, column.type, column.id.value()});
+    }
+  }
+  return DefinedType(std::move(definition));
+}
+
+// The value for older rows is converted as if it were stored in those rows.
+absl::Status RedefineColumn(const Type& type, Column* column) {
+  if (!column->missing.is_null()) {
+    ColumnWriter writer;
+    writer.Append(column->id, column->type, column->missing);
+    const std::string stored = writer.Take();
+    ColumnReader reader(stored);
+    reader.Next();
+    ASSIGN_OR_RETURN(column->missing, reader.Take(type));
+  }
+  column->type = type;
+  return absl::OkStatus();
+}
+
+// Returns whether any column changed.
+absl::StatusOr<bool> RedefineColumns(const Type& type, Editor* editor) {
+  bool changed = false;
+  for (const Table* user : editor->DatabaseObjects()) {
+    for (size_t i = 0; i < user->columns.size(); ++i) {
+      const Type& old = user->columns[i].type;
+      if (!UsesType(old, type.definition->oid) || Redefined(old, type) == old) continue;
+      RETURN_IF_ERROR(RedefineColumn(Redefined(old, type), &editor->Edit(user->id)->columns[i]));
+      changed = true;
+    }
+  }
+  return changed;
+}
+
+absl::StatusOr<size_t> RequireLabel(const std::vector<EnumLabel>& labels, const std::string& name) {
+  const auto found = std::ranges::find(labels, name, &EnumLabel::name);
+  if (found != labels.end()) return static_cast<size_t>(found - labels.begin());
+  return Error(sqlstate::kInvalidParameter, Quoted(name), " is not an existing enum label");
+}
+
+// Only the binder knows which literals are of the enum's type. It rejects them one at a time.
+absl::StatusOr<std::string> RenameLabelIn(const Editor& editor, const Part& part, std::string text,
+                                          const AlterTable::RenameLabel& action) {
+  for (absl::Status bound = Rebind(editor, part, text); HasState(bound, sqlstate::kInvalidText);
+       bound = Rebind(editor, part, text)) {
+    const int position = ReportOf(bound).position;
+    const auto rename = [&](const syntax::NameInText& found) -> std::optional<std::string> {
+      if (static_cast<int>(found.begin) != position || found.name[0] != action.from) {
+        return std::nullopt;
+      }
+      return QuoteLiteral(action.to);
+    };
+    ASSIGN_OR_RETURN(std::string renamed, syntax::ReplaceNames(text, rename));
+    if (renamed == text) break;
+    text = std::move(renamed);
+  }
+  return text;
+}
+
+// Returns whether any text changed.
+absl::StatusOr<bool> RenameLabelInTexts(const AlterTable::RenameLabel& action, Editor* editor) {
+  bool changed = false;
+  for (const Table* object : editor->DatabaseObjects()) {
+    const auto texts = TextsOf(*object);
+    for (size_t i = 0; i < texts.size(); ++i) {
+      const auto& [part, text] = texts[i];
+      if (text->find(QuoteLiteral(action.from)) == std::string::npos) continue;
+      ASSIGN_OR_RETURN(std::string renamed, RenameLabelIn(*editor, part, *text, action));
+      if (renamed == *text) continue;
+      *TextsOf(*editor->Edit(object->id))[i].second = std::move(renamed);
+      changed = true;
+    }
+  }
+  return changed;
+}
+
+}  // namespace
+
+absl::Status Apply(const syntax::CreateEnum& written, Editor* editor) {
+  ASSIGN_OR_RETURN(Table* const object, CreateType(Table::Kind::kEnum, written.type, editor));
+  std::vector<EnumLabel> labels;
+  for (const std::string& label : written.labels) {
+    RETURN_IF_ERROR(InsertEnumLabel(label, labels.size(), &labels));
+  }
+  object->type = DeriveType(*object, std::move(labels));
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::CreateComposite& written, Editor* editor) {
+  ASSIGN_OR_RETURN(Table* const object, CreateType(Table::Kind::kComposite, written.type, editor));
+  for (const syntax::ColumnDefinition& attribute : written.attributes) {
+    RETURN_IF_ERROR(DefineColumn(attribute, object, editor));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::CreateDomain& written, Editor* editor) {
+  ASSIGN_OR_RETURN(Table* const object, CreateType(Table::Kind::kDomain, written.type, editor));
+  RETURN_IF_ERROR(DefineColumn(written.value, object, editor));
+  Column& value = object->columns.front();
+  if (value.default_text.empty() && IsDomain(value.type)) {
+    value.default_text = value.type.definition->default_text;
+  }
+  for (const syntax::Constraint& check : written.checks) {
+    RETURN_IF_ERROR(AddConstraint(check, object, editor));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::AddLabel& action, Table* table, Editor* editor) {
+  std::vector<EnumLabel> labels = LabelsOf(table->type);
+  size_t position = labels.size();
+  if (action.neighbor) {
+    ASSIGN_OR_RETURN(position, RequireLabel(labels, *action.neighbor));
+    if (action.after) ++position;
+  }
+  const absl::Status added = InsertEnumLabel(action.label, position, &labels);
+  table->type = DeriveType(*table, std::move(labels));
+  return editor->SkipIf(action.if_not_exists && HasState(added, sqlstate::kDuplicateObject), added);
+}
+
+absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* editor) {
+  std::vector<EnumLabel> labels = LabelsOf(table->type);
+  ASSIGN_OR_RETURN(const size_t position, RequireLabel(labels, action.from));
+  std::vector<EnumLabel> trial = labels;
+  RETURN_IF_ERROR(InsertEnumLabel(action.to, 0, &trial));  // Checks the new name.
+  labels[position].name = action.to;
+  table->type = DeriveType(*table, std::move(labels));
+  // A text binds only after the views and domains that it uses are up to date.
+  for (bool changed = true; changed;) {
+    RETURN_IF_ERROR(PropagateTypes(editor));
+    editor->Publish();
+    ASSIGN_OR_RETURN(changed, RenameLabelInTexts(action, editor));
+  }
+  return absl::OkStatus();
+}
+
+bool HasColumnOfType(const Table& object, TableId type) {
+  return std::ranges::any_of(object.columns, [type](const Column& column) {
+    return UsesType(column.type, static_cast<uint32_t>(type.value()));
+  });
+}
+
+absl::Status RefuseStoredValues(const Editor& editor, const Table& object) {
+  for (const Table* user : editor.DatabaseObjects()) {
+    if (user->is_type() || !HasColumnOfType(*user, object.id)) continue;
+    return Error(sqlstate::kFeatureNotSupported, "cannot alter ", NameOf(KindOf(object)), " ",
+                 Quoted(object.name), " because a column of ", Quoted(user->name), " uses it");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PropagateTypes(Editor* editor) {
+  // An updated column changes the type of its own object. No type contains itself, so this ends.
+  for (bool again = true; again;) {
+    again = false;
+    for (Table* object : editor->Changed()) {
+      if (!DefinesType(*object)) continue;
+      const Type type = DeriveType(*object, LabelsOf(object->type));
+      if (object->is_type()) object->type = type;
+      const Table* const old = editor->original().FindTable(object->id);
+      if (old == nullptr || TypeDefinedBy(*old) == type) continue;
+      if (HasColumnOfType(*object, object->id)) {
+        return Error(sqlstate::kInvalidTableDefinition, "composite type ", object->name,
+                     " cannot be made a member of itself");
+      }
+      ASSIGN_OR_RETURN(const bool changed, RedefineColumns(type, editor));
+      again |= changed;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckDependentTexts(Editor* editor) {
+  std::map<Part, std::string> texts;
+  for (const Table* object : editor->Changed()) {
+    const Table* const old = editor->original().FindTable(object->id);
+    if (old == nullptr || !DefinesType(*object) || TypeDefinedBy(*old) == TypeDefinedBy(*object)) {
+      continue;
+    }
+    for (const Table* user : editor->DatabaseObjects()) {
+      const bool typed = HasColumnOfType(*user, object->id);
+      for (const auto& [part, text] : TextsOf(*user)) {
+        if (typed || Mentions(*text, *object)) texts.emplace(part, *text);
+      }
+    }
+  }
+  if (!texts.empty()) editor->Publish();
+  for (const auto& [part, text] : texts) {
+    const absl::Status bound = Rebind(*editor, part, text);
+    if (bound.ok()) continue;
+    return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                     .message = absl::StrCat("the change would break ", Describe(*editor, part)),
+                     .detail = ReportOf(bound).message,
+                     .hint = "Drop it first, and create it again afterwards."});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

@@ -1,0 +1,24 @@
+// Enums, composite types and domains, and the row types of tables.
+//
+// Every column carries a copy of its type's definition, so a change of a type edits all its users.
+#ifndef SQL_DEFINE_USER_TYPES_H_
+#define SQL_DEFINE_USER_TYPES_H_
+
+#include "absl/status/status.h"
+#include "sql/define/editor.h"
+
+namespace sql::define {
+
+// Whether a column of `object` has the type `type`, or a type that contains it.
+bool HasColumnOfType(const Table& object, TableId type);
+// Fails with 0A000 if a table stores values of the object's type, which cannot be converted.
+absl::Status RefuseStoredValues(const Editor& editor, const Table& object);
+
+// Rebuilds the types that the changed objects define, and updates every column that uses them.
+absl::Status PropagateTypes(Editor* editor);
+// Fails with 0A000 if a changed table or type breaks the text of a definition that depends on it.
+absl::Status CheckDependentTexts(Editor* editor);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_USER_TYPES_H_

@@ -1,0 +1,58 @@
+// Build: one RowJob that runs on snapshots, and writes its entries in many short transactions.
+//
+// Invariant:   after each successful call, the entries are exactly those of the rows in one snapshot,
+//              and all those rows are valid. After an error, the build is useless.
+// Concurrency: one loop, one call at a time.
+#ifndef SQL_MIGRATION_BUILD_H_
+#define SQL_MIGRATION_BUILD_H_
+
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/migration/row_job.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+class Build {
+ public:
+  // The job's inputs must have `claim`. `roots` are the tables in whose change logs they appear.
+  Build(txn::Gateway* gateway, uint64_t claim, std::unique_ptr<RowJob> job,
+        std::set<TableId> roots);
+
+  const RowJob& job() const { return *job_; }
+  const std::set<TableId>& roots() const { return roots_; }
+
+  // Runs the job on a snapshot of the present.
+  runtime::Task<absl::Status> Copy();
+  // Moves to a later snapshot, whose change logs must have all rows that were written in between.
+  runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later);
+
+ private:
+  // Reads the next pages of `*rest`, and derives the entries of one step from each.
+  runtime::Task<absl::Status> ReadSteps(std::optional<txn::KeyRange>* rest,
+                                        std::vector<RowJob::Entries>* steps);
+  // One step: a transaction that deletes some keys and stores some entries.
+  runtime::Task<absl::Status> Write(std::vector<txn::Key> deleted, RowJob::Entries added);
+  runtime::Task<absl::Status> TryWrite(const std::vector<txn::Key>* deleted,
+                                       const RowJob::Entries* added, txn::Transaction* transaction);
+
+  enum class Pass : uint8_t { kRetract, kAdd };
+  runtime::Task<absl::Status> Replay(TableId root, Pass pass, txn::ReadOnly* later);
+  runtime::Task<absl::Status> ReplayRows(std::vector<txn::Key> keys, Pass pass,
+                                         txn::ReadOnly* later);
+
+  txn::Gateway& gateway_;
+  const uint64_t claim_;
+  std::unique_ptr<RowJob> job_;
+  std::set<TableId> roots_;
+  std::shared_ptr<txn::ReadOnly> snapshot_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_BUILD_H_

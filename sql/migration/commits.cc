@@ -1,0 +1,53 @@
+#include "sql/migration/commits.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+
+namespace sql {
+
+using runtime::Task;
+
+Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(txn::Gateway* gateway,
+                                                        const txn::Transaction* transaction,
+                                                        absl::Status unknown) {
+  constexpr int kTriesMax = 3;  // Each try can last a full call timeout.
+  const std::optional<storage::GroupId> coordinator = transaction->coordinator();
+  for (int tries = 0; coordinator.has_value() && tries < kTriesMax; ++tries) {
+    const absl::StatusOr<txn::Outcome> outcome =
+        co_await gateway->Conclude(transaction->id(), *coordinator);
+    if (absl::IsOutOfRange(outcome.status())) break;
+    if (!outcome.ok()) continue;
+    if (outcome->committed.has_value()) co_return *outcome->committed;
+    co_return absl::AbortedError(outcome->why);
+  }
+  co_return unknown;
+}
+
+Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body,
+                                  std::optional<txn::Age> age) {
+  runtime::Duration pause = gateway->options().backoff_min;
+  for (int attempt = 1;; ++attempt) {
+    std::unique_ptr<txn::Transaction> transaction = gateway->Begin(age);
+    age = transaction->age();
+    absl::Status status = co_await body(transaction.get());
+    // An error of the body's own would only happen again.
+    if (!status.ok() && !transaction->lost()) co_return status;
+    if (status.ok()) status = (co_await transaction->Commit()).status();
+    if (absl::IsUnknown(status)) {
+      status = (co_await ConcludeCommit(gateway, transaction.get(), status)).status();
+    }
+    // The client's own transaction has certainly not committed.
+    if (absl::IsUnknown(status))
+      co_return absl::AbortedError("a step of the schema change was lost");
+    if (!absl::IsAborted(status) || attempt >= gateway->options().attempts_max) co_return status;
+    transaction.reset();
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
+    pause = std::min(2 * pause, gateway->options().backoff_max);
+  }
+}
+
+}  // namespace sql

@@ -1,0 +1,25 @@
+// Commits that find out their outcome if the reply is lost (TX-ONCE).
+#ifndef SQL_MIGRATION_COMMITS_H_
+#define SQL_MIGRATION_COMMITS_H_
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+// Asks for the outcome of a commit that returned the error `unknown`. Returns the timestamp,
+// ABORTED, or `unknown` if the coordinator stays unreachable.
+runtime::Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(
+    txn::Gateway* gateway, const txn::Transaction* transaction, absl::Status unknown);
+
+// Runs an internal transaction of a schema change, with retries. After OK, exactly one attempt has
+// committed. After an error, the schema change must be abandoned, because one may still commit.
+runtime::Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body,
+                                           std::optional<txn::Age> age = std::nullopt);
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_COMMITS_H_

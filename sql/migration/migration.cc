@@ -1,0 +1,275 @@
+#include "sql/migration/migration.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
+#include "sql/catalog/removals.h"
+#include "sql/migration/build_keys.h"
+#include "sql/migration/table_shards.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The parts of a foreign key that matter to a writer of the referenced table.
+bool IsSameReference(const ForeignKey& a, const ForeignKey& b) {
+  return a.oid == b.oid && a.columns == b.columns && a.referenced_table == b.referenced_table &&
+         a.referenced_columns == b.referenced_columns && a.on_update == b.on_update &&
+         a.on_delete == b.on_delete && a.deferral == b.deferral && a.validated == b.validated;
+}
+
+// `old` or `table` is null if the table is created or dropped.
+void AddAffected(const Catalog& before, const Table* old, const Table* table,
+                 std::set<TableId>* affected) {
+  const Table& any = old != nullptr ? *old : *table;
+  if (const Table* const parent =
+          any.interleave_in ? before.FindTable(*any.interleave_in) : nullptr) {
+    affected->insert(RootOf(before, *parent).id);
+  }
+  if (table == nullptr) return;
+  // A transaction that deleted a referenced row did not know of the new key, so it must not commit.
+  for (const ForeignKey& key : table->foreign_keys) {
+    if (old == nullptr ||
+        std::ranges::none_of(old->foreign_keys, std::bind_front(IsSameReference, std::cref(key)))) {
+      affected->insert(key.referenced_table);
+    }
+  }
+}
+
+bool Rewrites(const RowJob& job) {
+  return std::ranges::count(job.outputs(), job.inputs().front()->primary().id) > 0;
+}
+
+// Adds the tables as they are in `catalog`, so that they get new revisions.
+void AddUnchanged(const Catalog& catalog, const std::set<TableId>& ids, CatalogChanges* changes) {
+  for (const TableId id : ids) {
+    const Table* const table = catalog.FindTable(id);
+    if (table != nullptr) changes->try_emplace(id, std::make_shared<const Table>(*table));
+  }
+}
+
+}  // namespace
+
+// --- Definitions ---
+
+Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* statement,
+                                                   EditContext context) {
+  // An edit cannot wait for an id, so it is repeated with one more until it has enough.
+  std::vector<TableId> ids;
+  size_t used = 0;
+  std::optional<bool> wants_own_shards;
+  context.new_id = [&](bool own_shards) -> absl::StatusOr<TableId> {
+    if (used < ids.size()) return ids[used++];
+    if (!wants_own_shards.has_value()) wants_own_shards = own_shards;
+    return absl::UnavailableError("no table id is reserved");
+  };
+  const auto run = [&] { return EditSchema(*statement, context); };
+  absl::StatusOr<SchemaEdit> edit = Guarded(run);
+  while (wants_own_shards.has_value()) {
+    CO_ASSIGN_OR_RETURN(const TableId id,
+                        co_await service_.table_ids().Take(context.catalog, *wants_own_shards));
+    ids.push_back(id);
+    used = 0;
+    wants_own_shards.reset();
+    edit = Guarded(run);
+  }
+  if (!edit.ok()) {
+    for (; !ids.empty(); ids.pop_back()) service_.table_ids().GiveBack(ids.back());
+    co_return edit.status();
+  }
+  CatalogChanges changes = ChangesBetween(context.catalog->objects(), edit->objects);
+  SchemaStep step{.before = catalog_.current(),
+                  .edit = *std::move(edit),
+                  .changes = std::move(changes),
+                  .new_ids = std::move(ids)};
+  for (const auto& [id, object] : step.changes) {
+    AddAffected(*step.before, step.before->FindTable(id), object.get(), &step.affected);
+  }
+  for (const RowWork& work : step.edit.row_work) step.affected.insert(work.table);
+  co_return step;
+}
+
+const Table* Migration::FindBusyTable(const SchemaStep& step) {
+  std::set<TableId> ids = step.affected;
+  for (const auto& [id, object] : step.changes) ids.insert(id);
+  for (const TableId id : ids) {
+    const Table* const table = catalog_.committed()->FindTable(id);
+    if (table == nullptr || table->build_claim == 0 || table->build_claim == builds_.claim())
+      continue;
+    service_.Supervise(table->build_claim);
+    return table;
+  }
+  return nullptr;
+}
+
+void Migration::Discard(const SchemaStep& step) {
+  for (const TableId id : step.new_ids) service_.table_ids().GiveBack(id);
+}
+
+void Migration::Apply(const SchemaStep& step) {
+  CatalogChanges changes = step.changes;
+  AddUnchanged(*step.before, step.affected, &changes);
+  catalog_.Change(changes);
+}
+
+Task<absl::Status> Migration::Execute(const SchemaStep* step, RowJobContext context,
+                                      size_t online_rows) {
+  CO_RETURN_IF_ERROR(co_await CreateShards(step));
+  CO_RETURN_IF_ERROR(co_await WorkOnRows(step, &context, online_rows));
+  CO_RETURN_IF_ERROR(co_await UpdateComments(step));
+  co_return RecordRemovals(*step);
+}
+
+Task<absl::Status> Migration::CreateShards(const SchemaStep* step) {
+  const SchemaEdit& edit = step->edit;
+  if (!edit.new_shards.empty()) {
+    if (service_.shards() == nullptr) co_return NotSupported("split_at");
+    CO_RETURN_IF_ERROR(co_await service_.shards()->Found(edit.new_shards));
+  }
+  if (edit.placement) {
+    if (service_.shards() == nullptr) co_return NotSupported("placing a table");
+    state_.placements.push_back(*edit.placement);
+  }
+  co_return absl::OkStatus();
+}
+
+// --- Rows ---
+
+bool Migration::HasWritten(const Table& table) {
+  return catalog_.Use(table.id).written ||
+         catalog_.Use(RootOf(*catalog_.current(), table).id).written;
+}
+
+Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobContext* context,
+                                         size_t online_rows) {
+  std::vector<std::unique_ptr<RowJob>> references;
+  for (const RowWork& work : step->edit.row_work) {
+    const Table* const table = context->after->FindTable(work.table);
+    if (table == nullptr || step->before->FindTable(work.table) == nullptr) continue;
+    // A table that this transaction has created is empty until the transaction writes it.
+    if (!catalog_.Use(work.table).revision && !HasWritten(*table)) continue;
+    CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job, MakeTableJob(work, *context));
+    if (job != nullptr) CO_RETURN_IF_ERROR(co_await RunJob(std::move(job), context, online_rows));
+    for (const ForeignKey& key : table->foreign_keys) {
+      if (std::ranges::count(work.foreign_keys, key.name) == 0) continue;
+      references.push_back(MakeForeignKeyJob(table, &key, *context));
+    }
+  }
+  // Foreign keys come last, because their validation reads the indexes of both tables.
+  for (std::unique_ptr<RowJob>& job : references) {
+    for (const Table* input : job->inputs()) {
+      if (builds_.IsFilling(input->id)) CO_RETURN_IF_ERROR(co_await builds_.Finish());
+    }
+    CO_RETURN_IF_ERROR(co_await RunJob(std::move(job), context, online_rows));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Migration::RunJob(std::unique_ptr<RowJob> job, const RowJobContext* context,
+                                     size_t online_rows) {
+  CO_ASSIGN_OR_RETURN(const bool online, co_await SuitsOnlineBuild(job.get(), online_rows));
+  if (!online) co_return co_await RunInTransaction(job.get());
+  const bool rewrites = Rewrites(*job);
+  CO_RETURN_IF_ERROR(co_await builds_.Start(std::move(job), &context->session->random()));
+  state_.builds = builds_.started();
+  // The values of a rewrite can depend on this statement's settings, and later jobs read them.
+  if (rewrites) co_return co_await builds_.Finish();
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<bool>> Migration::SuitsOnlineBuild(const RowJob* job, size_t online_rows) {
+  // A snapshot would lack the transaction's own writes.
+  for (const Table* input : job->inputs()) {
+    if (HasWritten(*input) || !catalog_.Use(input->id).revision) co_return false;
+  }
+  // The new rows would lie among those of other tables, where the transaction may hold locks.
+  if (Rewrites(*job) && job->inputs().front()->interleave_in) co_return false;
+  const std::unique_ptr<txn::ReadOnly> snapshot = service_.gateway().BeginReadOnly({});
+  txn::ScanQuery query{.range = job->range(), .rows_max = online_rows};
+  while (query.rows_max > 0) {
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await snapshot->Scan(query));
+    query.rows_max -= page.rows.size();
+    if (!page.rest) break;
+    query.range = *page.rest;
+  }
+  co_return query.rows_max == 0;
+}
+
+Task<absl::Status> Migration::RunInTransaction(RowJob* job) {
+  for (std::optional<txn::KeyRange> rest = job->range(); rest;) {
+    const txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await rows_.Scan(query, RowLock::kShared));
+    rest = std::move(page.rest);
+    CO_ASSIGN_OR_RETURN(const RowJob::Entries entries,
+                        co_await job->Add(&rows_, std::move(page.rows)));
+    CO_RETURN_IF_ERROR(co_await job->Store(&rows_, &entries));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status Migration::RecordRemovals(const SchemaStep& step) {
+  for (const auto& [id, object] : step.changes) {
+    const Table* const old = step.before->FindTable(id);
+    if (old == nullptr) continue;
+    std::vector<IndexId> gone;
+    if (old->sequence && object == nullptr) gone.push_back(kNoIndex);
+    for (const Index& index : old->indexes) {
+      if (object == nullptr || object->FindIndex(index.id) == nullptr) gone.push_back(index.id);
+    }
+    for (const IndexId index : gone) {
+      const RemovedIndex removal = RemovalOf(*step.before, *old, index);
+      RETURN_IF_ERROR(rows_.Put(RemovalKey(removal), EncodeRemoved(removal)));
+      has_removals_ = true;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// --- Comments ---
+
+Task<absl::Status> Migration::UpdateComments(const SchemaStep* step) {
+  for (const auto& [from, to] : step->edit.copied_comments) {
+    CO_ASSIGN_OR_RETURN(const txn::Values text, co_await rows_.Get({from}, RowLock::kShared));
+    if (text.front()) CO_RETURN_IF_ERROR(rows_.Put(to, *text.front()));
+  }
+  for (const auto& [id, object] : step->changes) {
+    const Table* const old = step->before->FindTable(id);
+    if (old == nullptr) continue;
+    std::map<storage::Key, ObjectAddress> gone = CommentableObjects(*old);
+    if (object != nullptr) {
+      for (const auto& [key, address] : CommentableObjects(*object)) gone.erase(key);
+    }
+    for (const auto& [key, address] : gone) CO_RETURN_IF_ERROR(rows_.Delete(key));
+  }
+  co_return absl::OkStatus();
+}
+
+// --- The end of the transaction ---
+
+void Migration::RollBackTo(State state) {
+  state_ = std::move(state);
+  builds_.RollBackTo(state_.builds);
+}
+
+Task<absl::Status> Migration::BeforeCommit() {
+  CO_RETURN_IF_ERROR(co_await builds_.Finish());
+  CatalogChanges unclaimed;
+  AddUnchanged(*catalog_.current(), builds_.claimed(), &unclaimed);
+  catalog_.Change(unclaimed);
+  for (const auto& [table, placement] : state_.placements) {
+    if (catalog_.current()->FindTable(table) == nullptr) continue;
+    CO_RETURN_IF_ERROR(co_await service_.shards()->Place(table, placement));
+  }
+  co_return absl::OkStatus();
+}
+
+void Migration::AfterCommit() {
+  if (has_removals_) service_.removals().Wake();
+}
+
+}  // namespace sql

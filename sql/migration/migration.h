@@ -1,0 +1,91 @@
+// Migration: the schema changes of one transaction.
+//
+// A statement is planned by Define(), becomes visible to the transaction in Apply(), and gets its work on
+// rows done in Execute(). Everything else sees the changes when the transaction commits.
+//
+// Concurrency: one loop, one call at a time.
+#ifndef SQL_MIGRATION_MIGRATION_H_
+#define SQL_MIGRATION_MIGRATION_H_
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/define/edit_schema.h"
+#include "sql/migration/online_builds.h"
+
+namespace sql {
+
+// The effect of one statement.
+struct SchemaStep {
+  std::shared_ptr<const Catalog> before;
+  SchemaEdit edit;
+  CatalogChanges changes;
+  // Unchanged tables whose users are affected: a foreign key's target, an interleaved table's root.
+  std::set<TableId> affected = {};
+  std::vector<TableId> new_ids = {};
+};
+
+class Migration {
+ public:
+  // `catalog`, `rows` and `age` belong to the transaction. All must outlive this object.
+  Migration(SchemaService* service, TransactionCatalog* catalog, RowAccess* rows, txn::Age age)
+      : service_(*service),
+        catalog_(*catalog),
+        rows_(*rows),
+        builds_(service, catalog, rows, age) {}
+
+  // Supplies `context.new_id`. `context.catalog` is the transaction's catalog in some scope.
+  runtime::Task<absl::StatusOr<SchemaStep>> Define(const syntax::Statement* statement,
+                                                   EditContext context);
+  // Returns a table of the step that another transaction is building on, or null. The statement must then be defined again later.
+  const Table* FindBusyTable(const SchemaStep& step);
+  // Gives back the ids of a step that will not be applied.
+  void Discard(const SchemaStep& step);
+  void Apply(const SchemaStep& step);
+  // Tables with at least `online_rows` rows are worked on while others write them.
+  runtime::Task<absl::Status> Execute(const SchemaStep* step, RowJobContext context,
+                                      size_t online_rows);
+
+  const TransactionCatalog& catalog() const { return catalog_; }
+  OnlineBuilds& builds() { return builds_; }
+
+  // The state that a savepoint restores, apart from the transaction's writes and definitions.
+  struct State {
+    std::vector<std::pair<TableId, TablePlacement>> placements = {};
+    size_t builds = 0;
+  };
+  const State& Save() const { return state_; }
+  void RollBackTo(State state);
+
+  // The part of a commit that can take long and may be cancelled.
+  runtime::Task<absl::Status> BeforeCommit();
+  // Call it if the transaction may have committed.
+  void AfterCommit();
+
+ private:
+  runtime::Task<absl::Status> CreateShards(const SchemaStep* step);
+  runtime::Task<absl::Status> WorkOnRows(const SchemaStep* step, const RowJobContext* context,
+                                         size_t online_rows);
+  runtime::Task<absl::Status> RunJob(std::unique_ptr<RowJob> job, const RowJobContext* context,
+                                     size_t online_rows);
+  runtime::Task<absl::StatusOr<bool>> SuitsOnlineBuild(const RowJob* job, size_t online_rows);
+  runtime::Task<absl::Status> RunInTransaction(RowJob* job);
+  bool HasWritten(const Table& table);
+  runtime::Task<absl::Status> UpdateComments(const SchemaStep* step);
+  absl::Status RecordRemovals(const SchemaStep& step);
+
+  SchemaService& service_;
+  TransactionCatalog& catalog_;
+  RowAccess& rows_;
+  OnlineBuilds builds_;
+  State state_;
+  bool has_removals_ = false;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_MIGRATION_H_

@@ -1,0 +1,176 @@
+#include "sql/migration/online_builds.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "runtime/random.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/removals.h"
+#include "sql/migration/build_keys.h"
+#include "sql/migration/claims.h"
+#include "sql/migration/commits.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Writers are held up after a round with at most kLastRoundRows changes. If they are faster than
+// the build, that happens after kRoundsMax rounds.
+constexpr size_t kLastRoundRows = 500;
+constexpr int kRoundsMax = 10;
+
+Task<absl::Status> DeletePage(const txn::ScanPage* page, txn::Transaction* transaction) {
+  for (const txn::ScannedRow& row : page->rows) CO_RETURN_IF_ERROR(transaction->Delete(row.key));
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+OnlineBuilds::~OnlineBuilds() {
+  if (released_ != nullptr) released_->Set();
+}
+
+// --- Starting ---
+
+Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Random* random) {
+  if (claim_ == 0) {
+    const uint64_t claim = random->Next() | 1;
+    const absl::Status made =
+        co_await RenewClaim(&service_.gateway(), &service_.catalogs().truetime(), claim);
+    if (absl::IsUnknown(made)) co_return absl::AbortedError("the build could not record its claim");
+    CO_RETURN_IF_ERROR(made);
+    claim_ = claim;
+    released_ = service_.Hold(claim);
+  }
+  std::set<TableId> roots;
+  for (const Table* input : job->inputs()) roots.insert(RootOf(*catalog_.current(), *input).id);
+  const Table& table = *job->inputs().front();
+  std::vector<RemovedIndex> outputs;
+  for (const IndexId index : job->outputs()) {
+    outputs.push_back(RemovalOf(*catalog_.current(), table, index, claim_));
+  }
+  std::set<TableId> tables = roots;
+  tables.insert(table.id);
+  CO_RETURN_IF_ERROR(co_await Claim(std::move(tables), &outputs));
+
+  Build build(&service_.gateway(), claim_, std::move(job), std::move(roots));
+  CO_RETURN_IF_ERROR(co_await build.Copy());
+  unfinished_.emplace(started_++, std::move(build));
+  // SC-CLAIM: the entries are kept if, and only if, these deletions commit.
+  for (const RemovedIndex& output : outputs) CO_RETURN_IF_ERROR(rows_.Delete(RemovalKey(output)));
+  co_return absl::OkStatus();
+}
+
+// Commits new revisions of the tables, which differ only in the claim and the reserved index ids.
+// With the client's age, this does not wait for a transaction that waits for the client.
+Task<absl::Status> OnlineBuilds::Claim(std::set<TableId> tables,
+                                       const std::vector<RemovedIndex>* outputs) {
+  CO_RETURN_IF_ERROR(co_await RunExactlyOnce(
+      &service_.gateway(), std::bind_front(&OnlineBuilds::TryClaim, this, &tables, outputs), age_));
+  for (const TableId id : tables) ++*catalog_.Use(id).revision;
+  claimed_.merge(tables);
+  co_return co_await catalog_.Refresh();
+}
+
+Task<absl::Status> OnlineBuilds::TryClaim(const std::set<TableId>* tables,
+                                          const std::vector<RemovedIndex>* outputs,
+                                          txn::Transaction* transaction) {
+  const Catalog& committed = *catalog_.committed();
+  std::vector<RemovedIndex> removals = *outputs;
+  CatalogChanges changes;
+  for (const TableId id : *tables) {
+    auto table = std::make_shared<Table>(*committed.FindTable(id));
+    if (table->build_claim != 0 && table->build_claim != claim_) {
+      co_return absl::AbortedError("another transaction is changing table \"" + table->name + "\"");
+    }
+    table->next_index = catalog_.current()->FindTable(id)->next_index;
+    removals.push_back(RemovalOf(committed, *table, kNoIndex, claim_));
+    changes[id] = std::move(table);
+  }
+  for (const RemovedIndex& removal : removals) {
+    CO_RETURN_IF_ERROR(transaction->Put(RemovalKey(removal), EncodeRemoved(removal)));
+  }
+  TransactionCatalog claiming(&service_.catalogs());
+  CO_RETURN_IF_ERROR(claiming.Advance(catalog_.committed()));
+  claiming.Change(changes);
+  co_return (co_await claiming.PrepareCommit(transaction, claim_)).status();
+}
+
+// --- Finishing ---
+
+bool OnlineBuilds::IsUnfinished(TableId table) const {
+  return std::ranges::any_of(unfinished_, [table](const auto& entry) {
+    const Build& build = entry.second;
+    return build.roots().contains(table) || build.job().inputs().front()->id == table;
+  });
+}
+
+bool OnlineBuilds::IsFilling(TableId table) const {
+  return std::ranges::any_of(unfinished_, [table](const auto& entry) {
+    const RowJob& job = entry.second.job();
+    return job.inputs().front()->id == table && !job.outputs().empty();
+  });
+}
+
+Task<absl::Status> OnlineBuilds::Finish() {
+  if (unfinished_.empty() || !failure_.ok()) co_return failure_;
+  failure_ = co_await Complete();
+  if (failure_.ok()) unfinished_.clear();
+  co_return failure_;
+}
+
+Task<absl::Status> OnlineBuilds::Complete() {
+  std::set<TableId> open_logs;
+  for (const auto& [number, build] : unfinished_) {
+    std::ranges::set_difference(build.roots(), locked_logs_,
+                                std::inserter(open_logs, open_logs.end()));
+  }
+  for (int round = 1;; ++round) {
+    const std::shared_ptr<txn::ReadOnly> snapshot =
+        service_.gateway().BeginReadOnly(txn::ReadBound::Strong());
+    for (auto& [number, build] : unfinished_) CO_RETURN_IF_ERROR(co_await build.CatchUp(snapshot));
+    if (open_logs.empty()) co_return absl::OkStatus();
+    size_t changes = 0;
+    for (const TableId root : open_logs) {
+      CO_ASSIGN_OR_RETURN(const size_t trimmed, co_await TrimLog(root, snapshot.get()));
+      changes += trimmed;
+    }
+    if (changes > kLastRoundRows && round < kRoundsMax) continue;
+    for (const TableId root : open_logs) CO_RETURN_IF_ERROR(co_await LockLog(root));
+    open_logs.clear();
+  }
+}
+
+Task<absl::Status> OnlineBuilds::LockLog(TableId root) {
+  for (std::optional<txn::KeyRange> rest = ChangeLogRange(root, claim_); rest;) {
+    const txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await rows_.Scan(query, RowLock::kShared));
+    rest = std::move(page.rest);
+  }
+  locked_logs_.insert(root);
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<size_t>> OnlineBuilds::TrimLog(TableId root, txn::ReadOnly* replayed) {
+  size_t trimmed = 0;
+  for (std::optional<txn::KeyRange> rest = ChangeLogRange(root, claim_); rest;) {
+    const txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await replayed->Scan(query));
+    rest = page.rest;
+    trimmed += page.rows.size();
+    if (page.rows.empty()) continue;
+    CO_RETURN_IF_ERROR(
+        co_await RunExactlyOnce(&service_.gateway(), std::bind_front(DeletePage, &page)));
+  }
+  co_return trimmed;
+}
+
+void OnlineBuilds::RollBackTo(size_t started) {
+  unfinished_.erase(unfinished_.lower_bound(started), unfinished_.end());
+  if (unfinished_.empty()) failure_ = absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,98 @@
+#include "sql/migration/removal_worker.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/removals.h"
+#include "sql/migration/build_keys.h"
+#include "sql/rows/row_codec.h"
+#include "truetime/truetime.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+using runtime::Duration;
+using runtime::Task;
+using runtime::operator""s;
+
+namespace {
+
+// The backoff after a failure. After kFailuresMax failures, the work waits for the next Wake().
+constexpr Duration kPauseMin = 1s;
+constexpr Duration kPauseMax = 60s;
+constexpr int kFailuresMax = 100;
+
+Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<txn::Key>* keys) {
+  for (const txn::Key& key : *keys) CO_RETURN_IF_ERROR(transaction->Delete(key));
+  co_return absl::OkStatus();
+}
+
+// Deletes the rows in `range`. If `only` is not null, it keeps those of other indexes.
+Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const IndexCodec* only) {
+  txn::ScanQuery query{.range = std::move(range)};
+  for (;;) {
+    const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
+    std::vector<txn::Key> keys;
+    for (const txn::ScannedRow& row : page.rows) {
+      if (only == nullptr || only->Decode(row.key, row.value, {}).value_or(std::nullopt)) {
+        keys.push_back(row.key);
+      }
+    }
+    const txn::Gateway::Body remove = [&keys](txn::Transaction* transaction) {
+      return DeleteAll(transaction, &keys);
+    };
+    if (!keys.empty()) CO_RETURN_IF_ERROR((co_await gateway->Run(remove)).status());
+    if (!page.rest) co_return absl::OkStatus();
+    query.range = *page.rest;
+  }
+}
+
+Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed) {
+  if (removed.index == kNoIndex) {
+    const txn::KeyRange range =
+        removed.claim != 0 ? BuildRange(removed.table, removed.claim) : TableRange(removed.table);
+    co_return co_await RemoveRange(gateway, range, nullptr);
+  }
+  const Catalog catalog(0, removed.tables);
+  const Table& table = *catalog.FindTable(removed.table);
+  const IndexCodec codec(catalog, table, *table.FindIndex(removed.index));
+  co_return co_await RemoveRange(gateway, codec.All(), table.interleave_in ? &codec : nullptr);
+}
+
+}  // namespace
+
+void RemovalWorker::Wake() {
+  again_ = true;
+  if (running_ || scope_.closed()) return;
+  running_ = true;
+  scope_.Spawn(Run());
+}
+
+Task<void> RemovalWorker::Run() {
+  Duration pause = kPauseMin;
+  for (int failures = 0; again_ && failures < kFailuresMax;) {
+    again_ = false;
+    if ((co_await RemoveAll()).ok()) continue;
+    again_ = true;
+    ++failures;
+    if (!(co_await runtime::SleepFor(pause)).ok()) break;
+    pause = std::min(2 * pause, kPauseMax);
+  }
+  running_ = false;
+}
+
+Task<absl::Status> RemovalWorker::RemoveAll() {
+  CO_ASSIGN_OR_RETURN(const std::vector<RemovedIndex> removals, co_await ReadRemovals(&gateway_));
+  for (const RemovedIndex& removed : removals) {
+    CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(removed.from));
+    CO_RETURN_IF_ERROR(co_await RemoveEntries(&gateway_, removed));
+    CO_RETURN_IF_ERROR(co_await FinishRemoval(&gateway_, removed));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,44 @@
+// RemovalWorker: deletes the entries of dropped indexes in the background.
+//
+// It is idle until Wake() is called. Several nodes may safely do the same work.
+// Concurrency: one loop.
+#ifndef SQL_MIGRATION_REMOVAL_WORKER_H_
+#define SQL_MIGRATION_REMOVAL_WORKER_H_
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "runtime/task_scope.h"
+
+namespace truetime {
+class TrueTime;
+}
+namespace txn {
+class Gateway;
+}
+
+namespace sql {
+
+class RemovalWorker {
+ public:
+  // The arguments must outlive the worker.
+  RemovalWorker(txn::Gateway* gateway, truetime::TrueTime* truetime)
+      : gateway_(*gateway), truetime_(*truetime), scope_(runtime::Executor::Current()) {}
+
+  // Makes the worker check for unfinished removals.
+  void Wake();
+  runtime::Task<void> Close() { return scope_.Close(); }
+
+ private:
+  runtime::Task<void> Run();
+  runtime::Task<absl::Status> RemoveAll();
+
+  txn::Gateway& gateway_;
+  truetime::TrueTime& truetime_;
+  bool running_ = false;
+  bool again_ = false;  // Wake() was called since the last check.
+  runtime::TaskScope scope_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_REMOVAL_WORKER_H_

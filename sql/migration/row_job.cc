@@ -1,0 +1,34 @@
+#include "sql/migration/row_job.h"
+
+#include <numeric>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+
+namespace sql {
+
+TableRows::TableRows(const Catalog& catalog, const Table& table)
+    : codec_(catalog, table, table.primary()),
+      range_(codec_.All()),
+      columns_(table.columns.size()) {
+  std::iota(columns_.begin(), columns_.end(), 0);
+}
+
+absl::StatusOr<std::optional<Row>> TableRows::Decode(const txn::ScannedRow& stored) const {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (!range_.Contains(stored.key)) return std::nullopt;
+  return codec_.Decode(stored.key, stored.value, columns_);
+}
+
+absl::StatusOr<std::vector<Row>> TableRows::DecodeAll(
+    const std::vector<txn::ScannedRow>& stored) const {
+  std::vector<Row> rows;
+  for (const txn::ScannedRow& each : stored) {
+    ASSIGN_OR_RETURN(std::optional<Row> row, Decode(each));
+    if (row) rows.push_back(*std::move(row));
+  }
+  return rows;
+}
+
+}  // namespace sql

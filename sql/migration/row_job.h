@@ -1,0 +1,86 @@
+// RowJob: the work of a schema change on the existing rows of one table, as a function of those rows.
+//
+// A job validates rows and derives index entries from them. It does not decide where rows are read and
+// entries are written: in the client's transaction, or in an online build (online_builds.h).
+#ifndef SQL_MIGRATION_ROW_JOB_H_
+#define SQL_MIGRATION_ROW_JOB_H_
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/define/edit_schema.h"
+#include "sql/exec/execute.h"
+#include "sql/rows/row_codec.h"
+
+namespace sql {
+
+// The definitions before and after a statement, and the session that runs it.
+struct RowJobContext {
+  std::shared_ptr<const Catalog> before;
+  std::shared_ptr<const Catalog> after;
+  const SessionFacts* session = nullptr;
+  SystemViews* views = nullptr;
+};
+
+class RowJob {
+ public:
+  virtual ~RowJob() = default;
+
+  // The table whose rows are scanned, in its new definition, and any other table that is read.
+  virtual std::vector<const Table*> inputs() const = 0;
+  // The range to scan. Add() and Retract() ignore the rows of other tables.
+  virtual txn::KeyRange range() const = 0;
+  // The indexes that the job fills.
+  virtual std::vector<IndexId> outputs() const { return {}; }
+  // Must precede Add() if Retract() will be called.
+  virtual void RunOnline(uint64_t /*claim*/) {}
+
+  struct Entry {
+    StoredRow stored;
+    // The index, if no other entry in it may have the same values.
+    const Index* unique_in = nullptr;
+    // For a deferrable constraint, the entries with these values. Otherwise a duplicate has this key.
+    std::optional<txn::KeyRange> equals = {};
+  };
+  using Entries = std::vector<Entry>;
+
+  // Validates rows that came from `source`, and returns their entries.
+  virtual runtime::Task<absl::StatusOr<Entries>> Add(RowAccess* source,
+                                                     std::vector<txn::ScannedRow> rows) = 0;
+  // Writes entries. Fails with 23505 if one has a duplicate.
+  virtual runtime::Task<absl::Status> Store(RowAccess* target, const Entries* entries) const = 0;
+  // Takes old versions of input rows that have changed in `source`, and returns the keys to delete.
+  virtual runtime::Task<absl::StatusOr<std::vector<txn::Key>>> Retract(
+      RowAccess* source, std::vector<txn::ScannedRow> rows) = 0;
+};
+
+// Does all of `work` but its foreign keys. Returns null if nothing is left to do.
+absl::StatusOr<std::unique_ptr<RowJob>> MakeTableJob(const RowWork& work,
+                                                     const RowJobContext& context);
+// Validates a foreign key of a table in `context.after`.
+std::unique_ptr<RowJob> MakeForeignKeyJob(const Table* table, const ForeignKey* key,
+                                          const RowJobContext& context);
+
+// Decodes the whole rows of one table.
+class TableRows {
+ public:
+  TableRows(const Catalog& catalog, const Table& table);
+
+  const txn::KeyRange& range() const { return range_; }
+  // Returns nullopt for a key that is not one of the table's rows.
+  absl::StatusOr<std::optional<Row>> Decode(const txn::ScannedRow& stored) const;
+  absl::StatusOr<std::vector<Row>> DecodeAll(const std::vector<txn::ScannedRow>& stored) const;
+
+ private:
+  const IndexCodec codec_;
+  const txn::KeyRange range_;
+  std::vector<size_t> columns_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_ROW_JOB_H_

@@ -1,0 +1,103 @@
+#include "sql/migration/schema_service.h"
+
+#include <utility>
+
+#include "runtime/deadline.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/migration/claims.h"
+#include "sql/migration/transaction_catalog.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration kServicePause = std::chrono::seconds(1);
+
+Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
+
+Task<absl::Status> ClearClaim(VersionedCatalog* catalogs, uint64_t claim,
+                              txn::Transaction* transaction) {
+  TransactionCatalog catalog(catalogs);
+  CO_RETURN_IF_ERROR(co_await catalog.Refresh());
+  CatalogChanges claimed;
+  for (const auto& table : catalog.committed()->tables()) {
+    if (table->build_claim == claim) claimed[table->id] = table;
+  }
+  catalog.Change(claimed);
+  co_return (co_await catalog.PrepareCommit(transaction, /*build_claim=*/0)).status();
+}
+
+}  // namespace
+
+SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, TableShards* shards)
+    : gateway_(*gateway),
+      catalogs_(*catalogs),
+      shards_(shards),
+      table_ids_(gateway),
+      removals_(gateway, &catalogs->truetime()),
+      scope_(runtime::Executor::Current()) {
+  removals_.Wake();
+  scope_.Spawn(SuperviseAll());
+}
+
+std::shared_ptr<runtime::Event> SchemaService::Hold(uint64_t claim) {
+  auto released = std::make_shared<runtime::Event>();
+  watched_.insert(claim);
+  if (!scope_.closed()) scope_.Spawn(RunHold(claim, released));
+  return released;
+}
+
+Task<void> SchemaService::RunHold(uint64_t claim, std::shared_ptr<runtime::Event> released) {
+  while (absl::IsDeadlineExceeded(
+      co_await runtime::WithTimeout(kClaimLength / 5, AwaitEvent(released.get())))) {
+    (co_await RenewClaim(&gateway_, &catalogs_.truetime(), claim)).IgnoreError();
+  }
+  co_await Revoke(claim);
+}
+
+void SchemaService::Supervise(uint64_t claim) {
+  if (!scope_.closed() && watched_.insert(claim).second) scope_.Spawn(RunSupervision(claim));
+}
+
+Task<void> SchemaService::RunSupervision(uint64_t claim) {
+  while ((co_await IsClaimed(&gateway_, &catalogs_.truetime(), claim)).value_or(true)) {
+    if (!(co_await runtime::SleepFor(kServicePause)).ok()) co_return;
+  }
+  co_await Revoke(claim);
+}
+
+Task<void> SchemaService::SuperviseAll() {
+  absl::StatusOr<CatalogLease> lease = co_await catalogs_.Newest();
+  while (!lease.ok()) {  // The initial shards may not exist yet.
+    if (!(co_await runtime::SleepFor(kServicePause)).ok()) co_return;
+    lease = co_await catalogs_.Newest();
+  }
+  for (const auto& table : lease->catalog->tables()) {
+    if (table->build_claim != 0) Supervise(table->build_claim);
+  }
+}
+
+Task<void> SchemaService::Revoke(uint64_t claim) {
+  while (!(co_await ClearFromTables(claim)).ok()) {
+    if (!(co_await runtime::SleepFor(kServicePause)).ok()) co_return;
+  }
+  watched_.erase(claim);
+  removals_.Wake();
+}
+
+// The tables get new revisions, so the claim's transaction can no longer commit.
+Task<absl::Status> SchemaService::ClearFromTables(uint64_t claim) {
+  const txn::Gateway::Body clear = std::bind_front(ClearClaim, &catalogs_, claim);
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(clear)).status());
+  co_return co_await GiveUpClaim(&gateway_, claim);
+}
+
+Task<void> SchemaService::Close() {
+  co_await scope_.Close();
+  co_await removals_.Close();
+}
+
+}  // namespace sql

@@ -1,0 +1,63 @@
+// SchemaService: the part of schema changes that outlives their transactions.
+//
+// It keeps the claims of this loop's builds alive, and takes them off their tables afterwards. It does
+// the same for expired claims of other nodes, and deletes the entries that no index needs (SC-CLAIM).
+//
+// Place:       one per gateway, on its loop. The constructor's arguments must outlive it.
+// Concurrency: one loop.
+#ifndef SQL_MIGRATION_SCHEMA_SERVICE_H_
+#define SQL_MIGRATION_SCHEMA_SERVICE_H_
+
+#include <memory>
+#include <set>
+
+#include "absl/status/status.h"
+#include "runtime/event.h"
+#include "runtime/task.h"
+#include "runtime/task_scope.h"
+#include "sql/catalog/table_ids.h"
+#include "sql/catalog/versioned_catalog.h"
+#include "sql/migration/removal_worker.h"
+
+namespace sql {
+
+class TableShards;
+
+class SchemaService {
+ public:
+  // If `shards` is null, tables cannot have dedicated shards or a placement.
+  SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, TableShards* shards);
+
+  txn::Gateway& gateway() { return gateway_; }
+  VersionedCatalog& catalogs() { return catalogs_; }
+  TableShards* shards() { return shards_; }
+  TableIds& table_ids() { return table_ids_; }
+  RemovalWorker& removals() { return removals_; }
+
+  // Renews a claim until the caller sets the returned event, and then revokes it.
+  std::shared_ptr<runtime::Event> Hold(uint64_t claim);
+  // Watches another transaction's claim, and revokes it if it expires.
+  void Supervise(uint64_t claim);
+
+  runtime::Task<void> Close();
+
+ private:
+  runtime::Task<void> RunHold(uint64_t claim, std::shared_ptr<runtime::Event> released);
+  runtime::Task<void> RunSupervision(uint64_t claim);
+  runtime::Task<void> SuperviseAll();
+  // Retries until it succeeds or the service closes.
+  runtime::Task<void> Revoke(uint64_t claim);
+  runtime::Task<absl::Status> ClearFromTables(uint64_t claim);
+
+  txn::Gateway& gateway_;
+  VersionedCatalog& catalogs_;
+  TableShards* const shards_;
+  TableIds table_ids_;
+  RemovalWorker removals_;
+  std::set<uint64_t> watched_;  // The claims that are held or supervised.
+  runtime::TaskScope scope_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_SCHEMA_SERVICE_H_

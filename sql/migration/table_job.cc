@@ -1,0 +1,319 @@
+// The RowJob that needs only one row at a time: rewrites, NOT NULL, CHECK and new indexes.
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/waiting_calls.h"
+#include "sql/exec/write/index_rows.h"
+#include "sql/migration/build_keys.h"
+#include "sql/migration/row_job.h"
+#include "sql/plan/definition_binder.h"
+#include "sql/types/internal_error.h"
+#include "storage/coding.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+class TableJob final : public RowJob {
+ public:
+  TableJob(const RowWork& work, const RowJobContext& context)
+      : context_(context),
+        rewrite_(work.rewrite),
+        table_(*context.after->FindTable(work.table)),
+        source_catalog_(rewrite_ ? *context.before : *context.after),
+        source_(*source_catalog_.FindTable(work.table)),
+        rows_(source_catalog_, source_) {}
+
+  absl::Status BindRewrite(const RowWork& work);
+  absl::Status BindConstraints(const RowWork& work);
+  absl::Status BindIndexes(const RowWork& work);
+
+  std::vector<const Table*> inputs() const override { return {&table_}; }
+  txn::KeyRange range() const override { return rows_.range(); }
+  std::vector<IndexId> outputs() const override;
+  // A rewrite may call volatile functions, so its entries cannot be derived a second time.
+  void RunOnline(uint64_t claim) override {
+    if (!new_values_.empty()) ledger_ = LedgerPrefix(table_.id, claim, table_.primary().id);
+  }
+
+  Task<absl::StatusOr<Entries>> Add(RowAccess* source, std::vector<txn::ScannedRow> rows) override;
+  Task<absl::Status> Store(RowAccess* target, const Entries* entries) const override;
+  Task<absl::StatusOr<std::vector<txn::Key>>> Retract(RowAccess* source,
+                                                      std::vector<txn::ScannedRow> rows) override;
+
+ private:
+  struct Computed {
+    size_t column;
+    ExpressionPtr value;
+  };
+  struct Condition {
+    ExpressionPtr expression;
+    ErrorReport violation;
+  };
+  struct Output {
+    const Index* index;
+    IndexRows rows;
+    IndexCodec codec;
+  };
+
+  Task<absl::StatusOr<Row>> Rewrite(const Row* old) const;
+  absl::Status Validate(const Row& row) const;
+  absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
+  Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
+                                                         std::vector<txn::ScannedRow> rows) const;
+  ErrorReport Violation(const char* sqlstate, std::string message) const;
+  absl::Status Duplicate(const Entry& entry) const;
+
+  const RowJobContext context_;
+  const bool rewrite_;
+  const Table& table_;
+  // The definition with which the existing rows are read.
+  const Catalog& source_catalog_;
+  const Table& source_;
+  const TableRows rows_;
+
+  std::vector<std::optional<size_t>> old_positions_;  // For each new column.
+  std::vector<Computed> new_values_;                  // On the old row.
+  std::vector<Computed> generated_;                   // On the new row.
+  std::vector<size_t> not_null_;
+  std::vector<Condition> conditions_;
+  std::vector<Output> outputs_;
+  txn::Key ledger_;  // The ledger's prefix, or empty if there is no ledger.
+};
+
+// --- Binding ---
+
+absl::Status TableJob::BindRewrite(const RowWork& work) {
+  const Catalog& catalog = *context_.after;
+  for (size_t i = 0; i < table_.columns.size(); ++i) {
+    const Column& column = table_.columns[i];
+    old_positions_.push_back(source_.FindColumn(column.id));
+    if (const auto text = work.new_values.find(column.id); text != work.new_values.end()) {
+      ASSIGN_OR_RETURN(ExpressionPtr value,
+                       BindTableExpression(catalog, text->second, &source_, column.type));
+      new_values_.push_back({i, std::move(value)});
+    } else if (column.generated() && !column.is_index_expression()) {
+      ASSIGN_OR_RETURN(ExpressionPtr value,
+                       BindTableExpression(catalog, column.generated_text, &table_, column.type));
+      generated_.push_back({i, std::move(value)});
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TableJob::BindConstraints(const RowWork& work) {
+  for (size_t i = 0; i < table_.columns.size(); ++i) {
+    if (std::ranges::count(work.not_null, table_.columns[i].id) > 0) not_null_.push_back(i);
+  }
+  std::vector<RowWork::Condition> conditions = work.conditions;
+  for (const Check& check : table_.checks) {
+    if (std::ranges::count(work.checks, check.name) == 0) continue;
+    ErrorReport violation =
+        Violation(sqlstate::kCheckViolation,
+                  absl::StrCat("check constraint \"", check.name, "\" of relation \"", table_.name,
+                               "\" is violated by some row"));
+    violation.constraint = check.name;
+    conditions.push_back({check.text, std::move(violation)});
+  }
+  for (RowWork::Condition& condition : conditions) {
+    ASSIGN_OR_RETURN(ExpressionPtr bound,
+                     BindTableExpression(*context_.after, condition.text, &table_, kBooleanType));
+    conditions_.push_back({std::move(bound), std::move(condition.violation)});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TableJob::BindIndexes(const RowWork& work) {
+  for (const Index& index : table_.indexes) {
+    if (!rewrite_ && std::ranges::count(work.fill, index.id) == 0) continue;
+    ASSIGN_OR_RETURN(IndexRows rows, IndexRows::Make(*context_.after, table_, index));
+    outputs_.push_back({&index, std::move(rows), IndexCodec(*context_.after, table_, index)});
+  }
+  return absl::OkStatus();
+}
+
+std::vector<IndexId> TableJob::outputs() const {
+  std::vector<IndexId> ids;
+  ids.reserve(outputs_.size());
+  for (const Output& output : outputs_) ids.push_back(output.index->id);
+  return ids;
+}
+
+// --- From rows to entries ---
+
+Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn::ScannedRow> rows) {
+  Entries entries;
+  for (const txn::ScannedRow& stored : rows) {
+    CO_ASSIGN_OR_RETURN(std::optional<Row> row, rows_.Decode(stored));
+    if (!row) continue;
+    if (rewrite_) {
+      CO_ASSIGN_OR_RETURN(row, co_await Rewrite(&*row));
+    }
+    CO_RETURN_IF_ERROR(Guarded([&] { return Validate(*row); }));
+    CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(stored.key, &*row, &entries); }));
+  }
+  co_return entries;
+}
+
+Task<absl::StatusOr<Row>> TableJob::Rewrite(const Row* old) const {
+  Row row(table_.columns.size());
+  for (size_t i = 0; i < row.size(); ++i) {
+    row[i] = old_positions_[i] ? (*old)[*old_positions_[i]] : table_.columns[i].missing;
+  }
+  const ExecutionContext execution{.views = context_.views, .session = context_.session};
+  for (const Computed& computed : new_values_) {
+    CO_ASSIGN_OR_RETURN(row[computed.column],
+                        co_await EvaluateWaiting(computed.value.get(), old, &execution));
+  }
+  for (const Computed& computed : generated_) {
+    CO_ASSIGN_OR_RETURN(row[computed.column],
+                        Evaluate(*computed.value, {.row = &row, .session = context_.session}));
+  }
+  co_return row;
+}
+
+absl::Status TableJob::Validate(const Row& row) const {
+  for (const size_t position : not_null_) {
+    if (!row[position].is_null()) continue;
+    const std::string& column = table_.columns[position].name;
+    ErrorReport violation = Violation(sqlstate::kNotNullViolation,
+                                      absl::StrCat("column \"", column, "\" of relation \"",
+                                                   table_.name, "\" contains null values"));
+    violation.column = column;
+    return SqlError(std::move(violation));
+  }
+  for (const Condition& condition : conditions_) {
+    ASSIGN_OR_RETURN(const Datum satisfied,
+                     Evaluate(*condition.expression, {.row = &row, .session = context_.session}));
+    if (!satisfied.is_null() && !satisfied.boolean()) return SqlError(condition.violation);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* entries) const {
+  std::string listed;
+  for (const auto& [index, index_rows, codec] : outputs_) {
+    ASSIGN_OR_RETURN(const bool included, index_rows.Complete(row));
+    if (!included) continue;
+    Entry& entry = entries->emplace_back(Entry{.stored = codec.Encode(*row)});
+    if (!ledger_.empty()) storage::AppendBytes(entry.stored.key, &listed);
+    if (!index->unique && !index->deferrable()) continue;
+    Row values;
+    for (const IndexColumn& key : index->columns) values.push_back((*row)[key.column]);
+    if (std::ranges::any_of(values, &Datum::is_null)) continue;
+    entry.unique_in = index;
+    if (!index->unique) entry.equals = codec.WithPrefix(values);
+  }
+  if (!ledger_.empty()) entries->push_back({.stored = {ledger_ + source, std::move(listed)}});
+  return absl::OkStatus();
+}
+
+// --- Writing and retracting ---
+
+Task<absl::Status> TableJob::Store(RowAccess* target, const Entries* entries) const {
+  std::vector<const Entry*> unique;
+  std::vector<txn::Key> keys;
+  std::set<absl::string_view> seen;
+  for (const Entry& entry : *entries) {
+    if (entry.unique_in == nullptr || entry.equals) continue;
+    if (!seen.insert(entry.stored.key).second) co_return Duplicate(entry);
+    unique.push_back(&entry);
+    keys.push_back(entry.stored.key);
+  }
+  if (!keys.empty()) {
+    CO_ASSIGN_OR_RETURN(const txn::Values taken,
+                        co_await target->Get(std::move(keys), RowLock::kExclusive));
+    for (size_t i = 0; i < unique.size(); ++i) {
+      if (taken[i]) co_return Duplicate(*unique[i]);
+    }
+  }
+  for (const Entry& entry : *entries) {
+    if (entry.equals) {
+      const txn::ScanQuery query{.range = *entry.equals, .rows_max = 1};
+      CO_ASSIGN_OR_RETURN(const txn::ScanPage equals,
+                          co_await target->Scan(query, RowLock::kExclusive));
+      if (!equals.rows.empty()) co_return Duplicate(entry);
+    }
+    CO_RETURN_IF_ERROR(target->Put(entry.stored.key, entry.stored.value));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<std::vector<txn::Key>>> TableJob::Retract(RowAccess* source,
+                                                              std::vector<txn::ScannedRow> rows) {
+  if (!ledger_.empty()) co_return co_await ReadLedger(source, std::move(rows));
+  CO_ASSIGN_OR_RETURN(Entries entries, co_await Add(source, std::move(rows)));
+  std::vector<txn::Key> keys;
+  for (Entry& entry : entries) keys.push_back(std::move(entry.stored.key));
+  co_return keys;
+}
+
+// Returns the keys of the rows' ledger records, and the keys that these list.
+Task<absl::StatusOr<std::vector<txn::Key>>> TableJob::ReadLedger(
+    RowAccess* source, std::vector<txn::ScannedRow> rows) const {
+  std::vector<txn::Key> keys;
+  keys.reserve(rows.size());
+  for (const txn::ScannedRow& row : rows) keys.push_back(ledger_ + row.key);
+  CO_ASSIGN_OR_RETURN(const txn::Values lists, co_await source->Get(keys, RowLock::kShared));
+  for (const std::optional<std::string>& list : lists) {
+    if (!list) continue;
+    storage::Decoder record(*list);
+    while (!record.at_end() && !record.failed()) keys.emplace_back(record.TakeBytes());
+    CO_RETURN_IF_ERROR(record.Finish("the ledger of a rewrite"));
+  }
+  co_return keys;
+}
+
+// --- Errors ---
+
+ErrorReport TableJob::Violation(const char* sqlstate, std::string message) const {
+  ErrorReport report{.sqlstate = sqlstate, .message = std::move(message), .table = table_.name};
+  report.schema = table_.schema;
+  return report;
+}
+
+absl::Status TableJob::Duplicate(const Entry& entry) const {
+  const Index& index = *entry.unique_in;
+  const IndexCodec codec(*context_.after, table_, index);
+  std::vector<std::string> names;
+  std::vector<std::string> values;
+  for (const IndexColumn& key : index.columns) {
+    const Column& column = table_.columns[key.column];
+    ASSIGN_OR_RETURN(const std::optional<Row> value,
+                     codec.Decode(entry.stored.key, entry.stored.value, {key.column}));
+    if (!value) return InternalError("an entry does not belong to its index");
+    names.push_back(column.is_index_expression() ? column.generated_text : column.name);
+    values.push_back(ToText(column.type, value->front(), context_.session->format()));
+  }
+  ErrorReport report =
+      Violation(sqlstate::kUniqueViolation,
+                absl::StrCat("could not create unique index \"", index.name, "\""));
+  report.detail = absl::StrCat("Key (", absl::StrJoin(names, ", "), ")=(",
+                               absl::StrJoin(values, ", "), ") is duplicated.");
+  report.constraint = index.name;
+  return SqlError(std::move(report));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<RowJob>> MakeTableJob(const RowWork& work,
+                                                     const RowJobContext& context) {
+  if (!work.rewrite && work.fill.empty() && work.not_null.empty() && work.checks.empty() &&
+      work.conditions.empty()) {
+    return nullptr;
+  }
+  auto job = std::make_unique<TableJob>(work, context);
+  if (work.rewrite) RETURN_IF_ERROR(job->BindRewrite(work));
+  RETURN_IF_ERROR(job->BindConstraints(work));
+  RETURN_IF_ERROR(job->BindIndexes(work));
+  return job;
+}
+
+}  // namespace sql

@@ -1,0 +1,34 @@
+// TableShards: the interface for creating a table's dedicated shards and setting their placement.
+// The server implements it.
+#ifndef SQL_MIGRATION_TABLE_SHARDS_H_
+#define SQL_MIGRATION_TABLE_SHARDS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "sql/catalog/table.h"
+#include "sql/define/table_placement.h"
+#include "storage/key_range.h"
+
+namespace sql {
+
+class TableShards {
+ public:
+  virtual ~TableShards() = default;
+
+  // Creates one shard per range. The ranges must be adjacent, ascending and without rows. When this
+  // returns, every node can find the new shards.
+  virtual runtime::Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) = 0;
+
+  // Sets the desired placement of the table's shards, which they reach gradually. Fails with 22023
+  // and a one-sentence reason if the cluster cannot satisfy it.
+  virtual runtime::Task<absl::Status> Place(TableId table, TablePlacement placement) = 0;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_TABLE_SHARDS_H_

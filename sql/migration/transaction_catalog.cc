@@ -1,0 +1,199 @@
+#include "sql/migration/transaction_catalog.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/define/dependencies.h"
+#include "txn/gateway/write_buffer.h"
+
+namespace sql {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+// A larger commit might outlast the schema lease.
+constexpr size_t kLeasedBytesMax = 256 << 10;
+
+std::optional<uint64_t> RevisionIn(const Catalog& catalog, TableId id) {
+  const Table* const object = catalog.FindTable(id);
+  if (object == nullptr) return std::nullopt;
+  return object->revision;
+}
+
+}  // namespace
+
+TransactionCatalog::Usage& TransactionCatalog::Use(TableId id) {
+  auto* const found = std::ranges::lower_bound(uses_, id, {}, &Usage::id);
+  if (found != uses_.end() && found->id == id) return *found;
+  Usage usage{.id = id};
+  if (const Table* const object = committed_->FindTable(id)) {
+    usage.revision = object->revision;
+    usage.build_claim = object->build_claim;
+  }
+  return *uses_.insert(found, usage);
+}
+
+absl::Status TransactionCatalog::Changed(TableId id) const {
+  const Table* const object = committed_->FindTable(id);
+  return absl::AbortedError(
+      absl::StrCat("another transaction changed the definition of \"",
+                   object != nullptr ? object->name : absl::StrCat(id.value()), "\""));
+}
+
+Task<absl::Status> TransactionCatalog::Refresh() {
+  CO_ASSIGN_OR_RETURN(CatalogLease newest, co_await catalogs_.Newest());
+  co_return Advance(std::move(newest.catalog));
+}
+
+absl::Status TransactionCatalog::Advance(std::shared_ptr<const Catalog> newest) {
+  if (committed_ != nullptr && newest->version() <= committed_->version()) return absl::OkStatus();
+  for (const Usage& usage : uses_) {
+    if (RevisionIn(*newest, usage.id) != usage.revision) return Changed(usage.id);
+  }
+  if (!edited_ids_.empty()) RETURN_IF_ERROR(CheckEditsAgainst(*newest));
+  committed_ = std::move(newest);
+  Rebuild();
+  return absl::OkStatus();
+}
+
+// --- Own changes ---
+
+std::set<TransactionCatalog::Name> TransactionCatalog::NamesOf(const Table& object) {
+  if (object.kind == Table::Kind::kDatabase) return {{TableId(), "", object.name}};
+  if (object.kind == Table::Kind::kExtension) return {{object.database, "", object.name}};
+  std::set<Name> names = {{object.database, object.schema, object.name}};
+  for (const Index& index : object.indexes)
+    names.emplace(object.database, object.schema, index.name);
+  return names;
+}
+
+// An edit also relies on the absence of other objects: of namesakes and of further dependents.
+absl::Status TransactionCatalog::CheckEditsAgainst(const Catalog& newest) const {
+  for (const auto& [id, object] : ChangesBetween(committed_->objects(), newest.objects())) {
+    if (object == nullptr || RevisionIn(*committed_, id) == object->revision ||
+        std::ranges::binary_search(uses_, id, {}, &Usage::id)) {
+      continue;
+    }
+    for (const Name& name : NamesOf(*object)) {
+      if (!edited_names_.contains(name)) continue;
+      return absl::AbortedError(
+          absl::StrCat("another transaction took the name \"", std::get<2>(name), "\""));
+    }
+    for (const TableId needed : DependenciesOf(newest, *object)) {
+      if (!edited_ids_.contains(needed)) continue;
+      return absl::AbortedError(
+          absl::StrCat("another transaction defined \"", object->name,
+                       "\", which depends on an object that this transaction changes"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void TransactionCatalog::Change(const CatalogChanges& changes) {
+  if (changes.empty()) return;
+  for (const auto& [id, object] : changes) {
+    edited_ids_.insert(id);
+    changes_[id] = object;
+    if (!Use(id).revision && object == nullptr) changes_.erase(id);
+  }
+  Rebuild();
+  for (const auto& [id, object] : changes) {
+    if (object == nullptr) continue;
+    edited_names_.merge(NamesOf(*object));
+    for (const TableId needed : DependenciesOf(*edited_, *object)) Use(needed);
+  }
+}
+
+void TransactionCatalog::RollBackTo(CatalogChanges changes) {
+  if (changes == changes_) return;
+  changes_ = std::move(changes);
+  Rebuild();
+}
+
+void TransactionCatalog::Rebuild() {
+  if (changes_.empty()) return;
+  for (auto& [id, object] : changes_) {
+    // A build that was rolled back has left entries under the index ids that it reserved.
+    const Table* const stored = committed_->FindTable(id);
+    if (object == nullptr || stored == nullptr || stored->next_index <= object->next_index)
+      continue;
+    auto raised = std::make_shared<Table>(*object);
+    raised->next_index = stored->next_index;
+    object = std::move(raised);
+  }
+  edited_ = std::make_shared<const Catalog>(catalogs_.NewDraftVersion(),
+                                            ApplyChanges(committed_->objects(), changes_));
+}
+
+// --- Commits ---
+
+Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transaction* transaction,
+                                                                  uint64_t build_claim) {
+  if (!changes_.empty()) {
+    CO_RETURN_IF_ERROR(co_await WriteChanges(transaction, build_claim));
+    co_return Timestamp::Max();
+  }
+  if (uses_.empty()) co_return Timestamp::Max();
+  if (transaction->writes().bytes() > kLeasedBytesMax) {
+    CO_RETURN_IF_ERROR(co_await transaction->Flush());
+  } else if (std::optional<CatalogLease> lease = catalogs_.Leased()) {
+    CO_RETURN_IF_ERROR(Advance(std::move(lease->catalog)));
+    co_return lease->through;
+  }
+  CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
+  co_return Timestamp::Max();
+}
+
+// Without a lease, read locks keep the used definitions in force until the commit.
+Task<absl::Status> TransactionCatalog::LockDefinitions(txn::Transaction* transaction) {
+  std::vector<Usage> stored;
+  std::vector<txn::Key> keys;
+  for (const Usage& usage : uses_) {
+    if (!usage.revision || usage.id.value() < kFirstTableId) continue;
+    stored.push_back(usage);
+    keys.push_back(DefinitionKey(usage.id));
+  }
+  if (keys.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const txn::Values records,
+                      co_await transaction->Get(std::move(keys), txn::LockMode::kShared));
+  for (size_t i = 0; i < stored.size(); ++i) {
+    if (!records[i]) co_return Changed(stored[i].id);
+    CO_ASSIGN_OR_RETURN(const Table object, DecodeTable(*records[i]));
+    if (object.revision != stored[i].revision) co_return Changed(stored[i].id);
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transaction,
+                                                    uint64_t build_claim) {
+  for (const auto& [id, object] : changes_) {
+    if (object == nullptr) {
+      CO_RETURN_IF_ERROR(transaction->Delete(DefinitionKey(id)));
+      continue;
+    }
+    Table record = *object;
+    record.revision = Use(id).revision.value_or(0) + 1;
+    record.build_claim = build_claim;
+    CO_RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), EncodeTable(record)));
+  }
+  CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
+  // From here to the commit, no other change commits and the lease is not extended.
+  CO_ASSIGN_OR_RETURN(const CatalogVersion last, co_await LockVersion(transaction));
+  if (last.version != committed_->version()) CO_RETURN_IF_ERROR(co_await Refresh());
+  if (last.version != committed_->version()) {
+    co_return absl::AbortedError("the catalog changed during the commit");
+  }
+  truetime::TrueTime& truetime = catalogs_.truetime();
+  CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-LEASE
+  CO_RETURN_IF_ERROR(WriteChangeList(transaction, last.version + 1, changes_));
+  co_return WriteVersion(transaction,
+                         {.version = last.version + 1, .in_force_from = truetime.Now().earliest});
+}
+
+}  // namespace sql

@@ -1,0 +1,89 @@
+// TransactionCatalog: the catalog as one read-write transaction sees it, which is the newest committed
+// version with the transaction's own changes on top.
+//
+// It records the revision of each object that the transaction uses. The transaction can commit only at
+// a timestamp at which these revisions are in force (SC-VERSIONED). Other changes do not affect it.
+//
+// Errors:      ABORTED if another transaction has changed a used object, has taken the name of an
+//              edited object, or has changed an object that depends on an edited one.
+// Concurrency: one loop, one call at a time.
+#ifndef SQL_MIGRATION_TRANSACTION_CATALOG_H_
+#define SQL_MIGRATION_TRANSACTION_CATALOG_H_
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/versioned_catalog.h"
+
+namespace sql {
+
+class TransactionCatalog {
+ public:
+  explicit TransactionCatalog(VersionedCatalog* catalogs) : catalogs_(*catalogs) {}
+
+  // Moves to the newest committed version. The accessors below return null before the first call.
+  runtime::Task<absl::Status> Refresh();
+  // The same, with a version that the caller has obtained.
+  absl::Status Advance(std::shared_ptr<const Catalog> newest);
+  const std::shared_ptr<const Catalog>& committed() const { return committed_; }
+  const std::shared_ptr<const Catalog>& current() const {
+    return changes_.empty() ? committed_ : edited_;
+  }
+
+  // --- Used objects ---
+
+  struct Usage {
+    TableId id;
+    std::optional<uint64_t> revision = {};  // Nullopt for an object that this transaction created.
+    uint64_t build_claim = 0;  // The claim that another transaction has on the table, or 0.
+    bool written = false;      // The transaction has written keys that start with this id.
+  };
+  // The result is valid until the next call.
+  Usage& Use(TableId id);
+  // For a transaction that has had no effect and holds no lock.
+  void ForgetUses() { uses_.clear(); }
+
+  // --- Own changes ---
+
+  const CatalogChanges& changes() const { return changes_; }
+  void Change(const CatalogChanges& changes);
+  // Returns to an earlier value of changes().
+  void RollBackTo(CatalogChanges changes);
+
+  // The last step before a commit. It writes the changes, and returns the latest timestamp at which
+  // the transaction may commit. The changed tables get `build_claim`.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> PrepareCommit(txn::Transaction* transaction,
+                                                                  uint64_t build_claim = 0);
+
+ private:
+  // A database, a schema and a name in it.
+  using Name = std::tuple<TableId, std::string, std::string>;
+  static std::set<Name> NamesOf(const Table& object);
+
+  absl::Status Changed(TableId id) const;
+  absl::Status CheckEditsAgainst(const Catalog& newest) const;
+  void Rebuild();
+  runtime::Task<absl::Status> LockDefinitions(txn::Transaction* transaction);
+  runtime::Task<absl::Status> WriteChanges(txn::Transaction* transaction, uint64_t build_claim);
+
+  VersionedCatalog& catalogs_;
+  std::shared_ptr<const Catalog> committed_;
+  std::shared_ptr<const Catalog> edited_;  // `committed_` with `changes_`, if there are any.
+  absl::InlinedVector<Usage, 4> uses_;     // Sorted by id.
+  CatalogChanges changes_;
+  // The objects and names of all changes so far, since a rollback can bring any of them back.
+  std::set<TableId> edited_ids_;
+  std::set<Name> edited_names_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_MIGRATION_TRANSACTION_CATALOG_H_

@@ -1,0 +1,238 @@
+// Dispatches the schema changes, and converts the short ones.
+#include <memory>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/syntax/convert_table.h"
+#include "sql/syntax/feature_names.h"
+#include "sql/types/error.h"
+
+namespace sql::syntax {
+namespace {
+
+template <typename Command>
+absl::StatusOr<Statement::Node> Tagged(std::string tag, absl::StatusOr<Command> command,
+                                       bool refused_in_block = false) {
+  RETURN_IF_ERROR(command.status());
+  if constexpr (requires { command->kind; }) {
+    absl::StrAppend(&tag, " ", absl::AsciiStrToUpper(NameOf(command->kind)));
+  }
+  return SchemaChange{std::move(tag),
+                      std::make_shared<SchemaCommand>(SchemaCommand{*std::move(command)}),
+                      refused_in_block};
+}
+
+absl::StatusOr<Truncate> ToTruncate(const PgQuery__TruncateStmt& written, Conversion* conversion) {
+  Truncate truncate{.tables = {},
+                    .restart_identity = written.restart_seqs != 0,
+                    .cascade = Cascades(written.behavior)};
+  for (const PgQuery__Node* node : List(written.n_relations, written.relations)) {
+    if (truncate.tables.empty()) truncate.position = conversion->At(node->range_var->location);
+    truncate.tables.push_back(ToName(*node->range_var, conversion));
+  }
+  return truncate;
+}
+
+absl::StatusOr<CreateSequence> ToCreateSequence(const PgQuery__CreateSeqStmt& written,
+                                                Conversion* conversion) {
+  if (*written.sequence->relpersistence == 'u') return NotSupported("an unlogged sequence");
+  CreateSequence create{.sequence = ToName(*written.sequence, conversion),
+                        .if_not_exists = written.if_not_exists != 0,
+                        .temporary = *written.sequence->relpersistence == 't'};
+  ASSIGN_OR_RETURN(create.options,
+                   ToSequenceOptions(List(written.n_options, written.options), conversion));
+  return create;
+}
+
+absl::StatusOr<Refresh> ToRefresh(const PgQuery__RefreshMatViewStmt& written,
+                                  Conversion* conversion) {
+  if (written.concurrent != 0 && written.skip_data != 0) {
+    return SqlError(sqlstate::kSyntaxError,
+                    "CONCURRENTLY and WITH NO DATA options cannot be used together");
+  }
+  return Refresh{.view = ToName(*written.relation, conversion),
+                 .with_data = written.skip_data == 0,
+                 .concurrently = written.concurrent != 0};
+}
+
+absl::StatusOr<CreateEnum> ToCreateEnum(const PgQuery__CreateEnumStmt& written,
+                                        Conversion* conversion) {
+  ASSIGN_OR_RETURN(
+      Name name,
+      ToRelationName(ToStrings(List(written.n_type_name, written.type_name)), conversion));
+  return CreateEnum{std::move(name), ToStrings(List(written.n_vals, written.vals))};
+}
+
+absl::StatusOr<CreateComposite> ToCreateComposite(const PgQuery__CompositeTypeStmt& written,
+                                                  Conversion* conversion) {
+  CreateComposite create{ToName(*written.typevar, conversion)};
+  for (const PgQuery__Node* node : List(written.n_coldeflist, written.coldeflist)) {
+    ASSIGN_OR_RETURN(create.attributes.emplace_back(),
+                     ToColumnDefinition(*node->column_def, nullptr, conversion));
+  }
+  return create;
+}
+
+absl::StatusOr<CreateDomain> ToCreateDomain(const PgQuery__CreateDomainStmt& written,
+                                            Conversion* conversion) {
+  CreateDomain create;
+  ASSIGN_OR_RETURN(
+      create.type,
+      ToRelationName(ToStrings(List(written.n_domainname, written.domainname)), conversion));
+  PgQuery__ColumnDef column = PG_QUERY__COLUMN_DEF__INIT;
+  column.type_name = written.type_name;
+  column.coll_clause = written.coll_clause;
+  column.n_constraints = written.n_constraints;
+  column.constraints = written.constraints;
+  ASSIGN_OR_RETURN(create.value, ToColumnDefinition(column, &create.checks, conversion));
+  create.value.name = kDomainColumn;
+  if (create.value.identity || !create.value.generated_text.empty()) {
+    return NotSupported("GENERATED for a domain");
+  }
+  return create;
+}
+
+absl::StatusOr<CreateSchema> ToCreateSchema(const PgQuery__CreateSchemaStmt& written) {
+  if (written.n_schema_elts > 0) return NotSupported("CREATE SCHEMA with embedded statements");
+  return CreateSchema{written.schemaname, ToRoleName(written.authrole), written.if_not_exists != 0};
+}
+
+absl::StatusOr<CreateDatabase> ToCreateDatabase(const PgQuery__CreatedbStmt& written,
+                                                Conversion* conversion) {
+  const PgNodes options = List(written.n_options, written.options);
+  RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
+  std::vector<PgQuery__Node*> given;  // An option that is set to DEFAULT has no argument.
+  for (PgQuery__Node* node : options) {
+    if (node->def_elem->arg != nullptr) given.push_back(node);
+  }
+  CreateDatabase create{written.dbname};
+  ASSIGN_OR_RETURN(create.options, ToStorage(given, conversion));
+  return create;
+}
+
+absl::StatusOr<Drop> ToDropDatabase(const PgQuery__DropdbStmt& written) {
+  return Drop{.kind = ObjectKind::kDatabase,
+              .names = {Name{written.dbname}},
+              .if_exists = written.missing_ok != 0};
+}
+
+absl::StatusOr<CreateExtension> ToCreateExtension(const PgQuery__CreateExtensionStmt& written,
+                                                  Conversion* conversion) {
+  CreateExtension create{.name = written.extname, .if_not_exists = written.if_not_exists != 0};
+  ASSIGN_OR_RETURN(const std::vector<StorageParameter> options,
+                   ToStorage(List(written.n_options, written.options), conversion));
+  for (const StorageParameter& option : options) {
+    if (option.name == "schema") create.schema = option.value;
+    if (option.name == "new_version") create.version = option.value;
+  }
+  return create;
+}
+
+}  // namespace
+
+absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
+                                               Conversion* conversion) {
+  switch (node.node_case) {
+    case PG_QUERY__NODE__NODE_CREATE_STMT:
+      return Tagged("CREATE TABLE", ToCreateTable(*node.create_stmt, conversion));
+    case PG_QUERY__NODE__NODE_INDEX_STMT:
+      return Tagged("CREATE INDEX", ToCreateIndex(*node.index_stmt, conversion));
+    case PG_QUERY__NODE__NODE_VIEW_STMT:
+      return Tagged("CREATE VIEW", ToCreateView(*node.view_stmt, text, conversion));
+    case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:
+      return Tagged("CREATE SEQUENCE", ToCreateSequence(*node.create_seq_stmt, conversion));
+    case PG_QUERY__NODE__NODE_CREATE_ENUM_STMT:
+      return Tagged("CREATE TYPE", ToCreateEnum(*node.create_enum_stmt, conversion));
+    case PG_QUERY__NODE__NODE_COMPOSITE_TYPE_STMT:
+      return Tagged("CREATE TYPE", ToCreateComposite(*node.composite_type_stmt, conversion));
+    case PG_QUERY__NODE__NODE_CREATE_DOMAIN_STMT:
+      return Tagged("CREATE DOMAIN", ToCreateDomain(*node.create_domain_stmt, conversion));
+    case PG_QUERY__NODE__NODE_CREATE_SCHEMA_STMT:
+      return Tagged("CREATE SCHEMA", ToCreateSchema(*node.create_schema_stmt));
+    case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
+      return Tagged("CREATE EXTENSION", ToCreateExtension(*node.create_extension_stmt, conversion));
+    case PG_QUERY__NODE__NODE_CREATEDB_STMT:
+      return Tagged("CREATE DATABASE", ToCreateDatabase(*node.createdb_stmt, conversion),
+                    /*refused_in_block=*/true);
+    case PG_QUERY__NODE__NODE_DROPDB_STMT:
+      return Tagged("DROP", ToDropDatabase(*node.dropdb_stmt), /*refused_in_block=*/true);
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+      return Tagged("DROP", ToDrop(*node.drop_stmt, text, conversion));
+    case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
+      return Tagged("TRUNCATE TABLE", ToTruncate(*node.truncate_stmt, conversion));
+    case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
+      return Tagged("REFRESH MATERIALIZED VIEW",
+                    ToRefresh(*node.refresh_mat_view_stmt, conversion));
+    case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT: {
+      const PgQuery__CreateTableAsStmt& create = *node.create_table_as_stmt;
+      const bool view = create.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW;
+      return Tagged(view ? "CREATE MATERIALIZED VIEW" : "CREATE TABLE AS",
+                    ToCreateTableAs(create, text, conversion));
+    }
+    case PG_QUERY__NODE__NODE_SELECT_STMT:
+      return Tagged("SELECT INTO", ToSelectInto(node.select_stmt, text, conversion));
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_SEQ_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
+      return Tagged("ALTER", ToAlter(node, text, conversion));
+    default:
+      return ToUtility(node, text, conversion);
+  }
+}
+
+absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_view text) {
+  switch (type) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
+      return ObjectKind::kTable;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+      return ObjectKind::kIndex;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
+      return ObjectKind::kView;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
+      return ObjectKind::kSchema;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+      return ObjectKind::kSequence;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+      return ObjectKind::kMaterializedView;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
+      return ObjectKind::kType;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
+      return ObjectKind::kDomain;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
+      return ObjectKind::kExtension;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
+      return ObjectKind::kDatabase;
+    default:
+      return NotSupported(FeatureOf(text), 0);
+  }
+}
+
+absl::StatusOr<Name> ToObjectName(const PgQuery__Node& node, Conversion* conversion) {
+  if (node.node_case == PG_QUERY__NODE__NODE_STRING) return Name{node.string->sval};
+  if (node.node_case == PG_QUERY__NODE__NODE_LIST) {
+    return ToRelationName(ToStrings(List(node.list->n_items, node.list->items)), conversion);
+  }
+  const PgQuery__TypeName& type = *node.type_name;
+  if (type.n_array_bounds > 0) return NotSupported("changing an array type on its own");
+  return ToRelationName(ToStrings(List(type.n_names, type.names)), conversion);
+}
+
+RoleName ToRoleName(const PgQuery__RoleSpec* role) {
+  if (role == nullptr) return "";
+  return role->roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC ? "public" : role->rolename;
+}
+
+const char* NameOf(ObjectKind kind) {
+  static constexpr const char* kNames[] = {
+      "table", "index",  "view",      "schema",  "sequence", "materialized view",
+      "type",  "domain", "extension", "database"};
+  return kNames[static_cast<size_t>(kind)];
+}
+
+}  // namespace sql::syntax

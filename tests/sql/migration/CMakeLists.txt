@@ -1,0 +1,11 @@
+add_isochron_test(
+  sql_migration_test
+  SOURCES
+    ../../txn/transaction_cluster.cc
+    catalog_cluster.cc
+    ../session/sql_cluster.cc
+    schema_changes_test.cc
+    schema_cluster.cc
+    online_builds_test.cc
+    schema_lease_test.cc
+  LINK sql_session runtime_simulated)

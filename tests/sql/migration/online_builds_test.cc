@@ -1,0 +1,130 @@
+// Tests builds under concurrent writes (SC-BUILD), and the cleanup after them (SC-CLAIM).
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
+#include "runtime/sleep.h"
+#include "tests/sql/migration/schema_cluster.h"
+
+namespace sql {
+
+namespace {
+
+using runtime::operator""ms;
+using runtime::operator""s;
+
+constexpr char kOnline[] = "set isochron.online_build_rows = 0;";
+constexpr size_t kRows = 30;
+
+// A table and its mirror, which two nodes keep changing in the same way.
+class OnlineBuildsTest : public testing::TestWithParam<const char*> {
+ protected:
+  OnlineBuildsTest() {
+    EXPECT_EQ(sql_.Run(1,
+                       "create table t (id int primary key, a int, b int);"
+                       "create table mirror (id int primary key, a int, b int);"
+                       "insert into t select i, i, i from generate_series(1, 30) i;"
+                       "insert into mirror select * from t"),
+              "(30)");
+    for (int node = 1; node <= 2; ++node) sql_.cluster().Begin(node, KeepWriting(node));
+  }
+
+  runtime::Task<void> KeepWriting(int node) {
+    runtime::Random random(static_cast<uint64_t>(node));
+    while (!stopped_) {
+      const int64_t id = random.Uniform(1, kRows);
+      // Each changes one column. The upsert moves a row into or out of the predicate a > 0.
+      const bool upsert = random.Chance(0.5);
+      std::string text;
+      for (const char* table : {"t", "mirror"}) {
+        text += upsert ? absl::StrCat("insert into ", table, " as x (id, a, b) values (", id,
+                                      ", 0, 0) on conflict (id) do update set a = -x.a;")
+                       : absl::StrCat("update ", table, " set b = b + 100 where id = ", id, ";");
+      }
+      EXPECT_EQ(co_await sql_.Start(node, text), "(1)");
+      ++writes_;
+    }
+  }
+
+  // Stops the writers, and compares the table with its mirror through every index.
+  void Check() {
+    stopped_ = true;
+    sql_.cluster().RunFor(3s);
+    for (const char* rest : {"order by id", "where a between -99 and 99 order by a",
+                             "where a > 0 and b between 0 and 99999 order by b",
+                             "where b + 1 between 0 and 99999 order by b + 1"}) {
+      EXPECT_EQ(sql_.Run(3, absl::StrCat("select id, a, b from t ", rest)),
+                sql_.Run(3, absl::StrCat("select id, a, b from mirror ", rest)));
+    }
+    const CatalogLease lease = sql_.nodes().Must(1, sql_.nodes().catalog(1)->Newest());
+    const Table& table = *lease.catalog->FindTable("", "t");
+    EXPECT_EQ(table.build_claim, 0u);
+    size_t entries = kRows;
+    for (const Index& index : table.indexes) {
+      entries +=
+          index.partial()
+              ? std::stoul(sql_.Run(3, "select count(*) from mirror where " + index.predicate_text))
+              : kRows;
+    }
+    EXPECT_EQ(sql_.StoredRows(), entries);
+    if (table.FindColumn("r")) {
+      EXPECT_EQ(sql_.Run(3, "select id, r from t where r between 0 and 1 order by r"),
+                sql_.Run(3, "select id, r from t order by r + 0 * b"));
+    }
+  }
+
+  // Runs a text, again after each serialization failure.
+  std::string Migrate(const std::string& text) {
+    std::string result = "40001";
+    for (int attempt = 0; attempt < 20 && result.starts_with("40001"); ++attempt) {
+      result = sql_.Run(4, absl::StrCat("begin;", kOnline, text, "; commit"));
+    }
+    return result;
+  }
+
+  SchemaCluster sql_{1};
+  bool stopped_ = false;
+  int writes_ = 0;
+};
+
+TEST_P(OnlineBuildsTest, MissesNoConcurrentWrite) {
+  EXPECT_EQ(Migrate(GetParam()), "COMMIT");
+  EXPECT_GT(writes_, 3);
+  Check();
+}
+
+TEST_P(OnlineBuildsTest, CanBeRepeatedAfterARollbackToASavepoint) {
+  EXPECT_EQ(Migrate(absl::StrCat("alter table t add c int; savepoint s;", GetParam(),
+                                 "; rollback to s;", GetParam())),
+            "COMMIT");
+  Check();
+}
+
+TEST_P(OnlineBuildsTest, LeavesNothingWhenCancelledAtAnyStep) {
+  const std::string text =
+      absl::StrCat("begin;", kOnline, GetParam(), "; select * from t; rollback");
+  std::string result;
+  for (runtime::Duration limit = 5ms; result != "ROLLBACK" && limit < 5s; limit += limit / 2) {
+    result = *sql_.cluster().Await(4, runtime::WithTimeout(limit, sql_.Start(4, text)));
+  }
+  EXPECT_EQ(result, "ROLLBACK");
+  Check();
+  EXPECT_EQ(sql_.StoredRows(), 2 * kRows);
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Changes, OnlineBuildsTest,
+    testing::Values(
+        "create unique index on t (a) include (b); create index on t ((b + 1))",
+        "create index on t (b) where a > 0; create index on t (b, a) where a > 0;"
+        "create index on t (b) where a > 10",
+        "alter table t add r float8 default random() unique",
+        "create index on t (a); alter table t alter a type bigint",
+        "alter table t add unique (a) deferrable, add foreign key (id) references mirror"));
+
+}  // namespace
+
+}  // namespace sql

@@ -1,0 +1,167 @@
+// Tests that every transaction uses the definitions in force at its timestamp (SC-VERSIONED), with
+// and without a schema lease (SC-LEASE).
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/migration/transaction_catalog.h"
+#include "tests/sql/migration/schema_cluster.h"
+
+namespace sql {
+
+namespace {
+
+using runtime::Task;
+using runtime::Timestamp;
+using runtime::operator""ms;
+using runtime::operator""s;
+
+std::shared_ptr<const Catalog> NewestAt(SchemaCluster* sql, int node) {
+  return sql->nodes().Must(node, sql->nodes().catalog(node)->Newest()).catalog;
+}
+
+Task<runtime::Duration> Timed(SchemaCluster* sql, std::string text) {
+  const runtime::MonotonicTime start = runtime::Executor::Current().Now();
+  EXPECT_EQ(co_await sql->Start(1, std::move(text)), "CREATE TABLE");
+  co_return runtime::Executor::Current().Now() - start;
+}
+
+TEST(CatalogVersions, ChangesOnAnIdleClusterWaitForNoLease) {
+  SchemaCluster sql(1);
+  sql.Run(1, "create table a (); create table b (); create table c ()");
+  sql.cluster().RunFor(5s);
+  EXPECT_LT(*sql.cluster().Await(1, Timed(&sql, "create table one (id int primary key)")), 30ms);
+  sql.cluster().RunFor(5s);
+  std::string text;
+  for (int i = 0; i < 100; ++i)
+    absl::StrAppend(&text, "create table t", i, " (id int primary key);");
+  EXPECT_LT(*sql.cluster().Await(1, Timed(&sql, text)), 60ms);
+  EXPECT_EQ(NewestAt(&sql, 2)->version(), 3u);
+}
+
+TEST(CatalogVersions, AChangeThatFailsOrChangesNothingLeavesNoVersion) {
+  SchemaCluster sql(2);
+  sql.Run(1, "create table a ()");
+  EXPECT_THAT(sql.Run(1, "drop table a; drop table a"), testing::StartsWith("42P01"));
+  sql.Run(1, "drop table if exists b; create table c (); drop table c");
+  EXPECT_EQ(NewestAt(&sql, 1)->version(), 1u);
+}
+
+TEST(CatalogVersions, OnlyChangedDefinitionsAreReadAgain) {
+  SchemaCluster sql(3);
+  sql.Run(1, "create table a (); create table b ()");
+  const auto before = NewestAt(&sql, 2);
+  sql.Run(1, "create table c ()");
+  sql.Run(3, "drop table b");
+  const auto after = NewestAt(&sql, 2);
+  EXPECT_EQ(after->FindTable("", "a"), before->FindTable("", "a"));
+  EXPECT_EQ(after->FindTable("", "b"), nullptr);
+  EXPECT_NE(after->FindTable("", "c"), nullptr);
+}
+
+TEST(CatalogVersions, UnrelatedChangesDoNotAbortEachOther) {
+  SchemaCluster sql(4);
+  std::vector<std::shared_ptr<std::optional<std::string>>> results;
+  for (int i = 0; i < 12; ++i) {
+    results.push_back(std::make_shared<std::optional<std::string>>());
+    const std::string text = absl::StrCat("begin; create table t", i, " (a int); insert into t", i,
+                                          " values (1); commit");
+    sql.cluster().Begin(1 + i % 4, txn::KeepResult(sql.Start(1 + i % 4, text), results.back()));
+  }
+  sql.cluster().RunFor(5s);
+  for (const auto& result : results) EXPECT_EQ(*result, "COMMIT");
+  EXPECT_THAT(NewestAt(&sql, 1)->tables(), testing::SizeIs(12));
+}
+
+TEST(CatalogVersions, NewTablesSpreadOverTheShards) {
+  SchemaCluster sql(5);
+  sql.Run(1, "create table a (); create table b ()");
+  sql.Run(2, "create table c ()");
+  std::set<storage::GroupId> groups;
+  const auto catalog = NewestAt(&sql, 1);
+  for (const auto& table : catalog->tables()) {
+    EXPECT_LT(table->id.value(), uint64_t{1} << 31);
+    groups.insert(sql.nodes().gateway(1)->map().Find(TableRange(table->id).start)->group);
+  }
+  EXPECT_THAT(groups, testing::SizeIs(3));
+}
+
+// --- Commits beside changes ---
+
+constexpr TableId kTable(kFirstTableId);
+
+Task<absl::Status> Revise(VersionedCatalog* catalogs, txn::Transaction* transaction) {
+  TransactionCatalog catalog(catalogs);
+  CO_RETURN_IF_ERROR(co_await catalog.Refresh());
+  catalog.Change({{kTable, SmallTable(kTable, "t")}});
+  co_return (co_await catalog.PrepareCommit(transaction)).status();
+}
+
+struct Written {
+  Timestamp timestamp;
+  uint64_t revision;
+  bool leased;
+};
+
+Task<absl::StatusOr<Written>> WriteOnce(CatalogCluster* nodes, int node, runtime::Random* random) {
+  TransactionCatalog catalog(nodes->catalog(node));
+  CO_RETURN_IF_ERROR(co_await catalog.Refresh());
+  const uint64_t revision = *catalog.Use(kTable).revision;
+  const std::unique_ptr<txn::Transaction> transaction = nodes->gateway(node)->Begin();
+  CO_RETURN_IF_ERROR(transaction->Put(absl::StrCat(random->Chance(0.5) ? "a" : "q", node), "1"));
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random->Uniform(0ms, 30ms)));
+  CO_ASSIGN_OR_RETURN(const Timestamp latest, co_await catalog.PrepareCommit(transaction.get()));
+  transaction->CommitBy(latest);
+  if (random->Chance(0.1))
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random->Uniform(0ms, 300ms)));
+  CO_ASSIGN_OR_RETURN(const Timestamp committed, co_await transaction->Commit());
+  co_return Written{committed, revision, latest != Timestamp::Max()};
+}
+
+Task<void> KeepWriting(CatalogCluster* nodes, int node, const bool* stopped,
+                       std::vector<Written>* written) {
+  runtime::Random random(static_cast<uint64_t>(node));
+  while (!*stopped) {
+    const absl::StatusOr<Written> one = co_await WriteOnce(nodes, node, &random);
+    if (one.ok()) written->push_back(*one);
+  }
+}
+
+class SchemaLeaseWalk : public ::testing::TestWithParam<uint64_t> {};
+
+TEST_P(SchemaLeaseWalk, EveryCommitHasUsedTheRevisionInForceAtItsTimestamp) {
+  CatalogCluster nodes(GetParam(), {.epsilon = GetParam() % 2 == 0 ? 1ms : 7ms});
+  const auto revise = [&nodes](int node) {
+    nodes.Must(node, nodes.gateway(node)->Run(std::bind_front(Revise, nodes.catalog(node))));
+  };
+  revise(1);
+  bool stopped = false;
+  std::vector<Written> written;
+  for (int node = 1; node <= CatalogCluster::kNodes; ++node) {
+    nodes.cluster().Begin(node, KeepWriting(&nodes, node, &stopped, &written));
+  }
+  for (int change = 0; change < 6; ++change) {
+    nodes.cluster().RunFor(change % 2 == 0 ? 1400ms : 100ms);
+    revise(1 + change % CatalogCluster::kNodes);
+  }
+  stopped = true;
+  nodes.cluster().RunFor(2s);
+  for (const Written& each : written) {
+    const auto catalog = nodes.Must(2, nodes.catalog(2)->At(each.timestamp));
+    ASSERT_EQ(catalog->FindTable(kTable)->revision, each.revision) << "at " << each.timestamp;
+  }
+  EXPECT_GT(std::ranges::count(written, true, &Written::leased), 20);
+  EXPECT_GT(std::ranges::count(written, false, &Written::leased), 20);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SchemaLeaseWalk, ::testing::Range<uint64_t>(1, 7));
+
+}  // namespace
+
+}  // namespace sql
