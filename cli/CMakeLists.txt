@@ -37,6 +37,19 @@ add_floor(
     truetime_view.cc
     truetime_wait.cc
     repair_command.cc
+    import_command.cc
+    generate_command.cc
+    run_import.cc
+    completion.cc
+    shell_output.cc
+    user_programs.cc
+    import/column_survey.cc
+    import/delimited.cc
+    import/import_plan.cc
+    import/json_rows.cc
+    import/notations.cc
+    import/record_reader.cc
+    import/text_file.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

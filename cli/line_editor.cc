@@ -26,7 +26,12 @@ char* NextFound(const char*, int state) {
 }
 
 char** Complete(const char* word, int, int) {
-  found = completer(word);
+  // The positions that libedit passes may count characters instead of bytes.
+  const std::string line = rl_line_buffer;
+  const size_t end = std::clamp<size_t>(rl_point, std::strlen(word), line.size());
+  auto words = completer(line.substr(0, end - std::strlen(word)), word, line.substr(end));
+  if (!words) return nullptr;
+  found = *std::move(words);
   // Disable the fallback to file name completion.
   rl_attempted_completion_over = 1;
   return found.empty() ? nullptr : rl_completion_matches(word, NextFound);
@@ -40,6 +45,7 @@ LineEditor::LineEditor(std::string history_file, Completer with)
   // Nodes speak UTF-8. In the C locale libedit would drop every character beyond ASCII.
   std::setlocale(LC_CTYPE, "C.UTF-8");
   rl_readline_name = "isochron";
+  rl_basic_word_break_characters = " \t\n'(),=<>+*|;";
   rl_initialize();
   rl_attempted_completion_function = Complete;
   using_history();

@@ -11,8 +11,9 @@ namespace cli {
 
 class LineEditor {
  public:
-  // Returns the completions to offer for the prefix `word`.
-  using Completer = std::function<std::vector<std::string>(const std::string& word)>;
+  // Returns the completions of `word`, given the rest of its line. Returns nullopt to complete a file name.
+  using Completer = std::function<std::optional<std::vector<std::string>>(
+      const std::string& before, const std::string& word, const std::string& after)>;
 
   // Saves the history in `history_file`, unless that is empty. Only one editor may exist at a time.
   LineEditor(std::string history_file, Completer completer);

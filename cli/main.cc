@@ -1,6 +1,8 @@
 // isochron: the one binary. Finds the command, lets it read its flags, runs it.
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <cstdlib>
+#include <filesystem>
 #include <vector>
 
 #include "cli/command.h"
@@ -8,7 +10,18 @@
 namespace cli {
 namespace {
 
+// The tarball includes the time zone database, for systems that have none.
+void UseBundledTimeZones() {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  if (fs::exists("/usr/share/zoneinfo/UTC", error)) return;
+  const fs::path bundled =
+      fs::read_symlink("/proc/self/exe", error).parent_path() / "../share/isochron/zoneinfo";
+  if (fs::exists(bundled, error)) setenv("TZDIR", bundled.c_str(), /*replace=*/0);
+}
+
 int Main(int argc, char** argv) {
+  UseBundledTimeZones();
   CLI::App app("Isochron: an externally consistent, sharded SQL database", "isochron");
   app.require_subcommand(0, 1);
   app.set_version_flag("--version", "isochron 0.1.0");
@@ -17,6 +30,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeDemoCommand());
   commands.push_back(MakeStartCommand());
   commands.push_back(MakeSqlCommand());
+  commands.push_back(MakeImportCommand());
   commands.push_back(MakeShardsCommand());
   commands.push_back(MakeRecoverCommand());
   commands.push_back(MakeBankCommand());
@@ -26,6 +40,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeCheckCommand());
   commands.push_back(MakeRepairCommand());
   commands.push_back(MakeBenchCommand());
+  commands.push_back(MakeGenerateCommand());
   std::vector<CLI::App*> parts;
   for (const auto& command : commands) parts.push_back(command->Describe(&app));
 

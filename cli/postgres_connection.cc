@@ -141,8 +141,15 @@ absl::Status ConnectionError(const std::string& message) {
 
 std::string ConnectionInfo(const std::string& address) {
   if (absl::StrContains(address, "=") || absl::StrContains(address, "://")) return address;
-  const std::vector<std::string> parts = absl::StrSplit(address, absl::MaxSplits(':', 1));
-  return absl::StrCat("host=", parts[0], parts.size() > 1 ? absl::StrCat(" port=", parts[1]) : "",
+  // A lone number is a port on this machine, and a lone host has the default port.
+  const bool only_port = address.find_first_not_of("0123456789") == std::string::npos;
+  const size_t colon = address.ends_with(']') ? std::string::npos : address.rfind(':');
+  std::string host = only_port ? "" : address.substr(0, colon);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  std::string port = only_port || colon != std::string::npos ? address.substr(colon + 1) : "";
+  if (const char* const chosen = std::getenv("PGPORT"); port.empty())
+    port = chosen != nullptr ? chosen : "5433";
+  return absl::StrCat("host=", host.empty() ? "127.0.0.1" : host, " port=", port,
                       " user=isochron dbname=isochron connect_timeout=5");
 }
 

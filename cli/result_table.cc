@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cwchar>
+#include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/printable.h"
 
@@ -80,7 +82,7 @@ std::string DrawAligned(const ResultTable& table, const TableStyle& style) {
     absl::StrAppend(&out, "\n", rule, "\n");
   }
   for (const std::vector<Lines>& cells : rows) DrawRow(cells, widths, table, &out);
-  if (!style.only_rows) absl::StrAppend(&out, RowCount(table.rows.size()), "\n");
+  if (!style.only_rows && style.row_count) absl::StrAppend(&out, RowCount(table.rows.size()), "\n");
   return out;
 }
 
@@ -122,7 +124,53 @@ std::string DrawPlain(const ResultTable& table, const TableStyle& style) {
   return out;
 }
 
+// As in COPY, an empty text is quoted and NULL is not.
+void AppendCsvField(std::string* out, const std::optional<std::string>& value) {
+  if (!value) return;
+  if (value->empty() || value == "\\." || value->find_first_of(",\"\r\n") != std::string::npos ||
+      value->front() == ' ' || value->back() == ' ') {
+    absl::StrAppend(out, "\"", absl::StrReplaceAll(*value, {{"\"", "\"\""}}), "\"");
+  } else {
+    *out += *value;
+  }
+}
+
+std::string DrawCsv(const ResultTable& table, const TableStyle& style) {
+  const auto name = [](std::string* out, const ResultTable::Column& column) {
+    AppendCsvField(out, column.name);
+  };
+  std::string out = style.only_rows ? "" : absl::StrJoin(table.columns, ",", name) + "\n";
+  for (const auto& row : table.rows)
+    absl::StrAppend(&out, absl::StrJoin(row, ",", AppendCsvField), "\n");
+  return out;
+}
+
+// Numbers keep all their digits. NaN and the infinities become strings.
+std::string JsonValueOf(const ResultTable::Column& column,
+                        const std::optional<std::string>& value) {
+  if (!value) return "null";
+  if (column.boolean) return value == "t" ? "true" : "false";
+  if (column.json || (column.right && value->find_first_of("NI") == std::string::npos))
+    return *value;
+  return nlohmann::json(*value).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+std::string DrawJson(const ResultTable& table) {
+  std::string out = "[";
+  for (const auto& row : table.rows) {
+    out += out.size() == 1 ? "{" : ",\n {";
+    for (size_t i = 0; i < row.size(); ++i) {
+      absl::StrAppend(&out, i == 0 ? "" : ", ", JsonValueOf({}, table.columns[i].name), ": ",
+                      JsonValueOf(table.columns[i], row[i]));
+    }
+    out += "}";
+  }
+  return out + "]\n";
+}
+
 }  // namespace
+
+int WidestLine(const std::string& text) { return WidthOf(absl::StrSplit(text, '\n')); }
 
 int CellsOf(const std::string& text) {
   // Nodes send UTF-8 regardless of the terminal's locale.
@@ -163,6 +211,14 @@ std::string Draw(const ResultTable& table, const TableStyle& style) {
       return DrawExpanded(Escaped(table), style);
     case TableStyle::Layout::kPlain:
       return DrawPlain(table, style);
+    case TableStyle::Layout::kCsv:
+      return DrawCsv(table, style);
+    case TableStyle::Layout::kJson:
+      return DrawJson(table);
+    case TableStyle::Layout::kAuto: {
+      std::string aligned = DrawAligned(Escaped(table), style);
+      return WidestLine(aligned) <= style.width ? aligned : DrawExpanded(Escaped(table), style);
+    }
     case TableStyle::Layout::kAligned:
       break;
   }

@@ -36,7 +36,8 @@ absl::Status RunAll(const RunShellOptions& options, Shell* shell) {
 
 int RunShell(RunShellOptions options) {
   options.shell.interactive = options.commands.empty() && options.files.empty() && IsTerminal();
-  absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(options.address);
+  absl::StatusOr<std::unique_ptr<SqlClient>> client =
+      SqlClient::Connect(options.address, options.database);
   if (!client.ok()) return Refuse(client.status());
   const std::string address = (*client)->address();
   Shell shell(*std::move(client), options.shell);

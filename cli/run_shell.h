@@ -11,6 +11,7 @@ namespace cli {
 
 struct RunShellOptions {
   std::string address;
+  std::string database = {};
   // Commands and files to run in order. With neither, the shell reads standard input, interactively
   // if that is a terminal.
   std::vector<std::string> commands = {};

@@ -19,15 +19,8 @@ constexpr runtime::Duration kRedraw = std::chrono::seconds(1);
 constexpr int kOperations = 6;
 
 absl::StatusOr<ResultTable> Ask(SqlClient* client, const std::string& query) {
-  ResultTable table;
-  RETURN_IF_ERROR(client->Run(query, {.answer =
-                                          [&table](const SqlAnswer& answer) {
-                                            if (answer.table) table = Escaped(*answer.table);
-                                          },
-                                      .notice = [](const std::string&) {},
-                                      .copy_in = nullptr,
-                                      .copy_out = nullptr}));
-  return table;
+  ASSIGN_OR_RETURN(ResultTable table, client->Ask(query));
+  return Escaped(std::move(table));
 }
 
 absl::StatusOr<ShardTables> AskAll(SqlClient* client) {

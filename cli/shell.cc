@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/line_editor.h"
 #include "cli/printable.h"
+#include "cli/progress_line.h"
 #include "cli/shell_commands.h"
 #include "cli/stopwatch.h"
 #include "runtime/status_macros.h"
@@ -21,66 +22,6 @@ namespace cli {
 namespace {
 
 constexpr int kDepthMax = 16;
-
-constexpr const char* kKeywords[] = {"ALTER TABLE",
-                                     "AND",
-                                     "AS",
-                                     "ASC",
-                                     "BEGIN",
-                                     "BETWEEN",
-                                     "BY",
-                                     "CASE",
-                                     "CHECK",
-                                     "COMMIT",
-                                     "COPY",
-                                     "CREATE TABLE",
-                                     "CREATE INDEX",
-                                     "DEFAULT",
-                                     "DELETE FROM",
-                                     "DESC",
-                                     "DISTINCT",
-                                     "DROP TABLE",
-                                     "ELSE",
-                                     "END",
-                                     "EXISTS",
-                                     "EXPLAIN",
-                                     "EXPLAIN ANALYZE",
-                                     "FOR UPDATE",
-                                     "FROM",
-                                     "GROUP BY",
-                                     "HAVING",
-                                     "IN",
-                                     "INNER JOIN",
-                                     "INSERT INTO",
-                                     "IS NULL",
-                                     "JOIN",
-                                     "LEFT JOIN",
-                                     "LIKE",
-                                     "LIMIT",
-                                     "NOT NULL",
-                                     "NULL",
-                                     "OFFSET",
-                                     "ON",
-                                     "ON CONFLICT",
-                                     "OR",
-                                     "ORDER BY",
-                                     "PRIMARY KEY",
-                                     "READ ONLY",
-                                     "RETURNING",
-                                     "ROLLBACK",
-                                     "SAVEPOINT",
-                                     "SELECT",
-                                     "SET",
-                                     "SHOW",
-                                     "THEN",
-                                     "TRUNCATE",
-                                     "UNION ALL",
-                                     "UNIQUE",
-                                     "UPDATE",
-                                     "VALUES",
-                                     "WHEN",
-                                     "WHERE",
-                                     "WITH"};
 
 // The line of `text` that holds the character at `position`, and a mark under it.
 std::string ShowPlace(const std::string& text, int position) {
@@ -99,6 +40,26 @@ std::istream* OpenCopyData(std::istream* script) {
   std::cin.clear();
   std::clearerr(stdin);
   return &std::cin;
+}
+
+// Sends the lines before the end marker. After an error it reads on, so that the remaining data is
+// not run as SQL.
+absl::Status SendLines(std::istream* input, const CopySender& send) {
+  absl::Status sent;
+  for (std::string line; std::getline(*input, line) && line != "\\." && line != "\\.\r";) {
+    if (sent.ok()) sent = send(input->eof() ? line : line + "\n");
+  }
+  return sent;
+}
+
+absl::Status SendFile(std::istream* file, const CopySender& send, ProgressLine* progress) {
+  std::string data(64 << 10, '\0');
+  for (size_t sent = 0; file->good(); sent += data.size()) {
+    data.resize(file->read(data.data(), std::ssize(data)).gcount());
+    RETURN_IF_ERROR(send(data));
+    progress->Show(absl::StrCat(sent >> 20, " MB sent"));
+  }
+  return file->bad() ? absl::UnknownError("the file could not be read") : absl::OkStatus();
 }
 
 }  // namespace
@@ -143,7 +104,7 @@ absl::Status Shell::RunScript(std::istream* script) {
 
 bool Shell::TakeLine(const std::string& line, absl::Status* error) {
   const absl::string_view text = absl::StripAsciiWhitespace(line);
-  bool in_transaction = false;
+  bool in_transaction = client_->transaction_mark() != '=';
   const auto goes_on = [&](const absl::Status& done) {
     error->Update(done);
     // After a lost connection the rest of a transaction must not run without its beginning.
@@ -161,52 +122,65 @@ bool Shell::TakeLine(const std::string& line, absl::Status* error) {
     // The word may be a column's name, so it stays in the statement.
     std::printf("A statement is unfinished: end it with ; or drop it with Ctrl-C. \\q quits.\n");
   }
-  for (const std::string& statement : splitter_.Add(line)) {
-    in_transaction = client_->transaction_mark() != '=';
+  const size_t command = splitter_.FindCommand(line);
+  for (const std::string& statement : splitter_.Add(line.substr(0, command))) {
     if (!goes_on(Run(statement))) return false;
+    in_transaction = client_->transaction_mark() != '=';
   }
-  return true;
+  return command == std::string::npos ||
+         goes_on(Command(absl::StripAsciiWhitespace(line.substr(command))));
 }
 
 // --- Statements ---
 
-absl::Status Shell::Run(const std::string& statement) {
+absl::Status Shell::Run(const std::string& statement, Redirection redirection) {
   last_statement_ = statement;
   if (options_.echo) std::printf("%s\n", statement.c_str());
   const Stopwatch watch;
-  const SqlHearer hearer{
-      .answer = [this](const SqlAnswer& answer) { Print(answer); },
-      .notice = [](const std::string& text) { std::fputs(Printable(text).c_str(), stderr); },
-      .copy_in = [this, data = static_cast<std::istream*>(
-                            nullptr)]() mutable -> std::optional<std::string> {
-        std::string line;
-        if (data == nullptr) data = OpenCopyData(script_);
-        if (!std::getline(*data, line) || line == "\\." || line == "\\.\r") return std::nullopt;
-        return data->eof() ? line : line + "\n";
-      },
-      .copy_out =
-          [](const std::string& data) {
-            const std::string bytes = ForStandardOutput(data);
-            std::fwrite(bytes.data(), 1, bytes.size(), stdout);
-          }};
-  const absl::Status done = client_->Run(statement, hearer);
+  ShellOutput* const output = redirection.output != nullptr ? redirection.output : &output_;
+  ProgressLine progress;
+  double printing = 0;  // The time spent on output, which includes the pager.
+  SqlHearer hearer;
+  hearer.answer = [&](const SqlAnswer& answer) {
+    const Stopwatch print_watch;
+    progress.Erase();
+    Print(answer, output);
+    printing += print_watch.milliseconds();
+  };
+  hearer.notice = [&](const std::string& text) {
+    progress.Erase();
+    std::fputs(Styled(Printable(text), "33", stderr).c_str(), stderr);
+  };
+  hearer.copy_in = [&](const CopySender& send) {
+    if (redirection.copy_from != nullptr) return SendFile(redirection.copy_from, send, &progress);
+    return SendLines(OpenCopyData(script_), send);
+  };
+  hearer.copy_out = [&](const std::string& data) {
+    progress.Erase();
+    output->Write(data);
+  };
+  hearer.waiting = [&] { progress.Show("Running"); };
+  absl::Status done = client_->Run(statement, hearer);
+  progress.Erase();
+  done.Update(output->Flush());
   if (!done.ok()) PrintError(done, statement);
-  if (options_.timing) std::printf("Time: %.3f ms\n", watch.milliseconds());
+  if (options_.timing) std::printf("Time: %.3f ms\n", watch.milliseconds() - printing);
   std::fflush(stdout);
   return done;
 }
 
-void Shell::Print(const SqlAnswer& answer) {
-  if (!answer.table) {
-    if (!options_.style.only_rows) std::printf("%s\n", answer.tag.c_str());
-    const bool changes_names = absl::StartsWith(answer.tag, "CREATE") ||
-                               absl::StartsWith(answer.tag, "DROP") ||
-                               absl::StartsWith(answer.tag, "ALTER");
-    if (changes_names) names_known_ = false;
-    return;
+void Shell::Print(const SqlAnswer& answer, ShellOutput* output) {
+  names_known_ = false;
+  const TableStyle& style = options_.style;
+  if (answer.table) {
+    output->WriteTable(*answer.table, style, options_.interactive && options_.pager);
+    if (options_.interactive && !output->redirected()) std::fputs("\n", stdout);
+  } else if (!style.only_rows) {
+    // A command tag would make CSV or JSON output invalid.
+    const bool for_programs =
+        style.layout == TableStyle::Layout::kCsv || style.layout == TableStyle::Layout::kJson;
+    std::fprintf(for_programs ? stderr : stdout, "%s\n", answer.tag.c_str());
   }
-  std::fputs(ForStandardOutput(Draw(*answer.table, options_.style)).c_str(), stdout);
-  if (options_.interactive) std::fputs("\n", stdout);
 }
 
 void Shell::Report(const absl::Status& error) {
@@ -217,7 +191,8 @@ void Shell::PrintError(const absl::Status& error, const std::string& statement) 
   last_printed_ = error;
   const sql::ErrorReport report = sql::ReportOf(error);
   std::fflush(stdout);
-  std::fprintf(stderr, "ERROR:  %s\n", Printable(report.message).c_str());
+  std::fprintf(stderr, "%s  %s\n", Styled("ERROR:", "1;31", stderr).c_str(),
+               Printable(report.message).c_str());
   if (report.position >= 0)
     std::fputs(Printable(ShowPlace(statement, report.position)).c_str(), stderr);
   if (!report.detail.empty())
@@ -226,13 +201,8 @@ void Shell::PrintError(const absl::Status& error, const std::string& statement) 
 }
 
 absl::StatusOr<ResultTable> Shell::Ask(const std::string& query) {
-  ResultTable table;
-  SqlHearer hearer;
-  hearer.answer = [&table](const SqlAnswer& answer) {
-    if (answer.table) table = Escaped(*answer.table);
-  };
-  RETURN_IF_ERROR(client_->Run(query, hearer));
-  return table;
+  ASSIGN_OR_RETURN(ResultTable table, client_->Ask(query));
+  return Escaped(std::move(table));
 }
 
 absl::Status Shell::Command(absl::string_view line) { return ShellCommands(this).Run(line); }
@@ -241,7 +211,7 @@ absl::Status Shell::Command(absl::string_view line) { return ShellCommands(this)
 
 void Shell::Converse(const std::string& history_file) {
   Ask("SET isochron.keep_timeline = on").status().IgnoreError();
-  LineEditor editor(history_file, [this](const std::string& word) { return Complete(word); });
+  LineEditor editor(history_file, [this](const auto&... parts) { return Complete(parts...); });
   while (!leaving_) {
     std::string line;
     switch (editor.Read(Prompt(), &line)) {
@@ -272,28 +242,31 @@ std::string Shell::Prompt() const {
                       mark == '=' ? "" : std::string(1, mark), "> ");
 }
 
-std::vector<std::string> Shell::Complete(const std::string& word) {
-  if (!names_known_ && client_->transaction_mark() == '=') {
-    names_.clear();
-    const absl::StatusOr<ResultTable> names =
-        Ask("SELECT table_name FROM information_schema.tables UNION SELECT column_name FROM "
-            "information_schema.columns WHERE table_schema = 'public'");
-    if (names.ok()) {
-      for (const auto& row : names->rows) names_.push_back(row.at(0).value_or(""));
-    }
-    names_known_ = true;
+absl::Status Shell::LoadNames() {
+  ASSIGN_OR_RETURN(
+      const ResultTable columns,
+      Ask("SELECT c.oid::regclass::text, quote_ident(attname) FROM pg_class c JOIN pg_attribute ON "
+          "attrelid = c.oid WHERE relkind IN ('r', 'v', 'm') AND attnum > 0 AND NOT attisdropped"));
+  ASSIGN_OR_RETURN(const ResultTable settings, Ask("SELECT name FROM pg_settings"));
+  names_ = {};
+  for (const auto& row : columns.rows)
+    names_.tables[row[0].value_or("")].push_back(row[1].value_or(""));
+  for (const auto& row : settings.rows) names_.settings.push_back(row[0].value_or(""));
+  return absl::OkStatus();
+}
+
+std::optional<std::vector<std::string>> Shell::Complete(const std::string& before,
+                                                        const std::string& word,
+                                                        const std::string& after) {
+  if (word.starts_with('\\')) {
+    std::vector<std::string> commands = ShellCommands::Names();
+    std::erase_if(commands, [&](const std::string& name) { return !name.starts_with(word); });
+    return commands;
   }
-  std::vector<std::string> fitting;
-  for (const char* const keyword : kKeywords) {
-    if (!word.empty() && absl::StartsWithIgnoreCase(keyword, word)) fitting.emplace_back(keyword);
-  }
-  for (const std::string& name : names_) {
-    if (absl::StartsWith(name, word)) fitting.push_back(name);
-  }
-  for (const std::string& command : ShellCommands::Names()) {
-    if (absl::StartsWith(word, "\\") && absl::StartsWith(command, word)) fitting.push_back(command);
-  }
-  return fitting;
+  if (before.starts_with('\\') && before != "\\d " && before != "\\copy ") return std::nullopt;
+  // A query inside a transaction would become a part of it.
+  if (!names_known_ && client_->transaction_mark() == '=') names_known_ = LoadNames().ok();
+  return CompleteSql(absl::StrCat(splitter_.text(), " ", before), word, after, names_);
 }
 
 }  // namespace cli

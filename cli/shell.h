@@ -7,12 +7,15 @@
 
 #include <iosfwd>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "cli/completion.h"
 #include "cli/result_table.h"
+#include "cli/shell_output.h"
 #include "cli/sql_client.h"
 #include "cli/statement_splitter.h"
 
@@ -21,6 +24,7 @@ namespace cli {
 struct ShellOptions {
   TableStyle style;
   bool timing = false;
+  bool pager = true;  // Applies to interactive use only.
   // Show each statement before it runs.
   bool echo = false;
   // Continue a script after an error.
@@ -45,17 +49,25 @@ class Shell {
 
  private:
   friend class ShellCommands;
-  struct Input;  // A source of lines. Scripts may include other scripts.
+
+  // Replaces the usual source and destination of one statement's data.
+  struct Redirection {
+    std::istream* copy_from;
+    ShellOutput* output;
+  };
 
   // Processes one input line. Returns false if execution should stop.
   bool TakeLine(const std::string& line, absl::Status* error);
-  absl::Status Run(const std::string& statement);
+  absl::Status Run(const std::string& statement, Redirection redirection = {});
   // Runs the backslash command at the start of `line`.
   absl::Status Command(absl::string_view line);
-  void Print(const SqlAnswer& answer);
+  void Print(const SqlAnswer& answer, ShellOutput* output);
   void PrintError(const absl::Status& error, const std::string& statement);
   std::string Prompt() const;
-  std::vector<std::string> Complete(const std::string& word);
+  std::optional<std::vector<std::string>> Complete(const std::string& before,
+                                                   const std::string& word,
+                                                   const std::string& after);
+  absl::Status LoadNames();
   // Runs an internal query and returns its rows without printing them.
   absl::StatusOr<ResultTable> Ask(const std::string& query);
 
@@ -65,7 +77,8 @@ class Shell {
   std::istream* script_ = nullptr;  // For COPY FROM STDIN.
   std::string last_statement_;
   absl::Status last_printed_;
-  std::vector<std::string> names_;  // Table and column names, for completion.
+  ShellOutput output_;
+  KnownNames names_;
   bool names_known_ = false;
   bool leaving_ = false;
   int depth_ = 0;  // The nesting depth of included files.

@@ -30,16 +30,19 @@ class ShellCommands {
   absl::Status Timing(const std::string& argument);
   absl::Status Expanded(const std::string& argument);
   absl::Status OnlyRows(const std::string& argument);
+  absl::Status Pager(const std::string& argument);
+  absl::Status Go(const std::string& argument);
+  absl::Status GoExpanded(const std::string& argument);
+  absl::Status Edit(const std::string& argument);
+  absl::Status Reset(const std::string& argument);
+  absl::Status Copy(const std::string& argument);
+  absl::Status Output(const std::string& argument);
   absl::Status Watch(const std::string& argument);
   absl::Status Include(const std::string& argument);
   absl::Status Connect(const std::string& argument);
   absl::Status Echo(const std::string& argument);
   absl::Status Describe(const std::string& argument);
-  absl::Status Tables(const std::string& argument);
-  absl::Status Roles(const std::string& argument);
   absl::Status Timeline(const std::string& argument);
-  absl::Status Shards(const std::string& argument);
-  absl::Status TrueTime(const std::string& argument);
 
   // Sets `*value` from "on" or "off", or toggles it if there is no argument.
   absl::Status Switch(const std::string& argument, const char* what, bool* value);

@@ -1,6 +1,7 @@
 #include "cli/sql_client.h"
 
 #include <libpq-fe.h>
+#include <poll.h>
 
 #include <atomic>
 #include <csignal>
@@ -9,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "cli/postgres_connection.h"
 #include "cli/terminal.h"
 #include "runtime/status_macros.h"
@@ -25,8 +27,10 @@ bool IsNumber(Oid type) {
 
 // The cancel handle of the running statement, or null. PQcancel() is safe in a signal handler.
 std::atomic<PGcancel*> running = nullptr;
+std::atomic<bool> cancel_requested = false;
 
 void OnInterrupt(int) {
+  cancel_requested = true;
   char error[256];
   if (PGcancel* const statement = running.load()) PQcancel(statement, error, sizeof(error));
 }
@@ -35,6 +39,7 @@ void OnInterrupt(int) {
 class InterruptsCancel {
  public:
   explicit InterruptsCancel(PGconn* connection) : cancel_(PQgetCancel(connection)) {
+    cancel_requested = false;
     running.store(cancel_);
     before_ = std::signal(SIGINT, OnInterrupt);
   }
@@ -69,20 +74,41 @@ const char* DefaultDatabase(const std::string& info) {
 }
 
 // If `password` is null, libpq takes it from the address or the environment.
-PGconn* Open(const std::string& address, const char* password) {
+PGconn* Open(const std::string& address, const std::string& database, const char* password) {
   const std::string info = ConnectionInfo(address);
   // libpq expands the first dbname as a connection string; a second one overrides its database.
   const char* const names[] = {"dbname", "dbname", "password", "fallback_application_name",
                                nullptr};
-  const char* const values[] = {info.c_str(), DefaultDatabase(info), password, "isochron sql",
-                                nullptr};
+  const char* const values[] = {info.c_str(),
+                                database.empty() ? DefaultDatabase(info) : database.c_str(),
+                                password, "isochron sql", nullptr};
   return PQconnectdbParams(names, values, /*expand_dbname=*/1);
+}
+
+ResultTable::Column ColumnOf(const PGresult* result, int column) {
+  constexpr Oid kBoolean = 16;
+  constexpr Oid kJson = 114;
+  constexpr Oid kJsonb = 3802;
+  const Oid type = PQftype(result, column);
+  return {.name = PQfname(result, column),
+          .right = IsNumber(type),
+          .boolean = type == kBoolean,
+          .json = type == kJson || type == kJsonb};
+}
+
+PGresult* AwaitResult(PGconn* pg, const SqlHearer& hearer) {
+  while (hearer.waiting && PQisBusy(pg) != 0) {
+    pollfd input{PQsocket(pg), POLLIN, 0};
+    if (poll(&input, 1, 200) == 0) hearer.waiting();
+    if (PQconsumeInput(pg) == 0) break;
+  }
+  return PQgetResult(pg);
 }
 
 ResultTable TableOf(const PGresult* result) {
   ResultTable table;
   for (int column = 0; column < PQnfields(result); ++column) {
-    table.columns.push_back({PQfname(result, column), IsNumber(PQftype(result, column))});
+    table.columns.push_back(ColumnOf(result, column));
   }
   table.rows.resize(static_cast<size_t>(PQntuples(result)));
   for (int row = 0; row < PQntuples(result); ++row) {
@@ -108,20 +134,23 @@ struct SqlClient::Connection {
   }
 
   PGconn* const pg;
+  std::string address;                // As the user gave it.
   const SqlHearer* hearer = nullptr;  // The callbacks of the running statements.
 };
 
 SqlClient::SqlClient(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}
 SqlClient::~SqlClient() = default;
 
-absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string& address) {
-  auto connection = std::make_unique<Connection>(Open(address, nullptr));
+absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string& address,
+                                                              const std::string& database) {
+  auto connection = std::make_unique<Connection>(Open(address, database, nullptr));
   if (PQconnectionNeedsPassword(connection->pg) != 0 && IsTerminal()) {
     const std::string password =
         AskSecretly(absl::StrCat("Password of ", PQuser(connection->pg), ": "));
-    connection = std::make_unique<Connection>(Open(address, password.c_str()));
+    connection = std::make_unique<Connection>(Open(address, database, password.c_str()));
   }
   if (PQstatus(connection->pg) != CONNECTION_OK) return connection->CannotConnect();
+  connection->address = address;
   PQsetNoticeProcessor(
       connection->pg,
       [](void* self, const char* text) {
@@ -142,7 +171,7 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
   const InterruptsCancel interrupts(pg);
   absl::Status error;
   if (PQsendQuery(pg, text.c_str()) != 1) error = connection_->Broken();
-  while (PGresult* const result = PQgetResult(pg)) {
+  while (PGresult* const result = AwaitResult(pg, hearer)) {
     error.Update(TakeAnswer(result, hearer));
     PQclear(result);
   }
@@ -157,15 +186,40 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
                "back."});
 }
 
+absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::ConnectToDatabase(
+    const std::string& database) const {
+  return Connect(connection_->address, database);
+}
+
+absl::StatusOr<ResultTable> SqlClient::Ask(const std::string& text) {
+  ResultTable table;
+  SqlHearer hearer;
+  hearer.answer = [&table](const SqlAnswer& answer) {
+    if (answer.table) table = *answer.table;
+  };
+  RETURN_IF_ERROR(Run(text, hearer));
+  return table;
+}
+
+std::string QuotedName(const std::string& name) {
+  return absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
+}
+
+std::string QuotedText(const std::string& text) {
+  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
+}
+
 absl::Status SqlClient::TakeAnswer(void* result, const SqlHearer& hearer) {
   const auto* const answer = static_cast<const PGresult*>(result);
   switch (PQresultStatus(answer)) {
     case PGRES_EMPTY_QUERY:
       return absl::OkStatus();
     case PGRES_COMMAND_OK:
+      if (!hearer.answer) return absl::OkStatus();
       hearer.answer({.table = std::nullopt, .tag = PQcmdStatus(static_cast<PGresult*>(result))});
       return absl::OkStatus();
     case PGRES_TUPLES_OK:
+      if (!hearer.answer) return absl::OkStatus();
       hearer.answer({.table = TableOf(answer), .tag = PQcmdStatus(static_cast<PGresult*>(result))});
       return absl::OkStatus();
     case PGRES_COPY_IN:
@@ -178,13 +232,14 @@ absl::Status SqlClient::TakeAnswer(void* result, const SqlHearer& hearer) {
 }
 
 absl::Status SqlClient::CopyIn(const SqlHearer& hearer) {
-  while (const std::optional<std::string> data = hearer.copy_in()) {
-    if (PQputCopyData(connection_->pg, data->data(), static_cast<int>(data->size())) != 1) {
-      return connection_->Broken();
-    }
-  }
-  if (PQputCopyEnd(connection_->pg, nullptr) != 1) return connection_->Broken();
-  return absl::OkStatus();
+  absl::Status sent = hearer.copy_in([this](const std::string& data) {
+    if (cancel_requested) return sql::SqlError("57014", "canceling statement due to user request");
+    const int put = PQputCopyData(connection_->pg, data.data(), static_cast<int>(data.size()));
+    return put == 1 ? absl::OkStatus() : connection_->Broken();
+  });
+  const char* const failure = sent.ok() && !cancel_requested ? nullptr : "canceled by the client";
+  if (PQputCopyEnd(connection_->pg, failure) != 1) return connection_->Broken();
+  return sent;
 }
 
 absl::Status SqlClient::CopyOut(const SqlHearer& hearer) {

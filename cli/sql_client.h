@@ -21,21 +21,34 @@ struct SqlAnswer {
   std::string tag;  // The command tag, such as "INSERT 0 1".
 };
 
-// Callbacks that receive the output of statements as it arrives.
+using CopySender = std::function<absl::Status(const std::string& data)>;
+
+// Callbacks that receive the output of statements as it arrives. Only those for COPY are required,
+// and only for that statement.
 struct SqlHearer {
   std::function<void(const SqlAnswer& answer)> answer;
   // Notices and warnings: "NOTICE:  relation "t" already exists, skipping".
   std::function<void(const std::string& text)> notice;
-  // Returns the next chunk for COPY FROM STDIN, or nullopt at the end.
-  std::function<std::optional<std::string>()> copy_in;
+  // Sends all data of COPY FROM STDIN. An error cancels the statement.
+  std::function<absl::Status(const CopySender& send)> copy_in;
   // Receives the data of COPY TO STDOUT.
   std::function<void(const std::string& data)> copy_out;
+  // Called several times a second while the server is silent.
+  std::function<void()> waiting;
 };
+
+// These quote an identifier and a string for use in a statement.
+std::string QuotedName(const std::string& name);
+std::string QuotedText(const std::string& text);
 
 class SqlClient {
  public:
-  // `address`: see ConnectionInfo(). Fails with SQLSTATE 08001 and libpq's message.
-  static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address);
+  // `address`: see ConnectionInfo(). Fails with SQLSTATE 08001 and libpq's message. A nonempty
+  // `database` overrides the address's.
+  static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address,
+                                                            const std::string& database = "");
+  // Opens a connection to another database of the same node.
+  absl::StatusOr<std::unique_ptr<SqlClient>> ConnectToDatabase(const std::string& database) const;
   ~SqlClient();
   SqlClient(const SqlClient&) = delete;
   SqlClient& operator=(const SqlClient&) = delete;
@@ -43,6 +56,8 @@ class SqlClient {
   // Runs all statements of `text`, up to the first that fails. SQLSTATE 08006: the connection was
   // lost and the outcome is unknown. The next call connects again.
   absl::Status Run(const std::string& text, const SqlHearer& hearer);
+  // Runs `text` and returns its last result.
+  absl::StatusOr<ResultTable> Ask(const std::string& text);
 
   // '=' between transactions, '*' in one, '!' in one that has failed.
   char transaction_mark() const;

@@ -106,6 +106,17 @@ size_t StatementSplitter::StepOutside(absl::string_view line, size_t i) {
   return i + 1;
 }
 
+size_t StatementSplitter::FindCommand(absl::string_view line) const {
+  StatementSplitter scanner;
+  scanner.inside_ = inside_;
+  scanner.tag_ = tag_;
+  scanner.comments_ = comments_;
+  for (size_t i = 0; i < line.size(); i = scanner.Step(line, i)) {
+    if (line[i] == '\\' && scanner.inside_ == Inside::kNothing) return i;
+  }
+  return absl::string_view::npos;
+}
+
 bool StatementSplitter::empty() const {
   return inside_ == Inside::kNothing && absl::StripAsciiWhitespace(text_).empty();
 }

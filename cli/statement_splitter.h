@@ -15,7 +15,11 @@ class StatementSplitter {
   // Adds a line without its newline. Returns the statements that it completes, with their
   // semicolons.
   std::vector<std::string> Add(absl::string_view line);
+  // Returns the position of the first backslash in `line` that is outside quotes and comments, or
+  // npos.
+  size_t FindCommand(absl::string_view line) const;
 
+  const std::string& text() const { return text_; }
   // Whether no unfinished statement is buffered. Whitespace does not count.
   bool empty() const;
   // Returns the buffered text and resets the splitter.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 
 namespace cli {
 namespace {
@@ -85,6 +86,19 @@ std::string AskSecretly(const std::string& question) {
 }
 
 int TerminalWidth() { return Size().ws_col; }
+
+int TerminalHeight() { return Size().ws_row; }
+
+bool HasScreen(std::FILE* stream) {
+  const char* const kind = std::getenv("TERM");
+  return isatty(fileno(stream)) == 1 && kind != nullptr && std::string(kind) != "dumb";
+}
+
+std::string Styled(const std::string& text, const char* style, std::FILE* stream) {
+  const char* const off = std::getenv("NO_COLOR");
+  if (!HasScreen(stream) || (off != nullptr && *off != '\0')) return text;
+  return std::string("\x1b[") + style + "m" + text + "\x1b[0m";
+}
 
 bool WaitForInterrupt(runtime::Duration at_most) {
   // Poll the flag, because the signal may go to another thread or arrive just before the sleep.

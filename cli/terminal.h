@@ -2,6 +2,7 @@
 #ifndef CLI_TERMINAL_H_
 #define CLI_TERMINAL_H_
 
+#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,12 @@ bool Pause(runtime::Duration length);
 
 // Returns the width in characters, or 80 if standard output is not a terminal.
 int TerminalWidth();
+int TerminalHeight();
+
+// Whether `stream` is a terminal that understands escape sequences.
+bool HasScreen(std::FILE* stream);
+// Returns `text` in an SGR style such as "1;31" if `stream` has a screen and NO_COLOR is not set.
+std::string Styled(const std::string& text, const char* style, std::FILE* stream);
 
 // Switches to the alternate screen until destroyed, with unbuffered keys and no echo or cursor.
 // Standard input and output must be a terminal.
