@@ -151,6 +151,10 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> Maintain(const syntax::Maintenance* command, ResultSink* sink);
   runtime::Task<absl::Status> SetConstraints(const syntax::SetConstraints* set, ResultSink* sink);
 
+  // --- Defined in session_do.cc ---
+  class DoRun;
+  runtime::Task<absl::Status> Do(const syntax::Do* statement, ResultSink* sink);
+
   // --- Defined in session_roles.cc ---
   runtime::Task<absl::Status> ChangeRole(const syntax::ChangeRole* change, ResultSink* sink);
   runtime::Task<absl::Status> WriteRole(SqlTransaction* transaction,

@@ -96,6 +96,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
             const bool all = discard.kind == syntax::Discard::Kind::kAll;
             return Answer(all ? DiscardAll() : absl::OkStatus(), discard.tag, sink);
           },
+          [&](const syntax::Do& block) { return Do(&block, sink); },
           [&](const syntax::Unlisten&) { return sink->Complete("UNLISTEN"); },
           [&](const syntax::LockTable& lock) { return LockTables(&lock, sink); },
           [&](const syntax::SetConstraints& set) { return SetConstraints(&set, sink); },

@@ -22,5 +22,6 @@ add_floor(
     stored_text.cc
     convert_objects.cc
     convert_view.cc
+    do_block.cc
   FLOORS sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

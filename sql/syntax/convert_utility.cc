@@ -103,6 +103,19 @@ absl::StatusOr<Comment> ToComment(const PgQuery__CommentStmt& written, absl::str
   return comment;
 }
 
+absl::StatusOr<Do> ToDo(const PgQuery__DoStmt& written, Conversion* conversion) {
+  Do block;
+  for (const PgQuery__Node* node : List(written.n_args, written.args)) {
+    ASSIGN_OR_RETURN(std::string value, OptionValue(*node->def_elem, conversion));
+    if (absl::string_view(node->def_elem->defname) == "as") {
+      block.body = std::move(value);
+    } else if (value != "plpgsql") {
+      return NotSupported("the language " + value);
+    }
+  }
+  return block;
+}
+
 }  // namespace
 
 absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::string_view text,
@@ -112,6 +125,8 @@ absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::strin
       return ToDiscard(node.discard_stmt->target);
     case PG_QUERY__NODE__NODE_LOCK_STMT:
       return ToLockTable(*node.lock_stmt, conversion);
+    case PG_QUERY__NODE__NODE_DO_STMT:
+      return ToDo(*node.do_stmt, conversion);
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
       return Unlisten{};
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:

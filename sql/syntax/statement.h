@@ -280,6 +280,10 @@ struct Discard {
 // LISTEN is refused, so there is never a channel to leave.
 struct Unlisten {};
 
+struct Do {
+  std::string body;  // In PL/pgSQL (do_block.h).
+};
+
 struct LockTable {
   // In PostgreSQL's order, weakest first.
   enum class Mode : uint8_t {
@@ -350,7 +354,7 @@ struct Statement {
   using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
                             Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
                             CloseCursor, Explain, Discard, Unlisten, LockTable, SetConstraints,
-                            Comment, Maintenance, ChangeRole, DropRole>;
+                            Comment, Maintenance, ChangeRole, DropRole, Do>;
 
   Node node;
   // The source text of this statement alone. A nested statement has the whole text of the enclosing

@@ -1,0 +1,158 @@
+// Runs DO blocks (sql/syntax/do_block.h).
+#include <algorithm>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/session/session_core.h"
+#include "sql/syntax/do_block.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+using syntax::DoStep;
+
+namespace {
+
+// Keeps the first value of a result, and discards the rest.
+class FirstValue final : public ResultSink {
+ public:
+  // Returns nullopt if the statement has no result set, and null if the set is empty.
+  const std::optional<Datum>& value() const { return value_; }
+
+  Task<absl::Status> Columns(std::vector<OutputColumn>) override {
+    value_.emplace();
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Rows(std::vector<Row> rows) override {
+    if (!rows.empty() && !rows.front().empty()) value_ = rows.front().front();
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Complete(std::string) override { co_return absl::OkStatus(); }
+  Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return NoCopy(); }
+  Task<absl::StatusOr<std::optional<std::string>>> CopyData() override { co_return NoCopy(); }
+  Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return NoCopy(); }
+  Task<absl::Status> PutCopyData(std::string) override { co_return NoCopy(); }
+  Task<absl::Status> EndCopyOut() override { co_return NoCopy(); }
+
+ private:
+  static absl::Status NoCopy() { return NotSupported("COPY in a DO block"); }
+
+  std::optional<Datum> value_;
+};
+
+const DoStep* HandlerFor(const DoStep& block, const absl::Status& error) {
+  const std::string state = ReportOf(error).sqlstate;
+  // After an abort, a cancellation or an internal error, the transaction must not go on.
+  if (state.starts_with("40") || state.starts_with("57") || state.starts_with("XX")) return nullptr;
+  const auto matches = [&state](const std::string& prefix) { return state.starts_with(prefix); };
+  for (const DoStep& handler : block.branches) {
+    if (std::ranges::any_of(handler.sqlstates, matches)) return &handler;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+// One run of a DO block, in the session's open transaction block.
+class Session::Core::DoRun {
+ public:
+  explicit DoRun(Core* session) : session_(*session) {}
+
+  Task<absl::Status> Run(const DoStep* step) {
+    switch (step->kind) {
+      case DoStep::Kind::kBlock:
+      case DoStep::Kind::kBranch:
+        co_return co_await (step->branches.empty() ? RunSteps(step) : RunWithHandlers(step));
+      case DoStep::Kind::kIf:
+        for (const DoStep& branch : step->branches) {
+          CO_ASSIGN_OR_RETURN(const std::optional<Datum> holds, co_await RunSql(branch.sql));
+          if (holds && !holds->is_null() && holds->boolean()) co_return co_await RunSteps(&branch);
+        }
+        co_return absl::OkStatus();
+      case DoStep::Kind::kRethrow:
+        co_return handled_;
+      case DoStep::Kind::kReturn:
+        returned_ = true;
+        co_return absl::OkStatus();
+      default:
+        co_return co_await RunCommand(step);
+    }
+  }
+
+ private:
+  Task<absl::Status> RunSteps(const DoStep* block) {
+    for (const DoStep& step : block->steps) {
+      if (!returned_) CO_RETURN_IF_ERROR(co_await Run(&step));
+    }
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> RunWithHandlers(const DoStep* block) {
+    const std::string savepoint;  // No client can use the empty name.
+    session_.block_.Save(savepoint);
+    absl::Status status = co_await RunSteps(block);
+    const DoStep* const handler = status.ok() ? nullptr : HandlerFor(*block, status);
+    if (handler != nullptr) CO_RETURN_IF_ERROR(session_.RollBackTo(savepoint));
+    CO_RETURN_IF_ERROR(session_.block_.Release(savepoint));
+    if (handler == nullptr) co_return status;
+    const absl::Status outer = std::exchange(handled_, status);
+    status = co_await RunSteps(handler);
+    handled_ = outer;
+    co_return status;
+  }
+
+  Task<absl::Status> RunCommand(const DoStep* step) {
+    CO_ASSIGN_OR_RETURN(const std::optional<Datum> value, co_await RunSql(step->sql));
+    if (!value || step->kind == DoStep::Kind::kPerform) co_return absl::OkStatus();
+    if (step->kind == DoStep::Kind::kSql) {
+      co_return SqlError({.sqlstate = sqlstate::kSyntaxError,
+                          .message = "query has no destination for result data",
+                          .hint = "To discard the rows of a query, use PERFORM."});
+    }
+    if (value->is_null()) co_return SqlError("22004", "query string argument of EXECUTE is null");
+    if (step->kind == DoStep::Kind::kExecute) co_return (co_await RunSql(value->text())).status();
+    const std::string& state = step->sqlstates.front();
+    if (state == syntax::kRaisedException) co_return SqlError(state, value->text());
+    session_.Warn(state, value->text());
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::StatusOr<std::optional<Datum>>> RunSql(std::string text) {
+    CO_ASSIGN_OR_RETURN(const auto statements, co_await session_.Parse(std::move(text)));
+    FirstValue result;
+    for (const ParsedStatementPtr& parsed : *statements) {
+      const BoundStatement bound = BoundStatement::Of(parsed);
+      if (std::holds_alternative<syntax::TransactionControl>(bound.statement->node)) {
+        co_return NotSupported("transaction control in a DO block");
+      }
+      if (std::holds_alternative<syntax::Do>(bound.statement->node))
+        co_return NotSupported("DO in a DO block");
+      session_.calls_.locks().BeginAttempt();
+      CO_RETURN_IF_ERROR(co_await session_.RunStatement(&bound, &result));
+    }
+    co_return result.value();
+  }
+
+  Core& session_;
+  bool returned_ = false;
+  // What RAISE without arguments reports.
+  absl::Status handled_ =
+      SqlError("0Z002", "RAISE without parameters cannot be used outside an exception handler");
+};
+
+Task<absl::Status> Session::Core::Do(const syntax::Do* statement, ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(const DoStep block, syntax::ParseDoBlock(statement->body));
+  const bool alone = !block_.open();
+  if (alone) block_.Open(/*is_explicit=*/false, DefaultOptions());
+  DoRun run(this);
+  if (const absl::Status status = co_await run.Run(&block); !status.ok()) {
+    // A position would refer to an inner statement, and not to the text that the client sent.
+    ErrorReport report = ReportOf(status);
+    co_return std::exchange(report.position, -1) < 0 ? status : SqlError(std::move(report));
+  }
+  if (alone) CO_RETURN_IF_ERROR(co_await CommitBlock());
+  co_return co_await sink->Complete("DO");
+}
+
+}  // namespace sql
