@@ -89,6 +89,7 @@ absl::StatusOr<RowFunction> UnnestCall(Binding* binding, std::string_view name,
   ASSIGN_OR_RETURN(RowFunction function,
                    Unnest(named ? call->function->column : name, {array}, position));
   function.named_columns = named;
+  if (name == "regexp_matches") function.columns[0].type = ArrayTypeOf(kTextType);
   return function;
 }
 
@@ -195,10 +196,6 @@ absl::StatusOr<RowFunction> ResolveRowFunction(Binding* binding, const syntax::N
   if (function == "unnest") return Unnest("unnest", std::move(arguments), position);
   if (ReturnsSet(function))
     return UnnestCall(binding, name.back(), function.c_str(), std::move(arguments), position);
-  if (function == "generate_subscripts") {
-    return UnnestCall(binding, "generate_subscripts", "generate_subscripts", std::move(arguments),
-                      position);
-  }
   if (function == "regexp_split_to_table") {
     return UnnestCall(binding, "regexp_split_to_table", "regexp_split_to_array",
                       std::move(arguments), position);
