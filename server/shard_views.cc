@@ -108,8 +108,12 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
   std::map<NodeId, int64_t> replicas;
   std::map<NodeId, int64_t> leads;
   std::map<NodeId, double> requests;
-  for (const Picture::Shard& shard : picture.shards) {
+  // The picture has only the shards with a leader.
+  for (const auto& [group, shard] : directory_.known().shards()) {
+    if (shard.descriptor.range.empty()) continue;
     for (const paxos::Member& member : shard.configuration.members()) ++replicas[member.node];
+  }
+  for (const Picture::Shard& shard : picture.shards) {
     ++leads[shard.leader];
     requests[shard.leader] += shard.load.requests;
   }

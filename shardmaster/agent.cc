@@ -12,6 +12,7 @@
 #include "runtime/world.h"
 #include "shardmaster/master_records.h"
 #include "shardmaster/reshape.h"
+#include "truetime/truetime.h"
 
 namespace shardmaster {
 
@@ -42,7 +43,9 @@ Task<absl::Status> Carry(std::shared_ptr<paxos::Group> group, wire::ChangeReques
 
 }  // namespace
 
-void ShardAgent::Start(paxos::Host* host, txn::ShardServer* shards) {
+void ShardAgent::Start(paxos::Host* host, txn::ShardServer* shards,
+                       const truetime::TrueTime* truetime) {
+  truetime_ = truetime;
   host_ = host;
   shards_ = shards;
   gauge_.Start(host);
@@ -62,6 +65,7 @@ Task<void> ShardAgent::Close() {
 
 Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
   wire::LeadsReply reply;
+  reply.set_time_unsafe(truetime_ != nullptr && !truetime_->TimeSafe());
   for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
     if (!group->leading()) continue;
     const std::optional<cluster::ShardRecord> record = cluster::RecordOf(group.get());

@@ -26,8 +26,9 @@ class ShardAgent {
  public:
   explicit ShardAgent(runtime::World* world) : world_(*world), gauge_(world) {}
 
-  // Starts serving requests. `host` and its `shards` must stay alive until Close() completes.
-  void Start(paxos::Host* host, txn::ShardServer* shards);
+  // Starts serving requests. The arguments must stay alive until Close() completes.
+  void Start(paxos::Host* host, txn::ShardServer* shards,
+             const truetime::TrueTime* truetime = nullptr);
   runtime::Task<void> Close();
 
  private:
@@ -38,6 +39,7 @@ class ShardAgent {
   runtime::World& world_;
   paxos::Host* host_ = nullptr;
   txn::ShardServer* shards_ = nullptr;
+  const truetime::TrueTime* truetime_ = nullptr;
   ShardGauge gauge_;
   std::vector<runtime::Network::Registration> answering_;
 };

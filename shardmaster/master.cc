@@ -313,7 +313,8 @@ Task<Picture> ShardMaster::TakePicture() {
     picture.nodes.push_back(
         {.node = nodes[i],
          .zone = record->second.zone,
-         .standing = answers ? Picture::Standing::kAlive : Picture::Standing::kSilent});
+         .standing = answers ? Picture::Standing::kAlive : Picture::Standing::kSilent,
+         .can_lead = answers && !replies[i]->time_unsafe()});
     if (!answers) continue;
     for (const wire::LeadsReply::Led& led : replies[i]->shards()) {
       const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());

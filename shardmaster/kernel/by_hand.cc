@@ -154,6 +154,11 @@ absl::StatusOr<Order> TransferLeader(const Picture& picture, GroupId group, Node
   if (node->standing != Picture::Standing::kAlive) {
     return Refuse(absl::StrCat("node ", to.value(), " does not answer, and could not lead"));
   }
+  if (!node->can_lead) {
+    return absl::UnavailableError(
+        absl::StrCat("node ", node->node.value(),
+                     " cannot lead: it does not answer, or its clock is not time-safe"));
+  }
   return Order{.kind = Order::Kind::kLead,
                .group = group,
                .node = to,

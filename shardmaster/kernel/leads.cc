@@ -39,6 +39,7 @@ const Seat* FindLeader(const Ledger& ledger, size_t shard) {
   for (const Seat& seat : ledger.seats(shard)) {
     const Ledger::Node& node = ledger.node(seat.node);
     if (!seat.member->voter || !node.takes() || node.id == ledger.shard(shard).leader) continue;
+    if (!node.can_lead) continue;
     if (best != nullptr) {
       const Ledger::Node& other = ledger.node(best->node);
       const bool in_place = InPlace(ledger, shard, node);
@@ -52,8 +53,8 @@ const Seat* FindLeader(const Ledger& ledger, size_t shard) {
 }
 
 std::string Compare(const Ledger::Node& from, const Ledger::Node& to) {
-  return absl::StrCat("node ", from.id.value(), " leads weight ", FormatWeight(from.leads),
-                      ", node ", to.id.value(), " ", FormatWeight(to.leads));
+  return absl::StrCat("node ", from.id.value(), " has a leader load of ", FormatWeight(from.leads),
+                      ", and node ", to.id.value(), " only ", FormatWeight(to.leads));
 }
 
 }  // namespace
@@ -115,7 +116,7 @@ std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard) {
       !whole.range.Contains(at)) {
     return std::nullopt;
   }
-  std::string reason = absl::StrCat(Compare(*from, to), ", and ", parts, " of ", kParts,
+  std::string reason = absl::StrCat(Compare(*from, to), "; ", parts, " of ", kParts,
                                     " parts of this shard level that");
   ledger->SetBusy(shard);
   // Account for the hand-over that will follow the split.

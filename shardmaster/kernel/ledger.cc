@@ -35,7 +35,8 @@ void Ledger::AddNodes() {
     nodes_.push_back({.id = node.node,
                       .zone = static_cast<size_t>(zone - zones_.begin()),
                       .standing = node.standing,
-                      .drained = node.drained});
+                      .drained = node.drained,
+                      .can_lead = node.can_lead});
   }
   // A member's node counts as dead if the picture has no record of it.
   std::vector<NodeId> members;

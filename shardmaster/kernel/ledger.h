@@ -27,6 +27,7 @@ class Ledger {
     size_t zone = 0;
     Picture::Standing standing = Picture::Standing::kAlive;
     bool drained = false;
+    bool can_lead = true;
     // The total weights of the node's replicas and leaders; see shard_load.h.
     double replicas = 0;
     double leads = 0;

@@ -46,6 +46,8 @@ struct Picture {
     Standing standing = Standing::kAlive;
     // All replicas must move off this node.
     bool drained = false;
+    // False if the node did not answer in this round, or if its clock is not time-safe.
+    bool can_lead = true;
   };
   struct Shard {
     storage::GroupId group;

@@ -72,6 +72,17 @@ TEST(DecideTest, NewNodesTakeTheirShareOfReplicasAndLeads) {
   EXPECT_LE(Spread(LeadWeights(picture)), 1);
 }
 
+TEST(DecideTest, ANodeThatCannotLeadKeepsItsReplicasAndGetsNoLeaders) {
+  Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 6);
+  picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
+  picture.nodes[2].can_lead = false;
+  for (Picture::Shard& shard : picture.shards) shard.leader = NodeId(1);
+  FollowAll(&picture);
+  EXPECT_EQ(LeadWeights(picture)[NodeId(2)], 3);
+  EXPECT_EQ(LeadWeights(picture)[NodeId(3)], 0);
+  EXPECT_EQ(ReplicaWeights(picture)[NodeId(3)], 6);
+}
+
 TEST(DecideTest, RebalancingMakesNoNeedlessCopies) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 5);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c"), On(4, "a")};
