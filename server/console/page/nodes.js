@@ -1,0 +1,89 @@
+// The headline with the cluster's problems, and a card for each node.
+import {h} from './dom.js';
+import {nodeButtons} from './experiments.js';
+import {clockOf, consoleOf, isLiar, isTimeSafe, rows, state} from './state.js';
+import {bytes, chart, colourOf, count, duration, plural, sum} from './widgets.js';
+
+// A lock wait or a prepared transaction of this age is worth a look.
+const STUCK_MS = 2000;
+
+// Returns the node's state as a badge and, if something is wrong, as a sentence.
+function conditionOf({node, live, drained}) {
+  const clock = clockOf(node);
+  const cut = Math.ceil(state.self.faults[node]?.cut_for / 1000);
+  if (cut > 0) return {badge: `cut off for ${cut} s`, problem: `Node ${node} is cut off`};
+  if (!live) return {badge: 'silent', problem: `Node ${node} does not answer`};
+  if (isLiar(node)) return {badge: 'clock lies', problem: `The clock of node ${node} lies`};
+  if (clock && !isTimeSafe(clock)) {
+    return {badge: clock.state, problem: `The clock of node ${node} is ${clock.state}`};
+  }
+  return {badge: drained ? 'drained' : 'live'};
+}
+
+function warnings() {
+  const waits = rows('lock_waits').filter((wait) => wait.since > STUCK_MS);
+  const prepared = rows('transactions').filter((t) => t.state === 'prepared' && t.age > STUCK_MS);
+  const link = (text) => h('a.warn', {href: '#activity'}, text);
+  return [
+    waits.length > 0 && link(plural(waits.length, 'long lock wait')),
+    prepared.length > 0 && link(plural(prepared.length, 'old prepared transaction')),
+  ];
+}
+
+function unreachable() {
+  const {failure, self} = state;
+  const headline = (text) => h('h1', h('span.dot.bad'), text);
+  if (failure.status) return [headline('The node refuses this page'), h('p', failure.message)];
+  const others = Object.keys(self?.consoles ?? {})
+    .filter((node) => Number(node) !== self.node && self.consoles[node]);
+  return [
+    headline('This node does not answer'),
+    h('p.muted', 'The page keeps trying. ',
+      others.map((node) => h('a', {href: consoleOf(node)}, `Open node ${node}`))),
+  ];
+}
+
+export function health() {
+  if (state.failure) return unreachable();
+  const shards = rows('shards');
+  const leaderless = shards.filter((shard) => shard.leader === null).length;
+  const [first, ...more] = [
+    ...rows('nodes').map((node) => conditionOf(node).problem),
+    leaderless > 0 && `${plural(leaderless, 'shard')} without a leader`,
+    state.self.not_ready && `This node is not ready: ${state.self.not_ready}`,
+  ].filter(Boolean);
+  const tone = leaderless > 0 || state.self.not_ready ? 'bad' : first ? 'warn' : 'good';
+  const facts = [
+    plural(rows('nodes').length, 'node'),
+    plural(shards.length, 'shard'),
+    bytes(sum(shards, (shard) => shard.bytes)),
+    `${count(sum(shards, (shard) => shard.requests))} requests/s`,
+  ];
+  return [
+    h('h1', h(`span.dot.${tone}`), first ?? 'All shards are serving'),
+    h('p.muted', (more.length > 0 ? more : facts).join(' · '), ' ', warnings()),
+  ];
+}
+
+export function nodeCards() {
+  const top = Math.max(10, ...[...state.requests.values()].flat().map((sample) => sample.value));
+  const figure = (value, name) => h('div', h('b', value), h('small', name));
+  return rows('nodes').map((node) => {
+    const {badge, problem} = conditionOf(node);
+    const title = `SQL at ${node.sql_address}, started ${duration(Date.now() - node.started)} ago`;
+    return h(`section.card.${problem ? 'down' : ''}`, {'data-key': node.node},
+      h('.heading', {title},
+        h('span.dot', {style: colourOf(node.node)}),
+        h('h2', `Node ${node.node}`),
+        h('small', node.zone && `zone ${node.zone}`),
+        h(`span.badge.${problem ? 'bad' : 'good'}`, badge)),
+      h('.figures',
+        figure(count(node.leads), 'leaders'),
+        figure(count(node.replicas), 'replicas'),
+        node.live
+          ? figure(count(node.requests), 'requests/s')
+          : figure(count(node.suspicion), 'suspicion')),
+      chart([[node.node, state.requests.get(node.node) ?? []]], top),
+      state.self.experiments && nodeButtons(node.node));
+  });
+}

@@ -1,0 +1,64 @@
+// The page's knowledge of the cluster, and the polls that refresh it.
+import {call} from './api.js';
+import {HISTORY_MS} from './widgets.js';
+
+const POLL_TIMEOUT_MS = 8000;
+
+export const state = {
+  self: null, // The reply of the action `node`.
+  failure: null, // The error of the last poll.
+  views: {}, // The rows of each view; null if the node cannot read it.
+  epsilons: new Map(), // The recent samples of each node.
+  requests: new Map(),
+};
+
+export const rows = (view) => state.views[view] ?? [];
+export const clockOf = (node) => rows('truetime').find((clock) => clock.node === node);
+export const isLiar = (node) => rows('truetime').some((clock) => clock.liars?.includes(node));
+export const isTimeSafe = (clock) => ['synchronised', 'holdover'].includes(clock.state);
+export const isBounded = (clock) => clock.state !== 'waiting';
+export const consoleOf = (node) => `${location.protocol}//${state.self.consoles[node]}/`;
+
+function remember(history, node, value) {
+  const time = Date.now();
+  const recent = (history.get(node) ?? []).filter((sample) => time - sample.time < HISTORY_MS);
+  history.set(node, [...recent, {time, value}]);
+}
+
+// A waiting transaction repeats its request every few seconds, and the view times only the last.
+function extendWaits(waits) {
+  const nameOf = (wait) => `${wait.waiter} ${wait.holder}`;
+  const starts = new Map(rows('lock_waits').map((wait) => [nameOf(wait), wait.start]));
+  for (const wait of waits) {
+    wait.start = starts.get(nameOf(wait)) ?? Date.now() - wait.since;
+    wait.since = Date.now() - wait.start;
+  }
+}
+
+async function readViews(...names) {
+  const views = await call('views', {names}, POLL_TIMEOUT_MS);
+  extendWaits(views.lock_waits ?? []);
+  Object.assign(state.views, views);
+  for (const clock of views.truetime?.filter(isBounded) ?? []) {
+    remember(state.epsilons, clock.node, clock.epsilon);
+  }
+  for (const node of views.nodes ?? []) remember(state.requests, node.node, node.requests);
+}
+
+// Calls `changed` after each poll. A hidden tab polls once a minute, which keeps its login alive.
+export function watch(changed) {
+  async function repeat(pauseMs, poll) {
+    for (let last = 0; ; await new Promise((wake) => setTimeout(wake, pauseMs))) {
+      if (document.hidden && Date.now() - last < 60_000) continue;
+      last = Date.now();
+      state.failure = await poll().then(() => null, (error) => error);
+      changed();
+    }
+  }
+  repeat(500, async () => {
+    [state.self] = await Promise.all([call('node', {}, POLL_TIMEOUT_MS), readViews('truetime')]);
+  });
+  repeat(1000, () => readViews('nodes', 'shards'));
+  repeat(1500, () => readViews('lock_waits', 'transactions',
+    ...(location.hash === '#activity' ? ['sessions', 'slow_statements'] : ['operations'])));
+}

@@ -1,0 +1,51 @@
+// Draws the rows of isochron.timeline, with a lane for the gateway and one for each shard.
+import {h} from './dom.js';
+import {axis, duration, sum} from './widgets.js';
+
+const HIDDEN = 'hidden commit wait';
+// The first word that a step's name contains gives its colour.
+const COLOURS = [
+  ['commit wait', 'amber'], ['lock wait', 'bad'], ['replication', 'blue'], ['prepare', 'violet'],
+  ['lock', 'accent'], ['read', 'accent'], ['', 'muted'],
+];
+
+const colourOf = (name) => `color: var(--${COLOURS.find(([word]) => name.includes(word))[1]});`;
+const lengthOf = (steps) => sum(steps, (step) => step.length);
+
+// The whole commit wait starts with replication. Only the part that outlasts it adds latency.
+function splitCommitWait(steps) {
+  const exposed = lengthOf(steps.filter((step) => step.name === 'commit wait'));
+  return steps.map((step) => {
+    if (step.name === 'commit wait') return {...step, name: 'exposed commit wait'};
+    if (step.name !== 'whole commit wait') return step;
+    return {...step, name: HIDDEN, length: Math.max(0, step.length - exposed)};
+  });
+}
+
+function lane(shard, steps, total) {
+  const bars = steps.map(({name, begin, length, detail}) =>
+    h(`.step.${name === HIDDEN ? 'beside' : ''}`, {
+      title: `${name}: ${duration(length)}\n${detail ?? ''}`,
+      style: `left: ${(100 * begin) / total}%; width: ${(100 * length) / total}%;` + colourOf(name),
+    }));
+  return h('.lane', h('span', shard === null ? 'gateway' : `shard ${shard}`), h('.track', bars),
+    h('small', duration(lengthOf(steps.filter((step) => step.name !== HIDDEN)))));
+}
+
+export function timeline(rows) {
+  const steps = splitCommitWait(rows
+    .filter(([name]) => name !== "leader's disk") // It is a part of replication.
+    .map(([name, shard, begin, length, , detail]) =>
+      ({name, shard, begin: +begin, length: +length, detail})));
+  const total = steps.reduce((end, step) => Math.max(end, step.begin + step.length), 0);
+  const lanes = [...Map.groupBy(steps, (step) => step.shard)].sort(([a], [b]) => a - b);
+  const legend = [...Map.groupBy(steps, (step) => step.name)].map(([name, same]) => h('small',
+    h(`span.dot.${name === HIDDEN ? 'beside' : ''}`, {style: colourOf(name)}),
+    `${name} `, h('b', duration(lengthOf(same)))));
+  return h('section.card.timeline',
+    h('.heading', h('h2', 'Where the transaction spent its time'), h('b', duration(total))),
+    lanes.map(([shard, own]) => lane(shard, own, total)),
+    h('.lane', h('span'), axis('0', duration(total / 2), duration(total))),
+    h('.legend', legend),
+    steps.filter((step) => step.detail).map((step) => h('p', h('small', step.detail))));
+}
