@@ -128,7 +128,7 @@ class GenerateCommand final : public Command {
       std::error_code ignored;  // The write below fails too.
       std::filesystem::create_directories(path.parent_path(), ignored);
       if (!(std::ofstream(path) << text).flush())
-        return Refuse(absl::UnknownError("cannot write " + path.string()));
+        return Refuse(absl::FailedPreconditionError("cannot write " + path.string()));
     }
     return kExitOk;
   }

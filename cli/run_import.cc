@@ -138,7 +138,9 @@ class Import {
           client_.Ask(absl::StrCat("CREATE TABLE ", table_, " (", absl::StrJoin(parts, ", "), ")"))
               .status());
     }
+    ProgressLine progress;
     SqlHearer hearer;
+    hearer.waiting = [&] { progress.Show("Writing"); };
     hearer.copy_in = [this](const CopySender& send) { return SendRows(send); };
     return client_.Run(
         absl::StrCat("COPY ", table_, " (", absl::StrJoin(names, ", "), ") FROM STDIN"), hearer);

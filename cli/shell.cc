@@ -59,7 +59,8 @@ absl::Status SendFile(std::istream* file, const CopySender& send, ProgressLine* 
     RETURN_IF_ERROR(send(data));
     progress->Show(absl::StrCat(sent >> 20, " MB sent"));
   }
-  return file->bad() ? absl::UnknownError("the file could not be read") : absl::OkStatus();
+  return file->bad() ? absl::FailedPreconditionError("the file could not be read")
+                     : absl::OkStatus();
 }
 
 }  // namespace

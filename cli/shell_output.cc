@@ -16,7 +16,7 @@ namespace cli {
 namespace {
 
 absl::Status CannotWrite(const std::string& what) {
-  return absl::UnknownError(
+  return absl::FailedPreconditionError(
       absl::StrCat("cannot write ", what, ": ", std::generic_category().message(errno)));
 }
 

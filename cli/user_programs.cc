@@ -41,7 +41,7 @@ bool ShowInPager(const std::string& text) {
 absl::StatusOr<std::string> EditInEditor(const std::string& text) {
   std::string path = VariableOr("TMPDIR", "/tmp") + "/isochron-XXXXXX.sql";
   const int descriptor = mkstemps(path.data(), 4);
-  if (descriptor < 0) return absl::UnknownError(absl::StrCat("cannot create ", path));
+  if (descriptor < 0) return absl::FailedPreconditionError(absl::StrCat("cannot create ", path));
   close(descriptor);
   std::ofstream(path) << text << "\n";
   const std::string editor = VariableOr("VISUAL", VariableOr("EDITOR", "vi"));
@@ -50,7 +50,7 @@ absl::StatusOr<std::string> EditInEditor(const std::string& text) {
   std::ifstream file(path);
   unlink(path.c_str());
   if (status != 0)
-    return absl::UnknownError(
+    return absl::FailedPreconditionError(
         absl::StrCat("the editor ", editor, " failed; set EDITOR to choose another"));
   return std::string(std::istreambuf_iterator<char>(file), {});
 }

@@ -3,6 +3,7 @@
 Usage: shell_session_test.py ISOCHRON [TEST...]
 """
 
+import json
 import os
 import pty
 import select
@@ -31,10 +32,10 @@ class Shell(unittest.TestCase):
                               timeout=LIMIT, check=False, **options)
         return done.stdout
 
-    def open_terminal(self, *flags):
+    def open_terminal(self, *flags, **variables):
         self.terminal, side = pty.openpty()
         process = subprocess.Popen([*self.shell, *flags], stdin=side, stdout=side, stderr=side,
-                                   env={"HOME": self.folder, "TERM": "dumb"})
+                                   env={"HOME": self.folder, "TERM": "dumb", **variables})
         for cleanup in (lambda: os.close(side), lambda: os.close(self.terminal), process.wait,
                         process.kill):
             self.addCleanup(cleanup)
@@ -68,6 +69,54 @@ class Shell(unittest.TestCase):
     def test_copy_reads_standard_input(self):
         self.assertEqual("COPY 2\n",
                          self.run_command(*self.shell, "-c", "COPY t FROM STDIN", input="a\nb\n"))
+
+    def test_csv_and_json(self):
+        query = ["-c", "BEGIN; SELECT 1.50 a, 'x,\"y' b, '' c, NULL d, true e, 'NaN'::real f"]
+        self.assertEqual(b'a,b,c,d,e,f\n1.50,"x,""y","",,t,NaN\n',
+                         subprocess.check_output([*self.shell, "--csv", *query]))
+        self.assertEqual([{"a": 1.5, "b": 'x,"y', "c": "", "d": None, "e": True, "f": "NaN"}],
+                         json.loads(subprocess.check_output([*self.shell, "--json", *query])))
+
+    def test_files_of_the_client(self):
+        shown = self.run_command(*self.shell, "-At", "--keep-going", cwd=self.folder, input=r"""
+            \copy (SELECT 'a, to b' FROM generate_series(1, 2)) TO 'my rows' (FORMAT csv)
+            \copy t(v) from 'my rows' csv
+            \o script
+            SELECT 'TABLE t;';
+            \o
+            \i script
+            SELECT 'SELECT ''\g''' \g script
+            \i script
+            TABLE t \g /dev/full
+            \copy t from .""")
+        self.assertEqual("a, to b\na, to b\n\\g\n"
+                         "ERROR:  cannot write /dev/full: No space left on device\n"
+                         "ERROR:  the file could not be read\n", shown)
+
+    def test_expanded_display_and_the_editor(self):
+        self.open_terminal(EDITOR="sed -i s/6/7/")
+        self.assertIn("a | 1", self.type("SELECT 1 a \\gx"))
+        self.type("\\x auto")
+        self.assertIn("RECORD", self.type("SELECT repeat('x', 99);"))
+        self.assertNotIn("RECORD", self.type("SELECT 6 * 6;"))
+        self.assertIn("42", self.type("\\e"))
+        self.type("SELECT 41 + 1;")
+        self.assertNotIn("42", self.type("\\e"), "an unchanged statement does not run again")
+
+    def test_pager_colour_and_progress(self):
+        self.open_terminal(TERM="xterm", PAGER="sed s/^/paged/")
+        self.assertNotIn("paged", self.type("SELECT 1;"))
+        self.assertIn("paged(99 rows)", self.type("SELECT generate_series(1, 99);"))
+        self.assertIn("\x1b[1;31mERROR:", self.type("SELECT 1 / 0;"))
+        self.type("SELECT pg_sleep(30);", "Ctrl-C cancels\x1b[K")
+
+    def test_completion_knows_the_place(self):
+        self.node.sql("CREATE TABLE zoo (zebra int); CREATE TABLE other (zero int)")
+        self.open_terminal()
+        self.assertIn("(0 rows)", self.type("sel\t 'ü' fro\t z\t WHERE z\t = 1;"))
+        self.assertIn("(0 rows)", self.type("SELECT 1 FROM zoo, other o WHERE o.z\t = 1;"))
+        self.assertIn("4MB", self.type("SHOW work_\t;"))
+        self.assertIn("Timing is on", self.type("\\timi\t"))
 
     def test_control_characters_never_reach_a_terminal(self):
         self.node.sql('CREATE TABLE "a\x1b[2J" (n int)')

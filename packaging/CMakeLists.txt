@@ -1,0 +1,16 @@
+# The rules of `cmake --install`. scripts/package builds the packages from their result.
+
+install(TARGETS isochron DESTINATION bin)
+install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../LICENSE
+        DESTINATION share/doc/isochron)
+install(DIRECTORY ../docs DESTINATION share/doc/isochron)
+install(FILES isochron.toml ../scripts/tour.sql DESTINATION share/isochron)
+install(FILES isochron.sysusers DESTINATION lib/sysusers.d RENAME isochron.conf)
+
+# These steps run at install time, because --prefix may change the prefix.
+install(CODE "set(packaging [[${CMAKE_CURRENT_SOURCE_DIR}]])")
+install(CODE [[
+  set(root $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX})
+  configure_file(${packaging}/isochron.service.in ${root}/lib/systemd/system/isochron.service @ONLY)
+  execute_process(COMMAND ${root}/bin/isochron generate ${root}/share COMMAND_ERROR_IS_FATAL ANY)
+]])
