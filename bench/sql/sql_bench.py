@@ -1,11 +1,13 @@
 """Compares the CPU time per statement with PostgreSQL's, in alternating runs on one machine.
 
-Usage: sql_bench.py ISOCHRON [--only NAME,...] [--clients N] [--rounds N] [--json FILE]
+Usage: sql_bench.py ISOCHRON [--only NAME,...] [--clients N] [--rounds N] [--rows N] [--json FILE]
 
 pgbench sends prepared statements. The figure is the CPU time of the server's processes per
 transaction, as the kernel reports it, so other load on the machine affects it less than it would
 affect throughput. PostgreSQL is a single server that syncs each commit. It is left out unless its
 Debian package (postgresql) is installed and the benchmark runs as root.
+
+The part `large` instead measures the elapsed time of statements over a table of --rows rows.
 """
 
 import argparse
@@ -13,11 +15,11 @@ import json
 import os
 import shutil
 import statistics
-import subprocess
 import sys
 import tempfile
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from large_tables import report_large  # noqa: E402
 from servers import Isochron, PostgreSql, Server, pgbench  # noqa: E402
 
 ROWS = 100_000  # pgbench's accounts at scale 1.
@@ -73,15 +75,16 @@ def measure(server: Server, work: str | list[str], transactions: int, clients: i
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("isochron")
-    parser.add_argument("--only", default=",".join(STATEMENTS), help="%(default)s")
+    parser.add_argument("--only", default=",".join([*STATEMENTS, "large"]), help="%(default)s")
     parser.add_argument("--clients", type=int, default=16)
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
-    names = flags.only.split(",")
+    names = [name for name in flags.only.split(",") if name != "large"]
     for name in names:
         if name not in STATEMENTS:
-            parser.error(f"there is no statement '{name}'; there are: {', '.join(STATEMENTS)}")
+            parser.error(f"there is no statement '{name}'; there are: {parser.get_default('only')}")
     if not shutil.which("pgbench"):
         parser.error("pgbench is not installed (Debian: postgresql-contrib)")
     with tempfile.TemporaryDirectory() as folder:
@@ -96,16 +99,9 @@ def main() -> None:
                 )
             if PostgreSql.binaries():
                 servers.append(PostgreSql(folder))
-            for server in servers:
-                pgbench(server, "-i", "-q", "-s", str(SCALE))
-                subprocess.run(
-                    [
-                        "psql", "-q", "-h", "127.0.0.1", "-p", str(server.port), "-U", server.user,
-                        "-c", "CREATE TABLE notes (id bigint PRIMARY KEY, text text)", server.user,
-                    ],
-                    check=True,
-                )
-            figures = report(servers, names, flags)
+            figures = report(servers, names, flags) if names else []
+            if "large" in flags.only.split(","):
+                figures += report_large(servers[1:], flags.rows)
         finally:
             for server in reversed(servers):
                 server.end()
@@ -117,6 +113,9 @@ def main() -> None:
 def report(
     servers: list[Server], names: list[str], flags: argparse.Namespace
 ) -> list[dict[str, str | float]]:
+    for server in servers:
+        pgbench(server, "-i", "-q", "-s", str(SCALE))
+        server.psql("CREATE TABLE notes (id bigint PRIMARY KEY, text text)")
     print(
         "microseconds of processor for a transaction, all processes of a server together; medians"
     )
