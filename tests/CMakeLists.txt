@@ -57,6 +57,7 @@ function(add_node_test name script)
                        "${ISOCHRON_TEST_ENVIRONMENT};PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/cluster")
 endfunction()
 
+add_subdirectory(applications)
 add_subdirectory(bench)
 add_subdirectory(cli)
 add_subdirectory(cluster)

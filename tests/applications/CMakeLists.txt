@@ -1,0 +1,7 @@
+if(NOT ISOCHRON_SANITIZE)
+  add_node_test(applications.python applications_test.py Python)
+  add_node_test(applications.dump dump_test.py)
+  # This test installs its libraries from the npm registry.
+  add_node_test(applications.node_js applications_test.py NodeJs)
+  set_property(TEST applications.node_js APPEND PROPERTY LABELS long)
+endif()

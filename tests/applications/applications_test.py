@@ -1,0 +1,73 @@
+"""Starts each application twice, on different nodes of a cluster.
+
+Usage: applications_test.py ISOCHRON|postgresql [Python|NodeJs[.TEST]]
+
+With `postgresql` in place of the executable, it checks the applications themselves.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from databases import HERE, isochron, postgresql
+
+SERVER = sys.argv.pop(1)
+nodes = []
+
+
+def setUpModule():
+    if SERVER == "postgresql":
+        nodes.append(unittest.enterModuleContext(postgresql()))
+    else:
+        nodes.extend(unittest.enterModuleContext(isochron(SERVER, 3)))
+
+
+def start_twice(name, *command):
+    nodes[0].create(name).run(*command, "first")
+    nodes[-1]._replace(name=name).run(*command, "second")
+
+
+class Python(unittest.TestCase):
+    def start(self, name):
+        start_twice(name, sys.executable, "-B", os.path.join(HERE, "python", f"{name}_app.py"))
+
+    def test_django(self):
+        self.start("django")
+
+    def test_sqlalchemy(self):
+        self.start("sqlalchemy")
+
+
+@unittest.skipUnless(shutil.which("npm"), "npm is not installed")
+class NodeJs(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        shutil.copytree(os.path.join(HERE, "node"), cls.folder, dirs_exist_ok=True)
+        install = ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"]
+        subprocess.run(install, cwd=cls.folder, check=True)
+
+    def start(self, name):
+        start_twice(name, "node", os.path.join(self.folder, f"{name}_app.js"))
+
+    def test_drizzle(self):
+        self.start("drizzle")
+
+    def test_knex(self):
+        self.start("knex")
+
+    def test_kysely(self):
+        self.start("kysely")
+
+    def test_sequelize(self):
+        self.start("sequelize")
+
+    def test_typeorm(self):
+        self.start("typeorm")
+
+
+if __name__ == "__main__":
+    unittest.main()

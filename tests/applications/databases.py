@@ -1,0 +1,79 @@
+"""Temporary servers, and client programs that find their database through PGHOST and PGPORT."""
+
+import contextlib
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+from typing import Iterator, NamedTuple
+
+from node_process import Node, free_port, start_cluster, until
+
+POSTGRESQL = "/usr/lib/postgresql/15/bin"
+HAS_POSTGRESQL = os.path.exists(f"{POSTGRESQL}/postgres")
+HERE = os.path.dirname(os.path.abspath(__file__))
+
+
+class Database(NamedTuple):
+    port: int
+    name: str = "postgres"
+
+    def environment(self) -> dict[str, str]:
+        inherited = {key: value for key, value in os.environ.items() if not key.startswith("PG")}
+        return {
+            **inherited, "PGHOST": "127.0.0.1", "PGPORT": str(self.port), "PGUSER": "postgres",
+            "PGDATABASE": self.name, "PGTZ": "UTC", "LC_ALL": "C.UTF-8",
+        }
+
+    def run(self, *command: str, text: str = "") -> str:
+        """Runs a client with `text` as its input, and returns its output. It must succeed."""
+        done = subprocess.run(
+            command, input=text, env=self.environment(), capture_output=True, text=True,
+            timeout=300, check=False,
+        )
+        assert done.returncode == 0, f"{' '.join(command)} failed:\n{done.stderr}"
+        return done.stdout
+
+    def psql(self, script: str) -> str:
+        return self.run("psql", "-XqA", "-v", "ON_ERROR_STOP=1", "-f", "-", text=script)
+
+    def create(self, name: str) -> "Database":
+        """Returns a new, empty database on the same server."""
+        self.psql(f"DROP DATABASE IF EXISTS {name}; CREATE DATABASE {name}")
+        return Database(self.port, name)
+
+
+@contextlib.contextmanager
+def isochron(executable: str, count: int) -> Iterator[list[Database]]:
+    """Starts one node or a cluster, and yields one entry for each node."""
+    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as running:
+        nodes = [Node(executable, folder, n + 1, clock="fixed:100us") for n in range(count)]
+        for node in nodes:
+            running.callback(node.end)
+        if count == 1:
+            nodes[0].start()
+        else:
+            start_cluster(nodes)
+        yield [Database(node.sql_port) for node in nodes]
+
+
+@contextlib.contextmanager
+def postgresql() -> Iterator[Database]:
+    user = "postgres" if os.geteuid() == 0 else None  # PostgreSQL refuses to run as root.
+    with tempfile.TemporaryDirectory() as folder:
+        if user:
+            shutil.chown(folder, user)
+        subprocess.run(
+            [f"{POSTGRESQL}/initdb", "-N", "-Upostgres", "-Atrust", "--locale=C.UTF-8", "data"],
+            user=user, cwd=folder, stdout=subprocess.DEVNULL, check=True,
+        )
+        port = free_port()
+        address = ["-h", "127.0.0.1", "-p", str(port)]
+        command = [f"{POSTGRESQL}/postgres", "-D", "data", "-F", "-k", "", *address]
+        with subprocess.Popen(command, user=user, cwd=folder, stderr=subprocess.DEVNULL) as server:
+            try:
+                until("PostgreSQL", lambda: subprocess.call(["pg_isready", "-q", *address]) == 0)
+                yield Database(port)
+            finally:
+                server.send_signal(signal.SIGINT)

@@ -1,0 +1,32 @@
+-- Descriptions of shop.sql that must read the same on Isochron and on PostgreSQL.
+\d
+\di
+\dT
+\dD+
+\d+ customers
+\d "Sales".*
+\d log
+\d address
+\d tickets
+\d customers_id_seq
+\d emails
+\d unpaid
+\d totals
+\dd
+SELECT * FROM pg_sequences ORDER BY sequencename;
+SELECT * FROM pg_indexes WHERE schemaname <> 'pg_catalog' ORDER BY indexname;
+SELECT enumtypid::regtype, enumlabel FROM pg_enum ORDER BY enumsortorder;
+SELECT conname, contype, conrelid::regclass, conindid::regclass, conkey, confkey, confdeltype,
+       pg_get_constraintdef(oid)
+  FROM pg_constraint WHERE oid >= 16384 ORDER BY conname;
+SELECT * FROM information_schema.tables WHERE table_schema = 'public' ORDER BY 3;
+SELECT * FROM information_schema.columns WHERE table_schema IN ('public', 'Sales') ORDER BY 3, 5;
+SELECT * FROM information_schema.element_types WHERE object_schema = 'Sales';
+SELECT * FROM information_schema.domains WHERE domain_schema = 'public';
+SELECT * FROM information_schema.sequences ORDER BY 3;
+SELECT * FROM information_schema.referential_constraints ORDER BY 3;
+SELECT * FROM information_schema.key_column_usage WHERE table_schema = 'Sales' ORDER BY 3;
+SELECT * FROM information_schema.constraint_column_usage WHERE table_schema = 'public' ORDER BY 7;
+SELECT * FROM information_schema.view_table_usage WHERE view_schema = 'public' ORDER BY 3, 6;
+SELECT * FROM debtors;
+SELECT * FROM totals ORDER BY customer;

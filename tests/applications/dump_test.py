@@ -1,0 +1,64 @@
+"""Compares the catalogs with PostgreSQL's, and moves a database between the two with pg_dump.
+
+Usage: dump_test.py ISOCHRON [TEST...]. Exits with 77 if PostgreSQL 15 is not installed.
+"""
+
+import re
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from databases import HAS_POSTGRESQL, HERE, isochron, postgresql
+
+ISOCHRON = sys.argv.pop(1)
+
+
+def dump(database):
+    """Returns the dump without its comment lines and the random key of \\restrict."""
+    return re.sub(r"(?m)^(--|\\(un)?restrict).*\n|^\n", "", database.run("pg_dump", "--no-owner"))
+
+
+class Dump(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.ours = cls.enterClassContext(isochron(ISOCHRON, 1))[0].create("shop")
+        cls.theirs = cls.enterClassContext(postgresql()).create("shop")
+        for database in (cls.ours, cls.theirs):
+            database.psql(Path(HERE, "shop.sql").read_text(encoding="utf-8"))
+
+    def test_catalogs_describe_the_same(self):
+        script = Path(HERE, "descriptions.sql").read_text(encoding="utf-8")
+        self.assertEqual(self.theirs.psql(script), self.ours.psql(script))
+
+    def test_dump_restores_into_postgresql_and_back(self):
+        there = self.theirs.create("there")
+        there.psql(self.ours.run("pg_dump"))
+        self.assertEqual(dump(self.theirs), dump(there))
+
+        back = self.ours.create("back")
+        back.psql(there.run("pg_dump"))
+        again = self.theirs.create("again")
+        again.psql(back.run("pg_dump"))
+        self.assertEqual(dump(self.theirs), dump(again))
+
+        order = 'INSERT INTO "Sales".orders (customer) VALUES (1) RETURNING id, ticket'
+        self.assertIn("102|40", back.psql(order))
+
+    def test_archive_restores_in_one_transaction(self):
+        copy = self.ours.create("restored")
+        with tempfile.NamedTemporaryFile() as archive:
+            self.ours.run("pg_dump", "--format=custom", "--file", archive.name)
+            for flags in ([], ["--clean"]):
+                copy.run("pg_restore", "-1", *flags, "--dbname", copy.name, archive.name)
+        there = self.theirs.create("restored")
+        there.psql(copy.run("pg_dump"))
+        self.assertEqual(dump(self.theirs), dump(there))
+
+
+if __name__ == "__main__":
+    if not HAS_POSTGRESQL:
+        sys.exit(77)
+    unittest.main()

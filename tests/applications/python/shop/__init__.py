@@ -1,0 +1,1 @@
+"""A Django application with relations, JSON and constraints."""

@@ -1,0 +1,177 @@
+// Sequences and advisory locks across simulated nodes, some of which are cut off.
+#include "sql/coordination/coordination.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/random.h"
+#include "sql/types/error.h"
+#include "tests/sql/session/sql_cluster.h"
+#include "tests/walk_seeds.h"
+
+namespace sql {
+
+namespace {
+
+constexpr int kGatewayOnly = 4;
+
+class ClientPerNode {
+ public:
+  explicit ClientPerNode(uint64_t seed = 1) : cluster_(seed) {}
+
+  SqlCluster& cluster() { return cluster_; }
+  // Each client is named after its node.
+  std::string ClientAt(int node) {
+    const std::string name = absl::StrCat(node);
+    cluster_.client(name, node);
+    return name;
+  }
+  // Returns the last row, or the SQLSTATE of the error.
+  std::string Ask(int node, const std::string& text) {
+    Client& client = cluster_.Run(ClientAt(node), text);
+    if (!client.status().ok()) return ReportOf(client.status()).sqlstate;
+    const std::vector<std::string> rows = client.TakeRows();
+    return rows.empty() ? "" : rows.back();
+  }
+  void CutOff(int node) {
+    std::vector<runtime::NodeId> others;
+    for (uint32_t other = 1; other <= kGatewayOnly; ++other) {
+      if (std::cmp_not_equal(other, node)) others.emplace_back(other);
+    }
+    cluster_.cluster().universe().Partition(
+        {others, {runtime::NodeId(static_cast<uint32_t>(node))}});
+  }
+  void Heal() {
+    cluster_.cluster().universe().Heal();
+    Pass(std::chrono::seconds(10));
+  }
+  void Pass(runtime::Duration time) { cluster_.cluster().RunFor(time); }
+
+ private:
+  SqlCluster cluster_;
+};
+
+// Invariants: no value is drawn twice, and all values after a setval() follow it.
+std::string WalkSequence(uint64_t seed) {
+  ClientPerNode nodes(seed);
+  runtime::Random random(seed);
+  const auto any_node = [&random] { return static_cast<int>(1 + random.Next() % kGatewayOnly); };
+  nodes.Ask(1, "CREATE SEQUENCE s");
+  std::set<int64_t> drawn;
+  int64_t floor = 0;
+  for (int64_t round = 1; round <= 20; ++round) {
+    for (int node = 1; node <= kGatewayOnly; ++node) {
+      nodes.cluster().Begin(
+          nodes.ClientAt(node),
+          absl::StrCat("SELECT nextval('s') FROM generate_series(1, ", random.Next() % 100, ")"));
+    }
+    if (round % 7 == 0) {
+      nodes.CutOff(any_node());
+      nodes.Pass(std::chrono::seconds(random.Next() % 15));
+      nodes.Heal();
+    }
+    for (int node = 1; node <= kGatewayOnly; ++node) {
+      if (!nodes.cluster().Await(nodes.ClientAt(node))) return "nextval hangs";
+      for (const std::string& row : nodes.cluster().client(nodes.ClientAt(node))->TakeRows()) {
+        if (!drawn.insert(std::stoll(row)).second) return "a value was drawn twice";
+        if (std::stoll(row) <= floor) return "a block outlived setval";
+      }
+    }
+    if (round % 4 == 0) {
+      floor = round * 1'000'000;
+      nodes.Ask(any_node(), absl::StrCat("SELECT setval('s', ", floor, ")"));
+    }
+    nodes.Pass(std::chrono::milliseconds(random.Next() % 1500));
+  }
+  return drawn.size() > 2000 ? "" : "too few values were drawn";
+}
+
+// Invariant: once another session has the lock, the first holder commits nothing.
+std::string WalkLock(uint64_t seed) {
+  ClientPerNode nodes(seed);
+  runtime::Random random(seed);
+  nodes.Ask(1, "CREATE TABLE t (id int)");
+  for (int round = 0; round < 3; ++round) {
+    if (nodes.Ask(kGatewayOnly, "SELECT pg_try_advisory_lock(1)") != "t") return "a lock leaked";
+    nodes.CutOff(kGatewayOnly);
+    nodes.Pass(std::chrono::seconds(random.Next() % 30));
+    const bool taken = nodes.Ask(1, "SELECT pg_try_advisory_lock(1)") == "t";
+    nodes.cluster().cluster().universe().Heal();
+    nodes.Pass(std::chrono::seconds(random.Next() % 5));
+    const bool wrote = nodes.Ask(kGatewayOnly, "INSERT INTO t VALUES (1)").empty();
+    if (taken && wrote) return "two holders of one lock";
+    for (const int node : {1, kGatewayOnly}) nodes.Ask(node, "SELECT pg_advisory_unlock_all()");
+    nodes.Heal();
+  }
+  return "";
+}
+
+TEST(CoordinationWalk, Sequence) { tests::WalkSeeds(3, WalkSequence); }
+TEST(CoordinationWalk, AdvisoryLock) { tests::WalkSeeds(3, WalkLock); }
+
+class CoordinationTest : public testing::Test, protected ClientPerNode {};
+
+TEST_F(CoordinationTest, SetvalEndsTheBlocksOfOtherNodes) {
+  ASSERT_EQ(Ask(1, "CREATE SEQUENCE s CACHE 100"), "");
+  EXPECT_EQ(Ask(2, "SELECT nextval('s')"), "1");
+  EXPECT_EQ(Ask(1, "SELECT setval('s', 5000)"), "5000");
+  EXPECT_EQ(Ask(2, "SELECT nextval('s')"), "5001") << "a block outlived setval";
+  EXPECT_EQ(Ask(1, "ALTER SEQUENCE s RESTART 7"), "");
+  EXPECT_EQ(Ask(2, "SELECT nextval('s')"), "7");
+  Pass(2 * Sequences::kLease);
+  EXPECT_EQ(Ask(3, "SELECT nextval('s')"), "8") << "the rest of the block was not returned";
+}
+
+TEST_F(CoordinationTest, ALockOutlastsAChangeOfLeader) {
+  ASSERT_EQ(Ask(kGatewayOnly, "SELECT pg_try_advisory_lock(1)"), "t");
+  CutOff(cluster().cluster().AwaitLeader(1));
+  Pass(2 * AdvisoryLocks::kLease);
+  Heal();
+  EXPECT_EQ(Ask(1, "SELECT pg_try_advisory_lock(1)"), "f");
+  EXPECT_EQ(Ask(kGatewayOnly, "SELECT pg_advisory_unlock(1)"), "t");
+  EXPECT_EQ(Ask(1, "SELECT pg_try_advisory_lock(1)"), "t");
+}
+
+TEST_F(CoordinationTest, AHolderThatWasCutOffLosesTheLockAndCannotCommit) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t (id int PRIMARY KEY)"), "");
+  ASSERT_EQ(Ask(kGatewayOnly, "SELECT pg_try_advisory_lock(1)"), "t");
+  CutOff(kGatewayOnly);
+  Pass(AdvisoryLocks::kLease / 2);
+  EXPECT_EQ(Ask(1, "SELECT pg_try_advisory_lock(1)"), "f");
+  EXPECT_EQ(Ask(1, "SELECT pg_advisory_lock(1)"), "");
+  cluster().cluster().universe().Heal();
+  EXPECT_NE(Ask(kGatewayOnly, "INSERT INTO t VALUES (1)"), "");
+  Heal();
+  EXPECT_EQ(Ask(kGatewayOnly, "BEGIN; INSERT INTO t VALUES (2); COMMIT"), "55000");
+  EXPECT_EQ(Ask(kGatewayOnly, "SELECT pg_advisory_unlock(1)"), "f");
+  EXPECT_EQ(Ask(kGatewayOnly, "INSERT INTO t VALUES (3); SELECT sum(id) FROM t"), "3");
+}
+
+TEST_F(CoordinationTest, WaitersAreServedInOrder) {
+  ASSERT_EQ(Ask(1, "SELECT pg_advisory_lock_shared(1)"), "");
+  cluster().Begin(ClientAt(2), "SELECT pg_advisory_lock(1)");
+  Pass(std::chrono::seconds(1));
+  EXPECT_EQ(Ask(3, "SELECT pg_try_advisory_lock_shared(1)"), "f");
+  EXPECT_EQ(Ask(3, "SET lock_timeout = 200; SELECT pg_advisory_lock(1)"), "55P03");
+  EXPECT_EQ(Ask(3, "SELECT array_agg(granted) FROM pg_locks"), "{t,f}");
+  EXPECT_EQ(Ask(1, "DISCARD ALL"), "");
+  EXPECT_TRUE(cluster().Await(ClientAt(2)));
+  EXPECT_EQ(Ask(3, "SELECT mode, granted FROM pg_locks"), "ExclusiveLock|t");
+}
+
+TEST_F(CoordinationTest, TheRequestThatClosesADeadlockFails) {
+  ASSERT_EQ(Ask(1, "BEGIN; SELECT pg_advisory_xact_lock(1)"), "");
+  ASSERT_EQ(Ask(2, "BEGIN; SELECT pg_advisory_xact_lock(2)"), "");
+  cluster().Begin(ClientAt(1), "SELECT pg_advisory_xact_lock(2)");
+  Pass(std::chrono::milliseconds(100));
+  EXPECT_EQ(Ask(2, "SELECT pg_advisory_xact_lock(1)"), "40P01");
+  ASSERT_TRUE(cluster().Await(ClientAt(1)));
+  EXPECT_EQ(cluster().client(ClientAt(1))->status(), absl::OkStatus());
+}
+
+}  // namespace
+
+}  // namespace sql
