@@ -1,8 +1,7 @@
 // Window functions, such as row_number() OVER (PARTITION BY ... ORDER BY ...).
 //
-// The rows are sorted once per call, and the last call's window determines the output order. The
-// frame is always PostgreSQL's default: from the partition's first row to the current row's last
-// peer.
+// The rows are sorted once per call, and the last call's window determines the output order. An
+// aggregate keeps its state while the frame only grows, and starts again when its start moves.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
 #include "sql/types/error.h"
+#include "sql/types/format.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -38,10 +38,16 @@ struct WindowPlace {
   size_t peers_begin = 0;
   size_t peers_end = 0;
   int64_t peer_groups = 0;  // The number of peer groups so far, including the current one.
+  size_t frame_begin = 0;
+  size_t frame_end = 0;  // Not below `frame_begin`.
 
   absl::StatusOr<Datum> Argument(size_t index, size_t of_row) const {
     ASSIGN_OR_RETURN(const Row* const values, (of_row == row ? current : other)->Get(of_row));
     return Evaluate(*(*arguments)[index], On(context, values));
+  }
+  // Returns the first argument on the row at `place` in the frame, or null if there is no such row.
+  absl::StatusOr<Datum> InFrame(size_t place) const {
+    return place < frame_end - frame_begin ? Argument(0, frame_begin + place) : Datum();
   }
   int64_t rank() const { return static_cast<int64_t>(peers_begin - begin) + 1; }
   int64_t number() const { return static_cast<int64_t>(row - begin) + 1; }
@@ -72,7 +78,7 @@ absl::StatusOr<Datum> NthValue(const WindowPlace& at) {
     return SqlError("22016", "argument of nth_value must be greater than zero");
   }
   const auto place = static_cast<uint64_t>(n.integer()) - 1;
-  return place < at.peers_end - at.begin ? at.Argument(0, at.begin + place) : Datum();
+  return at.InFrame(place);
 }
 
 // The first rows % n buckets have one row more than the others.
@@ -110,8 +116,9 @@ constexpr NamedWindowFunction kWindowFunctions[] = {
     {"ntile", NTile},
     {"lag", [](const WindowPlace& at) { return Shifted(at, -1); }},
     {"lead", [](const WindowPlace& at) { return Shifted(at, 1); }},
-    {"first_value", [](const WindowPlace& at) { return at.Argument(0, at.begin); }},
-    {"last_value", [](const WindowPlace& at) { return at.Argument(0, at.peers_end - 1); }},
+    {"first_value", [](const WindowPlace& at) { return at.InFrame(0); }},
+    {"last_value",
+     [](const WindowPlace& at) { return at.InFrame(at.frame_end - at.frame_begin - 1); }},
     {"nth_value", NthValue},
 };
 
@@ -156,6 +163,18 @@ class WindowCursor final : public Cursor {
   }
 
  private:
+  using Frame = syntax::WindowFrame;
+
+  // One end of the frame. Within a partition it only moves forward.
+  struct Edge {
+    Frame::Bound bound = Frame::Bound::kUnbounded;
+    bool is_end = false;
+    size_t operands = 0;  // Its first position in WindowCallPlan::bounds.
+    int64_t offset = 0;   // In rows or peer groups. Negative for PRECEDING.
+    size_t row = 0;
+    int64_t group = 0;  // The number of the peer group of `row`.
+  };
+
   Task<absl::Status> ReadAll() {
     RowSorter sorter(order_.columns(), context_.memory);
     for (;;) {
@@ -185,7 +204,12 @@ class WindowCursor final : public Cursor {
     Row row = *stored;
     if (at_.row == at_.end) RETURN_IF_ERROR(BeginPartition(row));
     if (at_.row == at_.peers_end) RETURN_IF_ERROR(BeginPeers(row));
-    if (accumulator_ == nullptr) {
+    ASSIGN_OR_RETURN(at_.frame_begin, Locate(row, &start_));
+    ASSIGN_OR_RETURN(at_.frame_end, Locate(row, &end_));
+    at_.frame_end = std::max(at_.frame_begin, at_.frame_end);
+    if (call_.aggregate != nullptr) {
+      RETURN_IF_ERROR(AggregateFrame());
+    } else {
       ASSIGN_OR_RETURN(value_, function_(at_));
     }
     ++at_.row;
@@ -196,22 +220,84 @@ class WindowCursor final : public Cursor {
 
   absl::Status BeginPartition(const Row& first) {
     at_.begin = at_.row;
-    ASSIGN_OR_RETURN(at_.end, EndOfEqual(first, call_.partition_by.size(), rows_.size()));
+    ASSIGN_OR_RETURN(at_.end, EndOfEqual(first, at_.row, call_.partition_by.size(), rows_.size()));
     at_.peer_groups = 0;
-    if (call_.aggregate != nullptr) accumulator_ = call_.aggregate->make(*call_.aggregate);
-    return absl::OkStatus();
+    RETURN_IF_ERROR(Reset(first, &start_));
+    return Reset(first, &end_);
   }
 
   absl::Status BeginPeers(const Row& first) {
     at_.peers_begin = at_.row;
-    ASSIGN_OR_RETURN(at_.peers_end, EndOfEqual(first, keys_.size(), at_.end));
+    ASSIGN_OR_RETURN(at_.peers_end, EndOfEqual(first, at_.row, keys_.size(), at_.end));
     ++at_.peer_groups;
-    if (accumulator_ == nullptr) return absl::OkStatus();
+    return absl::OkStatus();
+  }
+
+  absl::Status Reset(const Row& first, Edge* edge) const {
+    if (edge->bound != Frame::Bound::kPreceding && edge->bound != Frame::Bound::kFollowing)
+      return absl::OkStatus();
+    const bool range = call_.frame.unit == Frame::Unit::kRange;
+    edge->operands = edge->is_end ? call_.bounds.size() - (range ? 3 : 1) : 0;
+    edge->row = at_.begin;
+    edge->group = 1;
+    const Expression& written = *call_.bounds[edge->operands];
+    ASSIGN_OR_RETURN(const Datum offset, Evaluate(written, On(&context_, &first)));
+    ASSIGN_OR_RETURN(const Datum zero, FromText(written.type, "0", {}));
+    if (offset.is_null() || Compare(written.type, offset, zero) < 0) {
+      return SqlError(offset.is_null() ? sqlstate::kNullNotAllowed : "22013",
+                      absl::StrCat("frame ", edge->is_end ? "ending" : "starting",
+                                   " offset must not be ", offset.is_null() ? "null" : "negative"));
+    }
+    const int sign = edge->bound == Frame::Bound::kPreceding ? -1 : 1;
+    if (!range) edge->offset = sign * std::min(offset.integer(), at_.size());
+    return absl::OkStatus();
+  }
+
+  // Returns the frame's first row, or the row after its last.
+  absl::StatusOr<size_t> Locate(const Row& current, Edge* edge) {
+    if (edge->bound == Frame::Bound::kUnbounded) return edge->is_end ? at_.end : at_.begin;
+    const int past = edge->is_end ? 1 : 0;
+    if (call_.frame.unit == Frame::Unit::kRows) {
+      const int64_t place = at_.number() - 1 + edge->offset + past;
+      return at_.begin + static_cast<size_t>(std::clamp<int64_t>(place, 0, at_.size()));
+    }
+    if (edge->bound == Frame::Bound::kCurrentRow)
+      return edge->is_end ? at_.peers_end : at_.peers_begin;
+    if (call_.frame.unit == Frame::Unit::kGroups) {
+      for (; edge->row < at_.end && edge->group < at_.peer_groups + edge->offset + past;
+           ++edge->group) {
+        ASSIGN_OR_RETURN(const Row* const first, other_.Get(edge->row));
+        ASSIGN_OR_RETURN(edge->row, EndOfEqual(*first, edge->row, keys_.size(), at_.end));
+      }
+      return edge->row;
+    }
+    const Expression& key = *call_.bounds[edge->operands + 1];
+    ASSIGN_OR_RETURN(const Datum limit,
+                     Evaluate(*call_.bounds[edge->operands + 2], On(&context_, &current)));
+    for (; edge->row < at_.end; ++edge->row) {
+      ASSIGN_OR_RETURN(const Row* const row, other_.Get(edge->row));
+      ASSIGN_OR_RETURN(const Datum value, Evaluate(key, On(&context_, row)));
+      if (CompareForSort(key.type, call_.order_by[0].order, value, limit) >= past) break;
+    }
+    return edge->row;
+  }
+
+  absl::Status AggregateFrame() {
+    if (at_.row == at_.begin || added_begin_ != at_.frame_begin) {
+      accumulator_ = call_.aggregate->make(*call_.aggregate);
+      added_begin_ = added_end_ = at_.frame_begin;
+    } else if (added_end_ == at_.frame_end) {
+      return absl::OkStatus();
+    }
     Row arguments;
-    for (size_t i = at_.peers_begin; i < at_.peers_end; ++i) {
+    for (; added_end_ < at_.frame_end; ++added_end_) {
       RETURN_IF_ERROR(runtime::CheckInterrupt());
-      ASSIGN_OR_RETURN(const Row* const peer, other_.Get(i));
-      RETURN_IF_ERROR(EvaluateAll(call_.arguments, &context_, peer, &arguments));
+      ASSIGN_OR_RETURN(const Row* const row, other_.Get(added_end_));
+      if (call_.filter != nullptr) {
+        ASSIGN_OR_RETURN(const bool holds, Holds(*call_.filter, On(&context_, row)));
+        if (!holds) continue;
+      }
+      RETURN_IF_ERROR(EvaluateAll(call_.arguments, &context_, row, &arguments));
       RETURN_IF_ERROR(accumulator_->Add(arguments));
       const size_t bytes = accumulator_->bytes();
       if (bytes > memory_.held()) RETURN_IF_ERROR(memory_.Take(bytes - memory_.held()));
@@ -220,10 +306,10 @@ class WindowCursor final : public Cursor {
     return absl::OkStatus();
   }
 
-  // Returns the end of the run of rows that equal the current row in the first `keys` sort keys.
-  absl::StatusOr<size_t> EndOfEqual(const Row& current, size_t keys, size_t limit) {
+  // Returns the end of the run of rows from `place` on that equal `current` in the first `keys` keys.
+  absl::StatusOr<size_t> EndOfEqual(const Row& current, size_t place, size_t keys, size_t limit) {
     const auto columns = absl::MakeConstSpan(order_.columns()).first(keys);
-    for (size_t end = at_.row + 1; end < limit && keys > 0; ++end) {
+    for (size_t end = place + 1; end < limit && keys > 0; ++end) {
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       ASSIGN_OR_RETURN(const Row* const row, ahead_.Get(end));
       if (CompareRows(columns, current, *row) != 0) return end;
@@ -245,6 +331,10 @@ class WindowCursor final : public Cursor {
   WindowPlace at_;
   WindowFunction function_ = nullptr;
   std::unique_ptr<Accumulator> accumulator_;
+  size_t added_begin_ = 0;  // The rows that `accumulator_` has seen.
+  size_t added_end_ = 0;
+  Edge start_{.bound = call_.frame.start};
+  Edge end_{.bound = call_.frame.end, .is_end = true};
   Datum value_;
 };
 

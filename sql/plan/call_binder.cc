@@ -63,11 +63,47 @@ bool SameCall(const AggregateCallPlan& a, const AggregateCallPlan& b) {
 }
 bool SameCall(const WindowCallPlan& a, const WindowCallPlan& b) {
   return a.function == b.function && Same(a.arguments, b.arguments) &&
-         Same(a.partition_by, b.partition_by) && Same(a.order_by, b.order_by);
+         Same(a.partition_by, b.partition_by) && Same(a.order_by, b.order_by) &&
+         a.frame == b.frame && Same(a.bounds, b.bounds) && Same(a.filter, b.filter);
 }
 
 absl::Status NestedAggregate(int position) {
   return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
+}
+
+// Adds the three WindowCallPlan::bounds of RANGE `offset` PRECEDING or FOLLOWING.
+absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preceding, int position,
+                           WindowCallPlan* plan) {
+  if (plan->order_by.size() != 1) {
+    return SqlError("42P20",
+                    "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column",
+                    position);
+  }
+  const auto& [key, order] = plan->order_by[0];
+  const TypeId id = key->type.id;
+  const bool temporal = id == TypeId::kDate || id == TypeId::kTimestamp ||
+                        id == TypeId::kTimestamptz || id == TypeId::kInterval;
+  const Type type = temporal                 ? Type{TypeId::kInterval}
+                    : IsInteger(id)          ? kBigintType
+                    : id == TypeId::kNumeric ? kNumericType
+                                             : kDoubleType;
+  if (key->type.array || (!temporal && !IsNumber(id)) ||
+      VolatilityOf(*key) == Volatility::kVolatile ||
+      !Resolver::CanCast(offset->type, type, CastContext::kImplicit))
+    return NotSupported("RANGE with this offset and ORDER BY column", position);
+  ASSIGN_OR_RETURN(offset, resolver->Cast(offset, type, CastContext::kImplicit, position));
+  // The sum of two integers could overflow.
+  if (IsInteger(id)) {
+    ASSIGN_OR_RETURN(offset,
+                     resolver->Cast(offset, kNumericType, CastContext::kImplicit, position));
+  }
+  ASSIGN_OR_RETURN(
+      const ExpressionPtr moved,
+      resolver->MakeOperator(preceding == order.descending ? "+" : "-", {key, offset}, position));
+  ASSIGN_OR_RETURN(const ExpressionPtr own,
+                   resolver->Cast(key, moved->type, CastContext::kImplicit, position));
+  plan->bounds.insert(plan->bounds.end(), {offset, own, moved});
+  return absl::OkStatus();
 }
 
 absl::Status CheckStar(const syntax::FunctionCall& aggregate, int position) {
@@ -231,7 +267,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
                     position);
   }
   if (node.distinct) return NotSupported("DISTINCT for window functions", position);
-  if (node.filter != nullptr) return NotSupported("FILTER for window functions", position);
+  if (node.filter != nullptr && !IsAggregate(node.name.back()))
+    return NotSupported("FILTER for non-aggregate window functions", position);
   if (!node.order_by.empty())
     return NotSupported("aggregate ORDER BY for window functions", position);
   WindowCallPlan plan;
@@ -241,12 +278,47 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
   RETURN_IF_ERROR(binder.BindWindowFunction(node, position, &plan, &type));
   ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
   ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
+  for (const ExpressionPtr& key : plan.partition_by)
+    RETURN_IF_ERROR(CheckComparable(*key, "equality"));
+  RETURN_IF_ERROR(BindFrame(*node.over, &plan));
+  if (node.filter != nullptr) {
+    ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &found_);
+    ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
+  }
   for (const logical::Window::Call& other : found_.windows) {
     if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
   }
   const Attribute result = binding_.Add(node.name.back(), type);
   found_.windows.push_back({.result = result, .plan = std::move(plan)});
   return binding_.Ref(result);
+}
+
+absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
+                                         WindowCallPlan* plan) {
+  using Frame = syntax::WindowFrame;
+  const Frame& frame = plan->frame = window.frame;
+  if (frame.unit == Frame::Unit::kGroups && plan->order_by.empty())
+    return SqlError("42P20", "GROUPS mode requires an ORDER BY clause");
+  ExpressionBinder binder(&binding_, &scope_, {.name = "a window frame"}, &found_);
+  for (const auto& [bound, written] : {std::pair(frame.start, window.start_offset.get()),
+                                       std::pair(frame.end, window.end_offset.get())}) {
+    if (written == nullptr) continue;
+    const int position = written->position;
+    ASSIGN_OR_RETURN(const ExpressionPtr offset, binder.Bind(*written));
+    if (scope_.HasAnyOf(DependenciesOf(found_, AttributesOf(*offset)))) {
+      return SqlError(sqlstate::kInvalidColumnReference,
+                      "a frame offset must not contain variables", position);
+    }
+    if (frame.unit == Frame::Unit::kRange) {
+      RETURN_IF_ERROR(AddRangeBound(&binding_.resolver(), offset, bound == Frame::Bound::kPreceding,
+                                    position, plan));
+    } else {
+      ASSIGN_OR_RETURN(
+          plan->bounds.emplace_back(),
+          binding_.resolver().Cast(offset, kBigintType, CastContext::kAssignment, position));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& node, int position,

@@ -144,6 +144,7 @@ class ExpressionBinder {
   Bound BindWindow(const syntax::FunctionCall& node, int position);
   absl::Status BindWindowFunction(const syntax::FunctionCall& node, int position,
                                   WindowCallPlan* plan, Type* type);
+  absl::Status BindFrame(const syntax::WindowDefinition& window, WindowCallPlan* plan);
   Bound BindClusterCall(const syntax::FunctionCall& node, int position);
   Bound BindRowFunction(const syntax::FunctionCall& node, int position);
   Bound RowValue(const std::vector<Attribute>& columns);

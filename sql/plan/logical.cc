@@ -131,6 +131,8 @@ struct References {
       Add(call.plan.arguments);
       Add(call.plan.partition_by);
       Add(call.plan.order_by);
+      Add(call.plan.bounds);
+      Add(call.plan.filter);
     }
   }
   void operator()(const Distinct& node) const {

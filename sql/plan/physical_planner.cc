@@ -364,6 +364,8 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
     for (const ExpressionPtr& argument : call.plan.arguments) AddAttributes(*argument, &used);
     for (const ExpressionPtr& key : call.plan.partition_by) AddAttributes(*key, &used);
     AddKeys(call.plan.order_by, &used);
+    used.AddAll(AttributesOf(call.plan.bounds));
+    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
   }
   Step input = Build(*node.input, AllRows(used));
   WindowPlan window;
@@ -372,6 +374,8 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
     lowered.arguments = LowerOn(lowered.arguments, &input);
     lowered.partition_by = LowerOn(lowered.partition_by, &input);
     lowered.order_by = LowerOn(lowered.order_by, &input);
+    lowered.bounds = LowerOn(lowered.bounds, &input);
+    lowered.filter = LowerOn(lowered.filter, &input);
     window.calls.push_back(std::move(lowered));
   }
   Layout layout = input.layout;

@@ -19,6 +19,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
+#include "sql/syntax/expression.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
@@ -174,6 +175,11 @@ struct WindowCallPlan {
   std::vector<ExpressionPtr> arguments;
   std::vector<ExpressionPtr> partition_by;
   std::vector<SortKey> order_by;
+  syntax::WindowFrame frame = {};
+  // For the frame's start and then its end, if that bound has an offset: the offset, and for RANGE
+  // also a row's sort key and that key moved by the offset, in a common type.
+  std::vector<ExpressionPtr> bounds = {};
+  ExpressionPtr filter = {};
 };
 struct WindowPlan {
   PlanPtr input;

@@ -58,11 +58,6 @@ absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
 absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,
                                               std::shared_ptr<const Catalog> catalog);
 
-// Binds a DEFAULT or CHECK expression for CREATE TABLE and ALTER TABLE, and casts it to `type`.
-// Column references become positions in `table`. A default may not refer to columns.
-absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const Table* table,
-                                                  const Type& type);
-
 // Returns the text that EXPLAIN appends to a step's title.
 using StepNote = std::function<std::string(const Plan& step)>;
 // Returns the lines of EXPLAIN. Without `note`, each step shows its estimated row count.

@@ -106,7 +106,8 @@ class SubqueryShape {
   void Add(const logical::Window& node) { AddAll(node.input, node.calls); }
   void Add(const logical::Window::Call& node) {
     AddAll(node.result, node.plan.function, node.plan.arguments, node.plan.partition_by,
-           node.plan.order_by);
+           node.plan.order_by, node.plan.frame.unit, node.plan.frame.start, node.plan.frame.end,
+           node.plan.bounds, node.plan.filter);
   }
   void Add(const logical::Distinct& node) { AddAll(node.input, node.keys); }
   void Add(const logical::Sort& node) { AddAll(node.input, node.keys); }

@@ -225,6 +225,8 @@ absl::Status SelectBinder::RegroupAll(Grouping* grouping) {
     RETURN_IF_ERROR(grouping->Regroup(&call.plan.arguments));
     RETURN_IF_ERROR(grouping->Regroup(&call.plan.partition_by));
     RETURN_IF_ERROR(grouping->Regroup(&call.plan.order_by));
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.bounds));
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.filter));
   }
   for (logical::FunctionScan& function : found_.row_functions)
     RETURN_IF_ERROR(grouping->Regroup(&function.arguments));
@@ -243,6 +245,8 @@ void SelectBinder::AddWindows() {
   for (const logical::Window::Call& call : found_.windows) {
     used.AddAll(AttributesOf(call.plan.arguments));
     used.AddAll(AttributesOf(call.plan.partition_by));
+    used.AddAll(AttributesOf(call.plan.bounds));
+    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
     for (const SortKey& key : call.plan.order_by) AddAttributes(*key.expression, &used);
   }
   relation_ = PlaceSubqueries(std::move(relation_), used, &found_);

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/plan/definition_binder.h"
 #include "sql/plan/expression_binder.h"
-#include "sql/plan/planner.h"
 #include "sql/plan/query_binder.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
@@ -16,11 +16,6 @@
 #include "sql/types/type_definition.h"
 
 namespace sql {
-
-absl::StatusOr<ExpressionPtr> BindTableExpression(const std::string& text, const Table* table,
-                                                  const Type& type) {
-  return BindTableExpression(Catalog(0, {}), text, table, type);
-}
 
 absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
                                                   const Table* table, const Type& type) {

@@ -23,8 +23,4 @@ absl::StatusOr<Type> BindType(const Catalog& catalog, const syntax::TypeName& na
   return type;
 }
 
-absl::StatusOr<Type> BindType(const syntax::TypeName& name) {
-  return BindType(Catalog(0, {}), name);
-}
-
 }  // namespace sql

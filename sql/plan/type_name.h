@@ -11,8 +11,6 @@ namespace sql {
 
 // Fails with 42704 for an unknown type, and with 22023 for an invalid modifier.
 absl::StatusOr<Type> BindType(const Catalog& catalog, const syntax::TypeName& name);
-// Finds built-in types only.
-absl::StatusOr<Type> BindType(const syntax::TypeName& name);
 
 }  // namespace sql
 

@@ -38,8 +38,9 @@ Task<absl::Status> Session::Core::PrepareInSql(const BoundStatement* bound, Resu
                        absl::StrCat("prepared statement \"", prepare.name, "\" already exists"));
   }
   BoundStatement inner{.parsed = bound->parsed, .statement = prepare.statement.get()};
+  if (!prepare.types.empty()) CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
   for (const syntax::TypeName& written : prepare.types) {
-    CO_ASSIGN_OR_RETURN(Type type, BindType(written));
+    CO_ASSIGN_OR_RETURN(Type type, BindType(catalog(), written));
     if (!IsVector(type)) type.modifier = -1;  // Parameters have no length or precision.
     inner.types.push_back(type);
   }

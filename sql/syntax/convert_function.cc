@@ -1,4 +1,5 @@
 // Converts function calls with their clauses (FILTER, OVER, ORDER BY), and type names.
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
@@ -7,19 +8,63 @@
 namespace sql::syntax {
 namespace {
 
-// PostgreSQL's FRAMEOPTION_... bits: those that only record how a frame was spelled, and those of
-// the default frame.
-constexpr int32_t kFrameWritten = 0x1 | 0x10;
-constexpr int32_t kFrameDefault = 0x2 | 0x20 | 0x400;
+// PostgreSQL's FRAMEOPTION_... bits. Each bit for a frame's end follows the one for its start.
+constexpr int32_t kFrameWritten = 0x1;
+constexpr int32_t kFrameRows = 0x4;
+constexpr int32_t kFrameGroups = 0x8;
+constexpr int32_t kFrameStartCurrentRow = 0x200;
+constexpr int32_t kFrameStartPreceding = 0x800;
+constexpr int32_t kFrameStartFollowing = 0x2000;
+constexpr int32_t kFrameExclusion = 0x38000;
 
-// Looks up the name after OVER in the WINDOW clause.
-absl::StatusOr<const PgQuery__WindowDef*> FindWindow(absl::string_view name, int position,
+WindowFrame ToFrame(int32_t options) {
+  const auto bound = [](int32_t bits) {
+    if ((bits & kFrameStartCurrentRow) != 0) return WindowFrame::Bound::kCurrentRow;
+    if ((bits & kFrameStartPreceding) != 0) return WindowFrame::Bound::kPreceding;
+    if ((bits & kFrameStartFollowing) != 0) return WindowFrame::Bound::kFollowing;
+    return WindowFrame::Bound::kUnbounded;
+  };
+  WindowFrame frame{.start = bound(options), .end = bound(options >> 1)};
+  if ((options & kFrameRows) != 0) frame.unit = WindowFrame::Unit::kRows;
+  if ((options & kFrameGroups) != 0) frame.unit = WindowFrame::Unit::kGroups;
+  return frame;
+}
+
+// Looks up a name in the WINDOW clause. A window `user` of that clause sees only those before it.
+absl::StatusOr<const PgQuery__WindowDef*> FindWindow(absl::string_view name,
+                                                     const PgQuery__WindowDef* user, int position,
                                                      const Conversion& conversion) {
   for (const PgQuery__Node* node : conversion.windows) {
+    if (node->window_def == user) break;
     if (node->window_def->name == name) return node->window_def;
   }
   return SqlError(sqlstate::kUndefinedObject, absl::StrCat("window \"", name, "\" does not exist"),
                   position);
+}
+
+// Returns `window` with the PARTITION BY and ORDER BY of the windows that it builds on.
+absl::StatusOr<PgQuery__WindowDef> Inherit(const PgQuery__WindowDef* window, int position,
+                                           const Conversion& conversion) {
+  PgQuery__WindowDef whole = *window;
+  while (*window->refname != '\0') {
+    ASSIGN_OR_RETURN(window, FindWindow(window->refname, window, position, conversion));
+    const char* const clause = whole.n_partition_clause > 0 ? "PARTITION BY"
+                               : whole.n_order_clause > 0 && window->n_order_clause > 0 ? "ORDER BY"
+                               : (window->frame_options & kFrameWritten) != 0           ? "frame"
+                                                                                        : nullptr;
+    if (clause != nullptr) {
+      return SqlError(
+          "42P20",
+          absl::StrCat("cannot override ", clause, " clause of window \"", window->name, "\""),
+          position);
+    }
+    whole.n_partition_clause = window->n_partition_clause;
+    whole.partition_clause = window->partition_clause;
+    if (whole.n_order_clause > 0) continue;
+    whole.n_order_clause = window->n_order_clause;
+    whole.order_clause = window->order_clause;
+  }
+  return whole;
 }
 
 absl::StatusOr<std::unique_ptr<WindowDefinition>> ToWindow(const PgQuery__WindowDef* written,
@@ -28,19 +73,23 @@ absl::StatusOr<std::unique_ptr<WindowDefinition>> ToWindow(const PgQuery__Window
   const int position = conversion->At(written->location);
   const PgQuery__WindowDef* window = written;
   if (*written->name != '\0') {
-    ASSIGN_OR_RETURN(window, FindWindow(written->name, position, *conversion));
+    ASSIGN_OR_RETURN(window, FindWindow(written->name, nullptr, position, *conversion));
   }
-  if (*window->refname != '\0')
-    return NotSupported("a window that refers to another window", position);
-  if ((window->frame_options & ~kFrameWritten) != kFrameDefault) {
-    return NotSupported("a window frame other than the default", position);
-  }
+  ASSIGN_OR_RETURN(const PgQuery__WindowDef whole, Inherit(window, position, *conversion));
+  if ((whole.frame_options & kFrameExclusion) != 0)
+    return NotSupported("EXCLUDE in a window frame", position);
   auto result = std::make_unique<WindowDefinition>();
+  result->frame = ToFrame(whole.frame_options);
+  // A named window that uses itself would otherwise be expanded without end.
+  const PgNodes windows = std::exchange(conversion->windows, {});
+  const absl::Cleanup restore = [&] { conversion->windows = windows; };
+  ASSIGN_OR_RETURN(result->start_offset, ToExpression(whole.start_offset, conversion));
+  ASSIGN_OR_RETURN(result->end_offset, ToExpression(whole.end_offset, conversion));
   ASSIGN_OR_RETURN(
       result->partition_by,
-      ToExpressions(List(window->n_partition_clause, window->partition_clause), conversion));
+      ToExpressions(List(whole.n_partition_clause, whole.partition_clause), conversion));
   ASSIGN_OR_RETURN(result->order_by,
-                   ToOrderBy(List(window->n_order_clause, window->order_clause), conversion));
+                   ToOrderBy(List(whole.n_order_clause, whole.order_clause), conversion));
   return result;
 }
 

@@ -58,10 +58,23 @@ struct OrderBy {
   std::optional<bool> nulls_first = {};
 };
 
+// The shape of a window frame, without its offsets. The initial values are the default frame.
+struct WindowFrame {
+  enum class Unit : uint8_t { kRange, kRows, kGroups };
+  enum class Bound : uint8_t { kUnbounded, kPreceding, kCurrentRow, kFollowing };
+  Unit unit = Unit::kRange;
+  Bound start = Bound::kUnbounded;
+  Bound end = Bound::kCurrentRow;
+
+  friend bool operator==(const WindowFrame&, const WindowFrame&) = default;
+};
+
 struct WindowDefinition {
   Expressions partition_by;
   std::vector<OrderBy> order_by;
-  // Frames other than the default are refused by Parse().
+  WindowFrame frame;
+  ExpressionPtr start_offset;  // Null unless the bound is kPreceding or kFollowing.
+  ExpressionPtr end_offset;
 };
 
 struct FunctionCall {

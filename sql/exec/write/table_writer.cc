@@ -27,8 +27,6 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
                                           .rows = IndexRows(rules->Of(index)),
                                           .primary = &index == &table_.primary()});
     part.touched = assigned == nullptr || IsTouched(part, changing);
-    part.doubtful = index.unique && index.state == Index::State::kFilling;
-    if (part.doubtful) part.owner = part.codec.OwnerColumns();
     needs_old_rows_ = needs_old_rows_ || part.touched;
     moves_unique_keys_ |= part.touched && (index.unique || part.primary);
   }
@@ -73,10 +71,8 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
   if (before != nullptr && after != nullptr && *entry.removed == entry.added->key) {
     if (!part.primary && part.codec.Encode(*before).value == entry.added->value)
       return absl::OkStatus();
-    if (!part.doubtful) {
-      entry.removed.reset();
-      entry.is_checked = false;
-    }
+    entry.removed.reset();
+    entry.is_checked = false;
   }
   entries->push_back(std::move(entry));
   return absl::OkStatus();
@@ -101,10 +97,9 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
       entry.is_checked = false;
     }
     if (entry.is_checked) keys.push_back(entry.added->key);
-    if (entry.removed && entry.part->doubtful) keys.push_back(*entry.removed);
   }
   if (!keys.empty()) CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
-  CO_RETURN_IF_ERROR(Guarded([&] { return Check(&entries); }));
+  CO_RETURN_IF_ERROR(Guarded([&] { return Check(entries); }));
   // The writes below make the cached reads stale.
   locked_.Forget();
   for (Entry& entry : entries) {
@@ -118,29 +113,11 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
   co_return absl::OkStatus();
 }
 
-absl::StatusOr<bool> TableWriter::IsOwn(const Entry& entry) const {
-  const std::optional<std::string>& value = locked_.At(*entry.removed);
-  if (!value) return false;
-  const std::vector<size_t>& owner = entry.part->owner;
-  ASSIGN_OR_RETURN(const std::optional<Row> named,
-                   entry.part->codec.Decode(*entry.removed, *value, owner));
-  if (!named) return false;
-  for (size_t i = 0; i < owner.size(); ++i) {
-    const Datum& own = (*entry.change->before)[owner[i]];
-    if (CompareForSort(table_.columns[owner[i]].type, {}, own, (*named)[i]) != 0) return false;
-  }
-  return true;
-}
-
-absl::Status TableWriter::Check(std::vector<Entry>* entries) {
-  for (Entry& entry : *entries) {
-    if (entry.removed && entry.part->doubtful) {
-      ASSIGN_OR_RETURN(const bool own, IsOwn(entry));
-      if (!own) entry.removed.reset();
-    }
+absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
+  for (const Entry& entry : entries) {
     if (entry.removed) locked_.NoteWrite(*entry.removed, false);
   }
-  for (const Entry& entry : *entries) {
+  for (const Entry& entry : entries) {
     if (!entry.is_checked) continue;
     if (locked_.At(entry.added->key)) {
       const Index& index = *entry.part->index;

@@ -1,5 +1,5 @@
-// TableWriter: writes a table's rows and their entries in all indexes, including indexes that are
-// being backfilled. Only entries that change are written.
+// TableWriter: writes a table's rows and their entries in all indexes. Only entries that change
+// are written.
 //
 // Before any write, the affected keys of unique indexes are read in one call with exclusive locks.
 // A transaction reads its own writes, so the check also sees rows from earlier calls.
@@ -67,10 +67,6 @@ class TableWriter {
     IndexRows rows;
     bool primary = false;
     bool touched = false;  // An update may change this index's entries.
-    // The index is being backfilled, so an entry may belong to another row with the same values.
-    bool doubtful = false;
-    // If `doubtful`, the columns that identify the row to which an entry belongs.
-    std::vector<size_t> owner = {};
   };
   // The effect of one change on one index.
   struct Entry {
@@ -85,9 +81,9 @@ class TableWriter {
   static bool IsUniqueIn(const Part& part, const Row& row);
   static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
   absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
-  absl::StatusOr<bool> IsOwn(const Entry& entry) const;
+
   // Checks that the added entries are unique once the removed entries are gone.
-  absl::Status Check(std::vector<Entry>* entries);
+  absl::Status Check(const std::vector<Entry>& entries);
 
   const Table& table_;
   const TableRules& rules_;

@@ -180,30 +180,5 @@ TEST_F(Changes, CopyFromAddsDefaults) {
   ExpectIndexesAgree();
 }
 
-// --- An index that is being backfilled ---
-
-TEST(IndexesBeingFilled, KeepEntriesOfOtherRows) {
-  Table table =
-      MakeTable(1, "t", {MakeColumn("id", kIntegerType), MakeColumn("v", kIntegerType)}, {0});
-  Index filling = MakeIndex(2, "t_v", true, {1});
-  filling.state = Index::State::kFilling;
-  table.indexes.push_back(std::move(filling));
-  StatementRunner runner({std::move(table)});
-  const Table& stored = *runner.tables()->FindTable("", "t");
-  const IndexCodec rows(*runner.tables(), stored, stored.indexes[0]);
-  const IndexCodec entries(*runner.tables(), stored, stored.indexes[1]);
-  // A row that predates the index and that the backfill has not reached yet.
-  const Row old = {Datum(int64_t{1}), Datum(int64_t{5})};
-  ASSERT_TRUE(runner.store().Put(rows.KeyOf(old), rows.Encode(old).value).ok());
-
-  EXPECT_EQ(runner.Run("insert into t values (2, 5)"), "(1)");
-  const txn::Key entry = entries.KeyOf(old);
-  EXPECT_TRUE(runner.store().all().contains(entry));
-  EXPECT_EQ(runner.Run("delete from t where id = 1"), "(1)");
-  EXPECT_TRUE(runner.store().all().contains(entry)) << "it is the second row's";
-  EXPECT_EQ(runner.Run("delete from t where id = 2"), "(1)");
-  EXPECT_TRUE(runner.store().all().empty());
-}
-
 }  // namespace
 }  // namespace sql

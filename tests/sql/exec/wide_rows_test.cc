@@ -55,7 +55,7 @@ TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
   for (const char* const statement : {
            "select array_agg($1::text) over () from generate_series(1, 1000)",
            "select lag(1) over (order by $1::text || g) from generate_series(1, 1000) g",
-           "update blobs set t = repeat($1, 20) where id < 10",
+           "update blobs set t = repeat($1, 20) where id < 10 returning t",
        }) {
     EXPECT_EQ(runner_.Run(statement, {wide_}).substr(0, 5), "53200") << statement;
   }
@@ -64,7 +64,7 @@ TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
 TEST_F(WideRows, AreRefusedWhenOneRowOrExpressionHoldsTooMuch) {
   const Datum large(std::string(8 << 20, 'x'));
   std::string list = "$1::text";
-  for (int i = 0; i < 40; ++i) list += ", $1 || 'y'";
+  for (int i = 0; i < 70; ++i) list += ", $1 || 'y'";
   for (const std::string& statement : {"select " + list, "select array[" + list + "] is null"})
     EXPECT_EQ(runner_.Run(statement, {large}).substr(0, 5), "53200");
 }

@@ -132,7 +132,8 @@ absl::Status PlannerStory::Create(const syntax::CreateTable& create) {
   Table table{.id = TableId(100 + tables_.size()), .name = create.table.back(), .columns = {}};
   for (const syntax::ColumnDefinition& column : create.columns) {
     const bool serial = column.type.name.back() == "serial";
-    ASSIGN_OR_RETURN(const Type type, serial ? kIntegerType : BindType(column.type));
+    ASSIGN_OR_RETURN(const Type type,
+                     serial ? kIntegerType : BindType(Catalog(0, {}), column.type));
     table.columns.push_back({.id = ColumnId(static_cast<uint32_t>(table.columns.size() + 1)),
                              .name = column.name,
                              .type = type,
