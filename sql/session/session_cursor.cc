@@ -82,9 +82,10 @@ Task<absl::StatusOr<Row>> Session::Core::EvaluateArguments(const BoundStatement*
   }
   if (count == 0) co_return Row();
   const BoundStatement arguments = bound->Within(*execute.arguments);
-  SqlTransaction nowhere(&database_.gateway(), &database_.catalogs(), {.read_only = true});
+  SqlTransaction nowhere(&database_.schema(), {.read_only = true});
+  SqlTransaction* const transaction = block_.open() ? block_.transaction() : &nowhere;
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
-                      co_await OpenQuery(&arguments, &nowhere, /*measure=*/false));
+                      co_await OpenQuery(&arguments, transaction, /*measure=*/false));
   CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
   if (batch.size() != 1) {
     co_return SqlError(sqlstate::kFeatureNotSupported,
