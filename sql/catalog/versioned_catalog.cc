@@ -55,7 +55,10 @@ class VersionedCatalog::Core {
   Task<absl::StatusOr<CatalogLease>> Newest();
   Task<absl::StatusOr<CatalogLease>> Read(txn::ReadBound bound);
   Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(Timestamp timestamp);
-  uint64_t NewDraftVersion() { return ++draft_version_; }
+  uint64_t NewDraftVersion() {
+    requests_ = 0;  // A migration's own statements must not ask for a lease that it then waits for.
+    return ++draft_version_;
+  }
   truetime::TrueTime& truetime() { return truetime_; }
   Task<void> Close() { return scope_.Close(); }
 

@@ -24,7 +24,10 @@ Task<absl::Status> Session::Core::LockTables(const syntax::LockTable* lock, Resu
   const Work work = [this, lock](SqlTransaction* transaction, ResultSink*) {
     return TakeLocks(lock, transaction);
   };
-  CO_RETURN_IF_ERROR(co_await InBlock(work, sink));
+  // A new attempt of a snapshot would not renew the transaction that holds its locks.
+  const bool once =
+      block_.transaction()->is_snapshot() && lock->mode != syntax::LockTable::Mode::kAccessShare;
+  CO_RETURN_IF_ERROR(co_await (once ? work(block_.transaction(), sink) : InBlock(work, sink)));
   co_return co_await sink->Complete("LOCK TABLE");
 }
 

@@ -85,6 +85,10 @@ class OnlineBuildsTest : public testing::TestWithParam<const char*> {
     return result;
   }
 
+  runtime::Task<std::string> RunUntil(runtime::Duration limit, std::string text) {
+    co_return co_await runtime::WithTimeout(limit, sql_.Start(4, std::move(text)));
+  }
+
   SchemaCluster sql_{1};
   bool stopped_ = false;
   int writes_ = 0;
@@ -108,7 +112,7 @@ TEST_P(OnlineBuildsTest, LeavesNothingWhenCancelledAtAnyStep) {
       absl::StrCat("begin;", kOnline, GetParam(), "; select * from t; rollback");
   std::string result;
   for (runtime::Duration limit = 5ms; result != "ROLLBACK" && limit < 5s; limit += limit / 2) {
-    result = *sql_.cluster().Await(4, runtime::WithTimeout(limit, sql_.Start(4, text)));
+    result = *sql_.cluster().Await(4, RunUntil(limit, text));
   }
   EXPECT_EQ(result, "ROLLBACK");
   Check();

@@ -274,7 +274,7 @@ TEST_F(SchemaChangesTest, AnotherNodeCleansUpAfterACrashedBuild) {
   auto lost = std::make_shared<std::optional<std::string>>();
   sql_.cluster().Begin(4, txn::KeepResult(sql_.Start(4,
                                                      "alter table t add c int not null default 1, "
-                                                     "add unique (b)"),
+                                                     "add unique (b); select pg_sleep(60)"),
                                           lost));
   ASSERT_TRUE(sql_.cluster().RunUntil([&] { return sql_.StoredRows() > 4000; }));
   sql_.Crash(4);
@@ -322,7 +322,7 @@ TEST_F(SchemaChangesTest, AnIndexIsFilledWhileLeadersCrash) {
   auto result = std::make_shared<std::optional<std::string>>();
   sql_.cluster().Begin(4, txn::KeepResult(sql_.Start(4, "create unique index on t (b)"), result));
   for (int node = 1; node <= 3; ++node) {
-    sql_.cluster().RunFor(200ms);
+    sql_.cluster().RunFor(30ms);
     sql_.Crash(node);
     sql_.cluster().world(node).Restart();
     sql_.cluster().RunFor(3s);

@@ -57,7 +57,7 @@ TEST_F(TableLockTest, ModesConflictAsInPostgreSQL) {
   }
 }
 
-TEST_F(TableLockTest, IsHeldAgainAfterASchemaChangeOfItsBlock) {
+TEST_F(TableLockTest, IsStillHeldAfterASchemaChangeOfItsBlock) {
   Ada("BEGIN; LOCK t; SAVEPOINT s; CREATE INDEX ON t (v); ROLLBACK TO s");
   EXPECT_EQ(Conflict("LOCK t NOWAIT"), 'w');
   EXPECT_EQ(Conflict("SELECT v FROM t WHERE v = 1"), 'w');
