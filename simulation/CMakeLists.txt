@@ -47,6 +47,10 @@ add_floor(
     cluster_frame.cc
     broken_link_scenario.cc
     last_copy_scenario.cc
+    story/story.cc
+    story/narrator.cc
+    story/stage.cc
+    story/plays.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/exec sql/session
          server workload
   PACKAGES leveldb::leveldb)

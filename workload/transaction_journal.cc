@@ -52,9 +52,10 @@ void TransactionJournal::EndWith(EntryId entry, End end, const absl::Status& why
   open.end = end;
   events_.push_back({entry, /*begins=*/false});
   if (options_.trace == nullptr) return;
-  options_.trace(
-      absl::StrCat("process ", open.process, why.ok() ? " is told " : " is told: ",
-                   why.ok() ? absl::StrCat(open.timestamp.nanoseconds()) : why.ToString()));
+  const char* const success = end == End::kRead ? " reads a snapshot at " : " commits at ";
+  options_.trace(why.ok()
+                     ? absl::StrCat("process ", open.process, success, open.timestamp.nanoseconds())
+                     : absl::StrCat("process ", open.process, " is told: ", why.ToString()));
 }
 
 void TransactionJournal::Committed(EntryId entry, Timestamp timestamp) {

@@ -1,0 +1,23 @@
+// Turns the trace of one seed into a Story.
+//
+// A play (plays.h) writes its own sentences, and its diagram has its clients and the transaction
+// calls between nodes. Any other run is summarized from its end: the latest faults, leader changes,
+// messages and client results.
+#ifndef SIMULATION_STORY_NARRATOR_H_
+#define SIMULATION_STORY_NARRATOR_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "simulation/scenario.h"
+#include "simulation/story/story.h"
+
+namespace simulation {
+
+// Runs the seed with the rules in `without` switched off.
+Story TellStory(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without);
+
+}  // namespace simulation
+
+#endif  // SIMULATION_STORY_NARRATOR_H_
