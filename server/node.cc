@@ -137,7 +137,7 @@ Task<absl::Status> Node::Open() {
   }
   scope_.Spawn(TellDirectory());
   enrolment_.Start();
-  shard_agent_.Start(host_.get(), &shards_);
+  shard_agent_.Start(host_.get(), &shards_, &truetime_);
   master_.Start(host_.get(), [this] { return front_.database().NewestCatalog(); });
   new_shards_.Start(host_.get());
   row_counts_.Start(host_.get());

@@ -65,7 +65,7 @@ Task<void> ShardAgent::Close() {
 
 Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
   wire::LeadsReply reply;
-  reply.set_time_unsafe(truetime_ != nullptr && !truetime_->TimeSafe());
+  reply.set_time_unsafe(!truetime_->TimeSafe());
   for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
     if (!group->leading()) continue;
     const std::optional<cluster::ShardRecord> record = cluster::RecordOf(group.get());

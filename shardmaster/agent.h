@@ -27,8 +27,7 @@ class ShardAgent {
   explicit ShardAgent(runtime::World* world) : world_(*world), gauge_(world) {}
 
   // Starts serving requests. The arguments must stay alive until Close() completes.
-  void Start(paxos::Host* host, txn::ShardServer* shards,
-             const truetime::TrueTime* truetime = nullptr);
+  void Start(paxos::Host* host, txn::ShardServer* shards, const truetime::TrueTime* truetime);
   runtime::Task<void> Close();
 
  private:
