@@ -40,6 +40,7 @@ struct BankFlags {
   int shards = 6;
   std::string history;
   std::string latencies;
+  bool no_discovery = false;
   bool json = false;
 };
 
@@ -64,6 +65,28 @@ void WriteLatencies(const Transfers& transfers, runtime::Timestamp began, std::o
 }
 
 Task<runtime::Random> NewRandom(runtime::World* world) { co_return world->random().Fork(); }
+
+// Returns the SQL addresses of the live nodes in the cluster of `address` that accept a connection.
+// Returns only `address` if the cluster does not list it, as for a proxy or for PostgreSQL.
+Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, std::string address) {
+  std::vector<std::string> found = {address};
+  PostgresConnector first(world, found);
+  const auto connection = co_await first.Connect();
+  if (!connection.ok()) co_return found;
+  const auto results = co_await (*connection)
+                           ->Run(
+                               "SELECT sql_address FROM isochron.nodes WHERE live AND sql_address "
+                               "<> '' ORDER BY node");
+  if (!results.ok()) co_return found;
+  std::vector<std::string> others;
+  for (const auto& row : results->front().rows) others.push_back(row.front().value_or(""));
+  if (std::erase(others, address) == 0) co_return found;
+  for (const std::string& other : others) {
+    PostgresConnector probe(world, {other});
+    if ((co_await probe.Connect()).ok()) found.push_back(other);
+  }
+  co_return found;
+}
 
 // Prints progress every second, and stops the workload on an interrupt.
 Task<void> Report(workload::SqlBank* bank, bool quiet) {
@@ -113,6 +136,8 @@ class BankCommand final : public Command {
     bank->add_option("--at", flags_.at,
                      "Node addresses: host:port or postgresql://..., comma-separated")
         ->capture_default_str();
+    bank->add_flag("--no-discovery", flags_.no_discovery,
+                   "With one address, do not use the cluster's other nodes");
     bank->add_option("--clients", flags_.clients, "Number of clients that make transfers")
         ->capture_default_str();
     bank->add_option("--auditors", flags_.auditors,
@@ -160,7 +185,7 @@ int BankCommand::Run() {
   if (const absl::Status checked = Check(); !checked.ok()) return Refuse(checked);
   const absl::StatusOr<Duration> length = ParseDuration(flags_.duration);
   if (!length.ok()) return Refuse(length.status());
-  const absl::StatusOr<std::vector<std::string>> addresses = ParseNames(flags_.at);
+  absl::StatusOr<std::vector<std::string>> addresses = ParseNames(flags_.at);
   if (!addresses.ok()) return Refuse(addresses.status());
   std::ofstream file;
   std::ofstream latencies;
@@ -173,6 +198,10 @@ int BankCommand::Run() {
   const absl::StatusOr<std::unique_ptr<real::RealWorld>> world =
       real::RealWorld::Create(WorldOptions());
   if (!world.ok()) return Refuse(world.status());
+  if (addresses->size() == 1 && !flags_.no_discovery) {
+    addresses = (*world)->RunUntilDone(DiscoverNodes(world->get(), addresses->front()));
+    if (addresses->size() > 1 && !flags_.json) absl::PrintF("Using %d nodes.\n", addresses->size());
+  }
   WatchForInterrupts();
   PostgresConnector connector(world->get(), *addresses);
   checker::HistoryRecorder history;

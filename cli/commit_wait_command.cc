@@ -13,6 +13,7 @@
 #include "cli/command.h"
 #include "cli/commit_wait_measure.h"
 #include "cli/parse.h"
+#include "cli/terminal.h"
 
 namespace cli {
 namespace {
@@ -81,10 +82,11 @@ int CommitWaitCommand::Run() {
   }
   const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
   if (!client.ok()) return Refuse(client.status());
+  WatchForInterrupts();  // An interrupted measurement still restores the clocks.
   if (!json_) {
     std::printf(
-        "Medians of %d commits of one row, in milliseconds. The model is max(2 epsilon, "
-        "replication) plus overhead.\n\n"
+        "Medians of %d commits of one row, in milliseconds.\nThe model is max(2 epsilon, "
+        "replication) plus overhead, calibrated once at epsilon 0.\n\n"
         "    epsilon     total  replication  overlapped   exposed    model   two shards    read\n",
         commits_);
   }

@@ -14,7 +14,6 @@ namespace cli {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""ms;
 
 using Samples = std::vector<double>;
 
@@ -104,11 +103,13 @@ absl::Status Measuring::RestoreEpsilon() {
 }
 
 absl::StatusOr<CommitWaitLine> Measuring::Measure(Duration epsilon, int commits) {
+  RETURN_IF_ERROR(SetEpsilon(epsilon));
   Samples total;
   Samples two_shards;
   Samples read;
   std::map<std::string, Samples> steps;
   for (int i = 0; i < commits; ++i) {
+    if (Interrupted()) return absl::CancelledError("the measurement was interrupted");
     const std::string row = absl::StrCat(" SET n = n + 1 WHERE id = ", i % 100 + 1);
     ASSIGN_OR_RETURN(total.emplace_back(), Time(absl::StrCat("UPDATE commit_wait_1", row)));
     ASSIGN_OR_RETURN(const ResultTable timeline,
@@ -131,9 +132,23 @@ absl::StatusOr<CommitWaitLine> Measuring::Measure(Duration epsilon, int commits)
                       .two_shards = Median(two_shards),
                       .read = Median(read)};
   line.overlapped = std::max(0.0, Median(steps["whole commit wait"]) - line.exposed);
-  const double rest = line.total - line.replication - line.exposed;
-  line.model = std::max(2 * line.epsilon, line.replication) + rest;
   return line;
+}
+
+absl::StatusOr<std::vector<CommitWaitLine>> MeasureLines(
+    Measuring* measuring, const CommitWaitPlan& plan,
+    const std::function<void(const CommitWaitLine&)>& heard) {
+  RETURN_IF_ERROR(measuring->Prepare());
+  ASSIGN_OR_RETURN(const CommitWaitLine base, measuring->Measure(Duration(0), plan.commits));
+  const double overhead = base.total - base.replication - base.exposed;
+  std::vector<CommitWaitLine> lines;
+  for (const Duration epsilon : plan.epsilons) {
+    ASSIGN_OR_RETURN(CommitWaitLine line, measuring->Measure(epsilon, plan.commits));
+    line.model = std::max(2 * line.epsilon, base.replication) + overhead;
+    heard(line);
+    lines.push_back(line);
+  }
+  return lines;
 }
 
 }  // namespace
@@ -142,18 +157,8 @@ absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(
     SqlClient* client, const CommitWaitPlan& plan,
     const std::function<void(const CommitWaitLine&)>& heard) {
   Measuring measuring(client);
-  RETURN_IF_ERROR(measuring.Prepare());
-  std::vector<CommitWaitLine> lines;
-  absl::Status error;
-  for (const Duration epsilon : plan.epsilons) {
-    error = measuring.SetEpsilon(epsilon);
-    if (!error.ok() || !Pause(100ms)) break;
-    absl::StatusOr<CommitWaitLine> line = measuring.Measure(epsilon, plan.commits);
-    error = line.status();
-    if (!error.ok()) break;
-    heard(*line);
-    lines.push_back(*line);
-  }
+  absl::StatusOr<std::vector<CommitWaitLine>> lines = MeasureLines(&measuring, plan, heard);
+  absl::Status error = lines.status();
   error.Update(measuring.RestoreEpsilon());
   error.Update(measuring.CleanUp());
   if (!error.ok()) return error;

@@ -20,7 +20,8 @@ struct CommitWaitLine {
   double replication = 0;
   double overlapped = 0;  // Commit wait that overlapped with replication.
   double exposed = 0;     // Commit wait that remained after replication.
-  // The predicted latency: max(2 * epsilon, replication) plus all other overhead.
+  // The predicted latency: max(2 * epsilon, replication) plus a fixed overhead. The replication
+  // time and the overhead come from a separate run at epsilon 0, not from this line.
   double model = 0;
   // The latencies of a two-shard write and of a read.
   double two_shards = 0;

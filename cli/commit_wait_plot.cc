@@ -62,8 +62,8 @@ class Plot {
     std::string text;
     double x = kLeft;
     for (const auto& [colour, name] :
-         {std::pair(kReplication, "replication, with commit wait beside it"),
-          std::pair(kExposed, "commit wait after it"), std::pair(kRest, "all else")}) {
+         {std::pair(kReplication, "replication (hides commit wait)"),
+          std::pair(kExposed, "exposed commit wait"), std::pair(kRest, "overhead")}) {
       absl::StrAppend(&text, Box(x, 43, 12, 12, colour), Text(x + 18, 54, "start", 14, name));
       x += 42 + 7.2 * static_cast<double>(std::string(name).size());
     }
@@ -71,7 +71,7 @@ class Plot {
                         absl::StrFormat("<path d=\"M%.1f 49h22\" stroke=\"%s\" stroke-width=\"2\" "
                                         "stroke-dasharray=\"5 3\"/>\n",
                                         x, kModel),
-                        Text(x + 28, 54, "start", 14, "model"));
+                        Text(x + 28, 54, "start", 14, "predicted from epsilon 0"));
   }
 
   std::string Axis() const {
