@@ -50,6 +50,8 @@ add_floor(
     import/notations.cc
     import/record_reader.cc
     import/text_file.cc
+    supervisor.cc
+    demo_control.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

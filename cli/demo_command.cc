@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/command.h"
-#include "cli/node_processes.h"
 #include "cli/parse.h"
 #include "cli/run_shell.h"
+#include "cli/supervisor.h"
 #include "cli/terminal.h"
 #include "runtime/format.h"
 #include "runtime/status_macros.h"
@@ -18,27 +18,6 @@
 
 namespace cli {
 namespace {
-
-// The restart delay is long enough to watch the cluster work without the node.
-constexpr runtime::Duration kStartAgainAfter = std::chrono::seconds(5);
-
-// Restarts killed nodes after a delay, until Ctrl-C.
-void LookAfter(NodeProcesses* processes) {
-  while (!WaitForInterrupt(std::chrono::milliseconds(200))) {
-    for (size_t i = 0; i < processes->count(); ++i) {
-      if (!processes->HasEnded(i)) continue;
-      absl::PrintF("node %d has ended; it starts again in %s\n", i + 1,
-                   runtime::FormatDuration(kStartAgainAfter));
-      std::fflush(stdout);
-      if (WaitForInterrupt(kStartAgainAfter)) return;
-      const absl::Status started = processes->StartAgain(i);
-      absl::PrintF("node %d %s\n", i + 1,
-                   started.ok() ? absl::StrCat("is back: process ", processes->pid(i))
-                                : absl::StrCat("stays away: ", started.message()));
-      std::fflush(stdout);
-    }
-  }
-}
 
 class DemoCommand final : public Command {
  public:
@@ -48,11 +27,11 @@ class DemoCommand final : public Command {
  private:
   absl::StatusOr<int> RunHere(const std::vector<server::RealNodeOptions>& nodes);
   absl::StatusOr<int> RunInProcesses(const std::vector<server::RealNodeOptions>& nodes);
+  // `lines` describes the nodes.
   void PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
-                   const NodeProcesses* processes) const;
-  // Blocks until the demo ends, and returns the exit status. `processes` is null if the nodes run
-  // in this process.
-  int Serve(const std::string& address, NodeProcesses* processes) const;
+                   const std::string& lines) const;
+  // Blocks until the demo ends, and returns the exit status.
+  int Serve(const std::string& address) const;
 
   server::LocalClusterOptions options_;
   std::string epsilon_ = "100us";
@@ -71,40 +50,41 @@ CLI::App* DemoCommand::Describe(CLI::App* app) {
   demo->add_option("--epsilon", epsilon_, "How far the clock may be off")->capture_default_str();
   demo->add_flag("--processes", processes_, "Run each node as a process, which can be killed");
   demo->add_flag("--experiments", options_.experiments,
-                 "Allow isochron.set_epsilon(), which changes clock uncertainty");
+                 "Let SQL, the shell and the console degrade clocks, cut off nodes, and kill them");
   demo->add_flag("--shell", shell_, "Open the SQL shell; quitting it stops the cluster");
   demo->add_option("--run", script_, "Run this SQL script, then stop the cluster");
   return demo;
 }
 
 void DemoCommand::PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
-                              const NodeProcesses* processes) const {
+                              const std::string& lines) const {
   absl::PrintF("Isochron is running: %d nodes in %s, data in %s.\n\n", nodes.size(),
-               processes == nullptr ? "one process" : "processes of their own", options_.data);
-  for (size_t i = 0; i < nodes.size(); ++i) {
-    absl::PrintF("  node %d   zone %s   SQL %s   http://%s/status%s\n", i + 1, nodes[i].zone,
-                 nodes[i].sql_listen, nodes[i].http_listen,
-                 processes == nullptr ? "" : absl::StrCat("   process ", processes->pid(i)));
-  }
+               processes_ ? "processes of their own" : "one process", options_.data);
+  absl::PrintF("%s", lines);
   const std::string& sql = nodes.front().sql_listen;
   const size_t colon = sql.rfind(':');
   absl::PrintF(
       "\n  time     this machine's clock, declared right within %s: all nodes read the same one\n",
       runtime::FormatDuration(options_.epsilon));
+  absl::PrintF("  console  http://%s/\n", nodes.front().http_listen);
   absl::PrintF("  shell    isochron sql %s\n", sql);
   absl::PrintF("  psql     psql -h %s -p %s -U isochron\n", sql.substr(0, colon),
                sql.substr(colon + 1));
   std::fflush(stdout);
 }
 
-int DemoCommand::Serve(const std::string& address, NodeProcesses* processes) const {
+int DemoCommand::Serve(const std::string& address) const {
   ShellOptions shell;
   shell.echo = !script_.empty();
   if (!script_.empty()) return RunShell({.address = address, .files = {script_}, .shell = shell});
-  if (shell_) return RunShell({.address = address});
+  if (shell_) {
+    const int status = RunShell({.address = address});
+    absl::PrintF("The cluster stops. The next start continues with the data in %s.\n",
+                 options_.data);
+    return status;
+  }
   absl::PrintF("\nCtrl-C stops it; the next start continues with the same data.\n");
   std::fflush(stdout);
-  if (processes != nullptr) LookAfter(processes);
   WaitForInterrupt();
   absl::PrintF("\nstopping\n");
   std::fflush(stdout);
@@ -114,27 +94,18 @@ int DemoCommand::Serve(const std::string& address, NodeProcesses* processes) con
 absl::StatusOr<int> DemoCommand::RunHere(const std::vector<server::RealNodeOptions>& nodes) {
   ASSIGN_OR_RETURN(const std::unique_ptr<server::LocalCluster> cluster,
                    server::LocalCluster::Start(nodes));
-  PrintBanner(nodes, nullptr);
-  return Serve(nodes.front().sql_listen, nullptr);
+  std::string lines;
+  for (size_t i = 0; i < nodes.size(); ++i) lines += DescribeLocalNode(i, nodes[i]) + "\n";
+  PrintBanner(nodes, lines);
+  return Serve(nodes.front().sql_listen);
 }
 
 absl::StatusOr<int> DemoCommand::RunInProcesses(const std::vector<server::RealNodeOptions>& nodes) {
-  std::vector<std::vector<std::string>> all;
-  for (const server::RealNodeOptions& node : nodes) {
-    std::vector<std::string>& arguments = all.emplace_back();
-    arguments = {
-        "start",         "--data",    node.data,
-        "--listen",      node.listen, "--sql",
-        node.sql_listen, "--http",    node.http_listen,
-        "--zone",        node.zone,   "--log",
-        node.log_file,   "--time",    absl::StrCat("fixed:", options_.epsilon.count(), "ns"),
-        "--join"};
-    for (const server::RealNodeOptions& other : nodes) arguments.push_back(other.listen);
-    if (node.experiments) arguments.push_back("--experiments");
-  }
-  ASSIGN_OR_RETURN(const std::unique_ptr<NodeProcesses> processes, NodeProcesses::Start(all));
-  PrintBanner(nodes, processes.get());
-  return Serve(nodes.front().sql_listen, processes.get());
+  ASSIGN_OR_RETURN(const std::unique_ptr<Supervisor> supervisor,
+                   Supervisor::Start(options_, nodes));
+  PrintBanner(nodes, supervisor->List() + "\n");
+  supervisor->Watch();
+  return Serve(nodes.front().sql_listen);
 }
 
 int DemoCommand::Run() {

@@ -51,6 +51,7 @@ bool IsRunning(int output) {
   char bytes[512];
   while (!absl::StrContains(said, "is running")) {
     const ssize_t count = read(output, bytes, sizeof(bytes));
+    if (count < 0 && errno == EINTR) continue;
     if (count <= 0) return false;
     said.append(bytes, static_cast<size_t>(count));
   }
@@ -90,11 +91,30 @@ bool NodeProcesses::HasEnded(size_t index) {
   return true;
 }
 
+void NodeProcesses::Kill(size_t index) {
+  const pid_t pid = std::exchange(processes_.at(index).pid, 0);
+  if (pid == 0) return;
+  kill(pid, SIGKILL);
+  waitpid(pid, nullptr, 0);
+}
+
+absl::Status NodeProcesses::Add(std::vector<std::string> arguments) {
+  processes_.push_back({std::move(arguments)});
+  const absl::Status started = StartAgain(count() - 1);
+  if (!started.ok()) {
+    close(processes_.back().output);
+    processes_.pop_back();
+  }
+  return started;
+}
+
 absl::Status NodeProcesses::StartAgain(size_t index) {
   Process& process = processes_.at(index);
-  close(std::exchange(process.output, -1));
+  if (process.output >= 0) close(std::exchange(process.output, -1));
   ASSIGN_OR_RETURN(process.pid, Spawn(process.arguments, &process.output));
-  return IsRunning(process.output) ? absl::OkStatus() : absl::UnavailableError("it did not start");
+  if (IsRunning(process.output)) return absl::OkStatus();
+  Kill(index);
+  return absl::UnavailableError("the node did not start");
 }
 
 }  // namespace cli

@@ -24,10 +24,15 @@ class NodeProcesses {
   NodeProcesses& operator=(const NodeProcesses&) = delete;
 
   size_t count() const { return processes_.size(); }
+  // Returns 0 for a process that is not running.
   pid_t pid(size_t index) const { return processes_.at(index).pid; }
 
   // Returns true if the process has exited. Each exit is reported once.
   bool HasEnded(size_t index);
+  // Ends a running process with SIGKILL. HasEnded() does not report this exit.
+  void Kill(size_t index);
+  // Starts one more node, and returns once it is running.
+  absl::Status Add(std::vector<std::string> arguments);
   // Restarts a process that has exited.
   absl::Status StartAgain(size_t index);
 

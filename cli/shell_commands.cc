@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "cli/demo_control.h"
 #include "cli/shell.h"
 #include "cli/terminal.h"
 #include "cli/timeline_chart.h"
@@ -88,6 +89,8 @@ const std::vector<ShellCommands::Command>& ShellCommands::All() {
       {"\\shards", "", "list shards and their replicas", nullptr, "SELECT * FROM isochron.shards"},
       {"\\truetime", "", "show each node's clock interval", nullptr,
        "SELECT node, state, earliest, latest, epsilon, source FROM isochron.truetime"},
+      {"\\demo", "[COMMAND]", "kill, restart, add or cut off nodes; change their clocks",
+       &ShellCommands::Demo},
       {"\\timing", "[on|off]", "show how long each statement took", &ShellCommands::Timing},
       {"\\x", "[on|off|auto]", "expanded display: one line per value", &ShellCommands::Expanded},
       {"\\t", "[on|off]", "rows only", &ShellCommands::OnlyRows},
@@ -321,6 +324,12 @@ absl::Status ShellCommands::Describe(const std::string& argument) {
   if (!constraints.rows.empty())
     shell_.Print({.table = std::move(constraints), .tag = ""}, &shell_.output_);
   return shell_.output_.Flush();
+}
+
+absl::Status ShellCommands::Demo(const std::string& argument) {
+  ASSIGN_OR_RETURN(const std::string reply, RunDemoCommand(shell_.client_.get(), argument));
+  std::fputs(reply.c_str(), stdout);
+  return absl::OkStatus();
 }
 
 absl::Status ShellCommands::Timeline(const std::string&) {

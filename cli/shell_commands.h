@@ -42,6 +42,7 @@ class ShellCommands {
   absl::Status Connect(const std::string& argument);
   absl::Status Echo(const std::string& argument);
   absl::Status Describe(const std::string& argument);
+  absl::Status Demo(const std::string& argument);
   absl::Status Timeline(const std::string& argument);
 
   // Sets `*value` from "on" or "off", or toggles it if there is no argument.

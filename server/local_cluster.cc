@@ -85,19 +85,28 @@ absl::StatusOr<std::vector<RealNodeOptions>> PrepareLocalCluster(
     const LocalClusterOptions& options) {
   RETURN_IF_ERROR(CheckSizes(options));
   ASSIGN_OR_RETURN(const int count, Found(options));
-  std::vector<RealNodeOptions> nodes(static_cast<size_t>(count));
-  for (int i = 0; i < count; ++i) {
-    RealNodeOptions& node = nodes[static_cast<size_t>(i)];
-    node.data = DirectoryOf(options, i + 1);
-    ASSIGN_OR_RETURN(node.listen, FreeAddress(kNodePort + i));
-    ASSIGN_OR_RETURN(node.sql_listen, FreeAddress(kSqlPort + i));
-    ASSIGN_OR_RETURN(node.http_listen, FreeAddress(kHttpPort + i));
-    node.zone = std::string(1, static_cast<char>('a' + i % options.zones));
-    node.fixed_epsilon = options.epsilon;
-    node.experiments = options.experiments;
-    node.log_file = node.data + "/isochron.log";
+  std::vector<RealNodeOptions> nodes;
+  for (int number = 1; number <= count; ++number) {
+    ASSIGN_OR_RETURN(nodes.emplace_back(), PlanLocalNode(options, number));
   }
   return nodes;
+}
+
+absl::StatusOr<RealNodeOptions> PlanLocalNode(const LocalClusterOptions& options, int number) {
+  if (number > kNodesMax)
+    return absl::InvalidArgumentError(
+        absl::StrCat("a local cluster has at most ", kNodesMax, " nodes"));
+  const int i = number - 1;
+  RealNodeOptions node;
+  node.data = DirectoryOf(options, number);
+  ASSIGN_OR_RETURN(node.listen, FreeAddress(kNodePort + i));
+  ASSIGN_OR_RETURN(node.sql_listen, FreeAddress(kSqlPort + i));
+  ASSIGN_OR_RETURN(node.http_listen, FreeAddress(kHttpPort + i));
+  node.zone = std::string(1, static_cast<char>('a' + i % options.zones));
+  node.fixed_epsilon = options.epsilon;
+  node.experiments = options.experiments;
+  node.log_file = node.data + "/isochron.log";
+  return node;
 }
 
 absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Start(LocalClusterOptions options) {

@@ -36,6 +36,9 @@ struct LocalClusterOptions {
 absl::StatusOr<std::vector<RealNodeOptions>> PrepareLocalCluster(
     const LocalClusterOptions& options);
 
+// Returns the options of the node with this number, on free ports. It creates no files.
+absl::StatusOr<RealNodeOptions> PlanLocalNode(const LocalClusterOptions& options, int number);
+
 class LocalCluster {
  public:
   // Returns once all shards are serving. Errors are worded for the user.

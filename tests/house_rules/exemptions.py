@@ -59,6 +59,12 @@ EXEMPTIONS: List[Exemption] = [
         {"file"},
         "--svg FILE is drawn for a person, outside any World",
     ),
+    Exemption("cli/supervisor.h", {"thread"}, "watches the demo's processes beside the shell"),
+    Exemption(
+        "cli/supervisor.cc",
+        {"sleep", "socket", "thread"},
+        "watches the demo's processes and takes requests, outside any World",
+    ),
     Exemption("cli/recover_command.cc", {"file"}, "sets the umask of the process"),
     Exemption("cli/shell.cc", {"file"}, "scripts that a person names, outside any World"),
     Exemption(
