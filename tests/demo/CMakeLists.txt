@@ -1,0 +1,17 @@
+# What a newcomer meets first: the console, the stories, and the commands of the guided pages.
+add_node_test(demo.console_actions actions_test.py)
+add_node_test(demo.plays stories_test.py PlaysTest)
+if(ISOCHRON_SANITIZE)
+  return()
+endif()
+
+add_node_test(demo.console_page browser_test.py PageTest)
+add_node_test(demo.console_faults browser_test.py FaultsTest)
+add_node_test(demo.ten_minutes pages_test.py ten_minutes.md)
+add_node_test(demo.course pages_test.py course/*.md)
+add_node_test(demo.rules stories_test.py RulesTest)
+add_node_test(demo.assignments assignments_test.py)
+set_tests_properties(demo.console_faults demo.course demo.rules PROPERTIES LABELS "demo;long")
+# A demo takes the default ports, and needs them back when it restarts a node.
+set_tests_properties(demo.console_page demo.console_faults demo.ten_minutes demo.course
+                     PROPERTIES RUN_SERIAL TRUE)

@@ -1,0 +1,180 @@
+"""Uses the console in headless Chromium. Exits with 77 (skipped) if that is not installed."""
+
+import concurrent.futures
+import os
+import shutil
+import sys
+import tempfile
+import unittest
+
+import psycopg2
+from demo_process import Demo
+from node_process import LIMIT, Node, until
+
+try:
+    from selenium import webdriver
+    from selenium.webdriver.chrome.service import Service
+except ImportError:
+    sys.exit(77)
+
+ISOCHRON = sys.argv.pop(1)
+DRIVER = shutil.which("chromedriver") or sys.exit(77)
+FLAGS = (
+    "--headless --disable-gpu --disable-quic --no-first-run --disable-background-networking"
+    " --disable-component-update --disable-sync --force-prefers-reduced-motion"
+    " --window-size=1300,1400"
+)
+HEALTHY = "All shards are serving"
+MARKUP = "<img src=x>"
+
+
+class Browser(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.demo = Demo(ISOCHRON)
+        cls.addClassCleanup(cls.demo.stop)
+        options = webdriver.ChromeOptions()
+        for flag in FLAGS.split() + (["--no-sandbox"] if os.geteuid() == 0 else []):
+            options.add_argument(flag)
+        cls.page = webdriver.Chrome(service=Service(DRIVER), options=options)
+        cls.addClassCleanup(cls.page.quit)
+        cls.page.implicitly_wait(LIMIT)
+
+    def setUp(self):
+        self.page.get(self.demo.consoles[0])
+        self.see("#health", HEALTHY)
+
+    def tearDown(self):
+        # A dead node and a refused login are logged as network errors.
+        errors = [line for line in self.page.get_log("browser") if line["source"] != "network"]
+        self.assertEqual(errors, [])
+
+    def find(self, selector):
+        return self.page.find_element("css selector", selector)
+
+    def text(self, selector):
+        script = "const e = document.querySelector(arguments[0]);"
+        return self.page.execute_script(
+            script + "return e?.checkVisibility() ? e.innerText : ''", selector
+        )
+
+    def see(self, selector, text):
+        until(f"'{text}' in {selector}", lambda: text in self.text(selector), every=0.2)
+
+    def click(self, label, within="body"):
+        self.see(within, label)
+        path = f'.//*[(self::button or self::a) and .="{label}" and not(@disabled)]'
+        self.find(within).find_element("xpath", path).send_keys(webdriver.Keys.ENTER)
+
+    def press(self, label, node):
+        self.click(label, f'#nodes [data-key="{node}"]')
+
+    def start_node(self):
+        node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(node.end)
+        node.start("--shards", "1")
+        return node
+
+    def connect(self, address):
+        connection = psycopg2.connect(f"postgresql://isochron@{address}")
+        connection.autocommit = True
+        self.addCleanup(connection.close)
+        return connection.cursor()
+
+
+class PageTest(Browser):
+    def test_the_examples_show_commit_wait_and_a_plan(self):
+        self.find("#epsilon input").send_keys(webdriver.Keys.END, webdriver.Keys.LEFT)
+        until("the new epsilon", lambda: self.text("#clocks").count("± 50 ms") == 3)
+        self.click("SQL")
+        for example, tag, picture in (
+            ("Create a table in two shards", "INSERT 0 2", ""),
+            ("Transfer across shards", "COMMIT", "commit wait"),
+            ("Draw a plan", "EXPLAIN", "Scan"),
+            ("See each replica’s safe time", "SELECT", "held_back_by"),
+        ):
+            self.click(example)
+            self.click("Run")
+            self.see("#outcome", tag)
+            self.assertIn(picture, self.text("#results"))
+        self.page.refresh()
+        self.see("#history", "CREATE TABLE wallets")
+
+    def test_a_lock_wait_is_one_click_away_and_markup_stays_text(self):
+        node = self.start_node()  # In a young cluster, leaders move and their locks are lost.
+        self.page.get(f"http://localhost:{node.ports[2]}/")
+        holder, waiter = self.connect(node.sql_address), self.connect(node.sql_address)
+        holder.execute(f'CREATE TABLE "{MARKUP}" (id text PRIMARY KEY)')
+        holder.execute(f'INSERT INTO "{MARKUP}" VALUES (%s)', [MARKUP])
+        self.see("#shards", MARKUP)
+        select = f'SELECT * FROM "{MARKUP}"'
+        holder.execute(f"BEGIN; {select} FOR UPDATE")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(waiter.execute, f"{select} FOR UPDATE")
+            try:
+                self.click("1 long lock wait", "#health")
+                self.see("#waits li li", MARKUP)
+            finally:
+                holder.execute("ROLLBACK")
+        self.click("SQL")
+        self.see("aside", "Examples")
+        self.find("#text").send_keys(select, webdriver.Keys.CONTROL, webdriver.Keys.ENTER)
+        self.see("#results td", MARKUP)
+        self.assertIsNone(self.page.execute_script("return document.querySelector('main img')"))
+
+    def test_a_split_appears_on_the_map(self):
+        cursor = self.connect(self.demo.sql[0])
+        cursor.execute("CREATE TABLE halves (id int PRIMARY KEY) WITH (split_at = '(9)')")
+        self.find("#filter").send_keys("halves")
+        self.click("Split", "#shards")
+        self.find("#split [name=key]").send_keys("500\n")
+        self.see("#shards", "(9) to (500)")
+
+    def test_the_page_fits_a_phone(self):
+        phone = {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": False}
+        self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
+        self.addCleanup(self.page.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})
+        for tab, heading in (("Activity", "Lock waits"), ("SQL", "History"), ("Cluster", "Shards")):
+            self.click(tab)
+            self.see("main", heading)
+            self.assertLessEqual(self.find("html").get_property("scrollWidth"), 360)
+
+    def test_a_password_rule_brings_up_the_login(self):
+        node = self.start_node()
+        node.sql("CREATE ROLE ada LOGIN PASSWORD 'secret'")
+        node.stop()
+        node.start("--allow", "local password")
+        self.page.get(f"http://localhost:{node.ports[2]}/")
+        self.see("#login", "Log in")
+        self.find("[name=user]").send_keys("ada\tsec\n")
+        self.see("#login-error", "wrong")
+        self.find("[name=password]").send_keys("ret\n")
+        self.see("#health", HEALTHY)
+        self.assertNotIn("Kill", self.text("main"))
+        self.page.refresh()
+        self.click("Log out")
+        self.see("#login", "Log in")
+
+
+class FaultsTest(Browser):
+    def test_a_lying_clock_is_named(self):
+        self.press("Skew clock", 2)
+        self.see("#health", "The clock of node 2 lies")
+        self.press("Correct clock", 2)
+        self.see("#health", HEALTHY)
+
+    def test_the_page_restores_a_lost_majority(self):
+        self.press("Cut off", 3)
+        self.see("#health", "Node 3 is cut off")
+        self.press("Kill", 1)
+        until("the console of node 2", lambda: self.page.current_url == self.demo.consoles[1])
+        self.see("#health", "6 shards without a leader")
+        self.press("Restart", 1)
+        self.press("Reconnect", 3)
+        self.see("#health", HEALTHY)
+        self.click("Add a node")
+        self.see("#nodes", "Node 4")
+
+
+if __name__ == "__main__":
+    unittest.main()

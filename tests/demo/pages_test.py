@@ -1,0 +1,65 @@
+"""Runs the `console` blocks of the given pages of docs/, in order, on one demo cluster.
+
+A block has commands after `$ ` or `isochron=> `, and an excerpt of their output. In the excerpt,
+`...` stands for any text and a decimal fraction for any number. A block of one SELECT on a system
+view is repeated until it matches, because the cluster takes a moment to react.
+"""
+
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import time
+
+from demo_process import Demo
+from node_process import LIMIT
+
+DOCS = pathlib.Path(__file__).parents[2] / "docs"
+PROMPT = re.compile(r"^(?:\$|isochron[=-]\*?>) (.*)$", re.MULTILINE)
+
+
+def matches(excerpt, output):
+    lines = (re.escape("".join(line.split())) for line in excerpt.strip().splitlines())
+    pattern = ".*".join(lines).replace(re.escape("..."), ".*")
+    return re.search(re.sub(r"\d+\\\.\d+", "[0-9.]+", pattern), "".join(output.split()))
+
+
+def run(isochron, demo, block):
+    text = "\n".join(PROMPT.findall(block))
+    text = re.sub(r"127\.0\.0\.1:(543\d)", lambda port: demo.sql[int(port[1]) - 5433], text)
+    arguments = shlex.split(text)[1:] if block.startswith("$") else ["sql", demo.sql[0]]
+    if arguments[0] in ("bank", "commit-wait"):
+        arguments += ["--at", demo.sql[0]]
+    return subprocess.run(
+        [isochron, *arguments], input=text + "\n", cwd=demo.folder.name, text=True,
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=5 * LIMIT, check=False,
+    ).stdout
+
+
+def check(isochron, demo, block):
+    excerpt = PROMPT.sub("", block)
+    assert excerpt.strip(), f"this block shows no output:\n{block}"
+    polls = re.match(r"isochron=> SELECT [^;]*FROM isochron\.[^;]*;[^;]*$", block)
+    deadline = time.monotonic() + (LIMIT if polls else 0)
+    while not matches(excerpt, output := run(isochron, demo, block)):
+        assert time.monotonic() < deadline, f"the page says:\n{block}\nthe output is:\n{output}"
+        time.sleep(0.3)
+    assert ("ERROR" in output) == ("ERROR" in excerpt), output
+    print(output, flush=True)
+
+
+def main(isochron, pages):
+    text = "".join(page.read_text("utf-8") for page in sorted(DOCS.glob(pages)))
+    blocks = re.findall(r"```console\n(.*?)```", text, re.DOTALL)
+    assert blocks, f"{pages} has no commands"
+    demo = Demo(isochron)
+    try:
+        for block in blocks:
+            check(isochron, demo, block)
+    finally:
+        demo.stop()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
