@@ -140,11 +140,12 @@ std::optional<txn::Outcome> RecoveryPlanner::InferOutcome(
 absl::Status RecoveryPlanner::ResolvePrepared(const SurvivingReplica& replica) {
   for (const auto& [id, prepared] : replica.prepared) {
     if (prepared->offers_keys) continue;
-    ASSIGN_OR_RETURN(const std::optional<txn::Outcome> outcome, FindOutcome(id));
+    ASSIGN_OR_RETURN(std::optional<txn::Outcome> outcome, FindOutcome(id));
+    if (prepared->committed) outcome = txn::Outcome::Committed(*prepared->committed);
     if (!outcome) {
       if (newest_.at(replica.group) == &replica) plan_.in_doubt.insert(id);
     } else if (outcome->committed) {
-      replica.node->AddWrites(prepared->writes, *outcome->committed);
+      RETURN_IF_ERROR(replica.node->AddPrepared(replica, *prepared, *outcome->committed));
       CheckParts(id, *outcome->committed, prepared->participants);
       CheckParts(id, *outcome->committed, {prepared->coordinator});
     }

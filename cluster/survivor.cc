@@ -155,10 +155,25 @@ void Survivor::NoteChange(const txn::ShardChange& change, SurvivingReplica* repl
   if (const auto* const prepared = std::get_if<txn::BecamePrepared>(&change)) {
     replica->prepared.emplace(prepared->transaction->id, prepared->transaction);
   } else if (const auto* const ended = std::get_if<txn::Ended>(&change)) {
+    // The replay discards installed parts, so AddPrepared() must add them.
+    if (ended->installing != nullptr) {
+      replica->prepared[ended->id] = ended->installing;
+      return;
+    }
     const auto whole = replica->prepared.extract(ended->id);
     if (!ended->outcome.committed || ended->written == nullptr) return;
     AddWrites(whole ? whole.mapped()->writes : *ended->written, *ended->outcome.committed);
   }
+}
+
+absl::Status Survivor::AddPrepared(const SurvivingReplica& replica,
+                                   const txn::PreparedTransaction& prepared, Timestamp committed) {
+  ASSIGN_OR_RETURN(storage::View view, store_->NewView(replica.group));
+  ASSIGN_OR_RETURN(const std::vector<txn::Write> staged,
+                   replica.state->staging().ReadWrites(prepared.id, committed, &view));
+  AddWrites(staged, committed);
+  AddWrites(prepared.writes, committed);
+  return absl::OkStatus();
 }
 
 void Survivor::AddWrites(const std::vector<txn::Write>& writes, Timestamp committed) {
@@ -177,7 +192,9 @@ absl::StatusOr<storage::ScanResult> Survivor::Scan(GroupId group, storage::KeyRa
     const auto& [key, timestamp] = version->first;
     if (timestamp > at) continue;
     ASSIGN_OR_RETURN(const std::vector<storage::Version> stored, view.Versions(key, at, 1));
-    if (stored.empty() || stored[0].timestamp < timestamp) rows[key] = {timestamp, version->second};
+    if (stored.empty() || stored[0].timestamp <= timestamp) {
+      rows[key] = {timestamp, version->second};
+    }
   }
   page.rows.clear();
   for (auto& [key, row] : rows) {

@@ -73,6 +73,9 @@ class Survivor {
                                       storage::Slot last, EntryVisitor visit);
   // Adds the writes of a committed transaction to what Scan() sees.
   void AddWrites(const std::vector<txn::Write>& writes, runtime::Timestamp committed);
+  // The same for a transaction that `replica` has prepared, including its staged parts.
+  absl::Status AddPrepared(const SurvivingReplica& replica,
+                           const txn::PreparedTransaction& prepared, runtime::Timestamp committed);
   // One page of the rows in `range` as of `at`. OUT_OF_RANGE: those versions are no longer kept.
   absl::StatusOr<storage::ScanResult> Scan(storage::GroupId group, storage::KeyRange range,
                                            runtime::Timestamp at);

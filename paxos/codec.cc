@@ -200,11 +200,14 @@ absl::StatusOr<Body> DecodeBody(wire::Refuse* in) {
 void EncodeBody(const Release& body, wire::GroupMessage* out) {
   EncodeReleased(body.released, out->mutable_release()->mutable_released());
   out->mutable_release()->set_successor(body.successor.value());
+  out->mutable_release()->set_last_slot(body.last_slot.value());
+  out->mutable_release()->set_bequest(body.bequest);
 }
 
 absl::StatusOr<Body> DecodeBody(wire::Release* in) {
   ASSIGN_OR_RETURN(const Released released, DecodeReleased(in->released()));
-  return Release{released, ReplicaId(in->successor())};
+  return Release{released, ReplicaId(in->successor()), Slot(in->last_slot()),
+                 std::move(*in->mutable_bequest())};
 }
 
 void EncodeBody(const Removed& body, wire::GroupMessage* out) {

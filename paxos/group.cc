@@ -90,6 +90,8 @@ void Group::Receive(runtime::NodeId sender, const Message& message, const Moment
   if (ended_) return;
   NoteNode(message.from, sender);
   absent_.erase(message.from);
+  const auto* const release = std::get_if<Release>(&message.body);
+  if (release != nullptr && !release->bequest.empty()) inherited_ = *release;
   replica_.Step(message, moment);
   Changed();
 }
@@ -143,7 +145,12 @@ void Group::NoteNode(ReplicaId replica, runtime::NodeId node) {
 
 void Group::HandOut(Ready ready) {
   if (nodes_noted_ != replica_.hard_state().configuration_slot) NoteMembers();
-  for (const Message& message : ready.messages) {
+  for (Message& message : ready.messages) {
+    auto* const release = std::get_if<Release>(&message.body);
+    if (release != nullptr && release->successor == message.to && serving_ &&
+        lead_ == release->released.ballot) {
+      release->bequest = machine_->Bequeath();
+    }
     const auto node = nodes_.find(message.to);
     if (node != nodes_.end()) home_.Send(node->second, id_, message);
   }
@@ -210,6 +217,9 @@ void Group::WatchLead() {
   if (lead_ && !serving_ && applier_.current() && applier_.applied() >= lead_after_) {
     serving_ = true;
     machine_->LeadershipGained(*lead_);
+    // Each leader fills a slot before it serves. If this leader's slot directly follows the predecessor's last, no other leader has served since.
+    const std::optional<Release> release = std::exchange(inherited_, std::nullopt);
+    if (release && Next(release->last_slot) == lead_after_) machine_->Inherit(release->bequest);
   }
 }
 

@@ -360,6 +360,7 @@ class Group final : private Applier::Listener {
   std::optional<Ballot> lead_;
   Slot lead_after_;
   bool serving_ = false;
+  std::optional<Release> inherited_;  // The hand-over that named this replica, until it serves.
   // New proposals wait until this time, so that the pipeline drains for a membership change.
   MonotonicTime hold_until_ = MonotonicTime::Min();
 

@@ -18,6 +18,8 @@ size_t WireBytes(const Message& message) {
     for (const Entry& entry : accept->entries) bytes += entry.bytes();
   } else if (const auto* const promise = std::get_if<Promise>(&message.body)) {
     for (const AcceptedEntry& accepted : promise->accepted) bytes += accepted.entry.bytes();
+  } else if (const auto* const release = std::get_if<Release>(&message.body)) {
+    bytes += release->bequest.size();
   }
   return bytes;
 }

@@ -34,7 +34,9 @@ absl::StatusOr<std::vector<std::shared_ptr<const sql::Table>>> SalvageTables(Sal
   const auto add = [&](const std::string& key, absl::string_view version) -> absl::Status {
     ASSIGN_OR_RETURN(const storage::DataKeyParts parts, storage::SplitDataKey(key));
     const bool is_newest = std::exchange(previous, std::string(parts.prefix)) != parts.prefix;
-    if (!is_newest || version.size() <= 1) return absl::OkStatus();  // One byte is a deletion.
+    const bool is_row =
+        !version.empty() && version[0] == static_cast<char>(storage::VersionKind::kRow);
+    if (!is_newest || !is_row) return absl::OkStatus();
     ASSIGN_OR_RETURN(sql::Table table, sql::DecodeTable(version.substr(1)));
     tables.push_back(std::make_shared<const sql::Table>(std::move(table)));
     return absl::OkStatus();

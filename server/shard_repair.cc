@@ -16,6 +16,9 @@
 namespace server {
 namespace {
 
+// A transaction starts by its gateway's clock, which may be ahead of the shard's timestamps.
+constexpr runtime::Duration kClockMargin = std::chrono::minutes(1);
+
 // A summary of the commands that will be replayed from the log.
 struct ReplayedCommands {
   void Add(const txn::Commit& commit) { AddWrites(commit.writes); }
@@ -62,6 +65,9 @@ class ShardRepairPlanner {
         [this](const std::string& key, absl::string_view value) { return Review(key, value); }));
     RETURN_IF_ERROR(RestorePrepared());
     RETURN_IF_ERROR(AddMissingOutcomes());
+    // A prepare may be gone from both the store and the log, and its commit may still arrive. All prepares were below the end of the last lease.
+    meta_.repaired_through =
+        std::max(applied_.timestamp, replica_.hard_state.vote.expiry) + kClockMargin;
     plan_.rows = applied_.range;
     plan_.changes[storage::StateKey(group_, txn::kShardMetaKey)] = txn::EncodeShardMeta(meta_);
     plan_.changes[storage::AppliedKey(group_)] = paxos::EncodeAppliedState(applied_);
@@ -121,7 +127,7 @@ class ShardRepairPlanner {
     const bool overwritten = std::ranges::any_of(prepared.writes, [&](const txn::Write& one) {
       return replayed_.written.contains(one.key);
     });
-    if (outcome || replayed_.prepared.contains(prepared.id)) {
+    if ((outcome && !prepared.committed) || replayed_.prepared.contains(prepared.id)) {
       plan_.changes[key] = std::nullopt;
     } else if (overwritten && !replayed_.outcomes.contains(prepared.id)) {
       plan_.changes[key] = std::nullopt;
@@ -159,6 +165,8 @@ class ShardRepairPlanner {
     prepared.coordinator = prepare.coordinator;
     prepared.participants = prepare.participants;
     prepared.timestamp = at;
+    prepared.locks = prepare.locks;
+    prepared.parts = prepare.parts;
     prepared.valid_through = prepare.valid_through;
     for (const txn::Write& write : prepare.writes) {
       if (applied_.range.Contains(write.key)) prepared.writes.push_back(write);

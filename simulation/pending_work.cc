@@ -19,6 +19,7 @@ std::string PendingWorkOf(storage::GroupId group, const txn::ShardMachine* machi
     return text;
   }
   say(machine->prepared().size(), "are prepared");
+  say(machine->staging().summaries().size(), "have staged parts");
   say(machine->waiting().size(), "outcomes are waited for");
   const txn::LockTable* const locks = shard->participant().lock_table();
   if (locks == nullptr) return text;

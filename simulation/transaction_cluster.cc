@@ -78,7 +78,7 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
   AddGroups(groups);
   truth_.workload = workload::MakeWorkload(options_.workload, &truth_.journal, groups);
   AddNodes();
-  DrawDistances();
+  if (options_.sizes != TransactionClusterOptions::Sizes::kDefault) DrawDistances();
   if (options_.reshapes) watcher_.emplace(&universe_);
 }
 
@@ -96,10 +96,28 @@ void TransactionCluster::DrawOptions() {
   node_options_.client.rest = OneOf<Duration>(&random, {20ms, 60ms, 200ms});
   DrawGatewayOptions(&random, &node_options_.gateway);
   DrawShardOptions(&random, &node_options_.shards, &node_options_.gateway);
+  DrawBuffers();
   if (options_.reshapes) {
     node_options_.reshaping =
         ShardOperatorOptions{.nodes = nodes_, .rest = OneOf<Duration>(&random, {200ms, 500ms, 2s})};
   }
+}
+
+void TransactionCluster::DrawBuffers() {
+  using enum TransactionClusterOptions::Sizes;
+  Random& random = universe_.random();
+  txn::GatewayOptions& gateway = node_options_.gateway;
+  if (options_.sizes == kDefault) {
+    node_options_.of_host.host = {};
+    node_options_.shards = {};
+    gateway = {};
+  } else if (options_.sizes == kSmallBuffers || random.Chance(0.25)) {
+    gateway.write_bytes_max =
+        options_.sizes == kSmallBuffers ? OneOf<size_t>(&random, {100, 500, 4000}) : 100;
+    gateway.part_bytes = OneOf<size_t>(&random, {100, 400, 4000});
+    gateway.lock_bytes_max = OneOf<size_t>(&random, {200, 4000, 1 << 20});
+  }
+  gateway.scratch = &scratch_;
 }
 
 void TransactionCluster::AddGroups(int count) {

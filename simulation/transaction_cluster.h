@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "runtime/simulated/memory_scratch.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/cluster_frame.h"
 #include "simulation/nemesis.h"
@@ -27,6 +28,12 @@ struct TransactionClusterOptions {
   bool clocks_lie = false;
   // Whether shards are continuously split, merged and moved.
   bool reshapes = false;
+  enum class Sizes : uint8_t {
+    kDrawn,         // Limits, timeouts and distances are random.
+    kSmallBuffers,  // The same, but a transaction of a hundred rows is always staged.
+    kDefault,       // All are as in production.
+  };
+  Sizes sizes = Sizes::kDrawn;
 };
 
 class TransactionCluster {
@@ -57,6 +64,8 @@ class TransactionCluster {
   using AllContents = std::map<std::pair<storage::GroupId, runtime::NodeId>, ReplicaContents>;
 
   void DrawOptions();
+  // Picks the sizes at which writes are staged and locks are escalated.
+  void DrawBuffers();
   // Picks a short or long network delay. Long delays let more faults hit a protocol exchange
   // midway.
   void DrawDistances();
@@ -88,6 +97,7 @@ class TransactionCluster {
 
   simulated::Universe& universe_;
   const TransactionClusterOptions options_;
+  simulated::MemoryScratch scratch_;
   TransactionTruth truth_;
   TransactionNodeOptions node_options_;
   std::vector<runtime::NodeId> nodes_;

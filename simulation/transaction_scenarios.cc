@@ -10,6 +10,10 @@
 //
 // rebalance: bank, append or phantom, chosen at random, while shards split, merge and move.
 //
+// reference, large, huge: the workloads of these names, also while shards change.
+//
+// hand-over: shards change and leaders hand over, but nothing fails.
+//
 // txn-liar: a random workload with clocks beyond their bounds. Only real-time order may be lost,
 // and in that case the nodes must have detected that their clocks contradict each other.
 #include <array>
@@ -25,6 +29,8 @@ namespace {
 
 using runtime::operator""s;
 
+using Sizes = TransactionClusterOptions::Sizes;
+
 constexpr runtime::Duration kChaos = 20s;
 
 void Run(simulated::Universe* universe, TransactionClusterOptions options,
@@ -36,6 +42,13 @@ void Run(simulated::Universe* universe, TransactionClusterOptions options,
   cluster.DemandLife();
   cluster.DemandRest();
   cluster.Judge();
+}
+
+void RunReshaped(simulated::Universe* universe, TransactionClusterOptions options) {
+  options.reshapes = true;
+  Run(universe, options,
+      AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
+             DiskHarms(universe), LeadHarms(universe)}));
 }
 
 void RunWorkload(simulated::Universe* universe, absl::string_view workload) {
@@ -67,9 +80,29 @@ void RunTransactionLiarScenario(simulated::Universe* universe) {
 void RunRebalanceScenario(simulated::Universe* universe) {
   static constexpr std::array<absl::string_view, 3> kWorkloads = {"bank", "append", "phantom"};
   const auto drawn = universe->random().Uniform(0, static_cast<int64_t>(kWorkloads.size()) - 1);
-  Run(universe, {.workload = kWorkloads[static_cast<size_t>(drawn)], .reshapes = true},
-      AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
-             DiskHarms(universe), LeadHarms(universe)}));
+  RunReshaped(universe, {.workload = kWorkloads[static_cast<size_t>(drawn)]});
+}
+
+void RunReferenceScenario(simulated::Universe* universe) {
+  RunReshaped(universe, {.workload = "reference"});
+}
+
+void RunLargeScenario(simulated::Universe* universe) {
+  RunReshaped(universe, {.workload = "large", .sizes = Sizes::kSmallBuffers});
+}
+
+void RunHugeScenario(simulated::Universe* universe) {
+  RunReshaped(universe, {.workload = "huge", .sizes = Sizes::kDefault});
+}
+
+void RunHandOverScenario(simulated::Universe* universe) {
+  TransactionCluster cluster(universe,
+                             {.workload = "hand-over", .reshapes = true, .sizes = Sizes::kDefault});
+  cluster.Open();
+  universe->RunFor(kChaos);
+  cluster.Settle();
+  cluster.DemandRest();
+  cluster.Judge();
 }
 
 }  // namespace simulation

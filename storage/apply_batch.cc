@@ -1,17 +1,41 @@
 #include "storage/apply_batch.h"
 
 #include "runtime/check.h"
+#include "storage/coding.h"
 #include "storage/stored_key.h"
 
 namespace storage {
 namespace {
+
+// A larger row is stored in pieces, because LevelDB and snapshots handle an entry as a whole.
+constexpr size_t kWholeRowBytesMax = 4 << 20;
+constexpr size_t kRowPieceBytes = 256 << 10;
 
 leveldb::Slice ToSlice(absl::string_view text) { return {text.data(), text.size()}; }
 
 }  // namespace
 
 void ApplyBatch::Put(absl::string_view key, runtime::Timestamp timestamp, absl::string_view value) {
-  PutVersion(key, timestamp, VersionKind::kRow, value);
+  if (value.size() <= kWholeRowBytesMax)
+    return PutVersion(key, timestamp, VersionKind::kRow, value);
+  uint32_t pieces = 0;
+  for (size_t at = 0; at < value.size(); at += kRowPieceBytes) {
+    PutPiece(key, timestamp, pieces++, value.substr(at, kRowPieceBytes));
+  }
+  PutRowInPieces(key, timestamp, pieces);
+}
+
+void ApplyBatch::PutPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                          absl::string_view bytes) {
+  std::string value(1, static_cast<char>(VersionKind::kPiece));
+  PutStored(PieceKey(DataKey(key, timestamp), index), value.append(bytes.data(), bytes.size()));
+}
+
+void ApplyBatch::PutRowInPieces(absl::string_view key, runtime::Timestamp timestamp,
+                                uint32_t pieces) {
+  std::string count;
+  AppendFixed32(pieces, &count);
+  PutVersion(key, timestamp, VersionKind::kRowInPieces, count);
 }
 
 void ApplyBatch::Delete(absl::string_view key, runtime::Timestamp timestamp) {

@@ -38,6 +38,10 @@ class ApplyBatch {
 
   // Writes a version of the row `key` at `timestamp`.
   void Put(absl::string_view key, runtime::Timestamp timestamp, absl::string_view value);
+  // Write a large row over several batches: first all pieces, numbered from 0, then the version.
+  void PutPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                absl::string_view bytes);
+  void PutRowInPieces(absl::string_view key, runtime::Timestamp timestamp, uint32_t pieces);
   // Writes a tombstone for `key` at `timestamp`.
   void Delete(absl::string_view key, runtime::Timestamp timestamp);
 

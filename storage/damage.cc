@@ -14,6 +14,16 @@
 namespace storage {
 namespace {
 
+// Replaces a bound among the pieces of a row with one among its versions.
+std::string AsVersion(std::string bound) {
+  for (size_t at = bound.find('\0'); at < bound.size() - 1; at = bound.find('\0', at + 2)) {
+    if (bound[at + 1] == '\xff') continue;  // An escaped zero of the key.
+    if (bound[at + 1] == '\2') bound[at + 1] = '\1';
+    break;
+  }
+  return bound;
+}
+
 // Quotes keys in the form that SQL sessions recognize in errors and replace with a table's name.
 std::string QuoteRows(const KeyRange& rows) {
   std::string text = absl::StrCat("the keys from \"", absl::CHexEscape(rows.start), "\"");
@@ -37,8 +47,9 @@ Damage DamageIn(const Damage& damage, const KeyRange& stored) {
 }
 
 KeyRange RowsIn(const KeyRange& stored) {
-  absl::string_view start = absl::string_view(stored.start).substr(1);
-  absl::string_view end = absl::string_view(stored.end).substr(1);
+  const KeyRange versions{AsVersion(stored.start), AsVersion(stored.end)};
+  absl::string_view start = absl::string_view(versions.start).substr(1);
+  absl::string_view end = absl::string_view(versions.end).substr(1);
   KeyRange rows{TakeEscaped(&start).value_or(""), ""};
   if (const absl::StatusOr<Key> last = TakeEscaped(&end); last.ok()) {
     // If a timestamp follows, the range ends among the versions of that row.

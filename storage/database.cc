@@ -21,9 +21,12 @@
 namespace storage {
 namespace {
 
-constexpr uint32_t kFormat = 2;
+constexpr uint32_t kFormat = 3;
 // The format of a store with damaged ranges. Releases that would serve those rows refuse it.
-constexpr uint32_t kFormatWithDamage = 0x102;
+constexpr uint32_t kFormatWithDamage = 0x103;
+// Format 2 has no staged parts and no rows in pieces, and is otherwise the same.
+constexpr uint32_t kOldFormat = 2;
+constexpr uint32_t kOldFormatWithDamage = 0x102;
 constexpr char kFormatName[] = "format";
 // The number of WriteChain links per memtable.
 constexpr size_t kLinksPerBuffer = 64;
@@ -108,6 +111,7 @@ absl::StatusOr<std::shared_ptr<Database>> Database::Open(leveldb::Env* files,
   RETURN_IF_ERROR(database->OpenLevelDb());
   RETURN_IF_ERROR(database->CheckFormat());
   RETURN_IF_ERROR(database->CheckChain());
+  RETURN_IF_ERROR(database->UpgradeFormat());
   return database;
 }
 
@@ -137,11 +141,11 @@ absl::Status Database::CheckFormat() {
   if (found.has_value()) {
     Decoder decoder(*found);
     const uint32_t format = decoder.TakeFixed32();
-    if (format == kFormat) return absl::OkStatus();
-    if (format == kFormatWithDamage) return ReadDamage();
+    if (format == kFormat || format == kOldFormat) return absl::OkStatus();
+    if (format == kFormatWithDamage || format == kOldFormatWithDamage) return ReadDamage();
     return absl::FailedPreconditionError(
         absl::StrCat("the store in ", options_.directory, " has format ", format,
-                     ", and this program knows only format ", kFormat));
+                     ", and this program knows only formats ", kOldFormat, " and ", kFormat));
   }
   const std::unique_ptr<leveldb::Iterator> any(leveldb_->NewIterator(Checked(nullptr)));
   any->SeekToFirst();
@@ -154,6 +158,19 @@ absl::Status Database::CheckFormat() {
   batch.Put(key, value);
   RETURN_IF_ERROR(Write(&batch));
   return Sync(TakeUnsynced());
+}
+
+// The write needs no sync: a crash keeps a prefix of the writes, so no newer data outlives it.
+absl::Status Database::UpgradeFormat() {
+  const std::string key = MetaKey(kFormatName);
+  ASSIGN_OR_RETURN(const std::optional<std::string> found, ReadRecord(nullptr, key));
+  std::string format;
+  AppendFixed32(recorded_damage_.empty() ? kFormat : kFormatWithDamage, &format);
+  if (found == format) return absl::OkStatus();
+  Seal(key, &format);
+  leveldb::WriteBatch batch;
+  batch.Put(key, format);
+  return Write(&batch);
 }
 
 absl::Status Database::ReadDamage() {

@@ -104,6 +104,7 @@ class Database {
   Database(leveldb::Env* files, DatabaseOptions options);
   absl::Status OpenLevelDb();
   absl::Status CheckFormat();
+  absl::Status UpgradeFormat();
   absl::Status CheckChain();
   absl::Status ReadDamage();
 

@@ -49,6 +49,10 @@ absl::Status RangeScan::RunForward() {
   while (it_.Valid() && StoredKey() < stored_.end && !stopped_) {
     ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(StoredKey()));
     prefix_.assign(parts.prefix.data(), parts.prefix.size());
+    if (IsPiecePrefix(prefix_)) {
+      it_.Seek(StoredPieces(prefix_).end);
+      continue;
+    }
     // Advance to the newest visible version.
     for (int step = 0; AtPrefix() && SplitDataKey(StoredKey())->timestamp > request_.at; ++step) {
       if (step < kStepsBeforeSeek) {
@@ -87,6 +91,11 @@ absl::Status RangeScan::RunReverse() {
 absl::Status RangeScan::TakeKeyInReverse() {
   ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(StoredKey()));
   prefix_.assign(parts.prefix.data(), parts.prefix.size());
+  if (IsPiecePrefix(prefix_)) {
+    it_.Seek(StoredPieces(prefix_).start);
+    if (it_.Valid()) it_.Prev();
+    return absl::OkStatus();
+  }
   std::string key;
   std::string value;
   int steps = 0;
@@ -118,7 +127,9 @@ absl::Status RangeScan::Take(absl::string_view stored_key, absl::string_view sea
   ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(stored_key));
   ASSIGN_OR_RETURN(Key key, KeyOfDataPrefix(parts.prefix));
   bytes_ += key.size() + version.row.size();
-  if (result_.rows.size() + 1 >= request_.rows_max || bytes_ >= request_.bytes_max) {
+  ends_in_pieces_ = version.kind == VersionKind::kRowInPieces;
+  if (ends_in_pieces_ || result_.rows.size() + 1 >= request_.rows_max ||
+      bytes_ >= request_.bytes_max) {
     stopped_ = true;
     KeyRange rest = request_.order == ScanOrder::kForward
                         ? KeyRange{KeyAfter(key), request_.range.end}

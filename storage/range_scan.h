@@ -21,6 +21,8 @@ class RangeScan {
   // `iterator` and `request` must outlive the scan, which can run only once.
   RangeScan(leveldb::Iterator* iterator, const ScanRequest& request);
   absl::StatusOr<ScanResult> Run();
+  // A row in pieces ends the scan. Its value is then the number of pieces, which the caller reads.
+  bool ends_in_pieces() const { return ends_in_pieces_; }
 
  private:
   absl::Status RunForward();
@@ -42,6 +44,7 @@ class RangeScan {
   ScanResult result_;
   size_t bytes_ = 0;
   int taken_ = 0;
+  bool ends_in_pieces_ = false;
   bool stopped_ = false;  // The request's row or byte limit was reached.
 };
 

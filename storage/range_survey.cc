@@ -41,9 +41,12 @@ absl::Status RangeSurvey::Count(absl::string_view stored_key, absl::string_view 
   ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(stored_key, sealed));
   ASSIGN_OR_RETURN(Key key, KeyOfDataPrefix(parts.prefix));
   const uint64_t bytes = key.size() + version.row.size();
-  if (parts.prefix != prefix_) {
+  if (version.kind == VersionKind::kPiece) {
+    if (parts.timestamp == newest_) counts_.live_bytes += bytes;
+  } else if (parts.prefix != prefix_) {
+    newest_ = parts.timestamp;
     prefix_.assign(parts.prefix.data(), parts.prefix.size());
-    if (version.kind == VersionKind::kRow) {
+    if (version.kind != VersionKind::kDeletion) {
       ++counts_.rows;
       counts_.live_bytes += bytes;
     }

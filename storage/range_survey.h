@@ -60,7 +60,8 @@ class RangeSurvey {
   const std::string end_;
   bool done_ = false;
   RangeStatistics counts_;
-  std::string prefix_;  // The stored prefix of the last key counted.
+  runtime::Timestamp newest_;  // The timestamp of the current key's newest version.
+  std::string prefix_;         // The stored prefix of the last key counted.
   std::vector<Sample> samples_;
   uint64_t sample_bytes_ = 1;  // The distance between samples.
   uint64_t next_sample_ = 0;   // The byte count at which to take the next sample.

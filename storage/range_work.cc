@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "runtime/status_macros.h"
+#include "storage/coding.h"
 #include "storage/database.h"
 #include "storage/stored_key.h"
 
@@ -35,6 +36,10 @@ class GarbageWalk {
   absl::Status CollectKey() {
     ASSIGN_OR_RETURN(const DataKeyParts first, SplitDataKey(KeyOf(it_)));
     const std::string prefix(first.prefix);
+    if (IsPiecePrefix(prefix)) {  // Pieces are deleted with their version.
+      it_.Seek(StoredPieces(prefix).end);
+      return absl::OkStatus();
+    }
     // A step that ends within this key resumes at the horizon, and may examine some versions again.
     ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix));
     const std::string at_horizon = DataKey(key, horizon_);
@@ -48,7 +53,7 @@ class GarbageWalk {
       }
       if (KeyOf(it_) < at_horizon) continue;  // Keep versions newer than the horizon.
       if (seen) {
-        Delete(KeyOf(it_));
+        RETURN_IF_ERROR(DeleteVersion());
         continue;
       }
       seen = true;
@@ -57,6 +62,18 @@ class GarbageWalk {
       if (version.kind == VersionKind::kDeletion) deletion = it_.key().ToString();
     }
     if (deletion.has_value()) Delete(*deletion);
+    return absl::OkStatus();
+  }
+
+  // Deletes the version at the iterator's position, with its pieces.
+  absl::Status DeleteVersion() {
+    Delete(KeyOf(it_));
+    const absl::string_view sealed(it_.value().data(), it_.value().size());
+    if (sealed.empty() || sealed[0] != static_cast<char>(VersionKind::kRowInPieces)) {
+      return absl::OkStatus();
+    }
+    ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(KeyOf(it_), sealed));
+    for (uint32_t i = 0; i < ReadFixed32(version.row.data()); ++i) Delete(PieceKey(KeyOf(it_), i));
     return absl::OkStatus();
   }
 

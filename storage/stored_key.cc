@@ -18,6 +18,10 @@ constexpr char kData = 6;
 constexpr size_t kTimestampBytes = 8;
 constexpr size_t kChecksumBytes = 4;
 constexpr size_t kGroupBytes = 8;
+// A version's prefix ends with kVersionEnd. A piece's has kPieceEnd there, its index, and kPieceEnd.
+constexpr char kVersionEnd = 1;
+constexpr char kPieceEnd = 2;
+constexpr size_t kPieceSuffixBytes = 6;
 
 void AppendBigEndian64(uint64_t value, std::string* out) {
   for (int i = 7; i >= 0; --i) out->push_back(static_cast<char>(value >> (8 * i)));
@@ -85,6 +89,24 @@ std::string DataPrefix(absl::string_view key) {
   return prefix;
 }
 
+std::string PieceKey(absl::string_view version, uint32_t index) {
+  const size_t prefix_bytes = version.size() - kTimestampBytes;
+  std::string stored(version.substr(0, prefix_bytes));
+  stored.back() = kPieceEnd;
+  for (int i = 3; i >= 0; --i) stored.push_back(static_cast<char>(index >> (8 * i)));
+  stored.push_back(kPieceEnd);
+  return stored.append(version.data() + prefix_bytes, kTimestampBytes);
+}
+
+bool IsPiecePrefix(absl::string_view prefix) {
+  return prefix.size() > kPieceSuffixBytes && prefix.back() == kPieceEnd &&
+         prefix[prefix.size() - kPieceSuffixBytes] == kPieceEnd;
+}
+
+KeyRange StoredPieces(absl::string_view prefix) {
+  return PrefixRange(prefix.substr(0, prefix.size() - kPieceSuffixBytes + 1));
+}
+
 KeyRange StoredChain() { return AllOf(kChain); }
 KeyRange StoredApplied() { return AllOf(kApplied); }
 KeyRange StoredGroups() { return AllOf(kGroup); }
@@ -112,6 +134,11 @@ absl::StatusOr<DataKeyParts> SplitDataKey(absl::string_view stored_key) {
 }
 
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix) {
+  std::string of_versions;
+  if (IsPiecePrefix(prefix)) {
+    of_versions = std::string(prefix.substr(0, prefix.size() - kPieceSuffixBytes)) + kVersionEnd;
+    prefix = of_versions;
+  }
   prefix.remove_prefix(1);
   ASSIGN_OR_RETURN(Key key, TakeEscaped(&prefix));
   if (!prefix.empty()) return BadKey();
@@ -145,7 +172,9 @@ absl::StatusOr<StoredVersion> UnsealVersion(absl::string_view stored_key,
                                             absl::string_view sealed) {
   ASSIGN_OR_RETURN(const absl::string_view value, Unseal(stored_key, sealed));
   const auto kind = value.empty() ? uint8_t{0xff} : static_cast<uint8_t>(value[0]);
-  if (kind > static_cast<uint8_t>(VersionKind::kRow)) {
+  const bool lacks_count = kind == static_cast<uint8_t>(VersionKind::kRowInPieces) &&
+                           value.size() != 1 + sizeof(uint32_t);
+  if (kind > static_cast<uint8_t>(VersionKind::kPiece) || lacks_count) {
     return absl::DataLossError("a stored version is neither a row nor a deletion");
   }
   return StoredVersion{static_cast<VersionKind>(kind), value.substr(1)};

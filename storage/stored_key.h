@@ -6,6 +6,7 @@
 //   group | group                     GroupRecord
 //   state | group | key               ApplyBatch::PutState
 //   data | escaped key | ~timestamp   rows: a key's versions are adjacent, newest first
+//   data | key | index | ~timestamp   the pieces of large rows, after the key's versions
 //
 // Rows sort by key, then by descending timestamp. Each value ends with a CRC-32C of the stored key
 // and the value, so that a value under the wrong key is detected too.
@@ -38,6 +39,13 @@ std::string DataKey(absl::string_view key, runtime::Timestamp timestamp);
 // The common prefix of all stored versions of `key`.
 std::string DataPrefix(absl::string_view key);
 
+// The stored key of a piece of the version whose data key is `version`.
+std::string PieceKey(absl::string_view version, uint32_t index);
+// Whether the prefix of a data key is that of a piece.
+bool IsPiecePrefix(absl::string_view prefix);
+// The stored keys of all pieces of the same key as the piece with this prefix.
+KeyRange StoredPieces(absl::string_view prefix);
+
 // The ranges of stored keys that hold each kind of record.
 KeyRange StoredChain();
 KeyRange StoredApplied();
@@ -52,7 +60,7 @@ struct DataKeyParts {
   runtime::Timestamp timestamp;
 };
 absl::StatusOr<DataKeyParts> SplitDataKey(absl::string_view stored_key);
-// The key whose versions begin with `prefix`.
+// The key whose versions or pieces begin with `prefix`.
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix);
 absl::StatusOr<GroupId> GroupOfStoredKey(absl::string_view stored_key);
 // The key of a group's state entry.
@@ -64,7 +72,12 @@ void Seal(absl::string_view stored_key, std::string* value);
 absl::StatusOr<absl::string_view> Unseal(absl::string_view stored_key, absl::string_view sealed);
 
 // The first byte of a data key's value. The row follows it.
-enum class VersionKind : uint8_t { kDeletion = 0, kRow = 1 };
+enum class VersionKind : uint8_t {
+  kDeletion = 0,
+  kRow = 1,
+  kRowInPieces = 2,  // The number of pieces follows instead of the row.
+  kPiece = 3,
+};
 struct StoredVersion {
   VersionKind kind;
   absl::string_view row;

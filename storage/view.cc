@@ -3,9 +3,11 @@
 #include <leveldb/db.h>
 #include <leveldb/iterator.h>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "storage/coding.h"
 #include "storage/database.h"
 #include "storage/range_scan.h"
 #include "storage/stored_key.h"
@@ -14,15 +16,6 @@ namespace storage {
 namespace {
 
 absl::string_view ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
-
-// Decodes the version at the iterator's position.
-absl::StatusOr<Version> CurrentVersion(const leveldb::Iterator& it) {
-  ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(ToView(it.key())));
-  ASSIGN_OR_RETURN(const StoredVersion stored, UnsealVersion(ToView(it.key()), ToView(it.value())));
-  Version version{parts.timestamp, std::nullopt};
-  if (stored.kind == VersionKind::kRow) version.value.emplace(stored.row);
-  return version;
-}
 
 absl::Status CheckRow(const Damage& damage, absl::string_view key) {
   return damage.empty() ? absl::OkStatus() : CheckRows(damage, {Key(key), KeyAfter(key)});
@@ -48,7 +41,8 @@ View::View(View&& other) noexcept
       snapshot_(std::exchange(other.snapshot_, nullptr)),
       iterator_(std::move(other.iterator_)),
       group_(other.group_),
-      horizon_(other.horizon_) {}
+      horizon_(other.horizon_),
+      brief_(other.brief_) {}
 
 View& View::operator=(View&& other) noexcept {
   if (this == &other) return *this;
@@ -58,6 +52,7 @@ View& View::operator=(View&& other) noexcept {
   iterator_ = std::move(other.iterator_);
   group_ = other.group_;
   horizon_ = other.horizon_;
+  brief_ = other.brief_;
   return *this;
 }
 
@@ -109,7 +104,7 @@ absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
   if (found.size() != sought.size() || !absl::StartsWith(found, parts->prefix)) {
     return std::optional<Version>();
   }
-  ASSIGN_OR_RETURN(Version version, database_->Judge(CurrentVersion(*it)));
+  ASSIGN_OR_RETURN(Version version, CurrentVersion(key));
   return std::optional<Version>(std::move(version));
 }
 
@@ -132,7 +127,7 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
   std::vector<Version> versions;
   for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
     if (!absl::StartsWith(ToView(it->key()), prefix)) break;
-    ASSIGN_OR_RETURN(Version version, database_->Judge(CurrentVersion(*it)));
+    ASSIGN_OR_RETURN(Version version, CurrentVersion(key));
     versions.push_back(std::move(version));
   }
   RETURN_IF_ERROR(IteratorStatus());
@@ -142,11 +137,84 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
 absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
   RETURN_IF_ERROR(CheckHorizon(request.at));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
-  absl::StatusOr<ScanResult> result = RangeScan(it, request).Run();
+  RangeScan scan(it, request);
+  absl::StatusOr<ScanResult> result = scan.Run();
   // Check this first: an unreadable block is the likely cause of any other error.
   RETURN_IF_ERROR(IteratorStatus());
   if (result.ok()) RETURN_IF_ERROR(CheckScanned(database_->recorded_damage(), request, *result));
+  if (result.ok() && scan.ends_in_pieces()) {
+    Row& last = result->rows.back();
+    RETURN_IF_ERROR(JoinPieces(last.key, last.timestamp, &last.value));
+  }
   return database_->Judge(std::move(result));
+}
+
+absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Timestamp since,
+                                              bool only_deletions, size_t* steps) {
+  RETURN_IF_ERROR(CheckHorizon(since));
+  RETURN_IF_ERROR(CheckRows(database_->recorded_damage(), range));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kLeave));
+  const KeyRange stored = StoredData(range);
+  ChangeSearch search;
+  std::string prefix;
+  for (it->Seek(stored.start); it->Valid() && ToView(it->key()) < stored.end; it->Next()) {
+    ASSIGN_OR_RETURN(const DataKeyParts parts, database_->Judge(SplitDataKey(ToView(it->key()))));
+    if (IsPiecePrefix(parts.prefix)) continue;
+    if (parts.prefix != prefix) {
+      if (*steps == 0) {
+        ASSIGN_OR_RETURN(search.resume, database_->Judge(KeyOfDataPrefix(parts.prefix)));
+        break;
+      }
+      --*steps;
+      prefix.assign(parts.prefix.data(), parts.prefix.size());
+    }
+    if (parts.timestamp <= since) continue;
+    ASSIGN_OR_RETURN(const StoredVersion version,
+                     database_->Judge(UnsealVersion(ToView(it->key()), ToView(it->value()))));
+    if (only_deletions && version.kind != VersionKind::kDeletion) continue;
+    ASSIGN_OR_RETURN(search.changed, database_->Judge(KeyOfDataPrefix(parts.prefix)));
+    break;
+  }
+  RETURN_IF_ERROR(IteratorStatus());
+  return search;
+}
+
+absl::StatusOr<Version> View::CurrentVersion(absl::string_view key) {
+  const absl::string_view stored_key = ToView(iterator_->key());
+  ASSIGN_OR_RETURN(const DataKeyParts parts, database_->Judge(SplitDataKey(stored_key)));
+  ASSIGN_OR_RETURN(const StoredVersion stored,
+                   database_->Judge(UnsealVersion(stored_key, ToView(iterator_->value()))));
+  Version version{parts.timestamp, std::nullopt};
+  if (stored.kind == VersionKind::kDeletion) return version;
+  std::string& row = version.value.emplace(stored.row);
+  if (stored.kind == VersionKind::kRowInPieces) {
+    RETURN_IF_ERROR(JoinPieces(key, parts.timestamp, &row));
+  }
+  return version;
+}
+
+absl::Status View::JoinPieces(absl::string_view key, runtime::Timestamp timestamp,
+                              std::string* row) {
+  if (brief_) return absl::DeadlineExceededError("the row is too large for a brief read");
+  const uint32_t pieces = ReadFixed32(row->data());
+  row->clear();
+  for (uint32_t i = 0; i < pieces; ++i) {
+    RETURN_IF_ERROR(AppendPiece(key, timestamp, i, row));
+    if (i == 0) row->reserve(row->size() * pieces);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status View::AppendPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                               std::string* row) {
+  ASSIGN_OR_RETURN(const std::optional<std::string> piece,
+                   database_->ReadRecord(snapshot_, PieceKey(DataKey(key, timestamp), index)));
+  // Only a repair that gave up data leaves a row without one of its pieces.
+  if (!piece || piece->empty()) {
+    return OnlyCopyDamaged("the store", absl::StrCat("key \"", absl::CHexEscape(key), "\""));
+  }
+  row->append(*piece, 1);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<std::string>> View::State(absl::string_view key) {

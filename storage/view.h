@@ -81,6 +81,12 @@ struct ScanResult {
   std::optional<KeyRange> rest;
 };
 
+// The result of View::FindChange().
+struct ChangeSearch {
+  std::optional<Key> changed;
+  std::optional<Key> resume;  // Where to continue if the search ran out of steps.
+};
+
 struct StateEntry {
   Key key;
   std::string value;
@@ -107,6 +113,15 @@ class View {
   absl::StatusOr<std::vector<Version>> Versions(absl::string_view key, runtime::Timestamp from,
                                                 size_t count_max);
   absl::StatusOr<ScanResult> Scan(const ScanRequest& request);
+  // Searches for a version, or only for a deletion, above `since`. Each key takes one of `*steps`.
+  absl::StatusOr<ChangeSearch> FindChange(const KeyRange& range, runtime::Timestamp since,
+                                          bool only_deletions, size_t* steps);
+
+  // Appends one piece of a large row to `row`.
+  absl::Status AppendPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                           std::string* row);
+  // While set, a read of a row in pieces fails with DEADLINE_EXCEEDED, because it would take long.
+  void set_brief(bool brief) { brief_ = brief; }
 
   // Reads an entry of the group's unversioned state.
   absl::StatusOr<std::optional<std::string>> State(absl::string_view key);
@@ -134,6 +149,10 @@ class View {
   View(std::shared_ptr<Database> database, const leveldb::Snapshot* snapshot, GroupId group);
   // Seeks to the newest version of `key` at or below `at`, and returns it if there is one.
   absl::StatusOr<std::optional<Version>> VersionAt(absl::string_view key, runtime::Timestamp at);
+  // Decodes the version of `key` at the iterator's position.
+  absl::StatusOr<Version> CurrentVersion(absl::string_view key);
+  // Replaces `row`, the encoded number of pieces, with their contents.
+  absl::Status JoinPieces(absl::string_view key, runtime::Timestamp timestamp, std::string* row);
   void Release();
 
   std::shared_ptr<Database> database_;
@@ -141,6 +160,7 @@ class View {
   std::unique_ptr<leveldb::Iterator> iterator_;  // Made by the first read that needs it.
   GroupId group_;
   runtime::Timestamp horizon_;
+  bool brief_ = false;
 };
 
 }  // namespace storage

@@ -20,5 +20,8 @@ add_floor(
     transaction_journal.cc
     transaction_workload.cc
     write_skew.cc
+    holders.cc
+    references.cc
+    rewrites.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings)

@@ -4,8 +4,11 @@
 #include "workload/appends.h"
 #include "workload/bank.h"
 #include "workload/external_chains.h"
+#include "workload/holders.h"
 #include "workload/phantoms.h"
+#include "workload/references.h"
 #include "workload/registers.h"
+#include "workload/rewrites.h"
 #include "workload/write_skew.h"
 
 namespace workload {
@@ -19,6 +22,10 @@ std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
   if (name == "long-fork") return std::make_unique<LongForkWorkload>(journal, shards);
   if (name == "phantom") return std::make_unique<PhantomWorkload>(journal, shards);
   if (name == "external") return std::make_unique<ExternalWorkload>(journal, shards);
+  if (name == "reference") return std::make_unique<ReferenceWorkload>(journal, shards);
+  if (name == "hand-over") return std::make_unique<HolderWorkload>(journal, shards);
+  if (name == "large") return std::make_unique<RewriteWorkload>(journal, shards, 100);
+  if (name == "huge") return std::make_unique<RewriteWorkload>(journal, shards, 100'000);
   CHECK(false) << "no workload " << std::string(name);
   return nullptr;
 }

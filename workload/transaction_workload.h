@@ -63,7 +63,7 @@ class TransactionWorkload {
   const KeySpace key_space_;
 };
 
-// Creates the named workload: bank, append, register, write-skew, long-fork, phantom or external.
+// Creates the workload of the scenario with this name, such as "bank".
 // `journal` must outlive it.
 std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
                                                   TransactionJournal* journal, int shards);

@@ -16,6 +16,7 @@
 
 #include <optional>
 #include <ostream>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -114,6 +115,9 @@ struct Refuse {
 struct Release {
   Released released;
   ReplicaId successor;  // The replica that may start an election at once; 0 if none.
+  // For the successor: the leader's last slot, and StateMachine::Bequeath(), which the driver adds.
+  Slot last_slot = {};
+  std::string bequest = {};
 };
 
 struct Removed {

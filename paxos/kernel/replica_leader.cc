@@ -440,7 +440,9 @@ void Replica::FinishAbdication(const Moment& moment) {
   if (moment.now.earliest <= s_max && !options_.without.abdicate) {
     return WakeBy(moment.monotonic + (s_max - moment.now.earliest) + Duration(1));
   }
-  const Release release{.released = {leader.ballot, s_max}, .successor = *leader.successor};
+  const Release release{.released = {leader.ballot, s_max},
+                        .successor = *leader.successor,
+                        .last_slot = chosen_through()};
   for (const Member& member : configuration().members()) {
     if (member.replica != self() && member.voter) outbox_.Send(member.replica, release);
   }

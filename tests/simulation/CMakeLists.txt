@@ -27,6 +27,7 @@ endfunction()
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         bank append register write-skew long-fork phantom external rebalance txn-liar
+        reference large hand-over
         sql-bank sql-append sql-schema sql-rebalance sql-broken-link sql-replace sql-recover)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
@@ -43,3 +44,5 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   add_seeds(${scenario} ${scenario} ${first} simulation)
   add_seeds(${scenario}.long ${scenario} ${more} "simulation;long")
 endforeach()
+
+add_seeds(huge huge 1-8 1-1 "simulation;long")

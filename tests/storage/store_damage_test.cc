@@ -222,7 +222,7 @@ TEST(StoreDamageTest, AnUnknownFormatIsRefusedWithAMessage) {
   const absl::Status opened = machine.Open();
   EXPECT_TRUE(absl::IsFailedPrecondition(opened)) << opened;
   EXPECT_THAT(std::string(opened.message()),
-              HasSubstr("has format 9, and this program knows only format 2"));
+              HasSubstr("has format 9, and this program knows only formats 2 and 3"));
 }
 
 // A row moved under another key with all its bytes: LevelDB's checksums are right, ours is not.

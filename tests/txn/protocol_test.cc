@@ -310,9 +310,9 @@ Task<absl::StatusOr<proto::CommitReply>> CommitLater(runtime::Network* network,
 }
 
 // SH-SPLIT: however a split interleaves with a commit, the commit succeeds or can be retried.
-TEST_F(Protocol, ACommitWhoseKeysAreGivenAwayMeanwhileIsAborted) {
+TEST_F(Protocol, ACommitWhoseKeysAreGivenAwayMeanwhileCanBeRetried) {
   const int leader = cluster.AwaitLeader(1);
-  std::set<absl::StatusCode> ends;
+  std::set<bool> ends;
   for (int round = 0; round < 96; ++round) {
     const Key key = absl::StrCat("g", 199 - round);
     Caller caller = calls.Begin();
@@ -334,8 +334,11 @@ TEST_F(Protocol, ACommitWhoseKeysAreGivenAwayMeanwhileIsAborted) {
     ASSERT_TRUE(split && split->ok()) << *split;
     ASSERT_TRUE(cluster.RunUntil([&] { return committed->has_value(); }));
     const absl::Status status = (*committed)->status();
-    EXPECT_TRUE(status.ok() || absl::IsAborted(status)) << "round " << round << ": " << status;
-    ends.insert(status.code());
+    ends.insert(status.ok());
+    if (status.ok() || absl::IsAborted(status)) continue;
+    // The lock went to the child, and the parent refuses the commit from now on (TX-BEQUEST).
+    const absl::Status again = calls.Commit(caller, 1, {Put(key, "1")}).status();
+    EXPECT_EQ(Translate(again).kind, Refusal::Kind::kWrongRange) << round << ": " << status;
   }
   EXPECT_EQ(ends.size(), 2) << "the splits came too early, or too late";
 }
@@ -390,7 +393,7 @@ TEST_F(Protocol, ANewLeaderRestoresTheLocksOfPreparedTransactions) {
 TEST_F(Protocol, LocksAreGoneWithTheirBallot) {
   Caller caller = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
-  HandOver(2);
+  cluster.world(cluster.AwaitLeader(2)).Crash();
   for (const absl::Status& refused :
        {calls.LockKey(&caller, 2, "l").status(), calls.Prepare(caller, 2, 1, {Put("k", "1")}),
         calls.Commit(caller, 2, {Put("k", "1")}).status()}) {

@@ -51,7 +51,7 @@ TEST_F(Protocol, ARowIsOverwrittenAboveTheCommitOfAReaderWithoutWrites) {
     const Timestamp committed = Now() + 500ms;
     ASSERT_TRUE(calls.CommitReads(caller, 2, committed).ok());
     if (hand_over) HandOver(2);
-    if (!hand_over) calls.Release(caller, 2);
+    calls.Release(caller, 2);
     EXPECT_GT(MustCommit(2, {Put("k", "1")}), committed);
   }
 }

@@ -46,6 +46,9 @@ class ShardModel {
   CommandResult Do(const Offer&, Timestamp) { return Refuse(); }
   CommandResult Do(const Merge&, Timestamp) { return Refuse(); }
   CommandResult Do(const Close&, Timestamp) { return {}; }
+  // Nor is staging. See staging_test.cc.
+  CommandResult Do(const Stage&, Timestamp) { return Refuse(); }
+  CommandResult Do(const Unstage&, Timestamp) { return {}; }
 
   std::optional<CommandResult> Known(const TransactionId& id) const;
   bool Outside(const std::vector<Write>& writes) const;

@@ -29,11 +29,21 @@ absl::StatusOr<std::vector<Lock>> Decode(const Locks& in) {
   for (const proto::Lock& one : in) {
     Lock lock{.range = Decode(one.range())};
     if (lock.range.empty()) return absl::InvalidArgumentError("the range of a lock is empty");
-    // Clamps an unknown mode to the nearest known one, so a higher value means exclusive.
-    lock.mode = static_cast<LockMode>(std::clamp<int>(one.mode(), 0, 2));
+    // Clamps an unknown mode to the nearest known one, so a higher value excludes all others.
+    lock.mode = static_cast<LockMode>(
+        std::clamp<int>(one.mode(), proto::LockMode_MIN, proto::LockMode_MAX));
     locks.push_back(std::move(lock));
   }
   return locks;
+}
+
+absl::Status Decode(const proto::StagedWrites& in, Prepare* prepare) {
+  prepare->parts = in.parts();
+  for (const proto::KeyRange& range : in.ranges()) prepare->locks.push_back(Decode(range));
+  if (InOrder(prepare->locks) && prepare->locks.empty() == (in.parts() == 0)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError("malformed ranges of staged writes");
 }
 
 void Encode(const ScanQuery& scan, proto::Scan* out) {

@@ -23,6 +23,9 @@ paxos::Ballot Decode(const proto::Ballot& in);
 void Encode(const std::vector<Lock>& locks, Locks* out);
 // Returns INVALID_ARGUMENT if a range is empty.
 absl::StatusOr<std::vector<Lock>> Decode(const Locks& in);
+// Sets the `parts` and `locks` of a Prepare, or returns INVALID_ARGUMENT.
+absl::Status Decode(const proto::StagedWrites& in, Prepare* prepare);
+
 void Encode(const ScanQuery& scan, proto::Scan* out);
 ScanQuery Decode(const proto::Scan& in);
 

@@ -9,12 +9,15 @@
 #define TXN_CALLS_CALLS_H_
 
 #include <functional>
+#include <type_traits>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "runtime/network.h"
 #include "runtime/rpc.h"
+#include "runtime/status_macros.h"
 #include "runtime/task.h"
+#include "txn/calls/value_shelf.h"
 #include "txn/service.pb.h"
 #include "txn/shard/refusal.h"
 
@@ -46,17 +49,34 @@ inline constexpr runtime::Method<proto::ReadRequest, proto::ReadReply> kRead{
     "/isochron.txn.Shard/Read"};
 inline constexpr runtime::Method<proto::ConfirmLeaderRequest, proto::ConfirmLeaderReply>
     kConfirmLeader{"/isochron.txn.Shard/ConfirmLeader"};
+inline constexpr runtime::Method<proto::ReclaimRequest, proto::ReclaimReply> kReclaim{
+    "/isochron.txn.Shard/Reclaim"};
+inline constexpr runtime::Method<proto::StageRequest, proto::StageReply> kStage{
+    "/isochron.txn.Shard/Stage"};
+inline constexpr runtime::Method<proto::AwaitInstallRequest, proto::AwaitInstallReply>
+    kAwaitInstall{"/isochron.txn.Shard/AwaitInstall"};
+inline constexpr runtime::Method<proto::FetchRequest, proto::FetchReply> kFetch{
+    "/isochron.txn.Shard/Fetch"};
 
 // Calls one node and returns its reply, its refusal as a status, or the transport error. Uses the
-// shared lane, because a transaction makes several small calls.
+// shared lane, because a transaction makes several small calls. Staged parts travel alone.
 template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> CallNode(runtime::Network* network,
                                               runtime::Method<Request, Reply> method,
                                               runtime::NodeId node, Request request,
                                               runtime::Duration timeout) {
-  absl::StatusOr<Reply> reply = co_await runtime::Call(network, method, node, std::move(request),
-                                                       timeout, runtime::Lane::kShared);
+  if constexpr (HasCells<Reply>) request.set_may_shelve(true);
+  constexpr runtime::Lane kLane =
+      std::is_same_v<Request, proto::StageRequest> ? runtime::Lane::kOwn : runtime::Lane::kShared;
+  absl::StatusOr<Reply> reply =
+      co_await runtime::Call(network, method, node, std::move(request), timeout, kLane);
   if (reply.ok() && reply->has_refusal()) co_return ToStatus(Decode(reply->refusal()));
+  if constexpr (HasCells<Reply>) {
+    if (reply.ok() && reply->shelf() != 0) {
+      CO_RETURN_IF_ERROR(
+          co_await FetchShelved(network, node, reply->shelf(), reply->mutable_cells(), timeout));
+    }
+  }
   co_return reply;
 }
 

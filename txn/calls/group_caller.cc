@@ -35,7 +35,9 @@ std::optional<NodeId> GroupCaller::LeaderOf(GroupId group) const {
 Task<GroupCaller::Next> GroupCaller::Judge(GroupId group, NodeId asked, absl::Status error,
                                            MonotonicTime deadline, Repeat repeat, Tries* tries) {
   const std::optional<Refusal> refusal = RefusalOf(error);
-  if (refusal && !MayBeRepeated(refusal->kind)) co_return Next{.end = std::move(error)};
+  if (refusal && (!MayBeRepeated(refusal->kind) || refusal->installing)) {
+    co_return Next{.end = std::move(error)};
+  }
   if (!refusal && repeat == Repeat::kOnce) {
     co_return Next{.end = Refuse(Refusal::Kind::kUnknown, error.message())};
   }

@@ -60,9 +60,15 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, S
                    (!wanted.scan || wanted.scan->rows_max <= kFewRows);
   auto shared =
       std::make_shared<std::pair<ShardRead, RowsWanted>>(std::move(read), std::move(wanted));
-  co_return co_await runtime::RunBlocking(
-      blocking, [shared] { return ReadNow(&shared->first, shared->second); },
-      few ? runtime::Blocks::kSeldom : runtime::Blocks::kLong);
+  const auto read_now = [shared] { return ReadNow(&shared->first, shared->second); };
+  if (few) {
+    shared->first.view().set_brief(true);
+    absl::StatusOr<RowsFound> found =
+        co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kSeldom);
+    if (!absl::IsDeadlineExceeded(found.status())) co_return found;
+    shared->first.view().set_brief(false);  // One of the rows is large.
+  }
+  co_return co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kLong);
 }
 
 }  // namespace txn

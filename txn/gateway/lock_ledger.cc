@@ -20,16 +20,18 @@ void RangeSet::Add(const KeyRange& range) {
     if (at->second.empty() || (!whole.end.empty() && at->second > whole.end)) {
       whole.end = at->second;
     }
+    bytes_ -= LockBytes({at->first, at->second});
     at = ends_.erase(at);
   }
-  ends_.emplace(whole.start, whole.end);
+  bytes_ += LockBytes(whole);
+  ends_.emplace_hint(at, std::move(whole.start), std::move(whole.end));
 }
 
 bool RangeSet::Contains(const KeyRange& range) const {
   const auto after = ends_.upper_bound(range.start);
   if (after == ends_.begin()) return false;
   const auto found = std::prev(after);
-  return KeyRange{found->first, found->second}.Contains(range);
+  return found->second.empty() || (!range.end.empty() && range.end <= found->second);
 }
 
 bool RangeSet::Overlaps(const KeyRange& range) const {
@@ -49,7 +51,8 @@ std::vector<Lock> LockLedger::Missing(GroupId group, std::vector<Lock> wants) co
   const Group* const known = Find(group);
   if (known == nullptr) return wants;
   std::erase_if(wants, [known](const Lock& lock) {
-    return known->held[static_cast<size_t>(lock.mode)].Contains(lock.range);
+    return std::any_of(known->held.lower_bound(lock.mode), known->held.end(),
+                       [&lock](const auto& held) { return held.second.Contains(lock.range); });
   });
   return wants;
 }
@@ -59,11 +62,40 @@ void LockLedger::Granted(GroupId group, const std::vector<Lock>& locks,
   Group& known = groups_[group];
   known.ballot = ballot;
   known.heard_at = now;
-  for (const Lock& lock : locks) {
-    for (size_t mode = 0; mode <= static_cast<size_t>(lock.mode); ++mode) {
-      known.held[mode].Add(lock.range);
-    }
+  for (const Lock& lock : locks) known.held[lock.mode].Add(lock.range);
+}
+
+std::vector<Lock> LockLedger::Escalate(GroupId group, std::vector<Lock> missing, size_t bytes_max) {
+  Group& known = groups_[group];
+  size_t added = 0;
+  for (const Lock& lock : missing) added += LockBytes(lock.range);
+  size_t total = added;
+  for (const auto& [mode, held] : known.held) total += held.bytes();
+  const bool overflows = total > bytes_max;
+  // After an escalation, large requests are widened at once, which spares the leader their keys.
+  const bool bulk = known.escalated && missing.size() >= kEscalationFactor * kEscalationFactor;
+  if (!overflows && !bulk) return missing;
+  known.escalated = true;
+  if (overflows) std::ranges::move(LocksIn(group), std::back_inserter(missing));
+
+  const size_t cover_bytes = (overflows ? bytes_max : added) / kEscalationFactor;
+  std::map<LockMode, RangeCover> covers;
+  for (Lock& lock : missing) {
+    covers.try_emplace(lock.mode, cover_bytes).first->second.Add(std::move(lock.range));
   }
+  std::vector<Lock> wider;
+  for (auto& [mode, cover] : covers) {
+    for (const KeyRange& range : cover.Ranges()) wider.push_back({range, mode});
+  }
+  return wider;
+}
+
+std::vector<Lock> LockLedger::LocksIn(GroupId group) const {
+  std::vector<Lock> locks;
+  for (const auto& [mode, held] : groups_.at(group).held) {
+    for (const auto& [start, end] : held.ends()) locks.push_back({{start, end}, mode});
+  }
+  return locks;
 }
 
 bool LockLedger::Holds(GroupId group) const {
@@ -73,13 +105,18 @@ bool LockLedger::Holds(GroupId group) const {
 
 std::optional<GroupId> LockLedger::FindEarlierOwner(GroupId group,
                                                     const std::vector<Lock>& locks) const {
+  if (locks.empty() || groups_.size() == groups_.count(group)) return std::nullopt;
+  KeyRange hull = locks.front().range;
+  for (const auto& [range, mode] : locks) {
+    if (range.start < hull.start) hull.start = range.start;
+    if (!hull.Contains(range)) hull.end = range.end;
+  }
   for (const auto& [other, known] : groups_) {
-    // The set for shared mode includes the locks of every mode.
-    const RangeSet& held = known.held[static_cast<size_t>(LockMode::kShared)];
-    if (other == group || held.empty()) continue;
-    const bool had =
-        std::ranges::any_of(locks, [&held](const Lock& lock) { return held.Overlaps(lock.range); });
-    if (had) return other;
+    if (other == group) continue;
+    for (const auto& held : known.held) {
+      const auto had = [&held](const Lock& lock) { return held.second.Overlaps(lock.range); };
+      if (held.second.Overlaps(hull) && std::ranges::any_of(locks, had)) return other;
+    }
   }
   return std::nullopt;
 }

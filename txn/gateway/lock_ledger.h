@@ -7,17 +7,20 @@
 #ifndef TXN_GATEWAY_LOCK_LEDGER_H_
 #define TXN_GATEWAY_LOCK_LEDGER_H_
 
-#include <array>
 #include <map>
 #include <optional>
 #include <vector>
 
 #include "runtime/time.h"
 #include "storage/ids.h"
+#include "txn/gateway/range_cover.h"
 #include "txn/kernel/lock.h"
 #include "txn/service.pb.h"
 
 namespace txn {
+
+// Escalation shrinks a set of locks to this fraction of its size (TX-ESCALATE).
+inline constexpr size_t kEscalationFactor = 16;
 
 // A set of keys, stored as ranges that neither overlap nor touch.
 class RangeSet {
@@ -27,9 +30,12 @@ class RangeSet {
   bool Overlaps(const KeyRange& range) const;
   bool empty() const { return ends_.empty(); }
   size_t size() const { return ends_.size(); }
+  size_t bytes() const { return bytes_; }
+  const std::map<Key, Key>& ends() const { return ends_; }
 
  private:
   std::map<Key, Key> ends_;  // Maps each range's start to its end.
+  size_t bytes_ = 0;         // Invariant: the sum of LockBytes().
 };
 
 class LockLedger {
@@ -37,8 +43,13 @@ class LockLedger {
   struct Group {
     // The ballot of the locks. Absent before the first reply, when locks may or may not be held.
     std::optional<isochron::txn::Ballot> ballot = {};
-    // The locked keys, indexed by mode. A lock also appears under all weaker modes.
-    std::array<RangeSet, 3> held = {};
+    // The shard's generation at the first reply, and the latest AccessReply::held_at (TX-RECLAIM).
+    uint64_t generation = 0;
+    runtime::Timestamp held_at = runtime::Timestamp::Min();
+    std::map<LockMode, RangeSet> held = {};
+    bool escalated = false;
+    // The transaction is open here without locks. It needs keep-alives, since it may come back.
+    bool visited = false;
     // The last confirmed contact with the group, and whether a keep-alive is in flight (TX-ALIVE).
     runtime::MonotonicTime heard_at = {};
     bool telling = false;
@@ -56,10 +67,13 @@ class LockLedger {
   void Granted(storage::GroupId group, const std::vector<Lock>& locks,
                const isochron::txn::Ballot& ballot, runtime::MonotonicTime now);
 
+  // Returns the locks to request for `missing`. If the group's locks would exceed `bytes_max`, these are fewer and wider, and also cover the locks already held (TX-ESCALATE).
+  std::vector<Lock> Escalate(storage::GroupId group, std::vector<Lock> missing, size_t bytes_max);
+  std::vector<Lock> LocksIn(storage::GroupId group) const;
   // Whether the group has confirmed any lock.
   bool Holds(storage::GroupId group) const;
   // Returns another group that earlier granted a lock on any of these keys. The keys have then
-  // moved between shards, which invalidated that lock (SH-SPLIT, SH-MERGE).
+  // moved between shards, so that lock must be reclaimed (TX-RECLAIM).
   std::optional<storage::GroupId> FindEarlierOwner(storage::GroupId group,
                                                    const std::vector<Lock>& locks) const;
 

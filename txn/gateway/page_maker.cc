@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "txn/gateway/write_reader.h"
 
 namespace txn {
 namespace {
@@ -24,9 +25,9 @@ PageMaker::PageMaker(ScanQuery query, const WriteBuffer* writes)
 size_t PageMaker::rows_wanted() const {
   size_t hidden = 0;
   size_t looked_at = 0;
-  WriteCursor own(&writes_, *left_, query_.backward);
-  for (; own.Peek() != nullptr && looked_at < kLookedAtMax; own.Next(), ++looked_at) {
-    if (!own.Peek()->second.value) ++hidden;
+  WriteReader own(&writes_, *left_, query_.backward);
+  for (; own.valid() && looked_at < kLookedAtMax; own.Next(), ++looked_at) {
+    if (own.deleted()) ++hidden;
   }
   return query_.rows_max - rows_.size() + hidden;
 }
@@ -39,22 +40,25 @@ void PageMaker::Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
   if (rest && !query_.backward) covered.end = rest->start;
   // The shard covered no keys. `covered` cannot always show that: an empty end means infinity.
   if (rest && (query_.backward ? rest->end == stretch.end : rest->start == stretch.start)) return;
-  WriteCursor own(&writes_, covered, query_.backward);
-  for (size_t i = 0; own.Peek() != nullptr || i < rows.size();) {
+  WriteReader own(&writes_, covered, query_.backward);
+  for (size_t i = 0; own.valid() || i < rows.size();) {
     ScannedRow row;
-    if (own.Peek() == nullptr || (i < rows.size() && Before(rows[i].key, own.Peek()->first))) {
+    if (!own.valid() || (i < rows.size() && Before(rows[i].key, own.key()))) {
       row = std::move(rows[i++]);
     } else {
-      const auto& [key, written] = *own.Peek();
-      if (i < rows.size() && rows[i].key == key) ++i;
+      if (i < rows.size() && rows[i].key == own.key()) ++i;
+      const bool deleted = own.deleted();
+      row.key = own.key();
+      if (!deleted && !full()) row.value = own.ReadValue().value_or("");
       own.Next();
-      if (!written.value) continue;
-      row = {key, *written.value};
+      if (deleted) continue;
     }
+    status_.Update(own.status());
     if (full()) return LeaveFrom(row.key);
     bytes_ += row.key.size() + row.value.size();
     rows_.push_back(std::move(row));
   }
+  status_.Update(own.status());
   LeaveBehind(covered);
 }
 

@@ -29,7 +29,9 @@ class PageMaker {
   PageMaker(ScanQuery query, const WriteBuffer* writes);
 
   // Whether the page is full, or nothing is left to scan.
-  bool done() const { return !left_ || full(); }
+  bool done() const { return !left_ || full() || !status_.ok(); }
+  // An error in reading spilled writes. Check it before Take().
+  const absl::Status& status() const { return status_; }
   // The range still to be scanned. Requires !done().
   const KeyRange& left() const { return *left_; }
   bool backward() const { return query_.backward; }
@@ -56,6 +58,7 @@ class PageMaker {
   std::optional<KeyRange> left_;
   std::vector<ScannedRow> rows_;
   size_t bytes_ = 0;
+  absl::Status status_;
 };
 
 }  // namespace txn

@@ -1,6 +1,7 @@
 // The reads, writes and keep-alives of an open transaction. The commit is in read_write_commit.cc.
 #include "txn/gateway/read_write.h"
 
+#include <limits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,8 @@
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/session_errors.h"
+#include "txn/gateway/snapshot_reads.h"
+#include "txn/gateway/write_reader.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/shard/refusal.h"
 
@@ -19,7 +22,13 @@ using runtime::Timestamp;
 using storage::GroupId;
 
 ReadWrite::ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused)
-    : core_(*core), id_(id), age_(age), writes_(core->options().write_bytes_max) {
+    : core_(*core),
+      id_(id),
+      age_(age),
+      writes_(core->options().scratch != nullptr ? std::numeric_limits<size_t>::max()
+                                                 : core->options().write_bytes_max),
+      spiller_(&writes_, core->options().scratch, core->options().write_bytes_max),
+      after_staging_(core->options().write_bytes_max) {
   if (refused.ok()) {
     core_.Add(this);
   } else {
@@ -108,7 +117,7 @@ void ReadWrite::SpendOnCommit(GroupId group, const proto::CommitTimes& times) {
 void ReadWrite::KeepAlive(MonotonicTime now) {
   for (auto& [group, known] : ledger_.groups()) {
     const bool due = now - known.heard_at >= core_.options().keep_alive_every;
-    if (!known.ballot || known.telling || !due) continue;
+    if ((!known.ballot && !known.visited) || known.telling || !due) continue;
     known.telling = true;
     proto::KeepAliveRequest request;
     SignRequest(group, &request);
@@ -119,7 +128,10 @@ void ReadWrite::KeepAlive(MonotonicTime now) {
 void ReadWrite::KeptAlive(GroupId group, const absl::Status& kept) {
   LockLedger::Group& known = ledger_.At(group);
   known.telling = false;
-  if (kept.ok()) known.heard_at = GatewayCore::Now();
+  const bool recoverable = !kept.ok() && MayRecoverFrom(kept);
+  if (kept.ok() || recoverable) known.heard_at = GatewayCore::Now();
+  must_reclaim_ = must_reclaim_ || recoverable;
+  if (recoverable || !known.ballot) return;
   // Ignore an abort while committing: the commit detects it, and may itself have freed the locks.
   if (state_ == State::kOpen && absl::IsAborted(kept)) Fail(kept).IgnoreError();
 }
@@ -127,72 +139,126 @@ void ReadWrite::KeptAlive(GroupId group, const absl::Status& kept) {
 // --- Reads ---
 
 Task<absl::StatusOr<Values>> ReadWrite::Get(std::vector<Key> keys, LockMode mode) {
-  CO_RETURN_IF_ERROR(CheckOpen());
-  Spend(TimelineStep::Kind::kSession);
-  std::set<Key> wanted;
-  for (const Key& key : keys) {
-    // A shared read of a buffered write needs no request. The commit will lock the key.
-    if (mode != LockMode::kShared || visible_->Find(key) == nullptr) wanted.insert(key);
+  return LookUp({std::move(keys), mode, proto::AccessRequest::WOUND});
+}
+
+Task<absl::StatusOr<Values>> ReadWrite::GetLast(std::vector<Key> keys, LockMode mode) {
+  return LookUp({std::move(keys), mode, proto::AccessRequest::WAIT});
+}
+
+Task<absl::StatusOr<std::vector<bool>>> ReadWrite::TryLock(std::vector<Key> keys, LockMode mode) {
+  Lookup lookup{std::move(keys), mode, proto::AccessRequest::SKIP};
+  CO_ASSIGN_OR_RETURN(const Values values, co_await LookUp(std::move(lookup)));
+  std::vector<bool> locked(values.size());
+  for (size_t i = 0; i < values.size(); ++i) locked[i] = values[i].has_value();
+  co_return locked;
+}
+
+Task<absl::StatusOr<std::vector<bool>>> ReadWrite::LockExistence(std::vector<Key> keys) {
+  CO_ASSIGN_OR_RETURN(const Values found, co_await Get(keys, LockMode::kExistence));
+  // An existence lock admits inserts, so an absent key needs a shared lock.
+  std::vector<Key> absent;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!found[i]) absent.push_back(std::move(keys[i]));
   }
-  Rows rows;
-  const absl::Status fetched = co_await Fetch(std::move(wanted), mode, core_.Deadline(), &rows);
-  SpendOnLocks(TimelineStep::Kind::kRead);
-  if (!fetched.ok()) co_return Fail(fetched);
+  CO_ASSIGN_OR_RETURN(const Values again, co_await Get(std::move(absent), LockMode::kShared));
+  std::vector<bool> exist(found.size());
+  for (size_t i = 0, next = 0; i < found.size(); ++i) exist[i] = found[i] || again[next++];
+  co_return exist;
+}
+
+Task<absl::StatusOr<Values>> ReadWrite::Peek(std::vector<Key> keys) {
   CO_RETURN_IF_ERROR(CheckOpen());
-  Values values;
-  values.reserve(keys.size());
-  for (const Key& key : keys) {
-    const WriteBuffer::Value* const own = visible_->Find(key);
-    values.push_back(own != nullptr ? *own : rows.at(key));
+  SnapshotReads reads(&core_, {.single = true});
+  CO_ASSIGN_OR_RETURN(Values values, co_await reads.Get(keys));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    CO_ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(*visible_, keys[i]));
+    if (own) values[i] = *std::move(own);
   }
   co_return values;
 }
 
-Task<absl::Status> ReadWrite::Fetch(std::set<Key> keys, LockMode mode, MonotonicTime deadline,
-                                    Rows* rows) {
-  while (!keys.empty()) {
-    std::map<GroupId, std::vector<Key>> split;
-    for (const Key& key : keys) {
-      const std::optional<ShardLocation> location = core_.map().Find(key);
-      if (!location) co_return NoShard(PointRange(key));
-      split[location->group].push_back(key);
-    }
-    Groups wrong;
-    std::vector<Task<absl::Status>> tasks;
-    for (auto& [group, its_keys] : split) {
-      tasks.push_back(FetchFrom(group, its_keys, mode, deadline, rows, &wrong));
-    }
-    CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
-    for (const auto& [group, its_keys] : split) {
-      if (std::find(wrong.begin(), wrong.end(), group) != wrong.end()) continue;
-      for (const Key& key : its_keys) keys.erase(key);
-    }
-  }
-  co_return absl::OkStatus();
+Task<absl::StatusOr<ScanPage>> ReadWrite::PeekScan(ScanQuery query) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  SnapshotReads reads(&core_, {.single = true});
+  co_return co_await reads.ScanUnder(std::move(query), visible_);
 }
 
-Task<absl::Status> ReadWrite::FetchFrom(GroupId group, std::vector<Key> keys, LockMode mode,
-                                        MonotonicTime deadline, Rows* rows, Groups* wrong) {
+absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
+  const size_t count = lookup->keys.size();
+  lookup->values.resize(count);
+  lookup->written.resize(count);
+  lookup->done.resize(count);
+  if (lookup->on_conflict == proto::AccessRequest::SKIP) return absl::OkStatus();
+  for (size_t i = 0; i < count; ++i) {
+    ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(*visible_, lookup->keys[i]));
+    if (!own) continue;
+    lookup->values[i] = *std::move(own);
+    lookup->written[i] = true;
+    // A shared read of a buffered write needs no request. The commit will lock the key.
+    lookup->done[i] = lookup->mode <= LockMode::kShared;
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  const MonotonicTime deadline = core_.Deadline();
+  absl::Status status = FindWrites(&lookup);
+  while (status.ok()) {
+    std::map<GroupId, std::vector<size_t>> positions;
+    std::optional<ShardLocation> shard;
+    for (size_t i = 0; i < lookup.keys.size(); ++i) {
+      if (lookup.done[i]) continue;
+      const Key& key = lookup.keys[i];
+      if (!shard || !shard->range.Contains(key)) shard = core_.map().Find(key);
+      if (!shard) co_return Fail(NoShard(PointRange(key)));
+      positions[shard->group].push_back(i);
+    }
+    if (positions.empty()) break;
+    std::vector<Task<absl::Status>> tasks;
+    tasks.reserve(positions.size());
+    for (auto& [group, its] : positions) {
+      tasks.push_back(LookUpIn(group, std::move(its), &lookup, deadline));
+    }
+    status = co_await AllOrFirstError(std::move(tasks));
+    if (!status.ok()) status = co_await Recover(status, deadline);
+  }
+  SpendOnLocks(TimelineStep::Kind::kRead);
+  if (!status.ok()) co_return Fail(status);
+  CO_RETURN_IF_ERROR(CheckOpen());
+  co_return std::move(lookup.values);
+}
+
+Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positions, Lookup* lookup,
+                                       MonotonicTime deadline) {
+  const bool only_locks = lookup->on_conflict == proto::AccessRequest::SKIP;
   proto::AccessRequest request;
+  request.set_on_conflict(lookup->on_conflict);
+  request.set_omit_values(lookup->mode == LockMode::kExistence);
   std::vector<Lock> locks;
-  for (const Key& key : keys) {
-    request.add_get(key);
-    locks.push_back({PointRange(key), mode});
+  locks.reserve(positions.size());
+  for (const size_t i : positions) {
+    if (!only_locks && !lookup->written[i]) request.add_get(lookup->keys[i]);
+    locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
   }
-  absl::StatusOr<proto::AccessReply> reply =
-      co_await Access(group, std::move(request), std::move(locks), deadline);
-  if (IsWrongRange(reply.status())) {
-    wrong->push_back(group);
-    co_return co_await Moved(group, reply.status(), deadline);
-  }
-  CO_RETURN_IF_ERROR(reply.status());
-  if (static_cast<size_t>(reply->cells_size()) != keys.size()) {
+  const int cells = request.get_size();
+  CO_ASSIGN_OR_RETURN(proto::AccessReply reply,
+                      co_await Access(group, std::move(request), std::move(locks), deadline));
+  if (reply.cells_size() != cells) {
     co_return absl::DataLossError("a shard answered other keys than were asked for");
   }
-  for (size_t i = 0; i < keys.size(); ++i) {
-    proto::Cell& cell = *reply->mutable_cells(static_cast<int>(i));
-    std::optional<std::string>& value = (*rows)[std::move(keys[i])];
-    if (cell.has_value()) value = std::move(*cell.mutable_value());
+  int next = 0;
+  for (const size_t i : positions) {
+    lookup->done[i] = true;
+    if (only_locks) {
+      const Lock lock{PointRange(lookup->keys[i]), lookup->mode};
+      if (ledger_.Missing(group, {lock}).empty()) lookup->values[i].emplace();
+    } else if (!lookup->written[i]) {
+      proto::Cell& cell = *reply.mutable_cells(next++);
+      if (cell.has_value()) lookup->values[i] = std::move(*cell.mutable_value());
+    }
   }
   co_return absl::OkStatus();
 }
@@ -200,7 +266,7 @@ Task<absl::Status> ReadWrite::FetchFrom(GroupId group, std::vector<Key> keys, Lo
 Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
-  const MonotonicTime deadline = core_.Deadline();
+  MonotonicTime deadline = core_.Deadline();
   PageMaker page(query, visible_);
   while (!page.done()) {
     const std::optional<ShardLocation> location = page.backward()
@@ -217,12 +283,12 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
     absl::StatusOr<proto::AccessReply> reply =
         co_await Access(location->group, std::move(request), {{stretch, mode}}, deadline);
     SpendOnLocks(TimelineStep::Kind::kRead);
-    if (IsWrongRange(reply.status())) {
-      const absl::Status moved = co_await Moved(location->group, reply.status(), deadline);
-      if (!moved.ok()) co_return Fail(moved);
+    if (!reply.ok()) {
+      const absl::Status recovered = co_await Recover(reply.status(), deadline);
+      if (!recovered.ok()) co_return Fail(recovered);
       continue;
     }
-    if (!reply.ok()) co_return Fail(reply.status());
+    deadline = core_.Deadline();  // One page may pass over any number of deleted rows.
     CO_RETURN_IF_ERROR(CheckOpen());
     std::vector<ScannedRow> rows;
     rows.reserve(static_cast<size_t>(reply->cells_size()));
@@ -233,79 +299,32 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
     if (reply->has_rest()) rest = wire::Decode(reply->rest());
     page.Add(stretch, std::move(rows), rest);
   }
+  if (!page.status().ok()) co_return Fail(page.status());
   co_return page.Take();
-}
-
-Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
-                                                           proto::AccessRequest request,
-                                                           std::vector<Lock> locks,
-                                                           MonotonicTime deadline) {
-  ledger_.At(group);
-  locks = ledger_.Missing(group, std::move(locks));
-  SignRequest(group, &request);
-  wire::Encode(locks, request.mutable_locks());
-  request.set_timed(timeline_.has_value());
-  absl::StatusOr<proto::AccessReply> reply =
-      co_await core_.caller().Call(kAccess, group, std::move(request), deadline);
-  if (reply.ok()) {
-    ledger_.Granted(group, locks, reply->ballot(), GatewayCore::Now());
-    read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
-    // If locked keys have moved, others may have written them, and this read could contradict an
-    // earlier one.
-    if (const std::optional<GroupId> owner = ledger_.FindEarlierOwner(group, locks)) {
-      co_return LocksMoved(absl::StrCat("group ", owner->value(), " has given them away"));
-    }
-  }
-  if (reply.ok() && timeline_) {
-    last_wait_ = {group, runtime::Duration(reply->lock_wait()),
-                  std::move(*reply->mutable_waited_for())};
-  }
-  co_return reply;
-}
-
-Task<absl::Status> ReadWrite::Moved(GroupId group, absl::Status wrong_range,
-                                    MonotonicTime deadline) {
-  CO_RETURN_IF_ERROR(co_await core_.Refresh(group, wrong_range, deadline));
-  if (!ledger_.Holds(group)) co_return absl::OkStatus();
-  co_return LocksMoved(wrong_range.message());
-}
-
-absl::Status ReadWrite::LocksMoved(absl::string_view why) const {
-  return Refuse(Refusal::Kind::kAborted,
-                absl::StrCat("transaction ", ToText(id_),
-                             " was aborted since keys that it had locked were moved: ", why));
 }
 
 // --- Writes ---
 
 absl::Status ReadWrite::Put(Key key, std::string value) {
+  if (const size_t limit = core_.options().value_bytes_max; value.size() > limit) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("a row has ", value.size(), " bytes; the limit is ", limit));
+  }
+  return Set(std::move(key), std::move(value));
+}
+
+absl::Status ReadWrite::Delete(Key key) { return Set(std::move(key), std::nullopt); }
+
+absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value) {
   RETURN_IF_ERROR(CheckOpen());
-  return writes_.Set(std::move(key), std::move(value));
+  if (!staged_.empty()) RETURN_IF_ERROR(after_staging_.Set(key, value));
+  RETURN_IF_ERROR(writes_.Set(std::move(key), std::move(value)));
+  return spiller_.SpillIfFull();
 }
 
-absl::Status ReadWrite::Delete(Key key) {
-  RETURN_IF_ERROR(CheckOpen());
-  return writes_.Set(std::move(key), std::nullopt);
-}
-
-Task<absl::StatusOr<std::vector<bool>>> ReadWrite::LockExistence(std::vector<Key> keys) {
-  CO_ASSIGN_OR_RETURN(const Values values, co_await Get(std::move(keys), LockMode::kShared));
-  std::vector<bool> exist;
-  for (const auto& value : values) exist.push_back(value.has_value());
-  co_return exist;
-}
-
-Task<absl::StatusOr<std::vector<bool>>> ReadWrite::TryLock(std::vector<Key> keys, LockMode mode) {
-  CO_ASSIGN_OR_RETURN(const Values values, co_await Get(std::move(keys), mode));
-  co_return std::vector<bool>(values.size(), true);
-}
-
-Task<absl::Status> ReadWrite::LockWrites() {
-  CO_RETURN_IF_ERROR(CheckOpen());
-  const absl::StatusOr<Plan> plan = MakePlan();
-  if (!plan.ok()) co_return Fail(plan.status());
-  const absl::Status locked = co_await LockWrites(&*plan, core_.Deadline());
-  co_return locked.ok() ? locked : Fail(locked);
+void ReadWrite::RollBackTo(Savepoint savepoint) {
+  if (staged_.empty()) return writes_.RollBackTo(savepoint);
+  Fail(absl::FailedPreconditionError("the transaction has already sent its writes")).IgnoreError();
 }
 
 }  // namespace txn

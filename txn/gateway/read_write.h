@@ -5,15 +5,15 @@
 // Locks:       are taken at the groups' leaders. Each request repeats the group's ballot, so locks
 //              lost in a change of leader are detected (TX-EPOCH).
 // Commit:      Commit() in read_write_commit.cc follows the steps in docs/transactions.md.
-// Stale map:   a request for keys that have moved is retried at their new shard. If the transaction
-//              holds locks in the old shard, it aborts instead, and its retry uses the updated map.
+// Moved keys:  a request for keys that have moved is retried at their new shard, after the
+//              transaction has reclaimed its locks there (read_write_locks.cc).
+// Large ones:  spill their writes, and stage them before the commit (read_write_stage.cc).
 // Concurrency: one loop, and one call at a time. Keep-alives run concurrently with calls.
 #ifndef TXN_GATEWAY_READ_WRITE_H_
 #define TXN_GATEWAY_READ_WRITE_H_
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -23,9 +23,11 @@
 #include "txn/calls/call_parts.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/lock_ledger.h"
+#include "txn/gateway/part_cutter.h"
 #include "txn/gateway/timeline.h"
 #include "txn/gateway/transaction.h"
 #include "txn/gateway/write_buffer.h"
+#include "txn/gateway/write_spiller.h"
 
 namespace txn {
 
@@ -45,21 +47,15 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
                                                            LockMode mode) override;
-  runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) override {
-    return Get(std::move(keys), mode);
-  }
-  runtime::Task<absl::Status> Flush() override { co_return CheckOpen(); }
+  runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) override;
+  runtime::Task<absl::Status> Flush() override;
   runtime::Task<absl::Status> LockWrites() override;
-  runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override {
-    return Get(std::move(keys), LockMode::kShared);
-  }
-  runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) override {
-    return Scan(std::move(query), LockMode::kShared);
-  }
+  runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override;
+  runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) override;
   absl::Status Put(Key key, std::string value) override;
   absl::Status Delete(Key key) override;
   Savepoint Save() override { return writes_.Save(); }
-  void RollBackTo(Savepoint savepoint) override { writes_.RollBackTo(savepoint); }
+  void RollBackTo(Savepoint savepoint) override;
   const WriteBuffer& writes() const override { return writes_; }
   void ReadWith(const WriteBuffer* earlier) override {
     visible_ = earlier != nullptr ? earlier : &writes_;
@@ -77,7 +73,17 @@ class ReadWrite final : public Transaction {
  private:
   enum class State : uint8_t { kOpen, kCommitting, kEnded };
   using Groups = std::vector<storage::GroupId>;
-  using Rows = std::map<Key, std::optional<std::string>>;
+  using OnConflict = isochron::txn::AccessRequest::OnConflict;
+  using LocksByGroup = std::map<storage::GroupId, std::vector<Lock>>;
+  // A locking read of single keys. With SKIP, each key that was locked gets an empty value.
+  struct Lookup {
+    std::vector<Key> keys;
+    LockMode mode;
+    OnConflict on_conflict;
+    Values values = {};
+    std::vector<bool> written = {};  // The value is the transaction's own.
+    std::vector<bool> done = {};
+  };
   // The writes for each group, sorted by key.
   using Plan = std::map<storage::GroupId, std::vector<Write>>;
 
@@ -100,21 +106,56 @@ class ReadWrite final : public Transaction {
   void End(State state, absl::Status end);
   void ReleaseAllBut(const Plan& kept, std::optional<runtime::Timestamp> committed = {});
 
-  // --- Reads: errors are refusals ---
+  absl::Status Set(Key key, WriteBuffer::Value value);
 
-  // Locks the keys and reads their stored rows.
-  runtime::Task<absl::Status> Fetch(std::set<Key> keys, LockMode mode, MonotonicTime deadline,
-                                    Rows* rows);
-  runtime::Task<absl::Status> FetchFrom(storage::GroupId group, std::vector<Key> keys,
-                                        LockMode mode, MonotonicTime deadline, Rows* rows,
-                                        Groups* wrong);
+  // --- Reads ---
+
+  runtime::Task<absl::StatusOr<Values>> LookUp(Lookup lookup);
+  // Fills in the values that the transaction has written.
+  absl::Status FindWrites(Lookup* lookup) const;
+  // Locks and reads the keys at `positions`. Errors are refusals.
+  runtime::Task<absl::Status> LookUpIn(storage::GroupId group, std::vector<size_t> positions,
+                                       Lookup* lookup, MonotonicTime deadline);
+
+  // --- Locks: errors are refusals; read_write_locks.cc ---
+
   runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
       storage::GroupId group, isochron::txn::AccessRequest request, std::vector<Lock> locks,
       MonotonicTime deadline);
-  // Handles a kWrongRange refusal. Returns OK if the request may be retried at another shard.
-  runtime::Task<absl::Status> Moved(storage::GroupId group, absl::Status wrong_range,
-                                    MonotonicTime deadline);
-  absl::Status LocksMoved(absl::string_view why) const;
+  // Takes locks in any number of groups.
+  runtime::Task<absl::Status> LockAll(std::vector<Lock> locks, MonotonicTime deadline);
+  runtime::Task<absl::Status> LockIn(storage::GroupId group, std::vector<Lock> locks,
+                                     MonotonicTime deadline);
+  absl::StatusOr<LocksByGroup> CutAtShards(std::vector<Lock> locks) const;
+  // Checks that all locks are still held. A transaction without writes passes its commit timestamp.
+  runtime::Task<absl::Status> ConfirmLocks(std::optional<runtime::Timestamp> commits_at,
+                                           MonotonicTime deadline);
+  runtime::Task<absl::Status> ConfirmLocksIn(storage::GroupId group,
+                                             std::optional<runtime::Timestamp> commits_at,
+                                             MonotonicTime deadline);
+  // Returns `error`. If it says that the group's keys have moved, updates the map first.
+  runtime::Task<absl::Status> NoteMove(storage::GroupId group, absl::Status error,
+                                       MonotonicTime deadline);
+  // Whether the transaction has spilled writes or escalated locks.
+  bool IsLarge() const;
+  bool MayRecoverFrom(const absl::Status& error) const;
+  // Reclaims the locks after `error` if that can help, and returns OK if the request may be repeated (TX-RECLAIM).
+  runtime::Task<absl::Status> Recover(absl::Status error, MonotonicTime deadline);
+  runtime::Task<absl::Status> ReclaimAll();
+  runtime::Task<absl::Status> Reclaim(storage::GroupId from, storage::GroupId at,
+                                      std::vector<Lock> locks, LockLedger* reclaimed);
+
+  // --- Large transactions: errors are refusals; read_write_stage.cc ---
+
+  bool NeedsStaging() const { return staged_.empty() && spiller_.outgrown(); }
+  // Whether a hand-over or split may have gone unnoticed.
+  bool MayBeOutOfDate() const;
+  runtime::Task<absl::Status> StageWrites();
+  runtime::Task<absl::Status> SendWave(std::vector<PartCutter::Part> parts, PartCutter* cutter);
+  runtime::Task<absl::Status> SendPart(PartCutter::Part part, PartCutter* cutter);
+  isochron::txn::StagedWrites StagedIn(storage::GroupId group);
+  // Waits until the committed rows are readable, for as long as the leaders answer.
+  runtime::Task<void> AwaitInstalls();
 
   // --- Commits: errors are refusals; a plan outlives its task ---
 
@@ -131,14 +172,12 @@ class ReadWrite final : public Transaction {
   bool HoldsBesides(storage::GroupId group) const;
   // Returns the locks that `writes` need and that the transaction does not yet hold.
   std::vector<Lock> MissingLocks(storage::GroupId group, const std::vector<Write>& writes) const;
-  runtime::Task<absl::Status> LockWrites(const Plan* plan, MonotonicTime deadline);
-  runtime::Task<absl::Status> LockIn(storage::GroupId group, std::vector<Lock> locks,
-                                     MonotonicTime deadline);
-  // Checks that the locks in `group` are still held, and sends it the commit timestamp.
-  runtime::Task<absl::Status> ConfirmLocks(storage::GroupId group, runtime::Timestamp commits_at,
-                                           MonotonicTime deadline);
+  // Whether the commit is a single request to a single group.
+  bool IsLocal(const Plan& plan) const;
+  // Takes the locks that the plan's writes lack, and updates the plan if keys have moved.
+  runtime::Task<absl::Status> LockPlan(Plan* plan, MonotonicTime deadline);
   storage::GroupId ChooseCoordinator(const Plan& plan) const;
-  isochron::txn::PrepareRequest PrepareFor(storage::GroupId group, const Plan& plan) const;
+  isochron::txn::PrepareRequest PrepareFor(storage::GroupId group, const Plan& plan);
   runtime::Task<void> SendPrepare(storage::GroupId group, isochron::txn::PrepareRequest request,
                                   MonotonicTime deadline);
   // Sets the transaction's id, age and ballot in a request.
@@ -151,8 +190,13 @@ class ReadWrite final : public Transaction {
   State state_ = State::kOpen;
   absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;
+  WriteSpiller spiller_;
+  std::map<storage::GroupId, StagedInGroup> staged_;
+  WriteBuffer after_staging_;              // The writes that came too late for the parts.
   const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
   LockLedger ledger_;
+  MonotonicTime active_at_;    // The last reply, apart from background keep-alives.
+  bool must_reclaim_ = false;  // A keep-alive found that locks were lost or have moved.
   std::optional<storage::GroupId> coordinator_;
   Groups participants_;  // The groups that the commit may have prepared.
   runtime::Timestamp commit_by_ = runtime::Timestamp::Max();
@@ -167,7 +211,9 @@ void ReadWrite::SignRequest(storage::GroupId group, Request* request) const {
   wire::Encode(id_, request->mutable_id());
   wire::Encode(age_, request->mutable_age());
   const LockLedger::Group* const known = ledger_.Find(group);
-  if (known != nullptr && known->ballot) *request->mutable_ballot() = *known->ballot;
+  if (known == nullptr || !known->ballot) return;
+  *request->mutable_ballot() = *known->ballot;
+  request->set_generation(known->generation);
 }
 
 }  // namespace txn

@@ -17,27 +17,31 @@ using storage::GroupId;
 
 Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   CO_RETURN_IF_ERROR(CheckOpen());
+  // A session that sets a commit deadline has flushed before.
+  if (NeedsStaging() || commit_by_ == Timestamp::Max()) CO_RETURN_IF_ERROR(co_await Flush());
   Spend(TimelineStep::Kind::kSession);
   const MonotonicTime deadline = core_.Deadline();
-  absl::StatusOr<Plan> plan = MakePlan();
-  if (!plan.ok()) co_return Fail(plan.status());
-  const bool over_groups =
-      plan->size() > 1 || (plan->size() == 1 && HoldsBesides(plan->begin()->first));
-  if (over_groups) {
+  absl::StatusOr<Plan> plan;
+  absl::StatusOr<Timestamp> committed;
+  while (true) {
+    plan = MakePlan();
+    if (!plan.ok()) co_return Fail(plan.status());
     // TX-2PC: a prepared transaction must not wait for a lock, so all locks are taken first.
-    const absl::Status locked = co_await LockWrites(&*plan, deadline);
-    SpendOnLocks(TimelineStep::Kind::kLock);
-    if (!locked.ok()) co_return Fail(locked);
-    CO_RETURN_IF_ERROR(CheckOpen());
-  }
-  state_ = State::kCommitting;
-  absl::StatusOr<Timestamp> committed = absl::UnknownError("");
-  if (plan->empty()) {
-    committed = co_await CommitReads(deadline);
-  } else if (over_groups) {
-    committed = co_await CommitInGroups(&*plan, deadline);
-  } else {
+    if (!plan->empty() && !IsLocal(*plan)) CO_RETURN_IF_ERROR(co_await LockPlan(&*plan, deadline));
+    state_ = State::kCommitting;
+    if (!IsLocal(*plan)) {
+      committed =
+          co_await (plan->empty() ? CommitReads(deadline) : CommitInGroups(&*plan, deadline));
+      break;
+    }
     committed = co_await CommitInOneGroup(&*plan, deadline);
+    if (committed.ok() || !ledger_.Holds(*coordinator_) || !MayRecoverFrom(committed.status())) {
+      break;
+    }
+    // The shard refuses every request with the old ballot and generation, so nothing has begun.
+    state_ = State::kOpen;
+    const absl::Status recovered = co_await Recover(committed.status(), deadline);
+    if (!recovered.ok() || state_ != State::kOpen) co_return Fail(recovered);
   }
   Spend(TimelineStep::Kind::kWay);
   if (!committed.ok()) {
@@ -49,18 +53,27 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   // The written groups release their locks when they apply the outcome.
   ReleaseAllBut(*plan, *committed);
   End(State::kEnded, absl::FailedPreconditionError("the transaction has committed"));
+  if (!staged_.empty()) {
+    co_await AwaitInstalls();
+    Spend(TimelineStep::Kind::kApply);
+  }
   co_return committed;
 }
 
 absl::StatusOr<ReadWrite::Plan> ReadWrite::MakePlan() const {
   Plan plan;
   std::optional<ShardLocation> location;
-  for (const auto& [key, written] : writes_.writes()) {
+  for (const auto& [group, staged] : staged_) plan.try_emplace(group);
+  for (const auto& [key, written] : (staged_.empty() ? writes_ : after_staging_).writes()) {
     if (!location || !location->range.Contains(key)) location = core_.map().Find(key);
     if (!location) return NoShard(PointRange(key));
     plan[location->group].push_back({key, written.value});
   }
   return plan;
+}
+
+bool ReadWrite::IsLocal(const Plan& plan) const {
+  return plan.size() == 1 && staged_.empty() && !HoldsBesides(plan.begin()->first);
 }
 
 bool ReadWrite::HoldsBesides(GroupId group) const {
@@ -73,7 +86,7 @@ bool ReadWrite::HoldsBesides(GroupId group) const {
 std::vector<Lock> ReadWrite::MissingLocks(GroupId group, const std::vector<Write>& writes) const {
   std::vector<Lock> locks;
   locks.reserve(writes.size());
-  for (const Write& write : writes) locks.push_back({PointRange(write.key), LockMode::kExclusive});
+  for (const Write& write : writes) locks.push_back(LockFor(write));
   return ledger_.Missing(group, std::move(locks));
 }
 
@@ -90,21 +103,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   }
   CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
   Spend(TimelineStep::Kind::kCommitWait);
-  std::vector<Task<absl::Status>> tasks;
-  for (const auto& [group, known] : ledger_.groups()) {
-    if (known.ballot) tasks.push_back(ConfirmLocks(group, commits_at, deadline));
-  }
-  CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
+  CO_RETURN_IF_ERROR(co_await ConfirmLocks(commits_at, deadline));
   co_return commits_at;
-}
-
-Task<absl::Status> ReadWrite::ConfirmLocks(GroupId group, Timestamp commits_at,
-                                           MonotonicTime deadline) {
-  proto::KeepAliveRequest request;
-  SignRequest(group, &request);
-  request.set_commits_at(commits_at.nanoseconds());
-  co_return (co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline))
-      .status();
 }
 
 // --- With writes ---
@@ -127,6 +127,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(const Plan* plan,
   proto::CommitRequest commit;
   SignRequest(coordinator, &commit);
   wire::Encode(plan->at(coordinator), commit.mutable_writes());
+  if (staged_.contains(coordinator)) *commit.mutable_staged() = StagedIn(coordinator);
   for (const auto& [group, writes] : *plan) {
     if (group == coordinator) continue;
     participants_.push_back(group);
@@ -144,24 +145,29 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(const Plan* plan,
   co_return decided;
 }
 
-// Takes the missing write locks in all groups, before any group prepares.
-Task<absl::Status> ReadWrite::LockWrites(const Plan* plan, MonotonicTime deadline) {
-  std::vector<Task<absl::Status>> tasks;
-  for (const auto& [group, writes] : *plan) {
-    std::vector<Lock> missing = MissingLocks(group, writes);
-    if (!missing.empty()) tasks.push_back(LockIn(group, std::move(missing), deadline));
-  }
-  co_return co_await AllOrFirstError(std::move(tasks));
+Task<absl::Status> ReadWrite::LockWrites() {
+  CO_RETURN_IF_ERROR(co_await Flush());
+  Spend(TimelineStep::Kind::kSession);
+  absl::StatusOr<Plan> plan = MakePlan();
+  if (!plan.ok()) co_return Fail(plan.status());
+  co_return co_await LockPlan(&*plan, core_.Deadline());
 }
 
-Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks,
-                                     MonotonicTime deadline) {
-  const absl::Status locked =
-      (co_await Access(group, proto::AccessRequest(), std::move(locks), deadline)).status();
-  if (IsWrongRange(locked)) {
-    CO_RETURN_IF_ERROR(co_await core_.Refresh(group, locked, deadline));
+Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
+  while (true) {
+    std::vector<Task<absl::Status>> tasks;
+    for (const auto& [group, writes] : *plan) {
+      std::vector<Lock> missing = MissingLocks(group, writes);
+      if (!missing.empty()) tasks.push_back(LockIn(group, std::move(missing), deadline));
+    }
+    absl::Status locked = co_await AllOrFirstError(std::move(tasks));
+    SpendOnLocks(TimelineStep::Kind::kLock);
+    if (locked.ok()) co_return CheckOpen();
+    locked = co_await Recover(locked, deadline);
+    absl::StatusOr<Plan> again = locked.ok() ? MakePlan() : locked;
+    if (!again.ok()) co_return Fail(again.status());
+    *plan = *std::move(again);
   }
-  co_return locked;
 }
 
 GroupId ReadWrite::ChooseCoordinator(const Plan& plan) const {
@@ -171,7 +177,7 @@ GroupId ReadWrite::ChooseCoordinator(const Plan& plan) const {
   return plan.begin()->first;
 }
 
-proto::PrepareRequest ReadWrite::PrepareFor(GroupId group, const Plan& plan) const {
+proto::PrepareRequest ReadWrite::PrepareFor(GroupId group, const Plan& plan) {
   proto::PrepareRequest request;
   SignRequest(group, &request);
   request.set_coordinator(coordinator_->value());
@@ -180,13 +186,18 @@ proto::PrepareRequest ReadWrite::PrepareFor(GroupId group, const Plan& plan) con
   request.set_report_here(node == core_.world().node());
   const auto writes = plan.find(group);
   if (writes != plan.end()) wire::Encode(writes->second, request.mutable_writes());
+  if (staged_.contains(group)) *request.mutable_staged() = StagedIn(group);
   return request;
 }
 
 Task<void> ReadWrite::SendPrepare(GroupId group, proto::PrepareRequest request,
                                   MonotonicTime deadline) {
+  const MonotonicTime sent = GatewayCore::Now();
   absl::StatusOr<proto::PrepareReply> begun =
       co_await core_.caller().Call(kPrepare, group, std::move(request), deadline);
+  if (timeline_) {
+    timeline_->AddBetween(TimelineStep::Kind::kParticipantPrepare, sent, GatewayCore::Now(), group);
+  }
   if (begun.ok() && begun->has_report()) {
     (co_await core_.caller().Call(kReport, *coordinator_, std::move(*begun->mutable_report()),
                                   deadline))

@@ -29,10 +29,17 @@ namespace {
 
 using runtime::Now;
 
+// Whether the leader is installing a large commit. Reads wait for that as long as it takes.
+bool MeetsInstall(const absl::Status& error) {
+  const std::optional<Refusal> refusal = RefusalOf(error);
+  return refusal && refusal->installing;
+}
+
 // Whether every other replica would return the same error.
 bool IsFinal(const ShardMap& map, GroupId group, const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
   if (!refusal) return false;
+  if (refusal->installing) return true;
   if (refusal->kind == Refusal::Kind::kWrongRange) {
     // A lagging replica may not yet have the keys that its shard gained in a merge (SH-MERGE).
     const std::optional<ShardLocation> known = map.FindGroup(group);
@@ -117,7 +124,12 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
         location && !location->nodes.empty()) {
       absl::StatusOr<ReplicaRows> rows =
           co_await Hedged(read, CandidatesFor(read, *location, !first), deadline);
-      if (rows.ok() || IsFinal(map_, read.group, rows.status())) co_return rows;
+      if (rows.ok()) co_return rows;
+      if (MeetsInstall(rows.status())) {
+        deadline = Now() + options_.call_max;
+      } else if (IsFinal(map_, read.group, rows.status())) {
+        co_return rows;
+      }
       last = rows.status();
     }
     const Duration pause = world_.random().Uniform(backoff / 2, backoff);
@@ -153,11 +165,16 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
   if (Leads(read.group)) {
     read.wait_max = deadline - Now();
     absl::StatusOr<ReplicaRows> rows = co_await runtime::RunOn(&world_.loop(0), local_->Read(read));
-    if (rows.ok() || IsFinal(map_, read.group, rows.status())) co_return rows;
+    if (rows.ok()) co_return rows;
+    if (IsFinal(map_, read.group, rows.status()) && !MeetsInstall(rows.status())) co_return rows;
   }
-  CO_ASSIGN_OR_RETURN(proto::ReadReply reply,
-                      co_await leaders_.Call(kRead, read.group, ToRequest(read), deadline));
-  co_return FromReply(read, std::move(reply));
+  while (true) {
+    absl::StatusOr<proto::ReadReply> reply =
+        co_await leaders_.Call(kRead, read.group, ToRequest(read), deadline);
+    if (reply.ok()) co_return FromReply(read, *std::move(reply));
+    if (!MeetsInstall(reply.status())) co_return reply.status();
+    deadline = Now() + options_.call_max;
+  }
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candidates candidates,

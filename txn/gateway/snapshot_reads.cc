@@ -148,18 +148,24 @@ Task<absl::StatusOr<SnapshotReads::Stretch>> SnapshotReads::ReadStretch(ScanQuer
 }
 
 Task<absl::StatusOr<ScanPage>> SnapshotReads::Scan(ScanQuery query) {
-  const MonotonicTime deadline = core_.Deadline();
-  const WriteBuffer no_writes(0);
-  PageMaker page(query, &no_writes);
+  static const auto* const kNoWrites = new WriteBuffer(0);
+  return ScanUnder(std::move(query), kNoWrites);
+}
+
+Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanUnder(ScanQuery query,
+                                                        const WriteBuffer* writes) {
+  PageMaker page(query, writes);
   while (!page.done()) {
     const ScanQuery next{.range = page.left(),
                          .backward = query.backward,
                          .rows_max = page.rows_wanted(),
                          .bytes_max = page.bytes_wanted()};
-    CO_ASSIGN_OR_RETURN(Stretch stretch,
-                        co_await ReadStretch(next, nullptr, next.range == query.range, deadline));
+    CO_ASSIGN_OR_RETURN(
+        Stretch stretch,
+        co_await ReadStretch(next, nullptr, next.range == query.range, core_.Deadline()));
     page.Add(stretch.range, std::move(stretch.rows), stretch.rest);
   }
+  CO_RETURN_IF_ERROR(page.status());
   co_return page.Take();
 }
 

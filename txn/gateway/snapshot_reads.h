@@ -17,6 +17,7 @@
 #include "runtime/task.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/read_only.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace txn {
 
@@ -29,6 +30,8 @@ class SnapshotReads final : public ReadOnly {
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query) override;
   runtime::Task<absl::StatusOr<ScanPage>> ScanWith(ScanQuery query, RowProgramPtr program) override;
+  // Like Scan(), with `writes` laid over the rows. They must outlive the task.
+  runtime::Task<absl::StatusOr<ScanPage>> ScanUnder(ScanQuery query, const WriteBuffer* writes);
 
  private:
   using Rows = std::map<Key, std::optional<std::string>>;

@@ -1,9 +1,11 @@
 #include "txn/gateway/write_buffer.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "txn/gateway/write_run.h"
 
 namespace txn {
 
@@ -63,6 +65,8 @@ void WriteBuffer::RollBackTo(Savepoint savepoint) {
     undo_.pop_back();
   }
   savepoints_.resize(savepoint + 1);
+  std::erase_if(runs_, [&](const SpilledRun& one) { return one.run->layer_min() > savepoint; });
+  for (SpilledRun& one : runs_) one.layer_max = std::min(one.layer_max, savepoint);
   saved_ = true;
 }
 

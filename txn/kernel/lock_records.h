@@ -34,6 +34,7 @@ struct LockOwner {
   // Set if the transaction was wounded. It then has no locks and no waiting requests.
   std::unique_ptr<LockConflict> wound = nullptr;
   uint64_t wound_number = 0;  // The wound's sequence number in this table.
+  size_t absorb_at = 1024;    // The size of `held` from which covered locks are dropped again.
 };
 
 struct LockWaiter {

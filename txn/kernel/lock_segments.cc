@@ -62,6 +62,10 @@ void LockSegments::RemoveWaiter(const KeyRange& range, const LockWaiter* waiter)
   });
 }
 
+void LockSegments::Join(const KeyRange& range) {
+  Remove(range, [](Segment&) {});
+}
+
 bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode mode) const {
   if (range.empty()) return true;
   // The keys before the first segment have no locks.

@@ -49,6 +49,8 @@ class LockSegments {
   // request may share a segment, so a caller that removes one lock must remove them all.
   void RemoveHolder(const KeyRange& range, const LockOwner* owner);
   void RemoveWaiter(const KeyRange& range, const LockWaiter* waiter);
+  // Merges the equal neighbours in `range`.
+  void Join(const KeyRange& range);
 
   // Whether `owner` holds `mode`, or a stronger one, on all keys of `range`.
   bool Holds(const KeyRange& range, const LockOwner* owner, LockMode mode) const;

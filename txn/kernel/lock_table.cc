@@ -40,14 +40,18 @@ const char* LockAnswerName(LockAnswer answer) {
 // --- Events ---
 
 LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transaction, const Age& age,
-                              std::vector<Lock> wants, MonotonicTime now) {
+                              std::vector<Lock> wants, MonotonicTime now, OnConflict on_conflict) {
   CHECK(!waiters_.contains(request)) << "request " << request << " waits already";
   std::erase_if(wants, [](const Lock& want) { return want.range.empty(); });
   LockOwner& owner =
       owners_.try_emplace(transaction, LockOwner{.id = transaction, .age = age}).first->second;
   if (owner.wound != nullptr) return LockAnswer::kWounded;
   if (owner.prepared) return LockAnswer::kPrepared;
-  const Obstacles obstacles = Survey(owner, wants);
+  Obstacles obstacles = Survey(owner, wants);
+  if (on_conflict == OnConflict::kWait && !obstacles.victims.empty()) {
+    obstacles.victims.clear();
+    obstacles.must_wait = true;
+  }
   if (IsFull(wants.size(), obstacles.growth_max)) {
     ++counts_.overloaded;
     ForgetIfIdle(&owner);
@@ -67,6 +71,16 @@ LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transactio
   }
   GrantOn(freed, now);
   return obstacles.must_wait ? LockAnswer::kWaits : LockAnswer::kGranted;
+}
+
+bool LockTable::TryAcquire(const TransactionId& transaction, const Age& age,
+                           std::vector<Lock> wants, MonotonicTime now) {
+  LockOwner& owner =
+      owners_.try_emplace(transaction, LockOwner{.id = transaction, .age = age}).first->second;
+  const bool free = owner.wound == nullptr && !IsBlocked(owner, wants);
+  if (free) Hold(&owner, std::move(wants), now);
+  ForgetIfIdle(&owner);
+  return free;
 }
 
 bool LockTable::MarkPrepared(const TransactionId& transaction) {
@@ -166,7 +180,7 @@ LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
 bool LockTable::IsBeingCommitted(const KeyRange& range) const {
   return segments_.AnyOf(range, [](const LockSegments::Segment& segment) {
     return std::any_of(segment.holders.begin(), segment.holders.end(), [](const auto& holder) {
-      return holder.mode == LockMode::kExclusive && holder.owner->prepared;
+      return holder.mode >= LockMode::kExclusive && holder.owner->prepared;
     });
   });
 }
@@ -191,13 +205,32 @@ bool LockTable::IsFull(size_t wants, size_t growth_max) const {
 // --- Records and segments ---
 
 void LockTable::Hold(LockOwner* owner, std::vector<Lock> locks, MonotonicTime now) {
+  bool widened = false;
   for (Lock& lock : locks) {
     const bool first = owner->held.empty();
     if (!first && segments_.Holds(lock.range, owner, lock.mode)) continue;
     segments_.AddHolder(lock.range, owner, lock.mode);
+    widened = widened || !IsPoint(lock.range);
     owner->held.push_back({std::move(lock), now});
     ++locks_;
   }
+  if (widened && owner->held.size() >= owner->absorb_at) Absorb(owner);
+}
+
+void LockTable::Absorb(LockOwner* owner) {
+  std::vector<HeldLock> all = std::exchange(owner->held, {});
+  std::ranges::sort(all, {},
+                    [](const HeldLock& one) -> const Key& { return one.lock.range.start; });
+  std::map<LockMode, KeyRange> furthest;  // For each mode, the kept lock that ends last.
+  for (HeldLock& one : all) {
+    const auto covers = [&one](const auto& kept) { return kept.second.Contains(one.lock.range); };
+    if (std::any_of(furthest.lower_bound(one.lock.mode), furthest.end(), covers)) continue;
+    furthest[one.lock.mode] = one.lock.range;
+    segments_.Join(one.lock.range);
+    owner->held.push_back(std::move(one));
+  }
+  locks_ -= all.size() - owner->held.size();
+  owner->absorb_at = std::max(owner->absorb_at, 2 * owner->held.size());
 }
 
 void LockTable::Wait(RequestId request, LockOwner* owner, std::vector<Lock> wants,
@@ -268,12 +301,13 @@ std::vector<LockWaiter*> LockTable::FirstInLine(const std::vector<KeyRange>& fre
   std::vector<LockWaiter*> first;
   for (const KeyRange& range : freed) {
     segments_.ForEach(range, [&](const LockSegments::Segment& segment) {
-      // No request overtakes an older transaction that waits for an exclusive lock.
+      // Only an existence lock overtakes an older transaction that waits for an exclusive lock.
       const LockOwner* barrier = nullptr;
       for (const LockSegments::Waiter& waiter : segment.waiters) {
-        if (barrier != nullptr && waiter.waiter->owner != barrier) break;
+        const bool behind = barrier != nullptr && waiter.waiter->owner != barrier;
+        if (behind && waiter.mode != LockMode::kExistence) continue;
         first.push_back(waiter.waiter);
-        if (waiter.mode == LockMode::kExclusive) barrier = waiter.waiter->owner;
+        if (waiter.mode >= LockMode::kExclusive) barrier = waiter.waiter->owner;
       }
     });
   }

@@ -60,6 +60,9 @@ enum class LockAnswer : uint8_t {
 };
 const char* LockAnswerName(LockAnswer answer);
 
+// What a request does about younger holders. With kWait, the caller must rule out deadlocks.
+enum class OnConflict : uint8_t { kWound, kWait };
+
 // The effects on other requests and transactions since the last TakeEffects(). Each list is in
 // chronological order.
 struct LockEffects {
@@ -102,7 +105,11 @@ class LockTable {
   // Requests locks, all or none. The age from the attempt's first call is kept. A held lock may be
   // requested again, also in a stronger mode. CHECKs that no waiting request has this id.
   LockAnswer Acquire(RequestId request, const TransactionId& transaction, const Age& age,
-                     std::vector<Lock> wants, MonotonicTime now);
+                     std::vector<Lock> wants, MonotonicTime now,
+                     OnConflict on_conflict = OnConflict::kWound);
+  // Grants the locks only if that needs no wait and no wound. It ignores the table's limits, and also serves a prepared transaction.
+  [[nodiscard]] bool TryAcquire(const TransactionId& transaction, const Age& age,
+                                std::vector<Lock> wants, MonotonicTime now);
   // Protects the transaction from wounds. Returns false if it is already wounded, waits for a lock,
   // or holds no lock here.
   [[nodiscard]] bool MarkPrepared(const TransactionId& transaction);
@@ -131,6 +138,8 @@ class LockTable {
   // next call.
   const LockConflict* WoundOf(const TransactionId& transaction) const;
   bool prepared(const TransactionId& transaction) const;
+  // Whether the transaction lacks `lock`, and an unprepared one holds or awaits a conflicting lock.
+  bool IsContended(const TransactionId& transaction, const Lock& lock) const;
   // Whether a prepared transaction holds an exclusive lock on some of these keys.
   bool IsBeingCommitted(const KeyRange& range) const;
 
@@ -165,6 +174,8 @@ class LockTable {
   bool MayWound(const LockOwner& requester, const LockOwner& holder) const;
   bool IsFull(size_t wants, size_t growth_max) const;
   void Hold(LockOwner* owner, std::vector<Lock> locks, MonotonicTime now);
+  // Forgets the locks that a wider lock of the same owner covers (TX-ESCALATE).
+  void Absorb(LockOwner* owner);
   void Wait(RequestId request, LockOwner* owner, std::vector<Lock> wants, MonotonicTime now);
 
   // Removes all locks and requests of `owner`, and appends their ranges to `freed`.

@@ -32,6 +32,19 @@ bool LockTable::Holds(const TransactionId& transaction, const Lock& lock) const 
   return owner != nullptr && segments_.Holds(lock.range, owner, lock.mode);
 }
 
+bool LockTable::IsContended(const TransactionId& transaction, const Lock& lock) const {
+  const auto contends = [&](const LockOwner* other, LockMode mode) {
+    return other->id != transaction && !other->prepared && Conflicts(mode, lock.mode);
+  };
+  const auto holds = [&](const auto& one) { return contends(one.owner, one.mode); };
+  const auto waits = [&](const auto& one) { return contends(one.waiter->owner, one.mode); };
+  if (Holds(transaction, lock)) return false;
+  return segments_.AnyOf(lock.range, [&](const LockSegments::Segment& segment) {
+    return std::ranges::any_of(segment.holders, holds) ||
+           std::ranges::any_of(segment.waiters, waits);
+  });
+}
+
 const std::vector<HeldLock>& LockTable::HeldBy(const TransactionId& transaction) const {
   static const auto* const kNothing = new std::vector<HeldLock>();
   const LockOwner* const owner = Find(transaction);

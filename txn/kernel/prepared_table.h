@@ -37,6 +37,11 @@ struct Write {
   friend bool operator==(const Write&, const Write&) = default;
 };
 
+// Returns the lock that a write needs.
+inline Lock LockFor(const Write& write) {
+  return {PointRange(write.key), write.value ? LockMode::kExclusive : LockMode::kDelete};
+}
+
 // A group's record of phase 1 of two-phase commit.
 struct PreparedTransaction {
   TransactionId id;
@@ -52,6 +57,10 @@ struct PreparedTransaction {
   std::vector<GroupId> participants = {};
   // Whether this is a merge offer: all keys are locked for the coordinator's shard (SH-MERGE).
   bool offers_keys = false;
+  // The number of staged parts (TX-STAGE). If there are any, all keys of `locks` count as written.
+  uint64_t parts = 0;
+  // Set once the transaction has committed. It stays prepared until its parts are installed.
+  std::optional<Timestamp> committed = {};
 
   friend bool operator==(const PreparedTransaction&, const PreparedTransaction&) = default;
 };
@@ -72,6 +81,8 @@ class PreparedTable {
   // Returns the timestamp just below the smallest prepare timestamp of the writers in the range, or
   // Max() if there are none. A merge offer counts as a write to all keys.
   Timestamp SafeTime(const KeyRange& range) const;
+  // Whether a committed transaction is installing rows in the range (TX-STAGE).
+  bool IsInstalling(const KeyRange& range) const;
   // Returns the safe time over all keys of the group.
   Timestamp SafeTime() const;
 
@@ -89,6 +100,7 @@ class PreparedTable {
   std::map<TransactionId, Entry> entries_;
   std::set<std::pair<Timestamp, TransactionId>> by_time_;
   KeyTimes keys_;  // The written keys, with their prepare timestamps.
+  std::vector<const PreparedTransaction*> staged_;  // The entries with staged parts.
   // The timestamp of the pending merge offer, or Max() if there is none.
   Timestamp offered_ = Timestamp::Max();
 };

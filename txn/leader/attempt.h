@@ -15,6 +15,7 @@ struct Attempt {
   TransactionId id;
   Age age;
   std::optional<paxos::Ballot> ballot = {};
+  uint64_t generation = 0;  // The shard's generation when the gateway learnt the ballot.
 };
 
 // Extracts the attempt from a request of txn/service.proto.
@@ -22,6 +23,7 @@ template <typename Request>
 Attempt AttemptOf(const Request& request) {
   Attempt attempt{.id = wire::Decode(request.id()), .age = wire::Decode(request.age())};
   if (request.has_ballot()) attempt.ballot = wire::Decode(request.ballot());
+  attempt.generation = request.generation();
   return attempt;
 }
 

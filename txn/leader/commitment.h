@@ -47,6 +47,7 @@ struct Commitment {
   paxos::Ballot ballot;
   bool asked = false;  // False while only reports have arrived, and no commit request.
   std::vector<Write> writes = {};
+  isochron::txn::StagedWrites staged = {};
   std::vector<Lock> locks = {};
   runtime::Duration wait_max{};
   std::vector<GroupId> writers = {};  // The other written groups, which prepare.

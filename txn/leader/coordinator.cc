@@ -108,7 +108,9 @@ Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group,
   if (commit == nullptr) {
     const absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
     absl::StatusOr<CommitmentPtr> begun = BeginCommit(group, std::move(request));
-    const bool final = absl::IsAborted(begun.status()) || absl::IsResourceExhausted(begun.status());
+    const bool final =
+        absl::IsAborted(begun.status()) || absl::IsResourceExhausted(begun.status()) ||
+        (!begun.ok() && Translate(begun.status()).kind == Refusal::Kind::kWrongRange);
     if (writers.ok() && !writers->empty() && final) {
       // The other writers may already be prepared, and hold their locks until notified.
       scope_.Spawn(TellOfAbort(group, id, std::string(begun.status().message()), *writers));
@@ -131,7 +133,8 @@ Coordinator::CommitmentPtr Coordinator::UnderWay(const GroupPtr& group, const Tr
   if (found != commits_.end() && found->second->asked) return found->second;
   const auto& prepared = MachineOf(group).prepared().entries();
   const auto left = prepared.find(id);
-  if (!participant_.ballot() || left == prepared.end() || left->second->coordinator != group_) {
+  if (!participant_.ballot() || left == prepared.end() || left->second->coordinator != group_ ||
+      left->second->committed) {
     return nullptr;
   }
   const auto commit = std::make_shared<Commitment>();
@@ -150,7 +153,7 @@ Coordinator::CommitmentPtr Coordinator::UnderWay(const GroupPtr& group, const Tr
 absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupPtr& group,
                                                                     proto::CommitRequest request) {
   const Attempt attempt = AttemptOf(request);
-  RETURN_IF_ERROR(participant_.Enter(group, attempt));
+  RETURN_IF_ERROR(participant_.EnterToCommit(group, attempt));
   CommitmentPtr& commit = commits_[attempt.id];
   if (commit == nullptr) commit = std::make_shared<Commitment>();
   const CommitmentPtr begun = commit;
@@ -171,10 +174,11 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   const auto names_this = [this](const std::vector<GroupId>& groups) {
     return std::find(groups.begin(), groups.end(), group_) != groups.end();
   };
-  if (!readable || writes->empty() || names_this(*writers) || names_this(*readers))
+  const bool staged = request.staged().parts() > 0;
+  if (!readable || (writes->empty() && !staged) || names_this(*writers) || names_this(*readers))
     return refuse(Refusal::Kind::kInvalid, "malformed commit request");
   // A transaction that waits for a lock must not be prepared elsewhere.
-  if (!locks->empty() && !(writers->empty() && readers->empty())) {
+  if (!locks->empty() && (staged || !writers->empty() || !readers->empty())) {
     return refuse(Refusal::Kind::kInvalid,
                   "a commit over several groups must take its locks first");
   }
@@ -182,6 +186,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   begun->attempt = attempt;
   begun->ballot = *participant_.ballot();
   begun->writes = *std::move(writes);
+  if (staged) begun->staged = std::move(*request.mutable_staged());
   begun->locks = *std::move(locks);
   begun->wait_max = Duration(request.wait_max());
   begun->writers = *std::move(writers);
@@ -212,6 +217,8 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
   // A follower refuses the report, so that the sender retries at the leader, which needs it.
   if (!request.in_doubt()) CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
   if (request.in_doubt() || !open) co_return reply;
+  // The commit request will go to the successor, unless it has already arrived.
+  if (UnderWay(group, id) == nullptr) CO_RETURN_IF_ERROR(Participant::CheckStays(group));
   CommitmentPtr& commit = commits_[id];
   if (commit == nullptr) commit = std::make_shared<Commitment>();
   if (request.refused().empty()) {

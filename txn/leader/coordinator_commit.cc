@@ -36,13 +36,14 @@ bool IsCertain(const absl::Status& refused) {
 }  // namespace
 
 Task<void> Coordinator::RunCommit(GroupPtr group, CommitmentPtr commit) {
-  if (commit->writers.empty()) {
+  if (commit->writers.empty() && commit->staged.parts() == 0) {
     absl::StatusOr<Timestamp> committed = co_await CommitHere(group, commit);
     if (!committed.ok()) committed = GiveUp(*commit, committed.status());
     commit->Answer(std::move(committed));
   } else {
     co_await CommitOverGroups(group, commit);
   }
+
   Remove(*commit);
 }
 
@@ -143,6 +144,7 @@ Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, Commitmen
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed->slot));
   switch (result.kind) {
     case CommandResult::Kind::kCommitted:
+      context_.truetime.Stamped(result.timestamp);
       co_return result.timestamp;
     case CommandResult::Kind::kTooOld:
       co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
@@ -188,21 +190,21 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
 Task<absl::Status> Coordinator::PrepareHere(GroupPtr group, CommitmentPtr commit) {
   CO_RETURN_IF_ERROR(CheckLeads(*commit));
   const MonotonicTime begin = Now();
-  CO_ASSIGN_OR_RETURN(const Timestamp guarded_until,
-                      participant_.BeginPrepare(group, commit->attempt.id, commit->writes));
+  txn::Prepare prepare{.id = commit->attempt.id,
+                       .age = commit->attempt.age,
+                       .coordinator = group_,
+                       .writes = std::move(commit->writes),
+                       .participants = commit->writers};
+  CO_RETURN_IF_ERROR(wire::Decode(commit->staged, &prepare));
+  CO_ASSIGN_OR_RETURN(const Timestamp guarded_until, participant_.BeginPrepare(group, prepare));
   CO_RETURN_IF_ERROR(co_await AwaitGuards(commit));
   commit->times.set_guards((Now() - begin).count());
   CO_ASSIGN_OR_RETURN(const Limits limits, LimitsOf(*commit));
   const Timestamp valid_through = std::min(limits.valid_through, guarded_until);
-  const absl::StatusOr<Timestamp> timestamp = co_await participant_.LogPrepare(
-      group, commit->ballot,
-      {.id = commit->attempt.id,
-       .age = commit->attempt.age,
-       .coordinator = group_,
-       .writes = std::move(commit->writes),
-       .valid_through = valid_through,
-       .participants = commit->writers},
-      limits.at_least, commit->timed ? &commit->proposal : nullptr);
+  prepare.valid_through = valid_through;
+  const absl::StatusOr<Timestamp> timestamp =
+      co_await participant_.LogPrepare(group, commit->ballot, std::move(prepare), limits.at_least,
+                                       commit->timed ? &commit->proposal : nullptr);
   if (!timestamp.ok()) {
     const Refusal refusal = Translate(timestamp.status());
     if (refusal.kind == Refusal::Kind::kUnknown) co_return timestamp.status();
@@ -214,6 +216,7 @@ Task<absl::Status> Coordinator::PrepareHere(GroupPtr group, CommitmentPtr commit
 
 Task<void> Coordinator::Acknowledge(CommitmentPtr commit, Timestamp committed) {
   const MonotonicTime decided = Now();
+  context_.truetime.Stamped(committed);
   if (commit_waits_) {
     const absl::Status passed = co_await context_.truetime.WaitUntilAfter(committed);
     if (!passed.ok()) {

@@ -55,6 +55,13 @@ void LeaderLocks::Begin(Ballot ballot,
   table_.emplace(options_);
   for (const auto& [id, entry] : prepared) {
     table_->Restore(id, entry->age, ExclusiveRanges(*entry), Now());
+    std::vector<Lock> deletions;
+    for (const Write& write : entry->writes) {
+      if (!write.value) deletions.push_back(LockFor(write));
+    }
+    // Staged parts may delete any key of their ranges, and a merge takes all keys away.
+    for (const KeyRange& range : entry->locks) deletions.push_back({range, LockMode::kDelete});
+    CHECK(TryAcquire(id, entry->age, std::move(deletions)));
   }
   PassOnEffects();
 }
@@ -72,11 +79,13 @@ absl::Status LeaderLocks::BallotOver() const {
 
 Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId id, Age age,
                                                     std::vector<Lock> wants, Duration wait_max,
-                                                    std::string* waits_for) {
+                                                    std::string* waits_for,
+                                                    OnConflict on_conflict) {
   if (ballot_ != ballot) co_return BallotOver();
   const RequestId request(++last_request_);
   const MonotonicTime begin = Now();
-  const LockAnswer answer = mutable_table().Acquire(request, id, age, std::move(wants), begin);
+  const LockAnswer answer =
+      mutable_table().Acquire(request, id, age, std::move(wants), begin, on_conflict);
   PassOnEffects();
   switch (answer) {
     case LockAnswer::kGranted:
@@ -120,6 +129,10 @@ absl::Status LeaderLocks::Lost(const TransactionId& id) const {
   if (!wounded.ok()) return wounded;
   return Refuse(Refusal::Kind::kAborted,
                 absl::StrCat("transaction ", ToText(id), " ended while it waited for a lock"));
+}
+
+bool LeaderLocks::TryAcquire(const TransactionId& id, const Age& age, std::vector<Lock> wants) {
+  return mutable_table().TryAcquire(id, age, std::move(wants), Now());
 }
 
 absl::Status LeaderLocks::MarkPrepared(const TransactionId& id) {

@@ -46,13 +46,14 @@ class LeaderLocks {
   // - kOverloaded: the table is full.
   // - kNotLeader: the ballot has ended.
   // - kInvalid: the transaction is prepared.
-  runtime::Task<absl::StatusOr<runtime::Duration>> Acquire(paxos::Ballot ballot, TransactionId id,
-                                                           Age age, std::vector<Lock> wants,
-                                                           runtime::Duration wait_max,
-                                                           std::string* waits_for = nullptr);
+  runtime::Task<absl::StatusOr<runtime::Duration>> Acquire(
+      paxos::Ballot ballot, TransactionId id, Age age, std::vector<Lock> wants,
+      runtime::Duration wait_max, std::string* waits_for = nullptr,
+      OnConflict on_conflict = OnConflict::kWound);
 
   // --- These methods CHECK that the table exists ---
 
+  [[nodiscard]] bool TryAcquire(const TransactionId& id, const Age& age, std::vector<Lock> wants);
   // Protects the transaction from wounds. Returns kAborted if it is already wounded, and kInvalid
   // if it waits for a lock.
   absl::Status MarkPrepared(const TransactionId& id);

@@ -181,13 +181,15 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
 Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxos::Ballot ballot,
                                                             txn::Offer offer) {
   // An exclusive lock on the whole range ensures that no other transaction is prepared or holds a
-  // lock here. Every reader has finished, or its guard has expired.
+  // lock here. Every reader has finished, or its guard has expired. The request wounds no
+  // holder, and its timeout ends any deadlock.
   const ShardDescriptor shard = MachineOf(group).descriptor();
   const absl::Status fenced = CheckGeneration(group->id(), shard, offer.generation);
   if (!fenced.ok()) co_return Refuse(Refusal::Kind::kAborted, fenced.message());
   CO_RETURN_IF_ERROR(
       (co_await participant_.TakeLocks(group, ballot, {.id = offer.id, .age = offer.age},
-                                       {{shard.range, LockMode::kExclusive}}, kLocksMax))
+                                       {{shard.range, LockMode::kDelete}}, kLocksMax, nullptr,
+                                       OnConflict::kWait))
           .status());
   if (participant_.ballot() != ballot) co_return paxos::NotLeader(group->id(), std::nullopt);
   CO_RETURN_IF_ERROR(participant_.BeginCommit(offer.id, {}));

@@ -51,7 +51,8 @@ void Participant::Begin(Ballot ballot,
   End();
   locks_.Begin(ballot, prepared);
   for (const auto& [id, entry] : prepared) {
-    open_.emplace(id, Open{.heard_at = Now(), .committing = true});
+    open_.emplace(id,
+                  Open{.heard_at = Now(), .age = entry->age, .ballot = ballot, .committing = true});
   }
 }
 
@@ -68,7 +69,8 @@ void Participant::End() {
 
 void Participant::HasEnded(const Ended& ended) {
   doubts_.erase(ended.id);
-  if (!locks_.ballot()) return;
+  // TX-STAGE: the locks stay until all rows are installed.
+  if (!locks_.ballot() || ended.installing != nullptr) return;
   Remember(ended.id, ended.outcome.committed ? "it committed" : ended.outcome.why);
   open_.erase(ended.id);
   locks_.Release(ended.id);
@@ -105,6 +107,14 @@ absl::Status Participant::CheckNotEnded(const TransactionId& id) const {
                 absl::StrCat("transaction ", ToText(id), " has ended: ", ended->second));
 }
 
+absl::Status Participant::LocksLost(const TransactionId& id) const {
+  return ToStatus(
+      {.kind = Refusal::Kind::kAborted,
+       .why = absl::StrCat("group ", group_.value(), " changed its leader, and transaction ",
+                           ToText(id), " lost the locks that it held there"),
+       .locks_lost = true});
+}
+
 absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
   if (!group->leading()) {
     // An expired lease may still be renewed under the same ballot.
@@ -112,17 +122,23 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
     return NotLeading(group);
   }
   RETURN_IF_ERROR(CheckNotEnded(attempt.id));
-  // TX-EPOCH: locks are valid only within one ballot.
-  if (checks_epoch_ && attempt.ballot && attempt.ballot != locks_.ballot()) {
-    return Refuse(Refusal::Kind::kAborted,
-                  absl::StrCat("group ", group_.value(), " changed its leader, and transaction ",
-                               ToText(attempt.id), " lost the locks that it held there"));
-  }
-  RETURN_IF_ERROR(locks_.CheckNotWounded(attempt.id));
+  // TX-EPOCH: locks are valid only within one ballot, unless they were handed over.
   const auto found = open_.find(attempt.id);
+  const Ballot ballot = found != open_.end() ? found->second.ballot : *locks_.ballot();
+  if (checks_epoch_ && attempt.ballot && attempt.ballot != ballot) return LocksLost(attempt.id);
+  RETURN_IF_ERROR(locks_.CheckNotWounded(attempt.id));
   if (found != open_.end()) {
-    found->second.heard_at = Now();
-    return absl::OkStatus();
+    Open& open = found->second;
+    open.heard_at = Now();
+    open.known_generation = std::max(open.known_generation, attempt.generation);
+    if (open.suspended) {
+      return Refuse(Refusal::Kind::kNotNow, "its keys are being given to another shard");
+    }
+    if (!attempt.ballot || attempt.generation >= open.moved_in) return absl::OkStatus();
+    return ToStatus(
+        {.kind = Refusal::Kind::kWrongRange,
+         .why = absl::StrCat("shard ", group_.value(), " has given away some locked keys"),
+         .shard = MachineOf(group).descriptor()});
   }
   if (checks_epoch_ && attempt.ballot) {
     return Refuse(Refusal::Kind::kAborted,
@@ -134,8 +150,33 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
                   absl::StrCat("group ", group_.value(), " has ", open_.size(),
                                " open transactions, and takes no more"));
   }
-  open_.emplace(attempt.id, Open{.heard_at = Now()});
+  open_.emplace(attempt.id, Open{.heard_at = Now(), .age = attempt.age, .ballot = ballot});
   return absl::OkStatus();
+}
+
+absl::Status Participant::CheckStays(const GroupPtr& group) {
+  if (group->replica().role() != paxos::Role::kAbdicating) return absl::OkStatus();
+  return Refuse(Refusal::Kind::kNotNow, "the lead is being handed over");
+}
+
+absl::Status Participant::EnterToCommit(const GroupPtr& group, const Attempt& attempt) {
+  RETURN_IF_ERROR(Enter(group, attempt));
+  Open& open = open_.at(attempt.id);
+  if (!open.asked_to_commit) RETURN_IF_ERROR(CheckStays(group));
+  open.asked_to_commit = true;
+  return absl::OkStatus();
+}
+
+void Participant::SkipContended(const TransactionId& id, std::vector<Lock>* locks,
+                                proto::AccessReply* reply) const {
+  std::vector<Lock> all = std::exchange(*locks, {});
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (locks_.table().IsContended(id, all[i])) {
+      reply->add_skipped(static_cast<uint32_t>(i));
+    } else {
+      locks->push_back(std::move(all[i]));
+    }
+  }
 }
 
 absl::Status Participant::CheckInShard(const GroupPtr& group,
@@ -152,7 +193,8 @@ absl::Status Participant::CheckInShard(const GroupPtr& group,
 
 Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot ballot,
                                                       Attempt attempt, std::vector<Lock> locks,
-                                                      Duration wait_max, std::string* waits_for) {
+                                                      Duration wait_max, std::string* waits_for,
+                                                      OnConflict on_conflict) {
   CO_RETURN_IF_ERROR(CheckInShard(group, locks));
   if (locks.empty()) co_return Duration(0);
   for (const Lock& lock : locks) MachineOf(group).load().Count(lock.range.start);
@@ -165,7 +207,7 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
   const uint64_t changes = key_changes_;
   CO_ASSIGN_OR_RETURN(const Duration waited,
                       co_await locks_.Acquire(ballot, attempt.id, attempt.age, std::move(locks),
-                                              wait_max, waits_for));
+                                              wait_max, waits_for, on_conflict));
   if (changes != key_changes_) {
     co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
   }
@@ -180,20 +222,35 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
   CO_RETURN_IF_ERROR(Enter(group, attempt));
   const Ballot ballot = *locks_.ballot();
   proto::AccessReply reply;
-  wire::Encode(ballot, reply.mutable_ballot());
+  if (request.on_conflict() == proto::AccessRequest::SKIP) {
+    CO_RETURN_IF_ERROR(CheckInShard(group, locks));
+    SkipContended(attempt.id, &locks, &reply);
+  }
+  const OnConflict on_conflict =
+      request.on_conflict() == proto::AccessRequest::WAIT ? OnConflict::kWait : OnConflict::kWound;
   std::string waits_for;
   CO_ASSIGN_OR_RETURN(
       const Duration waited,
       co_await TakeLocks(group, ballot, attempt, std::move(locks), Duration(request.wait_max()),
-                         request.timed() ? &waits_for : nullptr));
+                         request.timed() ? &waits_for : nullptr, on_conflict));
   reply.set_lock_wait(waited.count());
   reply.set_waited_for(std::move(waits_for));
   // Leadership may have been lost by now, even if the locks were granted without a wait.
   if (locks_.ballot() != ballot) co_return NotLeading(group);
+  Certify(group, attempt.id, &reply);
   if (!wanted.empty()) {
-    CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, attempt.id, std::move(wanted)));
+    const LockMode needed = request.omit_values() ? LockMode::kExistence : LockMode::kShared;
+    CO_ASSIGN_OR_RETURN(RowsFound found,
+                        co_await Read(group, attempt.id, std::move(wanted), needed));
+    Timestamp read_through = MachineOf(group).newest_commit();
+    for (std::optional<storage::Cell>& cell : found.cells) {
+      if (!cell || !request.omit_values()) continue;
+      // An existence lock admits writers, so the row may be from a commit that is being applied.
+      read_through = std::max(read_through, cell->timestamp);
+      cell->value.clear();
+    }
     wire::SetFound(std::move(found), &reply);
-    reply.set_read_through(MachineOf(group).newest_commit().nanoseconds());
+    reply.set_read_through(read_through.nanoseconds());
   }
   // PX-STALL: check the lease after the last suspension. Locks lost in the meantime are detected at
   // commit at the latest.
@@ -203,10 +260,10 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
 }
 
 Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId id,
-                                                  RowsWanted wanted) {
+                                                  RowsWanted wanted, LockMode needed) {
   const std::vector<KeyRange> ranges = wanted.ranges();
   for (const KeyRange& range : ranges) {
-    if (locks_.Holds(id, {range, LockMode::kShared})) continue;
+    if (locks_.Holds(id, {range, needed})) continue;
     CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     co_return Refuse(Refusal::Kind::kInvalid,
                      absl::StrCat(PrintKeys(range), " cannot be read: it is not locked"));
@@ -225,6 +282,7 @@ absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id
                                   Timestamp committed) {
   RETURN_IF_ERROR(CheckLeads(group));
   read_through_ = std::max(read_through_, committed);
+  ReleaseHeirs(id, committed);
   const auto found = open_.find(id);
   // A committing writer must wait for its outcome. A reader gets none, so it is released here.
   if (found != open_.end() && found->second.committing && !found->second.guarded_until) {
@@ -236,6 +294,7 @@ absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id
 
 absl::Status Participant::KeepAlive(const GroupPtr& group, const Attempt& attempt,
                                     Timestamp commits_at) {
+  KeepHeirsAlive(attempt);
   RETURN_IF_ERROR(Enter(group, attempt));
   if (commits_at == Timestamp::Min()) return absl::OkStatus();
   // TX-READ-GUARD: the guard holds even if the gateway dies or the next leader's clock is behind.
@@ -262,6 +321,7 @@ void Participant::RunPeriodicWork(const GroupPtr& group) {
   for (const auto& [id, why] : over) GiveUp(id, why);
   for (const auto& [id, prepared] : MachineOf(group).prepared().entries()) {
     if (prepared->coordinator == group_) continue;  // This shard's Coordinator resolves it.
+    if (prepared->committed) continue;
     Doubt& doubt =
         doubts_.try_emplace(id, Doubt{.ask_at = now + options.inquire_after}).first->second;
     if (doubt.asking || now < doubt.ask_at) continue;

@@ -59,16 +59,19 @@ class Participant {
   void End();
   // Called when a transaction's outcome is applied. Releases its locks.
   void HasEnded(const Ended& ended);
+  void HasInstalled(const TransactionId& id) { GiveUp(id, "it committed"); }
   // Ends silent transactions and those with expired guards, and asks for overdue outcomes.
   void RunPeriodicWork(const GroupPtr& group);
 
-  // --- Splits (SH-SPLIT); participant_keys.cc ---
+  // --- Hand-overs and splits (TX-BEQUEST, SH-SPLIT); participant_keys.cc ---
 
-  // Refuses locks and locked reads in `range` until Reopen() or End(), and aborts lock holders
-  // there that are not yet committing. Otherwise the new shard could overwrite a row that is
-  // read-locked here. Returns UNAVAILABLE if another range is already closed.
-  absl::Status Close(const GroupPtr& group, KeyRange range);
-  void Reopen() { closed_.reset(); }
+  // Encodes the open transactions and their locks for the next leader.
+  std::string Bequeath() const;
+  // Opens the transactions of a bequest. Call it right after Begin().
+  void Inherit(const std::string& bytes, const ShardDescriptor& descriptor);
+  // Refuses locks in `range` until Reopen() or End(), and suspends the open transactions that hold some. Returns their locks as the bequest for `child`, or UNAVAILABLE if another range is closed.
+  absl::StatusOr<std::string> Close(const GroupPtr& group, KeyRange range, storage::GroupId child);
+  void Reopen();
   const std::optional<KeyRange>& closed() const { return closed_; }
   // Returns the latest read guard of the committing transactions with locks in `range`. No other
   // transaction may write those keys at or below it (TX-READ-GUARD).
@@ -81,6 +84,9 @@ class Participant {
       GroupPtr group, isochron::txn::AccessRequest request);
   runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(
       GroupPtr group, isochron::txn::PrepareRequest request);
+  // TX-RECLAIM; participant_reclaim.cc.
+  runtime::Task<absl::StatusOr<isochron::txn::ReclaimReply>> Reclaim(
+      GroupPtr group, isochron::txn::ReclaimRequest request);
   // Answers whether the transaction is prepared here. If not, logs an abort to make that final.
   runtime::Task<absl::StatusOr<isochron::txn::VoteReply>> Vote(GroupPtr group,
                                                                isochron::txn::VoteRequest request);
@@ -103,18 +109,19 @@ class Participant {
 
   // Opens or continues a transaction here, or returns why it cannot go on (TX-EPOCH).
   absl::Status Enter(const GroupPtr& group, const Attempt& attempt);
+  // Like Enter(), for a commit or prepare. It is refused during a hand-over, so that the successor gets it. Otherwise the transaction's fate is decided in this ballot.
+  absl::Status EnterToCommit(const GroupPtr& group, const Attempt& attempt);
   // Acquires locks and returns the time waited. `ballot` is the one in which Enter() succeeded.
-  runtime::Task<absl::StatusOr<runtime::Duration>> TakeLocks(GroupPtr group, paxos::Ballot ballot,
-                                                             Attempt attempt,
-                                                             std::vector<Lock> locks,
-                                                             runtime::Duration wait_max,
-                                                             std::string* waits_for = nullptr);
+  runtime::Task<absl::StatusOr<runtime::Duration>> TakeLocks(
+      GroupPtr group, paxos::Ballot ballot, Attempt attempt, std::vector<Lock> locks,
+      runtime::Duration wait_max, std::string* waits_for = nullptr,
+      OnConflict on_conflict = OnConflict::kWound);
   // Checks that every written key is locked, and protects the transaction from wounds.
   absl::Status BeginCommit(const TransactionId& id, const std::vector<Write>& writes);
   // Like BeginCommit(), for a multi-group commit. Returns the read guard for the keys that the
   // transaction only read here (TX-READ-GUARD).
-  absl::StatusOr<runtime::Timestamp> BeginPrepare(const GroupPtr& group, const TransactionId& id,
-                                                  const std::vector<Write>& writes);
+  absl::StatusOr<runtime::Timestamp> BeginPrepare(const GroupPtr& group,
+                                                  const txn::Prepare& prepare);
   // Logs the prepare under `ballot`. Returns its timestamp, which is at least `at_least`.
   runtime::Task<absl::StatusOr<runtime::Timestamp>> LogPrepare(
       GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare, runtime::Timestamp at_least,
@@ -122,6 +129,7 @@ class Participant {
   // Ends a transaction here that has no outcome in the log.
   void GiveUp(const TransactionId& id, const std::string& why);
   bool IsOpen(const TransactionId& id) const { return open_.contains(id); }
+  bool HasEndedRecently(const TransactionId& id) const { return ended_.contains(id); }
   const std::optional<paxos::Ballot>& ballot() const { return locks_.ballot(); }
   // Returns the lower bound for a new write's timestamp: Now().latest, and above the commits of
   // earlier readers here, which other clocks timestamped (TX-READ-GUARD).
@@ -130,6 +138,8 @@ class Participant {
   absl::Status CheckLeads(const GroupPtr& group) const {
     return ballot() ? absl::OkStatus() : NotLeading(group);
   }
+  // Returns kNotNow while this leader is handing over.
+  static absl::Status CheckStays(const GroupPtr& group);
   // Returns the ballot to bind a proposal to, if it relies on locks taken under `ballot`.
   std::optional<paxos::Ballot> Epoch(paxos::Ballot ballot) const {
     return checks_epoch_ ? std::optional(ballot) : std::nullopt;
@@ -145,6 +155,15 @@ class Participant {
 
   struct Open {
     MonotonicTime heard_at;
+    Age age;
+    // The ballot that its requests must name: the one in which it was opened, perhaps at a predecessor (TX-BEQUEST).
+    paxos::Ballot ballot;
+    // The generation in which some of its locked keys left the shard, and the newest generation that its gateway has named. It cannot go on until the gateway has caught up (TX-RECLAIM).
+    uint64_t moved_in = 0;
+    uint64_t known_generation = 0;
+    std::vector<storage::GroupId> heirs = {};  // The children that were given some of its locks.
+    bool suspended = false;                    // It holds locks in the closed range.
+    bool asked_to_commit = false;
     bool committing = false;
     // When the locks expire. Set only for a committing transaction with no writes here.
     std::optional<runtime::Timestamp> guarded_until = {};
@@ -163,12 +182,24 @@ class Participant {
   };
 
   absl::Status CheckInShard(const GroupPtr& group, const std::vector<Lock>& locks) const;
-  // Aborts the transactions that hold locks in `range` and are not yet committing.
-  void EndThoseIn(const KeyRange& range, const std::string& why);
+  // Passes a keep-alive or a release on to the heirs, which the gateway may not know yet.
+  void KeepHeirsAlive(const Attempt& attempt);
+  void ReleaseHeirs(const TransactionId& id, runtime::Timestamp committed);
+  // Fills in what a reply says about the transaction's locks, which must be held right now.
+  template <typename Reply>
+  void Certify(const GroupPtr& group, const TransactionId& id, Reply* reply) const {
+    wire::Encode(open_.at(id).ballot, reply->mutable_ballot());
+    reply->set_generation(MachineOf(group).descriptor().generation);
+    reply->set_held_at(group->PaxosSafeTime().nanoseconds());
+  }
+  // Removes the locks that an open transaction is in the way of, and lists them in the reply.
+  void SkipContended(const TransactionId& id, std::vector<Lock>* locks,
+                     isochron::txn::AccessReply* reply) const;
+  absl::Status LocksLost(const TransactionId& id) const;
   void Remember(const TransactionId& id, const std::string& why);
   // Reads the newest versions of rows that the transaction has locked.
-  runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id,
-                                                RowsWanted wanted);
+  runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id, RowsWanted wanted,
+                                                LockMode needed);
   // Logs the writes, if any, and reports to the coordinator.
   runtime::Task<void> RunPrepare(GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare,
                                  runtime::NodeId coordinator_node,

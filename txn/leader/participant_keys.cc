@@ -1,10 +1,11 @@
-// The participant's handling of locks while a split moves keys to a new shard (SH-SPLIT).
+// How a participant hands locks to its successor or to the child of a split (TX-BEQUEST).
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"
 
@@ -12,14 +13,98 @@ namespace txn {
 
 using runtime::Timestamp;
 
-absl::Status Participant::Close(const GroupPtr& group, KeyRange range) {
+namespace {
+
+// A bequest must fit in one message or log entry. The transactions beyond it lose their locks.
+constexpr size_t kBequestBytesMax = 3 << 20;
+
+// Describes a transaction with its locks in `range`.
+proto::Bequest::Holder HolderOf(const TransactionId& id, const Age& age, const LockTable& table,
+                                const KeyRange& range) {
+  std::vector<Lock> locks;
+  for (const HeldLock& held : table.HeldBy(id)) {
+    KeyRange both = Intersection(held.lock.range, range);
+    if (!both.empty()) locks.push_back({std::move(both), held.lock.mode});
+  }
+  proto::Bequest::Holder holder;
+  wire::Encode(id, holder.mutable_id());
+  wire::Encode(age, holder.mutable_age());
+  wire::Encode(locks, holder.mutable_locks());
+  return holder;
+}
+
+// Concatenated messages parse as one, with all their holders.
+void AppendIfRoom(proto::Bequest::Holder holder, std::string* bequest) {
+  proto::Bequest one;
+  *one.add_holders() = std::move(holder);
+  if (bequest->size() + one.ByteSizeLong() <= kBequestBytesMax) one.AppendToString(bequest);
+}
+
+template <typename Request, typename Reply>
+runtime::Task<void> TellHeir(const ShardContext* context, runtime::Method<Request, Reply> method,
+                             GroupId heir, Request request) {
+  const MonotonicTime deadline = runtime::Now() + context->options.calls.attempt_max;
+  (co_await context->caller.Call(method, heir, std::move(request), deadline)).IgnoreError();
+}
+
+}  // namespace
+
+std::string Participant::Bequeath() const {
+  std::string bequest;
+  for (const auto& [id, open] : open_) {
+    // This leader may refuse a commit without logging that, so the locks must end here (TX-ONCE).
+    if (open.asked_to_commit || open.committing) continue;
+    proto::Bequest::Holder holder = HolderOf(id, open.age, locks_.table(), {});
+    if (holder.locks().empty()) continue;  // It was wounded, or has nothing to lose.
+    wire::Encode(open.ballot, holder.mutable_ballot());
+    holder.set_moved_in(open.moved_in);
+    wire::Encode(open.heirs, holder.mutable_heirs());
+    AppendIfRoom(std::move(holder), &bequest);
+  }
+  return bequest;
+}
+
+void Participant::Inherit(const std::string& bytes, const ShardDescriptor& descriptor) {
+  proto::Bequest bequest;
+  if (!bequest.ParseFromString(bytes)) return;
+  for (const proto::Bequest::Holder& holder : bequest.holders()) {
+    const TransactionId id = wire::Decode(holder.id());
+    Open open{.heard_at = runtime::Now(),
+              .age = wire::Decode(holder.age()),
+              .ballot = holder.has_ballot() ? wire::Decode(holder.ballot()) : *locks_.ballot(),
+              .moved_in = holder.moved_in()};
+    for (const uint64_t heir : holder.heirs()) open.heirs.emplace_back(heir);
+    absl::StatusOr<std::vector<Lock>> locks = wire::Decode(holder.locks());
+    if (!locks.ok() || open_.contains(id)) continue;
+    if (locks_.TryAcquire(id, open.age, *std::move(locks))) open_.emplace(id, std::move(open));
+  }
+  // The predecessor may have handed over before it applied a split.
+  RangeChanged(descriptor);
+}
+
+absl::StatusOr<std::string> Participant::Close(const GroupPtr& group, KeyRange range,
+                                               GroupId child) {
   RETURN_IF_ERROR(CheckLeads(group));
-  if (!closes_keys_) return absl::OkStatus();
+  std::string bequest;
+  if (!closes_keys_) return bequest;
   if (closed_) return Refuse(Refusal::Kind::kNotNow, "other keys are being given away");
-  EndThoseIn(range, absl::StrCat(PrintKeys(range), " is given to another shard"));
+  for (auto& [id, open] : open_) {
+    if (open.committing) continue;
+    proto::Bequest::Holder holder = HolderOf(id, open.age, locks_.table(), range);
+    if (holder.locks().empty()) continue;
+    open.suspended = true;
+    if (open.asked_to_commit) continue;
+    open.heirs.push_back(child);
+    AppendIfRoom(std::move(holder), &bequest);
+  }
   closed_ = std::move(range);
   ++key_changes_;
-  return absl::OkStatus();
+  return bequest;
+}
+
+void Participant::Reopen() {
+  closed_.reset();
+  for (auto& [id, open] : open_) open.suspended = false;
 }
 
 Timestamp Participant::GuardedIn(const KeyRange& range) const {
@@ -36,21 +121,33 @@ Timestamp Participant::GuardedIn(const KeyRange& range) const {
 void Participant::RangeChanged(const ShardDescriptor& descriptor) {
   ++key_changes_;
   if (!locks_.ballot()) return;
-  const std::string why =
-      absl::StrCat("shard ", group_.value(), " has given away some of its keys");
-  if (!descriptor.range.start.empty()) EndThoseIn({"", descriptor.range.start}, why);
-  if (!descriptor.range.end.empty()) EndThoseIn({descriptor.range.end, ""}, why);
+  const auto stays = [&](const HeldLock& one) { return descriptor.range.Contains(one.lock.range); };
+  for (auto& [id, open] : open_) {
+    if (open.committing || std::ranges::all_of(locks_.table().HeldBy(id), stays)) continue;
+    open.moved_in = std::max(open.moved_in, descriptor.generation);
+  }
 }
 
-void Participant::EndThoseIn(const KeyRange& range, const std::string& why) {
-  std::vector<TransactionId> lost;
-  for (const auto& [id, open] : open_) {
-    const std::vector<HeldLock>& held = locks_.table().HeldBy(id);
-    const bool concerned = std::ranges::any_of(
-        held, [&range](const HeldLock& one) { return Overlap(one.lock.range, range); });
-    if (concerned && !open.committing) lost.push_back(id);
+void Participant::KeepHeirsAlive(const Attempt& attempt) {
+  const auto open = open_.find(attempt.id);
+  if (open == open_.end()) return;
+  for (const GroupId heir : open->second.heirs) {
+    proto::KeepAliveRequest request;
+    wire::Encode(attempt.id, request.mutable_id());
+    wire::Encode(attempt.age, request.mutable_age());
+    scope_.Spawn(TellHeir(&context_, kKeepAlive, heir, std::move(request)));
   }
-  for (const TransactionId& id : lost) GiveUp(id, why);
+}
+
+void Participant::ReleaseHeirs(const TransactionId& id, Timestamp committed) {
+  const auto open = open_.find(id);
+  if (open == open_.end()) return;
+  for (const GroupId heir : open->second.heirs) {
+    proto::ReleaseRequest request;
+    wire::Encode(id, request.mutable_id());
+    request.set_committed(committed.nanoseconds());
+    scope_.Spawn(TellHeir(&context_, kRelease, heir, std::move(request)));
+  }
 }
 
 }  // namespace txn

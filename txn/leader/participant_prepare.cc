@@ -51,8 +51,18 @@ absl::Status Participant::BeginCommit(const TransactionId& id, const std::vector
                   absl::StrCat("transaction ", ToText(id), " holds no locks in group ",
                                group_.value(), " any more"));
   }
+  Open& open = open_.at(id);
+  if (open.suspended || open.known_generation < open.moved_in) {
+    return Refuse(Refusal::Kind::kAborted,
+                  absl::StrCat("shard ", group_.value(), " was split during the commit"));
+  }
   for (const Write& write : writes) {
-    if (!checks_epoch_ || locks_.Holds(id, {PointRange(write.key), LockMode::kExclusive})) continue;
+    if (!checks_epoch_ || locks_.Holds(id, LockFor(write))) continue;
+    // Gateways of earlier releases delete under an exclusive lock.
+    if (locks_.Holds(id, {PointRange(write.key), LockMode::kExclusive})) {
+      if (locks_.TryAcquire(id, open.age, {LockFor(write)})) continue;
+      return Refuse(Refusal::Kind::kAborted, "another transaction refers to a deleted row");
+    }
     RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     return Refuse(Refusal::Kind::kInvalid, absl::StrCat(PrintKeys(PointRange(write.key)),
                                                         " cannot be written: it is not locked"));
@@ -60,19 +70,27 @@ absl::Status Participant::BeginCommit(const TransactionId& id, const std::vector
   // This fails if the transaction still waits for a lock, because preparing it could deadlock.
   const absl::Status marked = locks_.MarkPrepared(id);
   if (checks_epoch_) RETURN_IF_ERROR(marked);
-  open_.at(id).committing = true;
+  open.committing = true;
   return absl::OkStatus();
 }
 
-absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group, const TransactionId& id,
-                                                    const std::vector<Write>& writes) {
+absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group,
+                                                    const txn::Prepare& prepare) {
+  const TransactionId& id = prepare.id;
+  const std::vector<Write>& writes = prepare.writes;
+  for (const KeyRange& range : prepare.locks) {
+    if (locks_.Holds(id, {range, LockMode::kExclusive})) continue;
+    RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    return Refuse(Refusal::Kind::kAborted,
+                  absl::StrCat("the lock on ", PrintKeys(range), " was lost"));
+  }
   Timestamp guarded_until = Timestamp::Max();
   if (HoldsBesides(id, writes)) {
     ASSIGN_OR_RETURN(guarded_until, Guard(group));
   }
   RETURN_IF_ERROR(BeginCommit(id, writes));
   Open& open = open_.at(id);
-  if (writes.empty()) open.guarded_until = guarded_until;
+  if (writes.empty() && prepare.parts == 0) open.guarded_until = guarded_until;
   if (guarded_until != Timestamp::Max()) open.guard = guarded_until;
   return guarded_until;
 }
@@ -115,7 +133,8 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
     co_return Refuse(Refusal::Kind::kInvalid, "malformed prepare request");
   }
   prepare.writes = *std::move(writes);
-  CO_RETURN_IF_ERROR(Enter(group, attempt));
+  CO_RETURN_IF_ERROR(wire::Decode(request.staged(), &prepare));
+  CO_RETURN_IF_ERROR(EnterToCommit(group, attempt));
   if (open_.at(attempt.id).committing) {  // A duplicate request.
     ReportAgain(group, request);
     co_return proto::PrepareReply();
@@ -126,12 +145,12 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
       co_return NotInShard(group_, PointRange(write.key), shard);
     }
   }
-  CO_ASSIGN_OR_RETURN(prepare.valid_through, BeginPrepare(group, attempt.id, prepare.writes));
+  CO_ASSIGN_OR_RETURN(prepare.valid_through, BeginPrepare(group, prepare));
 
   proto::ReportRequest report = NewReport(request, group_, prepare.valid_through);
   const auto awaited = request.report_here() ? std::make_shared<Awaited>() : nullptr;
   // The prepare continues if the gateway disconnects, because it may already be in the log.
-  scope_.Spawn(RunPrepare(std::move(group), *attempt.ballot, std::move(prepare),
+  scope_.Spawn(RunPrepare(std::move(group), *locks_.ballot(), std::move(prepare),
                           NodeId(request.coordinator_node()), std::move(report), awaited));
   proto::PrepareReply reply;
   if (awaited == nullptr) co_return reply;
@@ -170,7 +189,7 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
                                    NodeId coordinator_node, proto::ReportRequest report,
                                    std::shared_ptr<Awaited> awaited) {
   const TransactionId id = prepare.id;
-  const bool only_read = prepare.writes.empty();
+  const bool only_read = prepare.writes.empty() && prepare.parts == 0;
   absl::StatusOr<Timestamp> timestamp = group->last_timestamp();
   if (!only_read) {
     timestamp = co_await LogPrepare(group, ballot, std::move(prepare), Timestamp::Min());
@@ -222,14 +241,18 @@ Task<void> Participant::Report(GroupPtr group, NodeId coordinator_node, proto::R
   const MonotonicTime end = Now() + context_.options.coordinator.reports_max;
   const TransactionId id = wire::Decode(report.id());
   while (Now() < end) {
-    const absl::StatusOr<proto::ReportReply> reply =
+    absl::StatusOr<proto::ReportReply> reply =
         co_await CallNode(&context_.world.network(), kReport, coordinator_node, report,
                           context_.options.calls.attempt_max);
+    // The coordinator's leader may have handed the transaction over (TX-BEQUEST).
+    if (RefusalOf(reply.status())) {
+      reply = co_await context_.caller.Call(kReport, GroupId(report.group()), report, end);
+    }
     // A read-only participant logs neither a prepare nor an outcome.
     if (reply.ok() && reply->has_outcome() && prepared) {
       (co_await Resolve(&context_, group, id, wire::Decode(reply->outcome()))).IgnoreError();
     }
-    // Do not retry a refusal. A new leader does not expect this report; Inquire() asks it later.
+    // After a refusal, Inquire() asks for the outcome.
     if (reply.ok() || RefusalOf(reply.status())) co_return;
     if (!(co_await runtime::SleepFor(kReportPause)).ok()) co_return;
   }

@@ -28,6 +28,8 @@ using runtime::Now;
 
 // How often a waiting read rechecks the safe time if the replica signals no change.
 constexpr Duration kLook = std::chrono::milliseconds(5);
+// After this wait for a large commit, a read is refused so that its gateway extends the deadline.
+constexpr Duration kInstallWait = std::chrono::milliseconds(200);
 
 // Returns the lowest safe time of the ranges.
 Timestamp SafeTime(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
@@ -57,14 +59,24 @@ bool MayBeNow(const truetime::TrueTime& truetime, Timestamp at) {
   return at <= now.latest + (now.latest - now.earliest);
 }
 
+// Whether this leader is installing a large commit in the ranges, and can go on with it.
+bool IsInstalling(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
+  const auto installs = [&group](const KeyRange& range) {
+    return MachineOf(group).prepared().IsInstalling(range);
+  };
+  return std::ranges::any_of(ranges, installs) && group->leading() && group->CheckSpace().ok();
+}
+
 // Waits until the ranges are safe at `at`, or the time is up.
 Task<void> WaitUntilSafe(truetime::TrueTime* truetime, GroupPtr group, std::vector<KeyRange> ranges,
                          Timestamp at, Duration wait_max) {
-  const MonotonicTime end = Now() + wait_max;
+  const MonotonicTime begin = Now();
+  const MonotonicTime end = begin + wait_max;
   while (SafeTime(group, ranges) < at && Now() < end && !group->ended()) {
     // The leader makes `at` safe by promising to assign only later timestamps.
     if (group->leading() && MayBeNow(*truetime, at)) group->Pin(at).IgnoreError();
     if (SafeTime(group, ranges) >= at) co_return;
+    if (Now() - begin > kInstallWait && IsInstalling(group, ranges)) co_return;
     if (!(co_await group->WaitForChange(std::min(end, Now() + kLook))).ok()) co_return;
   }
 }
@@ -124,6 +136,11 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     at = std::max(at, SafeTime(group, ranges));
   }
   co_await WaitUntilSafe(&truetime_, group, ranges, at, read.wait_max);
+  if (IsInstalling(group, ranges) && SafeTime(group, ranges) < at) {
+    co_return ToStatus({.kind = Refusal::Kind::kNotSafeYet,
+                        .why = "a large transaction is writing these rows",
+                        .installing = true});
+  }
   CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, group->PaxosSafeTime()));
   const Timestamp safe = SafeTime(group, ranges);
   CO_ASSIGN_OR_RETURN(RowsFound found, co_await ReadRows(&world_.blocking(), std::move(rows),

@@ -11,15 +11,27 @@
 
 namespace txn {
 
+namespace {
+
+absl::Status CheckNotStaged(const GroupPtr& group, const Key& from) {
+  if (!MachineOf(group).HasStagedFrom(from)) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat("shard ", group->id().value(), " is committing a large transaction"));
+}
+
+}  // namespace
+
 Shard::Shard(const ShardContext* context, storage::GroupId group)
     : context_(*context),
       scope_(runtime::Executor::Current()),
       participant_(context, group, &scope_),
-      coordinator_(context, group, &participant_, &scope_) {}
+      coordinator_(context, group, &participant_, &scope_),
+      stager_(context, &participant_, &scope_) {}
 
 void Shard::RunPeriodicWork(const GroupPtr& group) {
   participant_.RunPeriodicWork(group);
   coordinator_.RunPeriodicWork(group);
+  stager_.RunPeriodicWork(group);
 }
 
 runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::ResolveRequest request) {
@@ -37,6 +49,7 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
 
 runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), MachineOf(group).descriptor(), order));
+  CO_RETURN_IF_ERROR(CheckNotStaged(group, order.at));
   const auto state = std::make_shared<Order>();
   // The split continues if the caller is cancelled: the keys must stay closed until the proposal's
   // result is known.
@@ -49,27 +62,31 @@ runtime::Task<void> Shard::RunSplit(GroupPtr group, SplitOrder order,
                                     std::shared_ptr<Order> state) {
   const std::optional<paxos::Ballot> ballot = participant_.ballot();
   const KeyRange given{order.at, MachineOf(group).descriptor().range.end};
-  state->result = ballot ? participant_.Close(group, given) : paxos::NotLeader(group->id(), {});
+  absl::StatusOr<std::string> locks =
+      ballot ? participant_.Close(group, given, order.child) : paxos::NotLeader(group->id(), {});
+  state->result = locks.status();
   if (state->result.ok()) {
-    state->result = co_await LogSplit(group, *ballot, std::move(order));
+    state->result = co_await LogSplit(group, *ballot, std::move(order), *std::move(locks));
     if (participant_.ballot() == ballot) participant_.Reopen();
   }
   state->done.Set();
 }
 
-runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot,
-                                            SplitOrder order) {
+runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot, SplitOrder order,
+                                            std::string locks) {
   const ShardDescriptor before = MachineOf(group).descriptor();
   const txn::Split split{.generation = order.generation,
                          .at = order.at,
                          .child = order.child,
-                         .floor = participant_.GuardedIn({order.at, before.range.end})};
+                         .floor = participant_.GuardedIn({order.at, before.range.end}),
+                         .locks = std::move(locks)};
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
                       co_await group->Propose(EncodeCommand(split), runtime::Timestamp::Min(),
                                               paxos::Until::kApplied, ballot));
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
   if (result.kind == CommandResult::Kind::kDone) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), result.descriptor, order));
+  CO_RETURN_IF_ERROR(CheckNotStaged(group, order.at));
   co_return absl::FailedPreconditionError(
       absl::StrCat("shard ", group->id().value(), " is being merged with its left neighbour"));
 }
@@ -94,6 +111,7 @@ void Shard::LeadershipGained(paxos::Ballot ballot) {
 void Shard::LeadershipLost(paxos::Ballot) {
   participant_.End();
   coordinator_.End();
+  stager_.End();
 }
 
 }  // namespace txn

@@ -17,6 +17,7 @@
 #include "txn/leader/participant.h"
 #include "txn/leader/reshaping.h"
 #include "txn/leader/shard_context.h"
+#include "txn/leader/stager.h"
 #include "txn/service.pb.h"
 #include "txn/shard/shard_machine.h"
 
@@ -35,6 +36,7 @@ class Shard final : public ShardListener {
 
   Participant& participant() { return participant_; }
   Coordinator& coordinator() { return coordinator_; }
+  Stager& stager() { return stager_; }
   void RunPeriodicWork(const GroupPtr& group);
   // Logs outcomes from other coordinators. Returns when all are applied.
   runtime::Task<absl::Status> Resolve(GroupPtr group, isochron::txn::ResolveRequest request);
@@ -50,6 +52,11 @@ class Shard final : public ShardListener {
   // Implements the ShardListener interface.
   void Prepared(const PreparedTransaction&) override {}
   void HasEnded(const Ended& ended) override;
+  void HasInstalled(const TransactionId& id) override { participant_.HasInstalled(id); }
+  std::string Bequeath() override { return participant_.Bequeath(); }
+  void Inherit(const std::string& bequest) override {
+    participant_.Inherit(bequest, machine_->descriptor());
+  }
   void LeadershipGained(paxos::Ballot ballot) override;
   void LeadershipLost(paxos::Ballot ballot) override;
   void RangeChanged(const ShardDescriptor& descriptor) override;
@@ -62,7 +69,8 @@ class Shard final : public ShardListener {
   };
   struct Offered;
   runtime::Task<void> RunSplit(GroupPtr group, SplitOrder order, std::shared_ptr<Order> state);
-  runtime::Task<absl::Status> LogSplit(GroupPtr group, paxos::Ballot ballot, SplitOrder order);
+  runtime::Task<absl::Status> LogSplit(GroupPtr group, paxos::Ballot ballot, SplitOrder order,
+                                       std::string locks);
   runtime::Task<void> RunMerge(GroupPtr group, MergeOrder order, std::shared_ptr<Order> state);
   runtime::Task<absl::Status> OfferAndMerge(GroupPtr group, MergeOrder order);
   runtime::Task<absl::Status> LogMerge(GroupPtr group, MergeOrder order, TransactionId id,
@@ -79,6 +87,7 @@ class Shard final : public ShardListener {
   runtime::TaskScope scope_;
   Participant participant_;
   Coordinator coordinator_;
+  Stager stager_;
   ShardMachine* machine_ = nullptr;  // Valid only during the machine's callbacks.
 };
 

@@ -83,6 +83,7 @@ class ShardServer::Core {
   void Serve(runtime::Method<Request, Reply> method, Answer answer);
   template <typename Request, typename Reply, typename Answer>
   static Task<absl::StatusOr<Reply>> Handle(Core* core, Answer answer, Request request);
+  Task<absl::StatusOr<proto::FetchReply>> AnswerFetch(proto::FetchRequest request);
   void ServeAll();
   Task<void> RunPeriodicWork();
 
@@ -92,6 +93,7 @@ class ShardServer::Core {
   GroupCaller caller_;
   const ShardContext context_;
   ReplicaReads reads_;
+  ValueShelf shelf_;
   paxos::Host* host_ = nullptr;
   std::map<GroupId, ShardPtr> shards_;
   std::vector<ShardPtr> retired_;  // Shards of removed replicas, kept until their tasks finish.
@@ -179,7 +181,16 @@ Task<absl::StatusOr<Reply>> ShardServer::Core::Handle(Core* core, Answer answer,
   absl::StatusOr<Here> here = core->Find(request.group());
   absl::Status error = here.status();
   if (here.ok()) {
+    [[maybe_unused]] bool may_shelve = false;
+    if constexpr (HasCells<Reply>) may_shelve = request.may_shelve();
     absl::StatusOr<Reply> reply = co_await answer(here->shard, here->group, std::move(request));
+    if constexpr (HasCells<Reply>) {
+      if (reply.ok() && may_shelve) {
+        const auto ticket = core->shelf_.Shelve(reply->mutable_cells(), &core->world_.random());
+        reply->set_shelf(ticket.value_or(0));
+        if (!ticket.ok()) reply = ticket.status();
+      }
+    }
     if (reply.ok()) co_return reply;
     error = std::move(reply).status();
   }
@@ -218,6 +229,22 @@ Task<absl::StatusOr<proto::CommitReply>> AnswerCommit(std::shared_ptr<Shard> sha
 Task<absl::StatusOr<proto::ReportReply>> AnswerReport(std::shared_ptr<Shard> shard, GroupPtr group,
                                                       proto::ReportRequest request) {
   co_return co_await shard->coordinator().Report(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::ReclaimReply>> AnswerReclaim(std::shared_ptr<Shard> shard,
+                                                        GroupPtr group,
+                                                        proto::ReclaimRequest request) {
+  co_return co_await shard->participant().Reclaim(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::StageReply>> AnswerStage(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                    proto::StageRequest request) {
+  co_return co_await shard->stager().Stage(std::move(group), std::move(request));
+}
+
+Task<absl::StatusOr<proto::AwaitInstallReply>> AnswerAwaitInstall(
+    std::shared_ptr<Shard> shard, GroupPtr group, proto::AwaitInstallRequest request) {
+  co_return co_await shard->stager().AwaitInstall(std::move(group), std::move(request));
 }
 
 Task<absl::StatusOr<proto::VoteReply>> AnswerVote(std::shared_ptr<Shard> shard, GroupPtr group,
@@ -323,12 +350,26 @@ void ShardServer::Core::ServeAll() {
   Serve(kOffer, &AnswerOffer);
   Serve(kConfirmLeader, &AnswerConfirmLeader);
   Serve(kRead, ReadAnswerer{&reads_, &options_.programs});
+  Serve(kReclaim, &AnswerReclaim);
+  Serve(kStage, &AnswerStage);
+  Serve(kAwaitInstall, &AnswerAwaitInstall);
+  served_.push_back(runtime::Serve<proto::FetchRequest, proto::FetchReply>(
+      &world_.network(), kFetch, &runtime::Executor::Current(),
+      [this](NodeId, proto::FetchRequest request) { return AnswerFetch(std::move(request)); }));
+}
+
+Task<absl::StatusOr<proto::FetchReply>> ShardServer::Core::AnswerFetch(
+    proto::FetchRequest request) {
+  proto::FetchReply reply;
+  reply.set_slice(shelf_.Fetch(request.shelf(), request.offset()));
+  co_return reply;
 }
 
 Task<void> ShardServer::Core::RunPeriodicWork() {
   runtime::Duration rest = kLookEvery;
   while ((co_await runtime::SleepFor(rest)).ok()) {
     const runtime::MonotonicTime begin = runtime::Now();
+    shelf_.DropAbandoned();
     std::erase_if(retired_,
                   [](const ShardPtr& shard) { return shard->idle() && shard.use_count() == 1; });
     for (const auto& [group, shard] : shards_) {

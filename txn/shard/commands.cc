@@ -31,6 +31,8 @@ enum class Tag : char {
   kDecide = 13,
   kResolve = 14,
   kOutcomeBatch = 15,
+  kStage = 16,
+  kUnstage = 17,
 };
 constexpr size_t kHeadBytes = 2;
 constexpr size_t kTimeBytes = 8;
@@ -191,6 +193,7 @@ std::string Encode(const Split& split) {
   out.set_at(split.at);
   out.set_child(split.child.value());
   out.set_floor(split.floor.nanoseconds());
+  out.set_locks(split.locks);
   return Finish(Tag::kSplit, out);
 }
 
@@ -199,7 +202,8 @@ absl::StatusOr<ShardCommand> Decode(proto::Split* in) {
   return Split{.generation = in->generation(),
                .at = std::move(*in->mutable_at()),
                .child = GroupId(in->child()),
-               .floor = Timestamp(in->floor())};
+               .floor = Timestamp(in->floor()),
+               .locks = std::move(*in->mutable_locks())};
 }
 
 std::string Encode(const Offer& offer) {
@@ -249,6 +253,26 @@ absl::StatusOr<ShardCommand> Decode(proto::Merge* in) {
 std::string Encode(const Close&) { return Finish(Tag::kClose, proto::Close()); }
 
 absl::StatusOr<ShardCommand> Decode(proto::Close*) { return Close(); }
+
+std::string Encode(const Stage& stage) {
+  proto::Stage out;
+  wire::Encode(stage.id, out.mutable_id());
+  out.set_number(stage.number);
+  out.set_part(stage.part);
+  return Finish(Tag::kStage, out);
+}
+
+absl::StatusOr<ShardCommand> Decode(proto::Stage* in) {
+  return Stage{wire::Decode(in->id()), in->number(), std::move(*in->mutable_part())};
+}
+
+std::string Encode(const Unstage& unstage) {
+  proto::Unstage out;
+  wire::Encode(unstage.id, out.mutable_id());
+  return Finish(Tag::kUnstage, out);
+}
+
+absl::StatusOr<ShardCommand> Decode(proto::Unstage* in) { return Unstage{wire::Decode(in->id())}; }
 
 template <typename Proto>
 absl::StatusOr<ShardCommand> ParseAndDecode(absl::string_view bytes) {
@@ -330,6 +354,10 @@ absl::StatusOr<ShardCommand> DecodeCommand(absl::string_view bytes) {
       return ParseAndDecode<proto::Merge>(message);
     case Tag::kClose:
       return ParseAndDecode<proto::Close>(message);
+    case Tag::kStage:
+      return ParseAndDecode<proto::Stage>(message);
+    case Tag::kUnstage:
+      return ParseAndDecode<proto::Unstage>(message);
   }
   return absl::DataLossError(absl::StrCat("a command of kind ", static_cast<int>(bytes[1]),
                                           ", which only another version of the program knows"));
@@ -354,6 +382,11 @@ Timestamp ShownAt(absl::string_view bytes, Timestamp t) {
 bool IsMerge(absl::string_view bytes) {
   return bytes.size() >= kHeadBytes && bytes[0] == kVersion &&
          static_cast<Tag>(bytes[1]) == Tag::kMerge;
+}
+
+bool IsUnstage(absl::string_view bytes) {
+  return bytes.size() >= kHeadBytes && bytes[0] == kVersion &&
+         static_cast<Tag>(bytes[1]) == Tag::kUnstage;
 }
 
 }  // namespace txn

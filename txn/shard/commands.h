@@ -52,6 +52,8 @@ struct Prepare {
   std::vector<KeyRange> locks = {};  // Exclusive locks other than those on the written keys.
   Timestamp valid_through = Timestamp::Max();
   std::vector<GroupId> participants = {};  // The other written groups; set only at the coordinator.
+  // The number of parts staged here, whose keys `locks` covers. If it is wrong, the transaction aborts.
+  uint64_t parts = 0;
 
   friend bool operator==(const Prepare&, const Prepare&) = default;
 };
@@ -116,6 +118,7 @@ struct Split {
   GroupId child;
   // `child` writes only above this timestamp, to honour the leader's promises for these keys.
   Timestamp floor = Timestamp::Min();
+  std::string locks = {};  // The open transactions' locks on these keys (TX-BEQUEST).
 
   friend bool operator==(const Split&, const Split&) = default;
 };
@@ -153,8 +156,24 @@ struct Close {
   friend bool operator==(const Close&, const Close&) = default;
 };
 
+// TX-STAGE: stores a part of an undecided transaction's writes (part.h). No read sees it. Has no effect if the transaction is prepared or already has a part with this number.
+struct Stage {
+  TransactionId id;
+  uint64_t number = 0;
+  std::string part;
+
+  friend bool operator==(const Stage&, const Stage&) = default;
+};
+
+// Removes a decided transaction's next part, and writes its rows if the transaction has committed. When no part is left, the transaction stops being prepared.
+struct Unstage {
+  TransactionId id;
+
+  friend bool operator==(const Unstage&, const Unstage&) = default;
+};
+
 using ShardCommand = std::variant<Commit, Prepare, Decide, Abort, Resolve, OutcomeBatch, Forget,
-                                  Trim, Split, Offer, Merge, Close>;
+                                  Trim, Split, Offer, Merge, Close, Stage, Unstage>;
 
 // A shard's key range. Every change increases the generation; 0 is not a valid generation.
 struct ShardDescriptor {
@@ -203,6 +222,8 @@ Timestamp ShownAt(absl::string_view bytes, Timestamp t);
 // Whether the command is a Merge. A Merge must start a new batch, because its neighbour may have
 // been split off just before.
 bool IsMerge(absl::string_view bytes);
+// Whether the command is an Unstage, which writes far more than its own size.
+bool IsUnstage(absl::string_view bytes);
 
 }  // namespace txn
 

@@ -103,6 +103,8 @@ void Encode(const Refusal& refusal, isochron::txn::Refusal* out) {
   out->set_kind(FormsOf(refusal.kind).wire);
   out->set_why(refusal.why.substr(0, kWhyBytesMax));
   out->set_leader(refusal.leader.value());
+  out->set_locks_lost(refusal.locks_lost);
+  out->set_installing(refusal.installing);
   if (refusal.shard.generation != 0) {
     wire::Encode(refusal.shard.range, out->mutable_range());
     out->set_generation(refusal.shard.generation);
@@ -118,6 +120,8 @@ Refusal Decode(const isochron::txn::Refusal& in) {
   if (in.generation() != 0) {
     refusal.shard = {.range = wire::Decode(in.range()), .generation = in.generation()};
   }
+  refusal.locks_lost = in.locks_lost();
+  refusal.installing = in.installing();
   if (in.safe_time() != 0) refusal.safe_time = runtime::Timestamp(in.safe_time());
   return refusal;
 }

@@ -40,6 +40,8 @@ struct Refusal {
   runtime::NodeId leader = {};
   ShardDescriptor shard = {};
   runtime::Timestamp safe_time = runtime::Timestamp::Min();
+  bool locks_lost = false;  // With kAborted: only a change of leader took the locks (TX-RECLAIM).
+  bool installing = false;  // With kNotSafeYet: a large commit is writing these keys (TX-STAGE).
 };
 
 // Wraps a refusal in a status. The codes, in the order of Kind, are FAILED_PRECONDITION,

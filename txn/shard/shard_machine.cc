@@ -136,7 +136,7 @@ Timestamp ShardMachine::horizon() const {
   return std::min(applied_ - options_.version_retention, prepared_.SafeTime());
 }
 
-Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot,
+Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot applied,
                                           Timestamp timestamp) {
   store_ = nullptr;
   decided_.clear();
@@ -144,6 +144,7 @@ Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot,
   takeovers_.clear();
   CO_RETURN_IF_ERROR(state_.Restore(store));
   store_ = store;
+  applied_slot_ = applied;
   applied_ = timestamp;
   prepared_.Clear();
   recent_rows_.Clear();
@@ -154,7 +155,7 @@ Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot,
 }
 
 bool ShardMachine::Due(const paxos::Command& command) const {
-  if (IsMerge(*command.bytes)) return false;
+  if (IsMerge(*command.bytes) || IsUnstage(*command.bytes)) return false;
   return !commit_waits_ || truetime_.After(ShownAt(*command.bytes, command.timestamp));
 }
 
@@ -196,7 +197,8 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
   return absl::OkStatus();
 }
 
-void ShardMachine::Applied(storage::Slot, Timestamp timestamp) {
+void ShardMachine::Applied(storage::Slot slot, Timestamp timestamp) {
+  applied_slot_ = slot;
   applied_ = timestamp;
   // Evict only results of earlier batches, which their proposers have had a chance to read.
   while (!decided_.empty() && results_.size() > options_.results_max) results_.pop_front();
@@ -224,9 +226,20 @@ void ShardMachine::Show(const Parted& change) {
 
 void ShardMachine::Show(const Ended& change) {
   if (change.was_prepared) prepared_.Remove(change.id);
+  if (change.installing != nullptr) prepared_.Add(change.installing);
+  if (change.writes_lost) {
+    world_.log().Write(runtime::Severity::kError, "txn.writes_lost",
+                       {{"group", group_.value()}, {"transaction", ToText(change.id)}});
+  }
   if (change.written != nullptr) ShowRows(change);
   if (change.outcome.committed) last_commit_ = std::max(last_commit_, *change.outcome.committed);
   if (listener_ != nullptr) listener_->HasEnded(change);
+}
+
+void ShardMachine::Show(const Installed& change) {
+  prepared_.Remove(change.id);
+  recent_rows_.Clear();
+  if (listener_ != nullptr) listener_->HasInstalled(change.id);
 }
 
 void ShardMachine::ShowRows(const Ended& change) {
@@ -255,6 +268,12 @@ void ShardMachine::LeadershipGained(paxos::Ballot ballot) {
   leading_ = true;
   load_.Restart();
   if (listener_ != nullptr) listener_->LeadershipGained(ballot);
+  // Each leader fills a slot before it serves, so this is the shard's first leader.
+  if (applied_slot_ == storage::Slot(1)) Inherit(state_.split_locks());
+}
+
+void ShardMachine::Inherit(const std::string& bequest) {
+  if (listener_ != nullptr) listener_->Inherit(bequest);
 }
 
 void ShardMachine::LeadershipLost(paxos::Ballot ballot) {

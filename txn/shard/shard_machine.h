@@ -68,9 +68,14 @@ class ShardListener {
   virtual void Prepared(const PreparedTransaction& prepared) = 0;
   // A transaction's outcome was applied, so its locks can be released.
   virtual void HasEnded(const Ended& ended) = 0;
+  // The rows of a transaction that ended with `installing` are complete (TX-STAGE).
+  virtual void HasInstalled(const TransactionId&) {}
   // Called after all earlier entries are applied. The lock table is rebuilt from prepared().
   virtual void LeadershipGained(paxos::Ballot ballot) = 0;
   virtual void LeadershipLost(paxos::Ballot ballot) = 0;
+  // TX-BEQUEST: as in paxos::StateMachine. The first leader after a split inherits too.
+  virtual std::string Bequeath() { return {}; }
+  virtual void Inherit(const std::string& /*bequest*/) {}
   virtual void RangeChanged(const ShardDescriptor& descriptor) = 0;
 };
 
@@ -95,6 +100,8 @@ class ShardMachine final : public paxos::StateMachine {
   bool TooOld(const TransactionId& id) const { return state_.outcomes().TooOld(id); }
   // The groups that each outcome must still reach. The leader sends them Resolve requests.
   const Outcomes::Waiting& waiting() const { return state_.outcomes().waiting(); }
+  const StagingArea& staging() const { return state_.staging(); }
+  bool HasStagedFrom(const Key& key) const { return state_.HasStagedFrom(key); }
   // Returns the Trim to propose now to discard old outcomes, if one is due.
   std::optional<Trim> TrimDue() const;
   // Whether the leader should propose a Close for this merged shard.
@@ -150,6 +157,8 @@ class ShardMachine final : public paxos::StateMachine {
   void StateLost() override { store_ = nullptr; }
   void LeadershipGained(paxos::Ballot ballot) override;
   void LeadershipLost(paxos::Ballot ballot) override;
+  std::string Bequeath() override { return listener_ != nullptr ? listener_->Bequeath() : ""; }
+  void Inherit(const std::string& bequest) override;
 
  private:
   absl::Status CheckInShard(const std::vector<KeyRange>& ranges) const;
@@ -157,6 +166,7 @@ class ShardMachine final : public paxos::StateMachine {
   void Show(const BecamePrepared& change);
   void Show(const Parted& change);
   void Show(const Ended& change);
+  void Show(const Installed& change);
   void ShowRows(const Ended& change);
   void ShowDescriptor();
 
@@ -180,6 +190,7 @@ class ShardMachine final : public paxos::StateMachine {
   // False if a merge has taken the rows, even before this shard applies the outcome.
   bool has_rows_ = true;
   PreparedTable prepared_;
+  storage::Slot applied_slot_;
   Timestamp applied_ = Timestamp::Min();
   Timestamp last_commit_ = Timestamp::Min();                     // An upper bound on all commits.
   std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Sorted by slot.

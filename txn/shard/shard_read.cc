@@ -17,7 +17,9 @@ absl::StatusOr<std::vector<std::optional<storage::Cell>>> ShardRead::Get(
   std::vector<std::optional<storage::Cell>> cells;
   cells.reserve(keys.size());
   for (const Key& key : keys) {
-    CHECK(Covers(PointRange(key))) << PrintKeys(PointRange(key)) << " was not asked for";
+    // The ranges usually match the keys one to one, which saves a search.
+    const bool matches = cells.size() < ranges_.size() && ranges_[cells.size()].Contains(key);
+    CHECK(matches || Covers(PointRange(key))) << PrintKeys(PointRange(key)) << " was not asked for";
     ASSIGN_OR_RETURN(cells.emplace_back(), view_.Get(key, at_));
   }
   return cells;

@@ -39,6 +39,8 @@ class ShardRead {
       : view_(std::move(view)), ranges_(std::move(ranges)), at_(at) {}
 
   Timestamp at() const { return at_; }
+  // For checks that read no values, and for View::set_brief().
+  storage::View& view() { return view_; }
 
   // Returns each key's row, or nullopt if absent. CHECKs that all keys are in the read's ranges.
   absl::StatusOr<std::vector<std::optional<storage::Cell>>> Get(const std::vector<Key>& keys);

@@ -22,6 +22,23 @@ std::string OutcomeKey(const TransactionId& id) { return KeyOf('o', id); }
 std::string PreparedKey(const TransactionId& id) { return KeyOf('p', id); }
 std::string WaitingKey(const TransactionId& id) { return KeyOf('w', id); }
 
+std::string StagedKey(const TransactionId& id) { return KeyOf('s', id); }
+
+std::string PartKey(const TransactionId& id, uint64_t number) {
+  std::string key = KeyOf('x', id);
+  for (int i = 7; i >= 0; --i) key.push_back(static_cast<char>(number >> (8 * i)));
+  return key;
+}
+
+uint64_t NumberOfPartKey(absl::string_view key) {
+  uint64_t number = 0;
+  for (const char byte : key.substr(1 + kTransactionIdBytes)) {
+    number = number << 8 | static_cast<uint8_t>(byte);
+  }
+  return number;
+}
+
+KeyRange StagedKeys() { return {"s", "t"}; }
 KeyRange PreparedKeys() { return {"p", "q"}; }
 KeyRange WaitingKeys() { return {"w", "x"}; }
 KeyRange OutcomeKeys(const TransactionId& from, const TransactionId& before) {
@@ -41,6 +58,7 @@ std::string EncodeShardMeta(const ShardMeta& meta) {
   wire::Encode(meta.marks.swept_before, out.mutable_swept_before());
   wire::Encode(meta.marks.newest, out.mutable_newest_outcome());
   out.set_closed(meta.closed);
+  if (meta.repaired_through) out.set_repaired_through(meta.repaired_through->nanoseconds());
   return out.SerializeAsString();
 }
 
@@ -53,6 +71,7 @@ absl::StatusOr<ShardMeta> DecodeShardMeta(absl::string_view bytes) {
                 .swept_before = wire::Decode(in.swept_before()),
                 .newest = wire::Decode(in.newest_outcome())};
   meta.closed = in.closed();
+  if (in.has_repaired_through()) meta.repaired_through = Timestamp(in.repaired_through());
   return meta;
 }
 
@@ -75,16 +94,20 @@ std::string EncodePrepared(const PreparedTransaction& prepared) {
                         .writes = prepared.writes,
                         .locks = prepared.locks,
                         .valid_through = prepared.valid_through,
-                        .participants = prepared.participants};
+                        .participants = prepared.participants,
+                        .parts = prepared.parts};
   wire::Encode(command, out.mutable_command());
   out.set_timestamp(prepared.timestamp.nanoseconds());
   out.set_offers_keys(prepared.offers_keys);
+  if (prepared.committed) out.set_committed(prepared.committed->nanoseconds());
   return out.SerializeAsString();
 }
 
 absl::StatusOr<PreparedTransaction> DecodePrepared(absl::string_view bytes) {
   ASSIGN_OR_RETURN(proto::PreparedRecord in, wire::Parse<proto::PreparedRecord>(bytes));
   ASSIGN_OR_RETURN(Prepare command, wire::Decode(in.mutable_command()));
+  std::optional<Timestamp> committed;
+  if (in.has_committed()) committed = Timestamp(in.committed());
   return PreparedTransaction{.id = command.id,
                              .age = command.age,
                              .timestamp = Timestamp(in.timestamp()),
@@ -93,7 +116,9 @@ absl::StatusOr<PreparedTransaction> DecodePrepared(absl::string_view bytes) {
                              .locks = std::move(command.locks),
                              .valid_through = command.valid_through,
                              .participants = std::move(command.participants),
-                             .offers_keys = in.offers_keys()};
+                             .offers_keys = in.offers_keys(),
+                             .parts = command.parts,
+                             .committed = committed};
 }
 
 std::string EncodeWaiting(const std::vector<GroupId>& groups) {

@@ -1,10 +1,13 @@
 // The records in a shard's group state (ApplyBatch::PutState), and their keys. Range snapshots
 // include them.
 //
+//   l            the locks that a split handed over, until the first checkpoint
 //   m            ShardMeta, once
 //   o | id       the outcome of a transaction
 //   p | id       a prepared transaction
+//   s | id       the summary of a transaction's staged parts
 //   w | id       the groups that an outcome still has to reach
+//   x | id | n   a staged part
 //
 // The decoders validate bytes from a disk or another node, and return DATA_LOSS if malformed.
 // Format: docs/formats.md, "A shard".
@@ -21,12 +24,17 @@
 namespace txn {
 
 inline constexpr absl::string_view kShardMetaKey = "m";
+inline constexpr absl::string_view kSplitLocksKey = "l";
 std::string OutcomeKey(const TransactionId& id);
 std::string PreparedKey(const TransactionId& id);
 std::string WaitingKey(const TransactionId& id);
+std::string StagedKey(const TransactionId& id);
+std::string PartKey(const TransactionId& id, uint64_t number);
+uint64_t NumberOfPartKey(absl::string_view key);
 // The key ranges of each kind of record. OutcomeKeys() covers the ids in [from, before).
 KeyRange PreparedKeys();
 KeyRange WaitingKeys();
+KeyRange StagedKeys();
 KeyRange OutcomeKeys(const TransactionId& from, const TransactionId& before);
 // Extracts the transaction id from an outcome, prepared or waiting key.
 absl::StatusOr<TransactionId> IdOfKey(absl::string_view key);
@@ -35,6 +43,8 @@ struct ShardMeta {
   ShardDescriptor descriptor;
   OutcomeMarks marks;
   bool closed = false;
+  // A repair may have lost the prepares of the transactions that began up to this time.
+  std::optional<Timestamp> repaired_through = {};
 
   friend bool operator==(const ShardMeta&, const ShardMeta&) = default;
 };

@@ -96,6 +96,7 @@ absl::Status ShardState::Restore(storage::Store* store) {
   }
   descriptor_ = std::move(meta.descriptor);
   closed_ = meta.closed;
+  repaired_through_ = meta.repaired_through;
   RETURN_IF_ERROR(
       ReadState(&read, PreparedKeys(),
                 [this](const TransactionId& id, const std::string& value) -> absl::Status {
@@ -113,7 +114,11 @@ absl::Status ShardState::Restore(storage::Store* store) {
                   return absl::OkStatus();
                 }));
   outcomes_.Restore(meta.marks, std::move(waiting));
-  return absl::OkStatus();
+
+  ASSIGN_OR_RETURN(const std::optional<std::string> locks, read.State(kSplitLocksKey));
+  stored_split_locks_ = locks.has_value();
+  split_locks_ = locks.value_or("");
+  return staging_.Restore(&read);
 }
 
 // --- A batch ---
@@ -121,6 +126,7 @@ absl::Status ShardState::Restore(storage::Store* store) {
 absl::StatusOr<CommandResult> ShardState::Apply(ShardCommand command, Timestamp t,
                                                 storage::ApplyBatch* batch) {
   batch_ = batch;
+  if (!split_locks_.empty()) std::string().swap(split_locks_);
   return std::visit([this, t](auto& one) { return Apply(&one, t); }, command);
 }
 
@@ -130,19 +136,25 @@ void ShardState::EndBatch() {
 }
 
 std::vector<ShardChange> ShardState::Written() {
-  if (std::exchange(has_checkpoint_, false)) outcomes_.Written();
+  if (std::exchange(has_checkpoint_, false)) {
+    outcomes_.Written();
+    staging_.Written();
+  }
   return std::exchange(changes_, {});
 }
 
 // --- Checkpoints ---
 
 ShardMeta ShardState::Meta() const {
-  return {.descriptor = descriptor_, .marks = outcomes_.marks(), .closed = closed_};
+  return {.descriptor = descriptor_,
+          .marks = outcomes_.marks(),
+          .closed = closed_,
+          .repaired_through = repaired_through_};
 }
 
 bool ShardState::NeedsCheckpoint() const {
   return !stored_meta_ || stored_meta_->descriptor != descriptor_ ||
-         stored_meta_->closed != closed_;
+         stored_meta_->closed != closed_ || staging_.changed();
 }
 
 void ShardState::Checkpoint(storage::ApplyBatch* batch) {
@@ -170,6 +182,8 @@ void ShardState::Checkpoint(storage::ApplyBatch* batch) {
       batch->DeleteState(group_, WaitingKey(id));
     }
   }
+  staging_.Checkpoint(group_, batch);
+  if (std::exchange(stored_split_locks_, false)) batch->DeleteState(group_, kSplitLocksKey);
   ShardMeta meta = Meta();
   if (stored_meta_ != meta) batch->PutState(group_, kShardMetaKey, EncodeShardMeta(meta));
   stored_meta_ = std::move(meta);
@@ -203,6 +217,10 @@ absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
                Outcome::Aborted(GuardHasPassed(prepare->id, t, prepare->valid_through)),
                std::move(prepare->participants));
   }
+  if (prepare->parts != staging_.PartsOf(prepare->id)) {  // TX-STAGE.
+    return End(prepare->id, Outcome::Aborted("a shard lacks some of the transaction's writes"),
+               std::move(prepare->participants));
+  }
   auto prepared = std::make_shared<const PreparedTransaction>(
       PreparedTransaction{.id = prepare->id,
                           .age = prepare->age,
@@ -211,14 +229,15 @@ absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
                           .writes = std::move(prepare->writes),
                           .locks = std::move(prepare->locks),
                           .valid_through = prepare->valid_through,
-                          .participants = std::move(prepare->participants)});
+                          .participants = std::move(prepare->participants),
+                          .parts = prepare->parts});
   changes_.emplace_back(BecamePrepared{prepared});
   prepared_.emplace(prepare->id, std::move(prepared));
   return CommandResult{.kind = CommandResult::Kind::kPrepared, .timestamp = t};
 }
 
 absl::StatusOr<CommandResult> ShardState::Apply(Decide* decide, Timestamp t) {
-  if (const auto at = prepared_.find(decide->id); at != prepared_.end()) {
+  if (const auto at = prepared_.find(decide->id); at != prepared_.end() && !at->second->committed) {
     const PreparedTable::Entry prepared = at->second;
     CHECK(prepared->coordinator == group_)
         << "TX-2PC: group " << group_ << " decides about " << decide->id << ", which group "
@@ -227,9 +246,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Decide* decide, Timestamp t) {
   }
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(decide->id));
   if (known) return *known;
-  CHECK(!decide->outcome.committed)
-      << "TX-2PC: group " << group_ << " has not prepared " << decide->id << ", and commits it";
-  return End(decide->id, std::move(decide->outcome), {});
+  return EndUnprepared(decide->id, std::move(decide->outcome));
 }
 
 absl::StatusOr<CommandResult> ShardState::Apply(Abort* abort, Timestamp) {
@@ -240,18 +257,13 @@ absl::StatusOr<CommandResult> ShardState::Apply(Abort* abort, Timestamp) {
 
 absl::StatusOr<CommandResult> ShardState::Apply(Resolve* resolve, Timestamp t) {
   const TransactionId& id = resolve->id;
-  if (const auto at = prepared_.find(id); at != prepared_.end()) {
+  if (const auto at = prepared_.find(id); at != prepared_.end() && !at->second->committed) {
     const PreparedTable::Entry prepared = at->second;
     return EndPrepared(prepared, std::move(resolve->outcome), t);
   }
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(id));
-  if (!known) {
-    CHECK(!resolve->outcome.committed)
-        << "TX-2PC: group " << group_ << " hears that " << id << " was " << resolve->outcome
-        << ", and has not prepared it";
-    return End(id, std::move(resolve->outcome), {});
-  }
-  if (known->kind == CommandResult::Kind::kTooOld) return *known;
+  if (!known) return EndUnprepared(id, std::move(resolve->outcome));
+  if (known->kind == CommandResult::Kind::kTooOld || MayBeLost(id)) return *known;
   const bool committed = known->kind == CommandResult::Kind::kCommitted;
   CHECK(committed == resolve->outcome.committed.has_value() &&
         (!committed || known->timestamp == *resolve->outcome.committed))
@@ -293,6 +305,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Trim* trim, Timestamp) {
 
 absl::StatusOr<std::optional<CommandResult>> ShardState::Known(const TransactionId& id) {
   if (const auto at = prepared_.find(id); at != prepared_.end()) {
+    if (const auto s = at->second->committed) return Already(ResultOf(Outcome::Committed(*s)));
     return Already({.kind = CommandResult::Kind::kPrepared, .timestamp = at->second->timestamp});
   }
   ASSIGN_OR_RETURN(const std::optional<Outcome> outcome, Find(id));
@@ -348,6 +361,15 @@ CommandResult ShardState::End(const TransactionId& id, Outcome outcome,
   return result;
 }
 
+CommandResult ShardState::EndUnprepared(const TransactionId& id, Outcome outcome) {
+  const bool committed = outcome.committed.has_value();
+  CHECK(!committed || MayBeLost(id)) << "TX-2PC: group " << group_ << " hears that " << id
+                                     << " was " << outcome << ", and has not prepared it";
+  CommandResult result = End(id, std::move(outcome), {});
+  std::get<Ended>(changes_.back()).writes_lost = committed;
+  return result;
+}
+
 CommandResult ShardState::EndPrepared(const PreparedTable::Entry& prepared, Outcome outcome,
                                       Timestamp t) {
   Ended ended{.id = prepared->id, .outcome = outcome, .was_prepared = true};
@@ -359,14 +381,21 @@ CommandResult ShardState::EndPrepared(const PreparedTable::Entry& prepared, Outc
     CHECK(s <= prepared->valid_through)
         << "TX-READ-GUARD: " << prepared->id << " was committed at " << s
         << ", and what it has read was guarded until " << prepared->valid_through;
-    WriteRows(prepared->writes, s);
-    ended.written = WrittenRows(prepared, &prepared->writes);
+    if (prepared->parts == 0) {
+      WriteRows(prepared->writes, s);
+      ended.written = WrittenRows(prepared, &prepared->writes);
+    } else {
+      auto installing = std::make_shared<PreparedTransaction>(*prepared);
+      installing->committed = s;
+      ended.installing = std::move(installing);
+    }
     if (prepared->offers_keys) GiveKeysAway();
   }
   CommandResult result = ResultOf(outcome);
   const TransactionId id = prepared->id;
   if (prepared->offers_keys) offers_keys_ = false;
   prepared_.erase(id);
+  if (ended.installing != nullptr) prepared_.emplace(id, ended.installing);
   // A repeated command will find this outcome, or be refused as too old.
   const std::vector<GroupId>& waiting = prepared->participants;
   if (!outcomes_.TooOld(id) || !waiting.empty()) {

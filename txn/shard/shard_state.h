@@ -22,6 +22,7 @@
 //              only on the commands up to it: changes since the checkpoint override the store.
 // Fatal:       the process stops if a commit arrives for a transaction that this group never
 //              prepared, has aborted, or committed at another timestamp. Data is already lost then.
+//              A loss that the operator accepted in a repair is only reported.
 // Crash:       Restore() loads the last checkpoint (shard_records.h). Later commands are replayed
 //              and write the same rows again.
 // Concurrency: one loop. No method suspends, but Trim and lookups of old outcomes read the disk.
@@ -49,6 +50,7 @@
 #include "txn/kernel/prepared_table.h"
 #include "txn/shard/commands.h"
 #include "txn/shard/shard_records.h"
+#include "txn/shard/staging_area.h"
 
 namespace txn {
 
@@ -71,9 +73,17 @@ struct Ended {
   Outcome outcome;
   bool was_prepared = false;
   WrittenRows written = {};
+  // Set if the transaction committed with staged parts. It stays prepared as this entry.
+  PreparedTable::Entry installing = {};
+  bool writes_lost = false;  // It committed, but a repair had given up its prepare.
 };
 
-using ShardChange = std::variant<BecamePrepared, Parted, Ended>;
+// All staged parts of a committed transaction have become rows (TX-STAGE).
+struct Installed {
+  TransactionId id;
+};
+
+using ShardChange = std::variant<BecamePrepared, Parted, Ended, Installed>;
 
 class ShardState {
  public:
@@ -98,7 +108,7 @@ class ShardState {
   std::optional<paxos::Birth> TakeBirth() { return std::exchange(birth_, std::nullopt); }
   // Returns the shard that the last command merged into this one, if any.
   std::optional<paxos::Takeover> TakeTakeover() { return std::exchange(takeover_, std::nullopt); }
-  // Whether the next batch needs a checkpoint because the descriptor or the closed flag changed.
+  // Whether the next batch needs a checkpoint because the descriptor, the closed flag or the staged parts changed.
   bool NeedsCheckpoint() const;
   // Adds all changes since the last checkpoint, except rows, after the batch's last command.
   void Checkpoint(storage::ApplyBatch* batch);
@@ -116,6 +126,11 @@ class ShardState {
   bool closed() const { return closed_; }
   const std::map<TransactionId, PreparedTable::Entry>& prepared() const { return prepared_; }
   const Outcomes& outcomes() const { return outcomes_; }
+  const StagingArea& staging() const { return staging_; }
+  // Whether a large transaction writes `key` or a later one. Those keys cannot leave the shard.
+  bool HasStagedFrom(const Key& key) const;
+  // The locks that the parent's split handed over. Empty once a command is applied.
+  const std::string& split_locks() const { return split_locks_; }
   // Returns nullopt if the transaction is undecided or forgotten.
   absl::StatusOr<std::optional<Outcome>> OutcomeOf(const TransactionId& id);
 
@@ -132,6 +147,8 @@ class ShardState {
   absl::StatusOr<CommandResult> Apply(Offer* offer, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Merge* merge, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Close* close, Timestamp t);
+  absl::StatusOr<CommandResult> Apply(Stage* stage, Timestamp t);
+  absl::StatusOr<CommandResult> Apply(Unstage* unstage, Timestamp t);
 
   // Returns the result for a transaction that is already prepared, ended or too old. Returns
   // nullopt for a new transaction.
@@ -149,6 +166,9 @@ class ShardState {
   CommandResult End(const TransactionId& id, Outcome outcome, std::vector<GroupId> waiting,
                     WrittenRows written = nullptr);
   CommandResult EndPrepared(const PreparedTable::Entry& prepared, Outcome outcome, Timestamp t);
+  // Records a coordinator's outcome for a transaction that this group does not know.
+  CommandResult EndUnprepared(const TransactionId& id, Outcome outcome);
+  bool MayBeLost(const TransactionId& id) const { return id.begun <= repaired_through_; }
   ShardMeta Meta() const;
   absl::StatusOr<std::optional<Outcome>> Find(const TransactionId& id);
   absl::StatusOr<storage::View*> view();
@@ -165,10 +185,14 @@ class ShardState {
   // Whether a merge offer is prepared, which blocks all writes (SH-MERGE).
   bool offers_keys_ = false;
   Outcomes outcomes_;
+  StagingArea staging_;
+  std::string split_locks_;
+  std::optional<Timestamp> repaired_through_;
 
   // The records as of the last checkpoint. The meta is absent until it is first stored.
   std::optional<ShardMeta> stored_meta_;
   std::map<TransactionId, PreparedTable::Entry> stored_prepared_;
+  bool stored_split_locks_ = false;
 
   // The state of the batch in progress.
   storage::ApplyBatch* batch_ = nullptr;

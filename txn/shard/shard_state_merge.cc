@@ -17,7 +17,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Offer* offer, Timestamp t) {
   };
   // SH-FENCE. No prepared transaction should hold keys here, because the offer has locked them all.
   if (offer->generation != descriptor_.generation || descriptor_.range.empty() ||
-      std::ranges::any_of(prepared_, has_keys)) {
+      std::ranges::any_of(prepared_, has_keys) || HasStagedFrom({})) {
     return WrongRange();
   }
   auto prepared =

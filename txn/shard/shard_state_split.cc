@@ -29,13 +29,17 @@ absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
       !before.Contains(split->at) || offers_keys_) {
     return WrongRange();
   }
+  if (HasStagedFrom(split->at)) return WrongRange();
   descriptor_ = {{before.start, split->at}, descriptor_.generation + 1};
   rows_ = descriptor_.range;
   const ShardDescriptor given{{split->at, before.end}, descriptor_.generation};
   storage::ApplyBatch state(batch_->epoch());
   // The child inherits no outcomes: a repeated request names its group, so it still comes to this
   // shard (TX-ONCE).
-  state.PutState(split->child, kShardMetaKey, EncodeShardMeta({.descriptor = given, .marks = {}}));
+  state.PutState(
+      split->child, kShardMetaKey,
+      EncodeShardMeta({.descriptor = given, .marks = {}, .repaired_through = repaired_through_}));
+  if (!split->locks.empty()) state.PutState(split->child, kSplitLocksKey, split->locks);
   for (auto& [id, prepared] : prepared_) {
     PreparedTransaction theirs = PartIn(*prepared, given.range);
     if (theirs.writes.empty() && theirs.locks.empty()) continue;

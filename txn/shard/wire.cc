@@ -109,6 +109,7 @@ void Encode(const Prepare& prepare, proto::Prepare* out) {
     out->set_valid_through(prepare.valid_through.nanoseconds());
   }
   Encode(prepare.participants, out->mutable_participants());
+  out->set_parts(prepare.parts);
 }
 
 absl::StatusOr<Prepare> Decode(proto::Prepare* in) {
@@ -120,6 +121,7 @@ absl::StatusOr<Prepare> Decode(proto::Prepare* in) {
   if (!InOrder(prepare.locks)) return Bad("locks out of order");
   if (in->valid_through() != 0) prepare.valid_through = Timestamp(in->valid_through());
   ASSIGN_OR_RETURN(prepare.participants, Decode(in->participants()));
+  prepare.parts = in->parts();
   return prepare;
 }
 

@@ -1,0 +1,133 @@
+// Tests large transactions, the special lock requests and hand-overs on a simulated cluster.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "paxos/group.h"
+#include "runtime/simulated/memory_scratch.h"
+#include "tests/txn/transaction_cluster.h"
+#include "txn/leader/shard.h"
+
+namespace txn {
+
+namespace {
+
+class OpenTransactions : public testing::Test {
+ protected:
+  static constexpr int kGateway = 4;
+
+  template <typename T>
+  T Await(runtime::Task<T> task) {
+    return cluster_.Await(kGateway, std::move(task)).value();
+  }
+
+  runtime::Task<Transaction*> BeginOnNode() {
+    std::unique_ptr<Transaction> transaction = cluster_.gateway(kGateway)->Begin();
+    Transaction* const begun = transaction.get();
+    cluster_.Begin(kGateway, BeOwner(std::move(transaction)));
+    co_return begun;
+  }
+  Transaction* Begin() { return Await(BeginOnNode()); }
+
+  void Store(const Key& key, const std::string& value) {
+    Transaction* const writer = Begin();
+ASSERT_TRUE(Await(writer->Get({key}, LockMode::kExclusive)).ok());
+    ASSERT_TRUE(writer->Put(key, value).ok());
+    ASSERT_EQ(Await(writer->Commit()).status(), absl::OkStatus());
+  }
+
+  // Reads "a", and writes more than its buffer holds.
+  Transaction* BeginLarge() {
+    Transaction* const large = Begin();
+    EXPECT_TRUE(Await(large->Get({"a"}, LockMode::kShared)).ok());
+    for (int i = 0; i < 100; ++i) EXPECT_TRUE(large->Put(absl::StrCat("b", i), "large").ok());
+    return large;
+  }
+
+  void HandOver(int group) {
+    const int leader = cluster_.AwaitLeader(group);
+    const auto replica =
+        cluster_.program(leader)->host()->FindGroup(GroupId(static_cast<uint64_t>(group)));
+    const NodeId next(static_cast<uint32_t>(cluster_.FollowerOf(group)));
+    const paxos::ReplicaId successor = replica->replica().configuration().FindNode(next)->replica;
+    ASSERT_EQ(cluster_.Await(leader, replica->Abdicate(successor)), absl::OkStatus());
+  }
+
+  simulated::MemoryScratch scratch_;
+  TransactionCluster cluster_{1, {.gateway = {.write_bytes_max = 2000, .scratch = &scratch_}}};
+};
+
+TEST_F(OpenTransactions, KeepTheirLocksThroughHandOvers) {
+  Transaction* const open = Begin();
+  ASSERT_TRUE(Await(open->Get({"a", "m", "z"}, LockMode::kExclusive)).ok());
+  ASSERT_TRUE(open->Put("a", "1").ok() && open->Put("m", "1").ok());
+  for (const int group : {1, 2, 3, 1}) HandOver(group);
+  EXPECT_THAT(*Await(Begin()->TryLock({"a", "b", "z"}, LockMode::kShared)),
+              testing::ElementsAre(false, true, false));
+  EXPECT_EQ(Await(open->Commit()).status(), absl::OkStatus());
+}
+
+TEST_F(OpenTransactions, ALargeOneOutlivesItsLeader) {
+  Transaction* const large = BeginLarge();
+  cluster_.world(cluster_.AwaitLeader(1)).Crash();
+  Store("c", "unrelated");
+  EXPECT_EQ(Await(large->Commit()).status(), absl::OkStatus());
+  EXPECT_EQ(Await(Begin()->PeekScan({.range = {"b", "c"}}))->rows.size(), 100u);
+}
+
+TEST_F(OpenTransactions, ALargeOneAbortsIfItsReadWasOverwrittenAfterACrash) {
+  Transaction* const large = BeginLarge();
+  cluster_.world(cluster_.AwaitLeader(1)).Crash();
+  Store("a", "changed");
+  EXPECT_THAT(Await(large->Commit()).status().ToString(),
+              testing::HasSubstr("ABORTED: another transaction wrote key \"a\""));
+}
+
+TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {
+  std::string value;
+  while (value.size() < (5 << 20)) absl::StrAppend(&value, value.size(), std::string(1000, ' '));
+  for (const char* key : {"a", "c"}) Store(key, key);
+  Store("b", value);
+  Transaction* const reader = Begin();
+  EXPECT_TRUE(*Await(reader->Get({"a", "b", "bb", "c"}, LockMode::kShared)) ==
+              Values({"a", value, std::nullopt, "c"}));
+  for (const bool backward : {false, true}) {
+    const ScanPage page =
+        *Await(reader->PeekScan({.range = {}, .backward = backward, .bytes_max = 6 << 20}));
+    ASSERT_EQ(page.rows.size(), 3u);
+    EXPECT_TRUE(page.rows[1].value == value);
+  }
+}
+
+TEST_F(OpenTransactions, AnExistenceLockAdmitsUpdatesButNoDeletionOrInsert) {
+  Store("a", "1");
+  Transaction* const child = Begin();
+  EXPECT_THAT(*Await(child->LockExistence({"a", "b"})), testing::ElementsAre(true, false));
+  Store("a", "2");
+  EXPECT_THAT(*Await(Begin()->TryLock({"b"}, LockMode::kExclusive)), testing::ElementsAre(false));
+  Transaction* const deleter = Begin();
+  ASSERT_TRUE(deleter->Delete("a").ok());
+  EXPECT_THAT(Await(deleter->LockWrites()).ToString(), testing::HasSubstr("an existence lock"));
+  EXPECT_EQ(Await(child->Commit()).status(), absl::OkStatus());
+}
+
+TEST_F(OpenTransactions, TheLastLockWoundsNoYoungerHolder) {
+  Transaction* const older = Begin();
+  Transaction* const younger = Begin();
+  ASSERT_TRUE(Await(younger->GetLast({"a"}, LockMode::kExclusive)).ok());
+  const auto read = std::make_shared<std::optional<absl::StatusOr<Values>>>();
+  cluster_.Begin(kGateway, KeepResult(older->GetLast({"a"}, LockMode::kExclusive), read));
+  cluster_.RunFor(std::chrono::seconds(1));
+  ASSERT_TRUE(younger->Put("a", "younger").ok());
+  EXPECT_EQ(Await(younger->Commit()).status(), absl::OkStatus());
+  ASSERT_TRUE(cluster_.RunUntil([&] { return read->has_value(); }));
+  EXPECT_EQ(***read, Values{"younger"});
+}
+
+}  // namespace
+
+}  // namespace txn

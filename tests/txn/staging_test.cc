@@ -1,0 +1,202 @@
+// Tests the parts of large transactions without a cluster: spilling, lock covers and staging.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "runtime/random.h"
+#include "runtime/simulated/memory_scratch.h"
+#include "storage/faults.h"
+#include "tests/txn/shard_replica.h"
+#include "txn/gateway/range_cover.h"
+#include "txn/gateway/write_reader.h"
+#include "txn/gateway/write_spiller.h"
+#include "txn/kernel/lock_table.h"
+#include "txn/shard/part.h"
+#include "txn/shard/shard_records.h"
+
+namespace txn {
+
+namespace {
+
+using SpillModel = std::map<Key, WriteBuffer::Value>;
+
+void ExpectWrites(const WriteBuffer& writes, const SpillModel& model, const KeyRange& range) {
+  std::vector<std::pair<Key, WriteBuffer::Value>> expected;
+  for (const auto& one : model) {
+    if (range.Contains(one.first)) expected.emplace_back(one);
+  }
+  for (const bool backward : {false, true}) {
+    std::vector<std::pair<Key, WriteBuffer::Value>> found;
+    for (WriteReader reader(&writes, range, backward); reader.valid(); reader.Next()) {
+      found.emplace_back(reader.key(), reader.ReadValue());
+    }
+    if (backward) std::ranges::reverse(found);
+    EXPECT_TRUE(found == expected);
+  }
+  const std::optional<WriteBuffer::Value> own = *FindWrite(writes, range.start);
+  EXPECT_TRUE(model.contains(range.start) ? own && *own == model.at(range.start) : !own);
+}
+
+TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndCopies) {
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    runtime::Random random(seed);
+    const auto any_key = [&random] { return absl::StrCat(random.Uniform(0, 300)); };
+    simulated::MemoryScratch scratch;
+    WriteBuffer writes(SIZE_MAX);
+    WriteSpiller spiller(&writes, &scratch, 1000 * seed);
+    SpillModel model;
+    std::vector<std::pair<WriteBuffer::Savepoint, SpillModel>> savepoints;
+    std::vector<std::pair<WriteBuffer, SpillModel>> copies;
+    for (int step = 0; step < 2000; ++step) {
+      const Key key = any_key();
+      model[key] = absl::StrCat(step, std::string(random.Chance(0.01) ? 9000 : 200, 'x'));
+      if (random.Chance(0.2)) model[key].reset();
+      ASSERT_TRUE(writes.Set(key, model[key]).ok() && spiller.SpillIfFull().ok());
+      if (random.Chance(0.03)) savepoints.emplace_back(writes.Save(), model);
+      if (random.Chance(0.01) && !savepoints.empty()) {
+        while (savepoints.size() > 1 && random.Chance(0.4)) savepoints.pop_back();
+        writes.RollBackTo(savepoints.back().first);
+        model = savepoints.back().second;
+      }
+      if (step % 400 == 0) copies.emplace_back(writes, model);
+      if (step % 40 == 0) ExpectWrites(writes, model, {any_key(), any_key()});
+      ASSERT_LT(writes.runs().size(), 80u);
+    }
+    ExpectWrites(writes, model, {});
+    for (const auto& [copy, then] : copies) ExpectWrites(copy, then, {});
+  }
+}
+
+TEST(Spilling, AFullDiskLosesNoWrite) {
+  simulated::MemoryScratch scratch(/*file_bytes_max=*/1);
+  WriteBuffer writes(SIZE_MAX);
+  ASSERT_TRUE(writes.Set("a", "1").ok());
+  EXPECT_TRUE(storage::IsDiskFull(WriteSpiller(&writes, &scratch, 1).SpillIfFull()));
+  ExpectWrites(writes, {{"a", "1"}}, {});
+}
+
+TEST(Escalation, JoinsTheRowsOfATableBeforeTheGapToAnother) {
+  RangeCover cover(200);
+  for (int i = 1000; i < 2000; ++i) {
+    for (const char* table : {"a/", "c/"}) cover.Add(PointRange(absl::StrCat(table, i)));
+  }
+  EXPECT_THAT(cover.Ranges(),
+              testing::ElementsAre(KeyRange{"a/1000", storage::KeyAfter("a/1999")},
+                                   KeyRange{"c/1000", storage::KeyAfter("c/1999")}));
+}
+
+TEST(Escalation, ARangeAbsorbsTheLocksThatItCovers) {
+  LockTable table({});
+  std::vector<Lock> locks = {{PointRange("1500"), LockMode::kDelete}};
+  for (int i = 1000; i < 3000; ++i) locks.push_back({PointRange(absl::StrCat(i)), {}});
+  ASSERT_TRUE(table.TryAcquire(IdOf(1), {}, locks, {}));
+  ASSERT_TRUE(table.TryAcquire(IdOf(1), {}, {{{"1", "3"}, LockMode::kShared}}, {}));
+  EXPECT_EQ(table.locks(), 2u);
+  EXPECT_EQ(table.segments().size(), 4u);
+  for (const Lock& lock : locks) EXPECT_TRUE(table.Holds(IdOf(1), lock));
+  table.Release(IdOf(1), {});
+  EXPECT_EQ(table.segments().size(), 0u);
+}
+
+class StagingTest : public testing::Test {
+ protected:
+  using enum CommandResult::Kind;
+  using enum PartRecord::Kind;
+
+  CommandResult::Kind Do(const ShardCommand& command) { return shard_.Do(command, ++now_).kind; }
+  CommandResult::Kind StageOne(uint64_t number, const PartRecord& record) {
+    Stage stage{id_, number, ""};
+    AppendPartRecord(record, &stage.part);
+    return Do(stage);
+  }
+  CommandResult::Kind PrepareParts(uint64_t parts) {
+    return Do(Prepare{
+        .id = id_, .age = {}, .coordinator = GroupId(9), .locks = {{"c", "e"}}, .parts = parts});
+  }
+  bool HasParts() { return !shard_.NewView().ScanState({"s", "y"}, 1)->empty(); }
+
+  ShardReplica shard_{1, {.range = {"b", "x"}, .generation = 1}};
+  const TransactionId id_ = IdOf(1);
+  int64_t now_ = 100;
+};
+
+TEST_F(StagingTest, PartsBecomeRowsAtTheCommitTimestampAcrossRestarts) {
+  StageOne(2, {kPiece, "c", "cd", 1});
+  StageOne(1, {kPiece, "c", "ab", 0});
+  StageOne(3, {kRowInPieces, "c", "", 2});
+  for (int i = 0; i < 2; ++i) StageOne(4, {kRow, "d", "1"});
+  EXPECT_EQ(StageOne(5, {kRow, "z", "1"}), kWrongRange);
+  ASSERT_EQ(PrepareParts(4), kPrepared);
+  Do(Unstage{id_});  // It is not decided yet.
+  const int64_t s = now_;
+  Do(Resolve{id_, Outcome::Committed(Timestamp(s))});
+  Do(Unstage{id_});
+  {
+    storage::View view = shard_.NewView();
+    EXPECT_THAT(*shard_.state().staging().ReadWrites(id_, Timestamp(s), &view),
+                testing::ElementsAre(txn::Write{"c", "abcd"}, txn::Write{"d", "1"}));
+  }
+  for (int i = 0; i < 4; ++i) {
+    shard_.Restore();
+    EXPECT_EQ(Do(Resolve{id_, Outcome::Committed(Timestamp(s))}), kCommitted);
+    EXPECT_EQ(Do(Split{.generation = 1, .at = "d", .child = GroupId(77)}), kWrongRange);
+    Do(Unstage{id_});
+  }
+  EXPECT_TRUE(shard_.state().prepared().empty());
+  EXPECT_FALSE(HasParts());
+  EXPECT_EQ(shard_.Read("c", s - 1), "-");
+  EXPECT_EQ(shard_.Read("c", s), "abcd");
+  EXPECT_EQ(shard_.Read("d", s), "1");
+}
+
+TEST_F(StagingTest, AMissingPartAbortsAndTheOthersAreDropped) {
+  StageOne(1, {kRow, "c", "1"});
+  EXPECT_EQ(PrepareParts(2), kAborted);
+  EXPECT_EQ(StageOne(2, {kRow, "d", "1"}), kAborted);
+  for (int i = 0; i < 2; ++i) Do(Unstage{id_});
+  EXPECT_FALSE(HasParts());
+  EXPECT_EQ(shard_.Read("c", now_), "-");
+}
+
+TEST(RowsInPieces, AreCollectedWithTheirVersion) {
+  storage::StoreRig rig(1);
+  ASSERT_TRUE(rig.Open().ok());
+  storage::ApplyBatch batch = rig.NewBatch();
+  for (const int t : {1, 2}) {
+    for (const uint32_t i : {0u, 1u}) batch.PutPiece("a", Timestamp(t), i, absl::StrCat(t, i));
+    batch.PutRowInPieces("a", Timestamp(t), 2);
+  }
+  ASSERT_TRUE(rig.Write(std::move(batch)).ok());
+  EXPECT_EQ(
+      rig.Run(rig.store().CollectGarbage(ShardReplica::kGroup, {}, Timestamp(3), ""))->deleted, 3u);
+  EXPECT_EQ(*rig.NewView().Get("a", Timestamp(3)), (storage::Cell{Timestamp(2), "2021"}));
+}
+
+TEST(RepairedShardDeathTest, AcceptsACommitWithoutItsPrepareOnlyFromBeforeTheRepair) {
+  storage::StoreRig rig(1);
+  ASSERT_TRUE(rig.Open().ok());
+  storage::ApplyBatch repair = rig.NewBatch();
+  repair.PutState(
+      ShardReplica::kGroup, kShardMetaKey,
+      EncodeShardMeta({.descriptor = {{}, 1}, .marks = {}, .repaired_through = Timestamp(50)}));
+  ASSERT_TRUE(rig.Write(std::move(repair)).ok());
+  ShardState state(ShardReplica::kGroup, {}, 10);
+  ASSERT_TRUE(state.Restore(&rig.store()).ok());
+  storage::ApplyBatch batch = rig.NewBatch();
+  const auto commit = [&](int64_t begun) {
+    return state
+        .Apply(Resolve{IdOf(begun), Outcome::Committed(Timestamp(60))}, Timestamp(70), &batch)
+        ->kind;
+  };
+  EXPECT_EQ(commit(50), CommandResult::Kind::kCommitted);
+  EXPECT_TRUE(std::get<Ended>(state.Written().at(0)).writes_lost);
+  EXPECT_DEATH(commit(51), "TX-2PC.*has not prepared it");
+}
+
+}  // namespace
+
+}  // namespace txn

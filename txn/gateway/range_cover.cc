@@ -1,0 +1,53 @@
+#include "txn/gateway/range_cover.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace txn {
+
+void RangeCover::Add(KeyRange range) {
+  bytes_ += LockBytes(range);
+  ranges_.push_back(std::move(range));
+  if (bytes_ > 4 * bytes_max_) Ranges();
+}
+
+const std::vector<KeyRange>& RangeCover::Ranges() {
+  if (!std::ranges::is_sorted(ranges_, {}, &KeyRange::start)) {
+    std::ranges::sort(ranges_, {}, &KeyRange::start);
+  }
+  JoinOverlapping();
+  while (bytes_ > bytes_max_ && ranges_.size() > 1) JoinClosest();
+  return ranges_;
+}
+
+void RangeCover::JoinOverlapping() {
+  size_t kept = 0;
+  for (KeyRange& range : ranges_) {
+    Key* const end = kept > 0 ? &ranges_[kept - 1].end : nullptr;
+    if (end == nullptr || (!end->empty() && *end < range.start)) {
+      if (KeyRange& place = ranges_[kept++]; &place != &range) place = std::move(range);
+    } else if (!end->empty() && (range.end.empty() || range.end > *end)) {
+      *end = std::move(range.end);
+    }
+  }
+  ranges_.resize(kept);
+  bytes_ = 0;
+  for (const KeyRange& range : ranges_) bytes_ += LockBytes(range);
+}
+
+void RangeCover::JoinClosest() {
+  std::vector<std::pair<ptrdiff_t, size_t>> gaps;  // The common prefix, and the range before it.
+  gaps.reserve(ranges_.size());
+  for (size_t i = 0; i + 1 < ranges_.size(); ++i) {
+    const Key& end = ranges_[i].end;
+    gaps.emplace_back(std::ranges::mismatch(end, ranges_[i + 1].start).in1 - end.begin(), i);
+  }
+  const auto middle = gaps.begin() + std::ssize(gaps) / 2;
+  std::ranges::nth_element(gaps, middle);
+  for (auto gap = middle; gap != gaps.end(); ++gap) {
+    ranges_[gap->second].end = ranges_[gap->second + 1].start;
+  }
+  JoinOverlapping();
+}
+
+}  // namespace txn

@@ -1,0 +1,40 @@
+// RangeCover: a bounded number of ranges that cover any number of keys (TX-ESCALATE).
+//
+// To stay within its size, it joins the neighbours with the longest common prefix. The rows of one
+// index are thus joined before any gap between two indexes or tables.
+
+#ifndef TXN_GATEWAY_RANGE_COVER_H_
+#define TXN_GATEWAY_RANGE_COVER_H_
+
+#include <vector>
+
+#include "txn/kernel/lock.h"
+
+namespace txn {
+
+// The approximate memory that a lock on the range takes.
+inline size_t LockBytes(const KeyRange& range) {
+  return 64 + range.start.size() + range.end.size();
+}
+
+class RangeCover {
+ public:
+  explicit RangeCover(size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  void Add(KeyRange range);
+  // Returns sorted, disjoint ranges within the size, or else a single range. They reach no further than the lowest and the highest key added.
+  const std::vector<KeyRange>& Ranges();
+
+ private:
+  void JoinOverlapping();
+  // Closes the narrower half of the gaps.
+  void JoinClosest();
+
+  size_t bytes_max_;
+  size_t bytes_ = 0;
+  std::vector<KeyRange> ranges_;
+};
+
+}  // namespace txn
+
+#endif  // TXN_GATEWAY_RANGE_COVER_H_

@@ -1,0 +1,202 @@
+// How a transaction takes its locks, and follows them when leaders or shards change (TX-RECLAIM).
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "txn/gateway/first_error.h"
+#include "txn/gateway/read_write.h"
+#include "txn/gateway/session_errors.h"
+
+namespace txn {
+
+using runtime::Task;
+
+// --- Taking locks ---
+
+Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
+                                                           proto::AccessRequest request,
+                                                           std::vector<Lock> locks,
+                                                           MonotonicTime deadline) {
+  locks = ledger_.Missing(group, std::move(locks));
+  if (request.on_conflict() == proto::AccessRequest::WOUND) {
+    locks = ledger_.Escalate(group, std::move(locks), core_.options().lock_bytes_max);
+  }
+  // If locked keys have moved, others may have written them, and this read could contradict an earlier one.
+  if (ledger_.FindEarlierOwner(group, locks)) {
+    co_return Refuse(Refusal::Kind::kWrongRange, "keys that the transaction had locked were moved");
+  }
+  LockLedger::Group& known = ledger_.At(group);
+  SignRequest(group, &request);
+  wire::Encode(locks, request.mutable_locks());
+  request.set_timed(timeline_.has_value());
+  absl::StatusOr<proto::AccessReply> reply =
+      co_await core_.caller().Call(kAccess, group, std::move(request), deadline);
+  if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
+
+  active_at_ = GatewayCore::Now();
+  known.visited = true;
+  std::vector<Lock> granted;
+  for (size_t i = 0; i < locks.size(); ++i) {
+    if (!std::binary_search(reply->skipped().begin(), reply->skipped().end(), i)) {
+      granted.push_back(std::move(locks[i]));
+    }
+  }
+  if (!known.ballot) known.generation = reply->generation();
+  if (known.ballot || !granted.empty())
+    ledger_.Granted(group, granted, reply->ballot(), active_at_);
+  known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
+  read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
+  if (timeline_) {
+    last_wait_ = {group, runtime::Duration(reply->lock_wait()),
+                  std::move(*reply->mutable_waited_for())};
+  }
+  co_return reply;
+}
+
+absl::StatusOr<ReadWrite::LocksByGroup> ReadWrite::CutAtShards(std::vector<Lock> locks) const {
+  LocksByGroup cut;
+  std::optional<ShardLocation> shard;
+  for (Lock& lock : locks) {
+    while (true) {
+      const Key& start = lock.range.start;
+      if (!shard || !shard->range.Contains(start)) shard = core_.map().Find(start);
+      if (!shard) return NoShard(lock.range);
+      if (shard->range.Contains(lock.range)) break;
+      cut[shard->group].push_back({{start, shard->range.end}, lock.mode});
+      lock.range.start = shard->range.end;
+    }
+    cut[shard->group].push_back(std::move(lock));
+  }
+  return cut;
+}
+
+Task<absl::Status> ReadWrite::LockAll(std::vector<Lock> locks, MonotonicTime deadline) {
+  while (true) {
+    CO_ASSIGN_OR_RETURN(LocksByGroup cut, CutAtShards(locks));
+    std::vector<Task<absl::Status>> tasks;
+    for (auto& [group, its] : cut) tasks.push_back(LockIn(group, std::move(its), deadline));
+    const absl::Status locked = co_await AllOrFirstError(std::move(tasks));
+    if (locked.ok()) co_return locked;
+    CO_RETURN_IF_ERROR(co_await Recover(locked, deadline));
+  }
+}
+
+Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks,
+                                     MonotonicTime deadline) {
+  locks = ledger_.Missing(group, std::move(locks));
+  if (locks.empty()) co_return absl::OkStatus();
+  co_return (co_await Access(group, proto::AccessRequest(), std::move(locks), deadline)).status();
+}
+
+// --- Confirming them ---
+
+Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> commits_at,
+                                           MonotonicTime deadline) {
+  while (true) {
+    std::vector<Task<absl::Status>> tasks;
+    for (const auto& [group, known] : ledger_.groups()) {
+      if (known.ballot) tasks.push_back(ConfirmLocksIn(group, commits_at, deadline));
+    }
+    const absl::Status confirmed = co_await AllOrFirstError(std::move(tasks));
+    if (confirmed.ok()) break;
+    CO_RETURN_IF_ERROR(co_await Recover(confirmed, deadline));
+  }
+  active_at_ = GatewayCore::Now();
+  must_reclaim_ = false;
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timestamp> commits_at,
+                                             MonotonicTime deadline) {
+  proto::KeepAliveRequest request;
+  SignRequest(group, &request);
+  if (commits_at) request.set_commits_at(commits_at->nanoseconds());
+  const absl::Status kept =
+      (co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline)).status();
+  if (kept.ok()) co_return kept;
+  co_return co_await NoteMove(group, kept, deadline);
+}
+
+// --- Reclaiming them ---
+
+Task<absl::Status> ReadWrite::NoteMove(GroupId group, absl::Status error, MonotonicTime deadline) {
+  if (IsWrongRange(error)) CO_RETURN_IF_ERROR(co_await core_.Refresh(group, error, deadline));
+  co_return error;
+}
+
+bool ReadWrite::IsLarge() const {
+  return spiller_.outgrown() || std::ranges::any_of(ledger_.groups(), [](const auto& one) {
+           return one.second.escalated;
+         });
+}
+
+bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
+  // Leaders of earlier releases report no generation, and know no Reclaim.
+  const auto is_old = [](const auto& one) {
+    return one.second.ballot && one.second.generation == 0;
+  };
+  const std::optional<Refusal> refusal = RefusalOf(error);
+  if (!refusal || std::ranges::any_of(ledger_.groups(), is_old)) return false;
+  return refusal->kind == Refusal::Kind::kWrongRange || (refusal->locks_lost && IsLarge());
+}
+
+Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime deadline) {
+  while (state_ != State::kEnded && MayRecoverFrom(error) && GatewayCore::Now() < deadline) {
+    error = co_await ReclaimAll();
+    if (error.ok()) break;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(core_.options().backoff_min));
+  }
+  co_return error;
+}
+
+// The ledger changes only if all locks are confirmed. Until then it names the old generations, and the shards that gave keys away refuse the transaction.
+Task<absl::Status> ReadWrite::ReclaimAll() {
+  LockLedger reclaimed;
+  std::vector<Task<absl::Status>> tasks;
+  for (const auto& [from, known] : ledger_.groups()) {
+    absl::StatusOr<LocksByGroup> cut = CutAtShards(ledger_.LocksIn(from));
+    if (!cut.ok()) co_return Refuse(Refusal::Kind::kWrongRange, cut.status().message());
+    for (auto& [at, locks] : *cut) tasks.push_back(Reclaim(from, at, std::move(locks), &reclaimed));
+  }
+  CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
+  for (auto& [group, known] : ledger_.groups()) {
+    LockLedger::Group& now = reclaimed.At(group);
+    now.escalated = known.escalated;
+    now.telling = known.telling;
+    now.visited = true;
+    known = std::move(now);
+  }
+  must_reclaim_ = false;
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock> locks,
+                                      LockLedger* reclaimed) {
+  ledger_.At(at).visited = true;
+  proto::ReclaimRequest request;
+  SignRequest(at, &request);
+  if (from != at) request.clear_ballot();
+  request.set_held_at(ledger_.At(from).held_at.nanoseconds());
+  request.set_acquire(IsLarge());
+  wire::Encode(locks, request.mutable_locks());
+  while (!request.locks().empty()) {
+    const MonotonicTime deadline = core_.Deadline();
+    absl::StatusOr<proto::ReclaimReply> reply =
+        co_await core_.caller().Call(kReclaim, at, request, deadline);
+    if (!reply.ok()) co_return co_await NoteMove(at, reply.status(), deadline);
+    LockLedger::Group& known = reclaimed->At(at);
+    if (known.ballot && (wire::Decode(*known.ballot) != wire::Decode(reply->ballot()) ||
+                         known.generation != reply->generation())) {
+      co_return Refuse(Refusal::Kind::kWrongRange, "a shard changed while locks were reclaimed");
+    }
+    known.generation = reply->generation();
+    known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
+    reclaimed->Granted(at, std::exchange(locks, {}), reply->ballot(), GatewayCore::Now());
+    request.mutable_locks()->Swap(reply->mutable_unchecked());
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace txn

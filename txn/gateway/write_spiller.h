@@ -1,0 +1,53 @@
+// WriteSpiller: keeps a WriteBuffer's memory bounded by moving its writes to temporary files.
+//
+// Merges:      eight runs of one level become one run of the next, so the number of runs is
+//              logarithmic. Each spill advances the merges by twice its own size, so no call takes
+//              long.
+// Concurrency: one loop. No method suspends.
+
+#ifndef TXN_GATEWAY_WRITE_SPILLER_H_
+#define TXN_GATEWAY_WRITE_SPILLER_H_
+
+#include <map>
+#include <vector>
+
+#include "runtime/scratch.h"
+#include "txn/gateway/write_buffer.h"
+#include "txn/gateway/write_run.h"
+
+namespace txn {
+
+class WriteSpiller {
+ public:
+  // The arguments must outlive this object. `scratch` may be null if the buffer refuses writes beyond `bytes_max` itself.
+  WriteSpiller(WriteBuffer* writes, runtime::ScratchSpace* scratch, size_t bytes_max)
+      : writes_(*writes), scratch_(scratch), bytes_max_(bytes_max) {}
+
+  // Call after each write. An error loses no write.
+  absl::Status SpillIfFull() { return full() ? Spill() : absl::OkStatus(); }
+  // Whether the writes exceed `bytes_max`.
+  bool outgrown() const { return full() || !writes_.runs_.empty(); }
+
+ private:
+  struct Merge {
+    std::vector<SpilledRun> inputs;
+    std::vector<WriteRun::Cursor> cursors;  // Newest first.
+    WriteRun::Builder output;
+  };
+
+  bool full() const { return writes_.bytes_ > bytes_max_; }
+  absl::Status Spill();
+  // Starts or continues the merge of a level, if it has enough runs.
+  absl::Status Advance(size_t level, uint64_t bytes);
+  // Copies the versions of the lowest key. Returns false if no key is left.
+  static absl::StatusOr<bool> MergeKey(Merge* merge);
+
+  WriteBuffer& writes_;
+  runtime::ScratchSpace* const scratch_;
+  const size_t bytes_max_;
+  std::map<size_t, Merge> merges_;  // By the level of the inputs.
+};
+
+}  // namespace txn
+
+#endif  // TXN_GATEWAY_WRITE_SPILLER_H_

@@ -1,0 +1,78 @@
+// How a participant confirms locks that another leader or shard granted (TX-RECLAIM).
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/blocking.h"
+#include "runtime/status_macros.h"
+#include "txn/calls/calls.h"
+#include "txn/leader/participant.h"
+#include "txn/shard/errors.h"
+
+namespace txn {
+
+namespace {
+
+// The number of keys that one request checks.
+constexpr size_t kReclaimStepsMax = 100'000;
+
+// Checks that no write above `since` conflicts with the locks. Returns those still to be checked.
+absl::StatusOr<std::vector<Lock>> CheckUnchanged(storage::View* view, std::vector<Lock> locks,
+                                                 Timestamp since) {
+  for (size_t steps = kReclaimStepsMax; !locks.empty(); locks.pop_back()) {
+    Lock& lock = locks.back();
+    ASSIGN_OR_RETURN(
+        const storage::ChangeSearch search,
+        view->FindChange(lock.range, since, lock.mode == LockMode::kExistence, &steps));
+    if (search.changed) {
+      return Refuse(
+          Refusal::Kind::kAborted,
+          absl::StrCat("another transaction wrote ", PrintKeys(PointRange(*search.changed)),
+                       " after a change of leader had freed its lock"));
+    }
+    if (search.resume) {
+      lock.range.start = *search.resume;
+      break;
+    }
+  }
+  return locks;
+}
+
+}  // namespace
+
+runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
+    GroupPtr group, proto::ReclaimRequest request) {
+  const Attempt attempt = AttemptOf(request);
+  CO_ASSIGN_OR_RETURN(std::vector<Lock> locks, wire::Decode(request.locks()));
+  const bool never_lost = attempt.ballot && Enter(group, attempt).ok();
+  CO_RETURN_IF_ERROR(Enter(group, {.id = attempt.id, .age = attempt.age}));
+  CO_RETURN_IF_ERROR(CheckInShard(group, locks));
+  const paxos::Ballot ballot = *locks_.ballot();
+  const bool held =
+      std::ranges::all_of(locks, [&](const Lock& lock) { return locks_.Holds(attempt.id, lock); });
+  if (!held) {
+    if (!request.acquire()) co_return LocksLost(attempt.id);
+    CO_RETURN_IF_ERROR(
+        (co_await TakeLocks(group, ballot, attempt, locks, Duration(request.wait_max()))).status());
+  }
+  if (!group->current()) co_return NoState(group_);
+
+  proto::ReclaimReply reply;
+  Certify(group, attempt.id, &reply);
+  const Timestamp since(request.held_at());
+  if (!(never_lost && held) && MachineOf(group).newest_commit() > since) {
+    CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead({}));
+    auto check = [read = std::move(read), locks = std::move(locks), since]() mutable {
+      return CheckUnchanged(&read.view(), std::move(locks), since);
+    };
+    CO_ASSIGN_OR_RETURN(const std::vector<Lock> unchecked,
+                        co_await runtime::RunBlocking(&context_.world.blocking(), std::move(check),
+                                                      runtime::Blocks::kLong));
+    wire::Encode(unchecked, reply.mutable_unchecked());
+  }
+  CO_RETURN_IF_ERROR(group->CheckLease(ballot));
+  co_return reply;
+}
+
+}  // namespace txn

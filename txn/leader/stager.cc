@@ -1,0 +1,128 @@
+#include "txn/leader/stager.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "txn/calls/calls.h"
+#include "txn/shard/errors.h"
+#include "txn/shard/part.h"
+
+namespace txn {
+
+using runtime::Task;
+
+namespace {
+
+// Another commit waits for at most this number of parts to be installed.
+constexpr size_t kUnstagesAtOnce = 4;
+// AwaitInstall() answers within this time, well before its call times out.
+constexpr Duration kInstallPoll = std::chrono::milliseconds(100);
+
+bool IsWindowHalfFull(const GroupPtr& group) {
+  const paxos::ReplicaOptions& options = group->home().options().replica;
+  const paxos::LogWindow& window = group->replica().window();
+  return window.open_bytes() >= options.open_bytes_max / 2 ||
+         window.open_slots() >= options.open_slots_max / 2;
+}
+
+}  // namespace
+
+Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::StageRequest request) {
+  CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
+  CO_RETURN_IF_ERROR(group->CheckSpace());
+  if (IsWindowHalfFull(group)) co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
+  txn::Stage stage{wire::Decode(request.stage().id()), request.stage().number(),
+                   std::move(*request.mutable_stage()->mutable_part())};
+  // A malformed part in the log would stop every replica.
+  if (!DecodePart(stage.part).ok()) co_return Refuse(Refusal::Kind::kInvalid, "malformed part");
+  seen_open_[stage.id] = runtime::Now();
+  const absl::StatusOr<paxos::Proposed> proposed =
+      co_await group->Propose(EncodeCommand(std::move(stage)), Timestamp::Min());
+  const absl::StatusOr<CommandResult> result =
+      proposed.ok() ? ResultOf(group, proposed->slot) : proposed.status();
+  // A part may be logged twice, so the gateway can simply repeat the request.
+  if (!result.ok()) co_return Refuse(Refusal::Kind::kNotNow, result.status().message());
+  switch (result->kind) {
+    case CommandResult::Kind::kDone:
+      co_return proto::StageReply();
+    case CommandResult::Kind::kWrongRange:
+      co_return NotInShard(group->id(), {}, result->descriptor);
+    case CommandResult::Kind::kTooOld:
+      co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
+    default:
+      co_return Refuse(Refusal::Kind::kAborted, result->why);
+  }
+}
+
+Task<absl::StatusOr<proto::AwaitInstallReply>> Stager::AwaitInstall(
+    GroupPtr group, proto::AwaitInstallRequest request) {
+  const TransactionId id = wire::Decode(request.id());
+  const MonotonicTime end = runtime::Now() + kInstallPoll;
+  proto::AwaitInstallReply reply;
+  while (true) {
+    CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
+    CO_RETURN_IF_ERROR(group->CheckSpace());
+    reply.set_installed(MachineOf(group).prepared().Find(id) == nullptr);
+    if (reply.installed() || runtime::Now() >= end) co_return reply;
+    RunPeriodicWork(group);
+    CO_RETURN_IF_ERROR(co_await group->WaitForChange(end));
+  }
+}
+
+void Stager::RunPeriodicWork(const GroupPtr& group) {
+  const ShardMachine& machine = MachineOf(group);
+  for (const auto& [id, prepared] : machine.prepared().entries()) {
+    if (prepared->committed && draining_.insert(id).second) scope_.Spawn(Drain(group, id, true));
+  }
+  const auto& staged = machine.staging().summaries();
+  std::erase_if(seen_open_, [&staged](const auto& one) { return !staged.contains(one.first); });
+  for (const auto& [id, summary] : staged) {
+    const MonotonicTime now = runtime::Now();
+    MonotonicTime& seen = seen_open_.try_emplace(id, now).first->second;
+    if (participant_.IsOpen(id)) {
+      seen = now;
+      continue;
+    }
+    // After a change of leader, the gateway needs time to reclaim its locks.
+    const bool over =
+        participant_.HasEndedRecently(id) || now - seen > context_.options.participant.silence_max;
+    if (over && draining_.insert(id).second) scope_.Spawn(Drain(group, id, false));
+  }
+}
+
+Task<void> Stager::Drain(GroupPtr group, TransactionId id, bool committed) {
+  // After an error, the periodic work of this leader or the next starts again.
+  (co_await LogUnstages(std::move(group), id, committed)).IgnoreError();
+  draining_.erase(id);
+}
+
+Task<absl::Status> Stager::LogUnstages(GroupPtr group, TransactionId id, bool committed) {
+  if (!committed) {
+    // The abort is logged first, so that no Prepare can follow a dropped part.
+    Abort abort{.id = id, .why = "its gateway abandoned the writes that it had sent"};
+    CO_RETURN_IF_ERROR(
+        (co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min())).status());
+  }
+  const ShardMachine& machine = MachineOf(group);
+  while (!group->ended()) {
+    const bool prepared = machine.prepared().Find(id) != nullptr;
+    if (prepared != committed || (!prepared && !machine.staging().summaries().contains(id))) break;
+    if (committed) CO_RETURN_IF_ERROR(group->CheckSpace());
+    const size_t count =
+        std::clamp<size_t>(group->home().options().replica.open_slots_max / 2, 1, kUnstagesAtOnce);
+    std::vector<Task<absl::StatusOr<paxos::Proposed>>> steps;
+    steps.reserve(count);
+    while (steps.size() < count) {
+      steps.push_back(group->Propose(EncodeCommand(Unstage{id}), Timestamp::Min()));
+    }
+    for (const auto& step : co_await runtime::WhenAll(std::move(steps))) {
+      CO_RETURN_IF_ERROR(step.status());
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace txn

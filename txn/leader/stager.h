@@ -1,0 +1,48 @@
+// Stager: a leader's work for large transactions (TX-STAGE). It logs their parts, installs the
+// parts of a commit, and drops those of a transaction that aborted or was abandoned.
+//
+// Place:       part of each replica's Shard. All progress is in the log, so a new leader resumes.
+// Pace:        it uses at most half of the log's window, so small commits pass between its entries.
+// Concurrency: one loop.
+
+#ifndef TXN_LEADER_STAGER_H_
+#define TXN_LEADER_STAGER_H_
+
+#include <map>
+#include <set>
+
+#include "txn/leader/participant.h"
+
+namespace txn {
+
+class Stager {
+ public:
+  // The arguments must outlive this object. Its tasks run in `scope`.
+  Stager(const ShardContext* context, Participant* participant, runtime::TaskScope* scope)
+      : context_(*context), participant_(*participant), scope_(*scope) {}
+
+  runtime::Task<absl::StatusOr<isochron::txn::StageReply>> Stage(
+      GroupPtr group, isochron::txn::StageRequest request);
+  runtime::Task<absl::StatusOr<isochron::txn::AwaitInstallReply>> AwaitInstall(
+      GroupPtr group, isochron::txn::AwaitInstallRequest request);
+  // Starts to install or drop the parts that are ready for it.
+  void RunPeriodicWork(const GroupPtr& group);
+  // Call when the lead is lost.
+  void End() { seen_open_.clear(); }
+
+ private:
+  // Logs Unstage commands until the transaction has no parts, or a proposal fails.
+  runtime::Task<void> Drain(GroupPtr group, TransactionId id, bool committed);
+  runtime::Task<absl::Status> LogUnstages(GroupPtr group, TransactionId id, bool committed);
+
+  const ShardContext& context_;
+  Participant& participant_;
+  runtime::TaskScope& scope_;
+  // When each transaction with parts was last known to be alive.
+  std::map<TransactionId, MonotonicTime> seen_open_;
+  std::set<TransactionId> draining_;
+};
+
+}  // namespace txn
+
+#endif  // TXN_LEADER_STAGER_H_
