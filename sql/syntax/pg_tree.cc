@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
+#include "runtime/status_macros.h"
+#include "sql/syntax/tree_walk.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
 
@@ -61,7 +64,9 @@ absl::StatusOr<PgTree> PgTree::Parse(const std::string& text) {
   return tree;
 }
 
-absl::StatusOr<std::string> TextOf(PgQuery__Node* expression) {
+namespace {
+
+absl::StatusOr<std::string> Deparse(PgQuery__Node* expression) {
   // Print the statement "SELECT expression", then remove the first word.
   PgQuery__ResTarget target = PG_QUERY__RES_TARGET__INIT;
   target.val = expression;
@@ -94,6 +99,72 @@ absl::StatusOr<std::string> TextOf(PgQuery__Node* expression) {
   if (result.error != nullptr) return SqlError(sqlstate::kInternalError, result.error->message);
   constexpr absl::string_view kSelect = "SELECT ";
   return std::string(result.query).substr(kSelect.size());
+}
+
+bool SameShape(ProtobufCMessage* a, ProtobufCMessage* b) {
+  return a->descriptor == b->descriptor &&
+         std::ranges::equal(ChildrenOf(a), ChildrenOf(b), SameShape);
+}
+
+bool MayNeedParentheses(const PgQuery__Node& node) {
+  switch (node.node_case) {
+    case PG_QUERY__NODE__NODE_A_EXPR:
+    case PG_QUERY__NODE__NODE_BOOL_EXPR:
+    case PG_QUERY__NODE__NODE_NULL_TEST:
+    case PG_QUERY__NODE__NODE_BOOLEAN_TEST:
+    case PG_QUERY__NODE__NODE_COLLATE_CLAUSE:
+    case PG_QUERY__NODE__NODE_A_ARRAY_EXPR:
+    case PG_QUERY__NODE__NODE_CASE_EXPR:
+    case PG_QUERY__NODE__NODE_COALESCE_EXPR:
+      return true;
+    case PG_QUERY__NODE__NODE_FUNC_CALL:  // Such as AT TIME ZONE.
+      return node.func_call->funcformat == PG_QUERY__COERCION_FORM__COERCE_SQL_SYNTAX;
+    default:
+      return false;
+  }
+}
+
+// While it lives, a node is replaced by a row with that one element, which prints as "(node)".
+class Parenthesized {
+ public:
+  explicit Parenthesized(PgQuery__Node* node) : node_(node), original_(*node) {
+    row_.n_args = 1;
+    row_.args = &element_;
+    row_.row_format = PG_QUERY__COERCION_FORM__COERCE_IMPLICIT_CAST;
+    node->node_case = PG_QUERY__NODE__NODE_ROW_EXPR;
+    node->row_expr = &row_;
+  }
+  ~Parenthesized() { *node_ = original_; }
+  Parenthesized(const Parenthesized&) = delete;
+  Parenthesized& operator=(const Parenthesized&) = delete;
+
+ private:
+  PgQuery__Node* const node_;
+  PgQuery__Node original_;
+  PgQuery__Node* element_ = &original_;
+  PgQuery__RowExpr row_ = PG_QUERY__ROW_EXPR__INIT;
+};
+
+void ParenthesizeOperands(ProtobufCMessage* message, std::deque<Parenthesized>* operands) {
+  for (ProtobufCMessage* child : ChildrenOf(message)) {
+    ParenthesizeOperands(child, operands);
+    PgQuery__Node* const node = AsNode(child);
+    if (node != nullptr && MayNeedParentheses(*node)) operands->emplace_back(node);
+  }
+}
+
+}  // namespace
+
+// The library omits some parentheses that matter, as in `(a OR b) IS NULL`.
+absl::StatusOr<std::string> TextOf(PgQuery__Node* expression) {
+  ASSIGN_OR_RETURN(std::string text, Deparse(expression));
+  if (const absl::StatusOr<PgTree> tree = PgTree::Parse("SELECT " + text); tree.ok()) {
+    const PgQuery__SelectStmt& select = *tree->statements()[0]->stmt->select_stmt;
+    if (SameShape(&select.target_list[0]->res_target->val->base, &expression->base)) return text;
+  }
+  std::deque<Parenthesized> operands;
+  ParenthesizeOperands(&expression->base, &operands);
+  return Deparse(expression);
 }
 
 }  // namespace sql::syntax

@@ -11,31 +11,10 @@
 #include "sql/syntax/convert.h"
 #include "sql/syntax/pg_tree.h"
 #include "sql/syntax/tokens.h"
+#include "sql/syntax/tree_walk.h"
 
 namespace sql::syntax {
 namespace {
-
-template <typename T>
-T MemberAt(const ProtobufCMessage& message, size_t offset) {
-  return *reinterpret_cast<const T*>(  // NOLINT: protobuf-c describes members by their offsets.
-      reinterpret_cast<const char*>(&message) + offset);  // NOLINT: likewise.
-}
-
-// Returns the messages in one field of `message`.
-std::vector<const ProtobufCMessage*> MessagesIn(const ProtobufCMessage& message,
-                                                const ProtobufCFieldDescriptor& field) {
-  if (field.type != PROTOBUF_C_TYPE_MESSAGE) return {};
-  if (field.label == PROTOBUF_C_LABEL_REPEATED) {
-    const auto* const first = MemberAt<const ProtobufCMessage* const*>(message, field.offset);
-    return {first, first + MemberAt<size_t>(message, field.quantifier_offset)};
-  }
-  if ((field.flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0 &&
-      MemberAt<uint32_t>(message, field.quantifier_offset) != field.id)
-    return {};
-  const auto* const child = MemberAt<const ProtobufCMessage*>(message, field.offset);
-  if (child == nullptr) return {};
-  return {child};
-}
 
 class NameFinder {
  public:
@@ -44,14 +23,12 @@ class NameFinder {
       : text_(text), tokens_(std::move(tokens)), offset_(offset) {}
 
   // Visits children first, so that a parent can refine what they found.
-  void Walk(const ProtobufCMessage& message) {
-    const ProtobufCMessageDescriptor* const type = message.descriptor;
-    for (const auto& field : absl::MakeSpan(type->fields, type->n_fields)) {
-      for (const ProtobufCMessage* child : MessagesIn(message, field)) Walk(*child);
-    }
-    if (type == &pg_query__node__descriptor) Visit(MemberAt<PgQuery__Node>(message, 0));
-    if (type == &pg_query__type_name__descriptor)
+  void Walk(ProtobufCMessage* message) {
+    for (ProtobufCMessage* child : ChildrenOf(message)) Walk(child);
+    if (const PgQuery__Node* const node = AsNode(message)) Visit(*node);
+    if (message->descriptor == &pg_query__type_name__descriptor) {
       VisitType(MemberAt<PgQuery__TypeName>(message, 0));
+    }
   }
 
   std::vector<NameInText> Take() {
@@ -213,7 +190,7 @@ absl::StatusOr<std::vector<NameInText>> FindNames(const std::string& text) {
   const std::string prefix = StartsQuery(tokens) ? "" : "SELECT ";
   ASSIGN_OR_RETURN(const PgTree tree, PgTree::Parse(prefix + text));
   NameFinder finder(text, std::move(tokens), static_cast<int>(prefix.size()));
-  for (const PgQuery__RawStmt* statement : tree.statements()) finder.Walk(statement->base);
+  for (PgQuery__RawStmt* statement : tree.statements()) finder.Walk(&statement->base);
   return finder.Take();
 }
 
