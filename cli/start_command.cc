@@ -90,7 +90,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--max-connections", &options_.max_connections,
       "Limit on SQL sessions; 5 more are reserved for psql and isochron sql");
   start_->add_option("--database-names", options_.database_names,
-                     "Names of the database besides isochron and postgres; '*' accepts any name");
+                     "Other names of the database isochron; '*' accepts any name");
   add("--log", &options_.log_file, "Log file (default: standard error)");
   start_->add_flag("--experiments", options_.experiments,
                    "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");

@@ -74,7 +74,7 @@ absl::StatusOr<uint32_t> ReadEdition(runtime::World* world, const std::string& d
   uint32_t edition = 0;
   // Edition 0 is never written, so damage cannot turn a protected cluster into an open one.
   if (!text || (absl::SimpleAtoi(*text, &edition) && edition > 0)) return edition;
-  return kEdition;
+  return 1;
 }
 
 // Uses a temporary logger, because the node's own log is not open yet.

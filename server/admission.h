@@ -21,7 +21,8 @@ namespace server {
 struct RealNodeOptions;
 
 // Clusters of edition 0 accept plain text from any address, and any database name, with warnings.
-inline constexpr uint32_t kEdition = 1;
+// Before edition 2, the database name postgres is an alias of isochron.
+inline constexpr uint32_t kEdition = 2;
 
 struct Admission {
   uint32_t edition = kEdition;

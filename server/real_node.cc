@@ -196,6 +196,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   }
   options.tls.join_secrets = admission.join_secrets;
   if (options.database_names.empty() && admission.edition == 0) options.database_names = {"*"};
+  if (admission.edition < 2) options.database_names.emplace_back("postgres");
   ASSIGN_OR_RETURN(const cluster::Identity identity, Identify(options, address));
   real::RealWorldOptions world_options;
   world_options.edition = admission.edition;

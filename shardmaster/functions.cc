@@ -71,8 +71,13 @@ absl::StatusOr<GroupId> ReadShard(const std::string& text) {
 // Parses primary key values into a shard boundary: "1000", or "(1000, 'x')" for several columns.
 absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_view name,
                                      const std::string& values) {
-  absl::ConsumePrefix(&name, "public.");
-  const sql::Table* const table = catalog.FindTable("public", std::string(name));
+  const sql::Table* table = catalog.FindTable("", std::string(name));
+  if (table == nullptr) {
+    const size_t dot = name.find('.');
+    const bool qualified = dot != absl::string_view::npos;
+    table = catalog.FindTable(std::string(qualified ? name.substr(0, dot) : "public"),
+                              std::string(qualified ? name.substr(dot + 1) : name));
+  }
   if (table == nullptr || table->kind != sql::Table::Kind::kStored) {
     return sql::SqlError(sql::sqlstate::kUndefinedTable,
                          absl::StrCat("relation \"", name, "\" does not exist"));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -111,17 +112,6 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   out->set_oid(index.oid);
 }
 
-void Encode(const PendingChange& pending, proto::PendingChange* out) {
-  out->set_claim(pending.claim);
-  for (const std::string& check : pending.checks) out->add_checks(check);
-  for (const PendingChange::NotNull& not_null : pending.not_null) {
-    proto::PendingChange::NotNull* const out_not_null = out->add_not_null();
-    out_not_null->set_column(not_null.column.value());
-    out_not_null->set_check(not_null.check);
-  }
-  for (const ColumnId column : pending.columns) out->add_columns(column.value());
-}
-
 void Encode(const Table& table, proto::Table* out) {
   out->set_id(table.id.value());
   out->set_schema(table.schema);
@@ -140,7 +130,6 @@ void Encode(const Table& table, proto::Table* out) {
   out->set_split_at(table.split_at);
   out->set_next_column(table.next_column.value());
   out->set_next_index(table.next_index.value());
-  if (table.pending.claim != 0) Encode(table.pending, out->mutable_pending());
   out->set_kind(static_cast<uint32_t>(table.kind));
   if (table.database != kInitialDatabase) out->set_database(table.database.value());
   out->set_owner(table.owner);
@@ -294,13 +283,20 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
   return index;
 }
 
-PendingChange Decode(const proto::PendingChange& in) {
-  PendingChange pending{.claim = in.claim(), .checks = {in.checks().begin(), in.checks().end()}};
-  for (const proto::PendingChange::NotNull& not_null : in.not_null()) {
-    pending.not_null.push_back({ColumnId(not_null.column()), not_null.check()});
-  }
-  for (const uint32_t column : in.columns()) pending.columns.emplace_back(column);
-  return pending;
+// Older releases recorded unfinished schema changes in the table. No client was told of success.
+void RollBackPendingChange(proto::Table* table) {
+  const auto erase_if = [](auto* list, const auto& doomed) {
+    list->erase(std::remove_if(list->begin(), list->end(), doomed), list->end());
+  };
+  const proto::PendingChange& pending = table->pending();
+  std::set<std::string> checks(pending.checks().begin(), pending.checks().end());
+  for (const auto& not_null : pending.not_null()) checks.insert(not_null.check());
+  const std::set<uint32_t> columns(pending.columns().begin(), pending.columns().end());
+  erase_if(table->mutable_indexes(), [](const auto& index) { return index.filling(); });
+  erase_if(table->mutable_checks(),
+           [&](const auto& check) { return checks.contains(check.name()); });
+  erase_if(table->mutable_columns(),
+           [&](const auto& column) { return columns.contains(column.id()); });
 }
 
 absl::StatusOr<Table> Decode(const proto::Table& in) {
@@ -336,7 +332,6 @@ absl::StatusOr<Table> Decode(const proto::Table& in) {
   for (const proto::ForeignKey& key : in.foreign_keys()) {
     ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));
   }
-  if (in.has_pending()) table.pending = Decode(in.pending());
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
   return table;
 }
@@ -350,7 +345,8 @@ std::string EncodeTable(const Table& table) {
 }
 
 absl::StatusOr<Table> DecodeTable(absl::string_view bytes) {
-  ASSIGN_OR_RETURN(const proto::Table in, Parse<proto::Table>(bytes));
+  ASSIGN_OR_RETURN(proto::Table in, Parse<proto::Table>(bytes));
+  if (in.has_pending()) RollBackPendingChange(&in);
   return Decode(in);
 }
 

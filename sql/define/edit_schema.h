@@ -75,12 +75,15 @@ struct SchemaEdit {
 };
 
 struct EditContext {
-  // In the session's scope, which must name a temporary schema if the statement may create one.
-  const Catalog* catalog = nullptr;
+  const Catalog* catalog = nullptr;  // In the session's scope.
   const SessionFacts* session = nullptr;
   // Returns an unused id. Its error is passed on, so the caller can fetch more ids and try again.
   std::function<absl::StatusOr<TableId>(bool own_shards)> new_id = {};
   std::vector<Type> parameter_types = {};  // For the query of CREATE TABLE AS.
+  // Returns the name of the session's temporary schema. Called only to create a temporary object.
+  std::function<std::string()> temporary_schema = {};
+  // Other names of the initial database. "*" stands for all names that no database has.
+  std::vector<std::string> database_aliases = {};
 };
 
 // `statement` must hold a syntax::SchemaChange. Errors are those of PostgreSQL.

@@ -11,8 +11,7 @@
 namespace sql::define {
 
 void Editor::Publish() {
-  published_.push_back(
-      std::make_shared<const Catalog>(original().version(), Snapshot(), original().scope()));
+  published_.push_back(std::make_shared<const Catalog>(original().version(), Snapshot(), scope_));
 }
 
 const Table* Editor::Find(TableId id) const {
@@ -77,6 +76,16 @@ absl::StatusOr<Table*> Editor::Create(Table::Kind kind, std::string schema, std:
                           .columns = {},
                           .database = original().scope().database,
                           .owner = session().user()});
+}
+
+absl::StatusOr<std::string> Editor::UseTemporarySchema() {
+  if (!context_.temporary_schema) return NotSupported("a temporary object outside a session");
+  scope_.temporary_schema = context_.temporary_schema();
+  if (!catalog().HasSchema(scope_.temporary_schema)) {
+    RETURN_IF_ERROR(Create(Table::Kind::kSchema, "", scope_.temporary_schema).status());
+    Publish();
+  }
+  return scope_.temporary_schema;
 }
 
 Table* Editor::Edit(TableId id) {

@@ -22,7 +22,8 @@ namespace sql::define {
 class Editor {
  public:
   // `context` must outlive the editor.
-  explicit Editor(const EditContext* context) : context_(*context) {}
+  explicit Editor(const EditContext* context)
+      : context_(*context), scope_(context->catalog->scope()) {}
 
   const EditContext& context() const { return context_; }
   const SessionFacts& session() const { return *context_.session; }
@@ -49,6 +50,8 @@ class Editor {
   // Creates an object in the session's database, owned by its user.
   absl::StatusOr<Table*> Create(Table::Kind kind, std::string schema, std::string name,
                                 bool own_shards = false);
+  // Returns the name of the session's temporary schema, and creates the schema if it is missing.
+  absl::StatusOr<std::string> UseTemporarySchema();
   Table* Edit(TableId id);
   void Remove(TableId id) { removed_.insert(id); }
   void SetOwner(const syntax::RoleName& role, Table* object);
@@ -64,6 +67,7 @@ class Editor {
 
  private:
   const EditContext& context_;
+  NameScope scope_;
   std::vector<std::shared_ptr<const Catalog>> published_;
   std::map<TableId, Table> edited_;
   std::set<TableId> removed_;

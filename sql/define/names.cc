@@ -60,16 +60,6 @@ absl::StatusOr<CatalogObject> ResolveInSchema(const Editor& editor, ObjectKind k
                   type ? "type" : "relation", absl::StrJoin(name, "."));
 }
 
-absl::StatusOr<std::string> TemporarySchema(Editor* editor) {
-  const std::string& name = editor->original().scope().temporary_schema;
-  if (name.empty()) return NotSupported("a temporary object outside a client's session");
-  if (!editor->catalog().HasSchema(name)) {
-    RETURN_IF_ERROR(editor->Create(Table::Kind::kSchema, "", name).status());
-    editor->Publish();
-  }
-  return name;
-}
-
 }  // namespace
 
 ObjectKind KindOf(const Table& object) {
@@ -171,7 +161,7 @@ absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool tempor
     schema = *first;
   }
   if (schema == "pg_temp" || schema == catalog.scope().temporary_schema) {
-    return TemporarySchema(editor);
+    return editor->UseTemporarySchema();
   }
   ASSIGN_OR_RETURN(const CatalogObject found, Resolve(*editor, ObjectKind::kSchema, {schema}));
   if (!RefuseSystemObject(*found.table).ok()) {

@@ -97,16 +97,24 @@ void RemoveObject(const Table& object, Editor* editor) {
   }
 }
 
-absl::Status CheckDatabaseNameFree(const Editor& editor, const std::string& name) {
-  if (editor.catalog().FindDatabase(name) == nullptr && name != editor.session().database() &&
-      name != "template0" && name != "template1") {
-    return absl::OkStatus();
+absl::Status CheckDatabaseNameFree(const std::string& name, Editor* editor) {
+  const std::vector<std::string>& aliases = editor->context().database_aliases;
+  if (editor->catalog().FindDatabase(name) != nullptr || name == editor->session().database() ||
+      std::ranges::count(aliases, name) > 0 || name == "template0" || name == "template1") {
+    return Error(sqlstate::kDuplicateDatabase, "database ", Quoted(name), " already exists");
   }
-  return Error(sqlstate::kDuplicateDatabase, "database ", Quoted(name), " already exists");
+  if (std::ranges::count(aliases, "*") > 0) {
+    editor->result().notices.push_back(
+        {.sqlstate = sqlstate::kWarning,
+         .message =
+             absl::StrCat("the name ", Quoted(name), " no longer leads to database \"isochron\""),
+         .hint = "List the names that must lead there with --database-names."});
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
-  RETURN_IF_ERROR(CheckDatabaseNameFree(*editor, written.name));
+  RETURN_IF_ERROR(CheckDatabaseNameFree(written.name, editor));
   ASSIGN_OR_RETURN(Table* const database, editor->Create(Table::Kind::kDatabase, "", written.name));
   database->database = database->id;
   for (const syntax::StorageParameter& option : written.options) {

@@ -14,7 +14,8 @@
 namespace sql::define {
 
 absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name);
-absl::Status CheckDatabaseNameFree(const Editor& editor, const std::string& name);
+// Warns if clients could reach the initial database under this name until now.
+absl::Status CheckDatabaseNameFree(const std::string& name, Editor* editor);
 // Fails for the session's own database and the built-in ones. `verb` is "drop" or "rename".
 absl::Status CheckDatabaseUnused(const Editor& editor, const Table& database, const char* verb);
 absl::Status DropDatabase(const Table& database, Editor* editor);

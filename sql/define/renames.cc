@@ -99,7 +99,7 @@ absl::Status Apply(const AlterTable::RenameTable& action, Table* table, Editor* 
     return MoveIfFree(table->schema, action.to, table, editor);
   }
   RETURN_IF_ERROR(CheckDatabaseUnused(*editor, *table, "rename"));
-  RETURN_IF_ERROR(CheckDatabaseNameFree(*editor, action.to));
+  RETURN_IF_ERROR(CheckDatabaseNameFree(action.to, editor));
   table->name = action.to;
   return absl::OkStatus();
 }

@@ -14,11 +14,12 @@ using runtime::Task;
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
                    SystemViews* cluster_views, DatabaseOptions options)
-    : core_(std::make_unique<Core>(world, truetime, gateway, cluster_views, options)) {}
+    : core_(std::make_unique<Core>(this, world, truetime, gateway, cluster_views, options)) {}
 
 Database::~Database() = default;
 
 Task<void> Database::Close() {
+  co_await core_->temporary_schemas().Close();
   NodeShared::LoopPart& part = core_->shared().PartOfThisLoop();
   CHECK(part.sessions.empty());
   part.sizes = nullptr;

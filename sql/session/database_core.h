@@ -23,6 +23,7 @@
 #include "sql/session/long_texts.h"
 #include "sql/session/node_shared.h"
 #include "sql/session/statement_cache.h"
+#include "sql/session/temporary_schemas.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -31,8 +32,8 @@ namespace sql {
 
 class Database::Core {
  public:
-  Core(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-       SystemViews* cluster_views, DatabaseOptions options)
+  Core(Database* database, runtime::World* world, truetime::TrueTime* truetime,
+       txn::Gateway* gateway, SystemViews* cluster_views, DatabaseOptions options)
       : world_(*world),
         truetime_(*truetime),
         gateway_(*gateway),
@@ -45,10 +46,12 @@ class Database::Core {
         catalogs_(gateway, truetime, LeaseOverrun(world)),
         schema_(gateway, &catalogs_, options.table_shards),
         sizes_(options.row_counter, &catalogs_),
+        temporary_schemas_(database),
         internal_errors_(world->metrics().GetCounter(
             "isochron_sql_internal_errors_total",
             "Statements that ended with an internal error (XX000)", {})) {
     own_part_.sizes = &sizes_;
+    if (options.primary == nullptr) temporary_schemas_.StartSweeping();
     if (options.primary == nullptr) own_coordination_.emplace(world, truetime, gateway);
   }
 
@@ -61,6 +64,7 @@ class Database::Core {
   Coordination& coordination() {
     return own_coordination_ ? *own_coordination_ : options_.primary->core().coordination();
   }
+  TemporarySchemas& temporary_schemas() { return temporary_schemas_; }
   NodeShared& shared() { return *shared_; }
   LongTexts& long_texts() { return long_texts_; }
   RowIds& row_ids() { return shared_->row_ids(); }
@@ -103,6 +107,7 @@ class Database::Core {
   StatementCache statements_;
   CountedTables sizes_;
   std::optional<Coordination> own_coordination_;
+  TemporarySchemas temporary_schemas_;
   runtime::Counter& internal_errors_;
 };
 

@@ -50,13 +50,17 @@ std::optional<std::vector<std::string>> ParseSearchPath(absl::string_view text) 
   return names;
 }
 
-const std::shared_ptr<const Catalog>& ApplySearchPath(const std::shared_ptr<const Catalog>& catalog,
-                                                      const std::vector<std::string>& path) {
-  std::vector<std::string> schemas;
-  for (const std::string& name : path) {
-    if (catalog->HasSchema(name) && std::ranges::count(schemas, name) == 0) schemas.push_back(name);
+const std::shared_ptr<const Catalog>& SessionScope::Apply(
+    const std::shared_ptr<const Catalog>& catalog, const std::vector<std::string>& path) {
+  if (path != path_) {
+    scope_.search_path = path_ = path;
+    // The default role must not match the system schema of the same name.
+    if (user_ == "isochron") std::erase(scope_.search_path, "$user");
+    for (std::string& schema : scope_.search_path) {
+      if (schema == "$user") schema = user_;
+    }
   }
-  return schemas == catalog->search_path() ? catalog : catalog->WithSearchPath(schemas);
+  return scope_ == catalog->scope() ? catalog : catalog->WithScope(scope_);
 }
 
 absl::StatusOr<const Table*> ResolveTable(const Catalog& catalog, const syntax::Name& name,

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,11 +19,27 @@ namespace sql {
 // Returns the names in a list such as `"$user", public`, or nullopt on a syntax error.
 std::optional<std::vector<std::string>> ParseSearchPath(absl::string_view text);
 
-// Returns `catalog` as seen through `path`; the result lives as long as `catalog`. Unknown schemas
-// are skipped. So is "$user": roles have no schemas, and the default role isochron must not match
-// the system schema of that name.
-const std::shared_ptr<const Catalog>& ApplySearchPath(const std::shared_ptr<const Catalog>& catalog,
-                                                      const std::vector<std::string>& path);
+// The database, the search path and the temporary schema of one session.
+class SessionScope {
+ public:
+  SessionScope(TableId database, std::string user)
+      : user_(std::move(user)), scope_{.database = database, .search_path = {}} {}
+
+  TableId database() const { return scope_.database; }
+  // Empty until the session first creates a temporary object.
+  const std::string& temporary_schema() const { return scope_.temporary_schema; }
+  void set_temporary_schema(std::string name) { scope_.temporary_schema = std::move(name); }
+
+  // Returns `catalog` as the session sees it, given the value of search_path. The result lives as
+  // long as `catalog`.
+  const std::shared_ptr<const Catalog>& Apply(const std::shared_ptr<const Catalog>& catalog,
+                                              const std::vector<std::string>& path);
+
+ private:
+  const std::string user_;
+  std::vector<std::string> path_;  // The value of the setting from which `scope_` was made.
+  NameScope scope_;
+};
 
 // Fails with 42P01 if there is no such table or view.
 absl::StatusOr<const Table*> ResolveTable(const Catalog& catalog, const syntax::Name& name,

@@ -41,6 +41,9 @@ struct SessionOptions {
   std::string client_address = {};
   // The settings from the client's startup message, such as "timezone" and "datestyle".
   std::vector<std::pair<std::string, std::string>> settings = {};
+  TableId database_id = kInitialDatabase;  // The database that `database` names.
+  // See ClientServerOptions::database_names.
+  std::vector<std::string> database_aliases = {};
 };
 
 // Receives the results of statements, in the order of the protocol's messages. A call may wait, so

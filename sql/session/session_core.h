@@ -22,6 +22,7 @@
 #include "sql/session/held_results.h"
 #include "sql/session/portal.h"
 #include "sql/session/query_run.h"
+#include "sql/session/search_path.h"
 #include "sql/session/session.h"
 #include "sql/session/session_views.h"
 #include "sql/session/settings.h"
@@ -155,6 +156,14 @@ class Session::Core final : public SessionFacts {
   class DoRun;
   runtime::Task<absl::Status> Do(const syntax::Do* statement, ResultSink* sink);
 
+  // --- Defined in session_temporary.cc ---
+  // Returns the name of the session's temporary schema, which it chooses on the first call.
+  std::string TemporarySchema();
+  // Runs queries and schema changes, and discards their results and notices.
+  runtime::Task<absl::Status> RunSilently(std::string text, SqlTransaction* transaction);
+  runtime::Task<absl::Status> RunOnCommitActions(SqlTransaction* transaction);
+  runtime::Task<absl::Status> Discard(const syntax::Discard* discard, ResultSink* sink);
+
   // --- Defined in session_roles.cc ---
   runtime::Task<absl::Status> ChangeRole(const syntax::ChangeRole* change, ResultSink* sink);
   runtime::Task<absl::Status> WriteRole(SqlTransaction* transaction,
@@ -256,6 +265,8 @@ class Session::Core final : public SessionFacts {
 
   Database::Core& database_;
   const std::string database_name_;
+  const std::vector<std::string> database_aliases_;
+  mutable SessionScope scope_;
   SessionRecord record_;
   // The session's own stream, because a statement may compute beside the loop.
   mutable runtime::Random random_ = database_.world().random().Fork();

@@ -85,7 +85,7 @@ absl::Status Session::Core::CheckWritable(absl::string_view command) const {
 
 const std::shared_ptr<const Catalog>& Session::Core::VisibleCatalog() const {
   const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
-  return ApplySearchPath(catalog_, settings_.effects().search_path);
+  return scope_.Apply(catalog_, settings_.effects().search_path);
 }
 
 QueryEnvironment Session::Core::Environment() {
@@ -156,6 +156,9 @@ Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
 }
 
 Task<absl::Status> Session::Core::Commit(SqlTransaction* transaction) {
+  if (!scope_.temporary_schema().empty()) {
+    CO_RETURN_IF_ERROR(co_await RunOnCommitActions(transaction));
+  }
   if (transaction->id().has_value()) last_transaction_ = transaction->id();
   CO_ASSIGN_OR_RETURN(const std::optional<Timestamp> timestamp,
                       co_await transaction->Commit(&format_));

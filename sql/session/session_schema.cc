@@ -118,8 +118,11 @@ Task<absl::StatusOr<SchemaStep>> Session::Core::DefineStep(const BoundStatement*
   for (runtime::Duration waited{};; waited += kBusyTablePoll) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
     Migration& migration = transaction->migration();
-    const EditContext context{
-        .catalog = &catalog(), .session = this, .parameter_types = bound->types};
+    const EditContext context{.catalog = &catalog(),
+                              .session = this,
+                              .parameter_types = bound->types,
+                              .temporary_schema = [this] { return TemporarySchema(); },
+                              .database_aliases = database_aliases_};
     CO_ASSIGN_OR_RETURN(SchemaStep step, co_await migration.Define(bound->statement, context));
     const Table* const busy = migration.FindBusyTable(step);
     if (busy == nullptr) co_return step;

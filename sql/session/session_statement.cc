@@ -91,11 +91,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
                           node.name.empty() ? "CLOSE CURSOR ALL" : "CLOSE CURSOR", sink);
           },
           [&](const syntax::Explain&) { return Explain(bound, sink); },
-          [&](const syntax::Discard& discard) {
-            if (discard.kind == syntax::Discard::Kind::kSequences) calls_.ForgetSequences();
-            const bool all = discard.kind == syntax::Discard::Kind::kAll;
-            return Answer(all ? DiscardAll() : absl::OkStatus(), discard.tag, sink);
-          },
+          [&](const syntax::Discard& discard) { return Discard(&discard, sink); },
           [&](const syntax::Do& block) { return Do(&block, sink); },
           [&](const syntax::Unlisten&) { return sink->Complete("UNLISTEN"); },
           [&](const syntax::LockTable& lock) { return LockTables(&lock, sink); },
@@ -191,9 +187,13 @@ Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control
 }
 
 Task<absl::Status> Session::Core::CommitBlock() {
-  if (const absl::Status kept = co_await KeepHeldCursors(); !kept.ok()) {
+  absl::Status ready = co_await KeepHeldCursors();
+  if (ready.ok() && !scope_.temporary_schema().empty()) {
+    ready = co_await RunOnCommitActions(block_.transaction());
+  }
+  if (!ready.ok()) {
     RollBackBlock();
-    co_return kept;
+    co_return ready;
   }
   if (block_.transaction()->id().has_value()) last_transaction_ = block_.transaction()->id();
   const absl::StatusOr<std::optional<runtime::Timestamp>> timestamp =

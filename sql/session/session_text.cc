@@ -29,6 +29,8 @@ constexpr size_t kShownBytes = 1000;
 Session::Core::Core(Database::Core* database, SessionOptions options)
     : database_(*database),
       database_name_(std::move(options.database)),
+      database_aliases_(std::move(options.database_aliases)),
+      scope_(options.database_id, options.user),
       record_{.user = std::move(options.user),
               .application_name = std::move(options.application_name),
               .client_address = std::move(options.client_address),
@@ -51,6 +53,9 @@ Session::Core::Core(Database::Core* database, SessionOptions options)
 
 Session::Core::~Core() {
   ClosePortals();
+  if (!scope_.temporary_schema().empty() && !runtime::Executor::Current().crashing()) {
+    database_.temporary_schemas().Release(scope_.database(), scope_.temporary_schema());
+  }
   database_.Unregister(record_.process_id);
 }
 

@@ -31,7 +31,8 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
   for (const Made& made : plans_) {
     if (made.plan->catalog->version() != catalog->version()) break;
     if (made.parameters == parameters &&
-        made.plan->catalog->search_path() == catalog->search_path()) {
+        made.plan->catalog->scope().database == catalog->scope().database &&
+        made.plan->catalog->lookup_path() == catalog->lookup_path()) {
       return made.plan;
     }
   }

@@ -127,24 +127,35 @@ absl::Status ClientServer::CheckRoom(const SessionOptions& session) const {
   return SqlError(sqlstate::kTooManyConnections, "sorry, too many clients already");
 }
 
-absl::Status ClientServer::CheckDatabase(const std::string& name) {
-  const std::vector<std::string>& names = options_.database_names;
-  if (name == "isochron" || name == "postgres" || std::ranges::count(names, name) > 0) {
-    return absl::OkStatus();
+// The built-in names need no catalog, so an operator can log in while its shard is unavailable.
+Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session) {
+  const std::string& name = session->database;
+  const std::vector<std::string>& aliases = options_.database_names;
+  session->database_aliases = aliases;
+  if (name == "isochron" || std::ranges::count(aliases, name) > 0) co_return absl::OkStatus();
+  if (name == "postgres") {
+    session->database_id = kPostgresDatabase;
+    co_return absl::OkStatus();
   }
-  if (std::ranges::count(names, "*") == 0) {
-    return SqlError({.sqlstate = sqlstate::kInvalidDatabase,
-                     .message = absl::StrCat("database \"", name, "\" does not exist"),
-                     .hint = "A cluster has one database. Connect to \"isochron\"."});
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
+                      co_await database_.NewestCatalog());
+  if (const Table* const database = catalog->FindDatabase(name)) {
+    session->database_id = database->id;
+    co_return absl::OkStatus();
+  }
+  if (std::ranges::count(aliases, "*") == 0) {
+    co_return SqlError({.sqlstate = sqlstate::kInvalidDatabase,
+                        .message = absl::StrCat("database \"", name, "\" does not exist"),
+                        .hint = "Connect to \"isochron\", where you can run CREATE DATABASE."});
   }
   if (warned_names_.size() == kWarnedNamesMax) warned_names_.clear();
   if (warned_names_.insert(name).second) {
     world_.log().Write(runtime::Severity::kWarning, "sql.unknown_database",
                        {{"database", name},
-                        {"effect", "every database name leads to the same tables"},
+                        {"effect", "the name leads to the database isochron"},
                         {"remedy", "list the names in use with --database-names"}});
   }
-  return absl::OkStatus();
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions options,
@@ -153,11 +164,16 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
       &welcoming_,
       runtime::WithDeadline(
           deadline, Authenticate(channel, options.user, &options_.access, &database_, &secrets_)));
+  absl::Status found;
+  if (admitted.ok()) {
+    found = co_await runtime::Under(&welcoming_,
+                                    runtime::WithDeadline(deadline, FindDatabase(&options)));
+  }
   // Only sessions count against the limit, so clients that never log in cannot use it up.
   if (admitted.ok()) admitted = CheckRoom(options);
   if (admitted.ok()) {
     channel->out().AuthenticationOk();
-    admitted = CheckDatabase(options.database);
+    admitted = found;
   }
   if (!admitted.ok()) refused_.Add();
   CO_RETURN_IF_ERROR(InTime(admitted));

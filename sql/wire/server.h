@@ -57,8 +57,8 @@ struct ClientServerOptions {
   // Limits one message, and thus a statement or its parameters. Larger messages fail with 54000.
   // The default admits a bytea of 256 MB in hexadecimal.
   size_t message_bytes_max = size_t{513} << 20;
-  // Names of the database besides "isochron" and "postgres"; others are refused with 3D000. With
-  // "*" among them every name is accepted, and a warning is logged.
+  // Aliases of the database "isochron". With "*" among them, every name that no database has is an
+  // alias, and a warning is logged.
   std::vector<std::string> database_names = {"*"};
 };
 
@@ -105,7 +105,8 @@ class ClientServer {
   static runtime::Task<size_t> TellEach(SessionLoop* loop, void (Conversation::*order)());
   runtime::Task<void> TellAll(void (Conversation::*order)());
   absl::Status CheckRoom(const SessionOptions& session) const;
-  absl::Status CheckDatabase(const std::string& name);
+  // Resolves the name of the database. Fails with 3D000 if there is none.
+  runtime::Task<absl::Status> FindDatabase(SessionOptions* session);
   // Waits for all clients to disconnect. Returns false on timeout.
   runtime::Task<bool> AllLeft(runtime::Duration timeout);
 
