@@ -33,6 +33,7 @@ void RunSqlRebalanceScenario(simulated::Universe* universe);
 void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
+void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 
 }  // namespace simulation

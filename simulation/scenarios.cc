@@ -67,6 +67,8 @@ const std::vector<Scenario>& Scenarios() {
       {"sql-schema",
        "an index and a column are added and dropped under writes: rows and index agree",
        RunSqlSchemaScenario},
+      {"sql-migrate", "transactions change the schema under writes: all or nothing, no write lost",
+       RunSqlMigrateScenario},
   };
   return *scenarios;
 }

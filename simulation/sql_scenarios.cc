@@ -19,6 +19,9 @@
 //
 // sql-schema: indexes and a column are added and dropped during writes. In every snapshot the rows
 // and indexes agree, and no column is partly added (SC-VERSIONED).
+//
+// sql-migrate: transactions add and drop indexes, constraints, columns and tables during writes.
+// Each is visible whole or not at all, and no build misses a write (SC-BUILD, SC-CLAIM).
 #include <functional>
 #include <optional>
 
@@ -36,6 +39,7 @@
 #include "workload/sql_appends.h"
 #include "workload/sql_bank.h"
 #include "workload/sql_meddler.h"
+#include "workload/sql_migrations.h"
 #include "workload/sql_schema.h"
 
 namespace simulation {
@@ -238,6 +242,25 @@ void RunSqlSchemaScenario(Universe* universe) {
   Live(universe, &cluster, &schema, OpenAndWork(&schema));
   universe->Note(schema.figures().writes);
   universe->Note(schema.figures().changes);
+}
+
+void RunSqlMigrateScenario(Universe* universe) {
+  ServerCluster cluster(universe);
+  SessionConnector connector(universe);
+  Random& random = universe->random();
+  workload::SqlMigrations migrations(random.Fork(), &connector,
+                                     {.rows = OneOf<int>(&random, {4, 20}),
+                                      .writers = static_cast<int>(random.Uniform(2, 4)),
+                                      .auditors = 1,
+                                      .changers = static_cast<int>(random.Uniform(1, 2)),
+                                      .shards = static_cast<int>(random.Uniform(1, 2)),
+                                      .patience = kPatience});
+  cluster.Open();
+  cluster.Begin(migrations.Open());
+  cluster.DemandEnd("the tables cannot be made although nothing has happened");
+  Live(universe, &cluster, &migrations, migrations.Work());
+  universe->Note(migrations.figures().writes);
+  universe->Note(migrations.figures().changes);
 }
 
 }  // namespace simulation

@@ -23,5 +23,6 @@ add_floor(
     holders.cc
     references.cc
     rewrites.cc
+    sql_migrations.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings)

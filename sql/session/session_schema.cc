@@ -53,6 +53,14 @@ absl::Status CheckNotInUse(const SchemaStep& step, absl::string_view command,
   return absl::OkStatus();
 }
 
+// Whether the step changes something, but only objects that the transaction has created.
+bool ChangesOnlyNewObjects(const SchemaStep& step, const Catalog& committed) {
+  const auto is_new = [&committed](TableId id) { return committed.FindTable(id) == nullptr; };
+  return !step.changes.empty() && step.edit.notices.empty() &&
+         std::ranges::all_of(step.affected, is_new) &&
+         std::ranges::all_of(step.changes, is_new, &CatalogChanges::value_type::first);
+}
+
 // Makes later changes of the same tables wait, instead of failing at their commit.
 Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* transaction) {
   bool locked = false;
@@ -114,16 +122,27 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
 
 Task<absl::StatusOr<SchemaStep>> Session::Core::DefineStep(const BoundStatement* bound,
                                                            SqlTransaction* transaction) {
+  const auto define = [&] {
+    return transaction->migration().Define(
+        bound->statement, {.catalog = &catalog(),
+                           .session = this,
+                           .parameter_types = bound->types,
+                           .temporary_schema = [this] { return TemporarySchema(); },
+                           .database_aliases = database_aliases_});
+  };
+  // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
+  if (transaction->begun() && !transaction->migration().catalog().changes().empty()) {
+    const TransactionCatalog& known = transaction->migration().catalog();
+    catalog_ = known.current();
+    absl::StatusOr<SchemaStep> step = co_await define();
+    if (step.ok() && ChangesOnlyNewObjects(*step, *known.committed())) co_return step;
+    if (step.ok()) transaction->migration().Discard(*step);
+  }
   const std::optional<runtime::Duration> timeout = settings_.effects().lock_timeout;
   for (runtime::Duration waited{};; waited += kBusyTablePoll) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
     Migration& migration = transaction->migration();
-    const EditContext context{.catalog = &catalog(),
-                              .session = this,
-                              .parameter_types = bound->types,
-                              .temporary_schema = [this] { return TemporarySchema(); },
-                              .database_aliases = database_aliases_};
-    CO_ASSIGN_OR_RETURN(SchemaStep step, co_await migration.Define(bound->statement, context));
+    CO_ASSIGN_OR_RETURN(SchemaStep step, co_await define());
     const Table* const busy = migration.FindBusyTable(step);
     if (busy == nullptr) co_return step;
     migration.Discard(step);
