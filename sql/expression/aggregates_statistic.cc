@@ -166,6 +166,30 @@ std::optional<double> Determination(const Moments& m) {
   return m.square_y == 0 ? 1 : m.product * m.product / (m.square_x * m.square_y);
 }
 
+template <double Moments::* kSum>
+std::optional<double> MomentOf(const Moments& m) {
+  return m.*kSum;
+}
+template <double Moments::* kSum>
+std::optional<double> MeanOf(const Moments& m) {
+  return m.*kSum / m.count;
+}
+
+class CountPairs : public Accumulator {
+ public:
+  explicit CountPairs(const Aggregate&) {}
+
+  absl::Status Add(Values values) override {
+    count_ += !values[0].is_null() && !values[1].is_null();
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Finish() override { return Datum(count_); }
+  size_t bytes() const override { return sizeof(*this); }
+
+ private:
+  int64_t count_ = 0;
+};
+
 constexpr AggregateEntry kStatisticAggregates[] = {
     {"variance(int2) numeric", Make<DecimalSpread<Spread::kSampleVariance>>},
     {"variance(int4) numeric", Make<DecimalSpread<Spread::kSampleVariance>>},
@@ -204,6 +228,12 @@ constexpr AggregateEntry kStatisticAggregates[] = {
     {"regr_slope(float8, float8) float8", Make<OfPairs<Slope>>},
     {"regr_intercept(float8, float8) float8", Make<OfPairs<Intercept>>},
     {"regr_r2(float8, float8) float8", Make<OfPairs<Determination>>},
+    {"regr_avgx(float8, float8) float8", Make<OfPairs<MeanOf<&Moments::sum_x>>>},
+    {"regr_avgy(float8, float8) float8", Make<OfPairs<MeanOf<&Moments::sum_y>>>},
+    {"regr_sxx(float8, float8) float8", Make<OfPairs<MomentOf<&Moments::square_x>>>},
+    {"regr_syy(float8, float8) float8", Make<OfPairs<MomentOf<&Moments::square_y>>>},
+    {"regr_sxy(float8, float8) float8", Make<OfPairs<MomentOf<&Moments::product>>>},
+    {"regr_count(float8, float8) int8", Make<CountPairs>},
 };
 
 }  // namespace

@@ -58,6 +58,26 @@ absl::StatusOr<Datum> MatchFirstPlain(const std::string& text, const std::string
   return MatchFirst(text, pattern, "");
 }
 
+// Implements regexp_matches(). Each row is itself an array, which the type text[] of the call cannot
+// express. The planner knows this, and the function is stable so that it never becomes a constant.
+absl::StatusOr<Array> MatchEach(const std::string& text, const std::string& pattern,
+                                Arguments arguments) {
+  std::string flags = arguments.size() > 2 ? arguments[2].text() : "";
+  const bool all = TakeGlobal(&flags);
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, flags));
+  ArrayBuilder rows;
+  do {
+    ASSIGN_OR_RETURN(const bool found, matcher.Next());
+    if (!found) break;
+    ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, matcher.Captures());
+    ArrayBuilder row;
+    for (size_t i = groups.size() > 1 ? 1 : 0; i < groups.size(); ++i)
+      RETURN_IF_ERROR(row.Add(TextOf(groups[i])));
+    RETURN_IF_ERROR(rows.Add(Datum(row.Finish())));
+  } while (all);
+  return rows.Finish();
+}
+
 // Returns the first capture group, or the whole match if the pattern has no groups.
 absl::StatusOr<Datum> SubstringOfMatch(const std::string& text, const std::string& pattern) {
   ASSIGN_OR_RETURN(const RegexMatcher::Groups groups, FirstCaptures(text, pattern, ""));
@@ -317,6 +337,7 @@ absl::StatusOr<std::string> SimilarPatternPlain(const std::string& pattern) {
 constexpr FunctionEntry kRegexFunctions[] = {
     {"regexp_match(text, text) text[]", Wrap<MatchFirstPlain>},
     {"regexp_match(text, text, text) text[]", Wrap<MatchFirst>},
+    {"regexp_matches(text, text, text?) setof text", Wrap<MatchEach>, kStable},
     {"regexp_like(text, text) bool", Wrap<MatchesPlain>},
     {"regexp_like(text, text, text) bool", Wrap<MatchesWithFlags>},
     {"regexp_substr(text, text, int4?, int4?, text?, int4?) text", Wrap<TextOfNthMatch>},

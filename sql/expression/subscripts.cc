@@ -103,7 +103,7 @@ absl::StatusOr<Array> Covering(const Array& array, Box box) {
   for (const Extent& extent : box) {
     if (extent.first == kOmitted || extent.last == kOmitted)
       return SubscriptError("array slice subscript must provide both boundaries");
-    if (extent.first > extent.last)
+    if (!old.empty() && extent.first > extent.last)
       return SubscriptError("upper bound cannot be less than lower bound");
   }
   if (IsWithin(box, old)) return array;
@@ -113,7 +113,7 @@ absl::StatusOr<Array> Covering(const Array& array, Box box) {
               std::max(box[0].last, UpperBoundOf(old[0]))};
   ArrayShape shape;
   for (const auto& [first, last] : box) {
-    shape.push_back({static_cast<int32_t>(std::min<int64_t>(last - first + 1, INT32_MAX)),
+    shape.push_back({static_cast<int32_t>(std::clamp<int64_t>(last - first + 1, -1, INT32_MAX)),
                      static_cast<int32_t>(first)});
   }
   ASSIGN_OR_RETURN(const size_t count, ElementCountOf(shape));
@@ -131,6 +131,7 @@ absl::StatusOr<Datum> AssignInArray(const Datum& old, const Datum& value, bool s
   ASSIGN_OR_RETURN(const Box box, BoxOf(arguments, 3, slice, ShapeOf(array)));
   if (slice && value.is_null()) return old;
   ASSIGN_OR_RETURN(Array changed, Covering(array, box));
+  if (changed.elements.empty()) return Datum(std::move(changed));
   const std::vector<int64_t> positions = PositionsOf(box, ShapeOf(changed));
   if (slice && value.array().elements.size() < positions.size())
     return SubscriptError("source array too small");

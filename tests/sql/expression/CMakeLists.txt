@@ -19,3 +19,5 @@ add_test(NAME sql_functions_differential
                  $<TARGET_FILE:statement_shell> 1 2000)
 set_tests_properties(sql_functions_differential PROPERTIES LABELS sql/expression TIMEOUT 600
                                                            SKIP_RETURN_CODE 77)
+
+add_node_test(sql.values_as_in_postgresql differential/values_test.py 1 400)

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "sql/types/enum_value.h"
+#include "sql/types/format.h"
 #include "tests/sql/rows/random_rows.h"
 
 namespace sql {
@@ -57,10 +59,41 @@ TEST(KeyDatum, KeepTheScaleThatAColumnHas) {
   for (int i = 0; i < 100; ++i) EXPECT_TRUE(KeyHasAll(price, RandomDatum(price, &random)));
 }
 
-TEST(KeyDatum, ArraysAreNotAllowedInKeys) {
+TEST(KeyDatum, JsonAndRecordsAreNotAllowedInKeys) {
   for (const Type& type : KeyTypes()) EXPECT_TRUE(IsKeyType(type)) << type;
-  for (const Type& type : OtherTypes()) EXPECT_FALSE(IsKeyType(type)) << type;
-  EXPECT_FALSE(IsKeyType({TypeId::kJsonb}));
+  EXPECT_FALSE(IsKeyType(kJsonType));
+  EXPECT_FALSE(IsKeyType({TypeId::kRecord, /*array=*/true}));
+}
+
+void ExpectAscendingKeys(const Type& type, const std::vector<std::string>& texts) {
+  storage::Key previous;
+  for (const std::string& text : texts) {
+    const storage::Key key = KeyOf(type, {}, FromText(type, text, {}).value());
+    EXPECT_LT(previous, key) << text;
+    storage::KeyReader reader(key);
+    EXPECT_EQ(ToText(type, TakeFromKey(type, {}, &reader).value(), {}), text);
+    previous = key;
+  }
+}
+
+TEST(KeyDatum, NestedValuesSortAsInPostgreSQL) {
+  ExpectAscendingKeys(kJsonbType, {"[]", "null", R"("a")", "2", "10", "false", "[9]", "[[]]",
+                                   "[1, 1]", "{}", R"({"aa": 1})", R"({"b": 1})"});
+  ExpectAscendingKeys(ArrayTypeOf(kIntegerType),
+                      {"{}", "[0:0]={1}", "{1}", "{{1}}", "{1,2}", "{1,NULL}", "{2}"});
+  ExpectAscendingKeys({TypeId::kNumRange}, {"empty", "(,1)", "[1,2)", "[1,2]", "[1,)", "(1,2)"});
+}
+
+TEST(KeyDatum, EnumLabelsFitAnywhere) {
+  runtime::Random random(4);
+  TypeDefinition definition{.kind = TypeDefinition::Kind::kEnum};
+  for (size_t count = 0; count < 1500; ++count) {
+    const size_t places[] = {0, count, count / 2, random.Next() % (count + 1)};
+    ASSERT_TRUE(InsertEnumLabel(std::to_string(count), places[count % 4], &definition.labels).ok());
+  }
+  std::vector<std::string> names;
+  for (const EnumLabel& label : definition.labels) names.push_back(label.name);
+  ExpectAscendingKeys(DefinedType(definition), names);
 }
 
 }  // namespace

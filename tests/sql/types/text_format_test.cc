@@ -220,7 +220,13 @@ TEST(TextFormatTest, ByteaEscaped) {
   EXPECT_EQ(ToText(TypeOf("bytea"), Value("bytea", "\\x615c01ff"), options), "a\\\\\\001\\377");
 }
 
-TEST(TextFormatTest, JsonbIsNotSupported) { EXPECT_FALSE(FindType("jsonb")); }
+TEST(TextFormatTest, JsonbHasItsDocumentedStoredForm) {
+  using std::string_literals::operator""s;
+  const absl::StatusOr<Datum> value = FromText(kJsonbType, R"({"a": 0, "a": true})", {});
+  ASSERT_TRUE(value.ok()) << value.status();
+  EXPECT_EQ(value->text(), "\5\1a\3t\3\0\0\0\5\0\0\0\2\0\0\0\1\0\0\0"s);
+  EXPECT_EQ(ToText(kJsonbType, *value, {}), R"({"a": true})");
+}
 
 TEST(Utf8Test, RefusesInvalidSequences) {
   for (const std::string& good : {"", "plain", "äöü€😀", "exactly eight bytes and more äöü"}) {
