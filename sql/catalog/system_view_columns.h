@@ -232,6 +232,9 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "backend_start timestamptz, xact_start timestamptz, query_start timestamptz, state_change "
      "timestamptz, wait_event_type text, wait_event text, state text, backend_xid int8, "
      "backend_xmin int8, query_id int8, query text, backend_type text"},
+    {12190, "pg_catalog", "pg_stat_progress_copy",
+     "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, "
+     "bytes_total int8, tuples_processed int8, tuples_excluded int8"},
     {12013, "information_schema", "schemata",
      "catalog_name name, schema_name name, schema_owner name, default_character_set_catalog "
      "name, default_character_set_schema name, default_character_set_name name, sql_path text"},

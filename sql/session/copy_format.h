@@ -25,8 +25,6 @@ struct CopyOptions {
   char escape = '"';
   bool header = false;
   bool match_header = false;  // Whether the option HEADER MATCH was given.
-  // With FREEZE, other sessions may see the rows before the transaction block ends.
-  bool freeze = false;
 };
 // Parses and checks the options as PostgreSQL does. Fails with 42601, 22023 or 0A000.
 absl::StatusOr<CopyOptions> ReadCopyOptions(const syntax::Copy& copy);

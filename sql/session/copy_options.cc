@@ -73,7 +73,8 @@ absl::Status ReadOption(const std::string& name, const std::string& value, CopyO
   } else if (name == "header") {
     ASSIGN_OR_RETURN(options->header, BooleanOption(name, value));
   } else if (name == "freeze") {
-    ASSIGN_OR_RETURN(options->freeze, BooleanOption(name, value));
+    // A hint for PostgreSQL's vacuum. Rows here never need freezing.
+    RETURN_IF_ERROR(BooleanOption(name, value).status());
   } else if (name == "encoding") {
     if (!absl::EqualsIgnoreCase(value, "utf8") && !absl::EqualsIgnoreCase(value, "utf-8")) {
       return NotSupported(absl::StrCat("COPY in the encoding ", value));

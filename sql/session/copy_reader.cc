@@ -12,8 +12,8 @@
 namespace sql {
 namespace {
 
-// The maximum size of one row in bytes.
-constexpr size_t kRecordMax = 64 << 20;
+// The maximum size of one row in bytes. It admits the largest bytea in hexadecimal.
+constexpr size_t kRecordMax = size_t{600} << 20;
 constexpr absl::string_view kSignature("PGCOPY\n\xff\r\n\0", 11);
 
 int HexDigit(char c) {

@@ -25,6 +25,15 @@ namespace sql {
 
 class CountedTables;
 
+// A session's entry in pg_stat_progress_copy.
+struct CopyProgress {
+  bool running = false;
+  bool from = false;
+  int64_t relation = 0;
+  int64_t bytes = 0;
+  int64_t rows = 0;
+};
+
 // A session's entry in isochron.sessions and pg_stat_activity.
 struct SessionRecord {
   int32_t process_id = 0;
@@ -36,6 +45,8 @@ struct SessionRecord {
   runtime::Timestamp since = runtime::Timestamp::Min();  // When `state` last changed.
   runtime::Timestamp connected = runtime::Timestamp::Min();
   std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
+  std::string database = {};
+  CopyProgress copy = {};
   // Call these only on the session's loop, and never through a copy of the record.
   std::function<void()> cancel = {};
   std::function<void()> terminate = {};

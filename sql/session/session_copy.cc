@@ -1,13 +1,15 @@
 // Runs COPY FROM STDIN and COPY TO STDOUT.
 //
-// Outside a transaction block, data is committed in parts of about half the transaction size limit.
-// Inside a block, all data belongs to the block, unless FREEZE allows committing it early.
+// COPY FROM first receives all rows, which spill to disk, and then inserts them as one statement.
+// A slow client therefore holds no locks, and the statement can be retried after a conflict.
 #include <algorithm>
-#include <limits>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/row_store.h"
 #include "sql/session/copy_format.h"
 #include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
@@ -26,20 +28,52 @@ struct CopyTarget {
 
 namespace {
 
-// A cursor over rows in memory, which must outlive it.
-class GivenRows final : public Cursor {
+// Reads the received rows, and leaves them in place for another attempt.
+class ReceivedRows final : public Cursor {
  public:
-  explicit GivenRows(absl::Span<const Row> rows) : rows_(rows) {}
+  ReceivedRows(const RowStore* rows, CopyProgress* progress) : rows_(*rows), progress_(*progress) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    const absl::Span<const Row> next = rows_.subspan(0, kBatchRows);
-    rows_.remove_prefix(next.size());
-    co_return Batch(next.begin(), next.end());
+    ShowProgress();
+    co_return CollectBatch(rows_.size() - next_, [this]() -> absl::StatusOr<Row> {
+      ASSIGN_OR_RETURN(const Row* const row, reader_.Get(next_++));
+      return *row;
+    });
   }
 
  private:
-  absl::Span<const Row> rows_;
+  void ShowProgress() {
+    const runtime::OnLoop on_loop;
+    progress_.rows = static_cast<int64_t>(next_);
+  }
+
+  const RowStore& rows_;
+  RowStore::Reader reader_{&rows_};
+  CopyProgress& progress_;
+  size_t next_ = 0;
 };
+
+Task<absl::Status> ReceiveRows(ResultSink* sink, CopyReader* reader, RowStore* rows,
+                               CopyProgress* progress) {
+  constexpr size_t kSliceBytes = 16 << 10;  // A client may send all its data in one message.
+  std::vector<Row> parsed;
+  const auto store = [&]() -> absl::Status {
+    for (Row& row : parsed) RETURN_IF_ERROR(rows->Add(std::move(row)));
+    parsed.clear();
+    return runtime::CheckInterrupt();
+  };
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const std::optional<std::string> piece, co_await sink->CopyData());
+    if (!piece.has_value()) break;
+    for (size_t at = 0; at < piece->size(); at += kSliceBytes) {
+      CO_RETURN_IF_ERROR(reader->Add(absl::string_view(*piece).substr(at, kSliceBytes), &parsed));
+      CO_RETURN_IF_ERROR(store());
+    }
+    progress->bytes += std::ssize(*piece);
+  }
+  CO_RETURN_IF_ERROR(reader->Finish(&parsed));
+  co_return store();
+}
 
 absl::StatusOr<CopyTarget> FindCopyTarget(const syntax::Copy& copy,
                                           const std::shared_ptr<const Catalog>& catalog) {
@@ -49,7 +83,8 @@ absl::StatusOr<CopyTarget> FindCopyTarget(const syntax::Copy& copy,
                    ResolveTable(*catalog, copy.table.name, copy.position));
   CopyTarget target{.table = table->id, .name = table->name};
   for (const Column& column : table->columns) {
-    if (copy.columns.empty() && !column.hidden) target.columns.push_back(column);
+    if (copy.columns.empty() && !column.hidden && !column.generated())
+      target.columns.push_back(column);
   }
   for (const std::string& name : copy.columns) {
     target.columns.push_back(table->columns[*table->FindColumn(name)]);
@@ -72,7 +107,7 @@ absl::StatusOr<PlannedStatement> PlanCopyInto(const CopyTarget& target,
     if (now == table->columns.end() || now->type != column.type) {
       return SqlError(sqlstate::kUndefinedColumn,
                       absl::StrCat("column \"", column.name, "\" of relation \"", target.name,
-                                   "\" was dropped during COPY"));
+                                   "\" was dropped or changed during COPY"));
     }
     copy.columns.push_back(now->name);
   }
@@ -104,13 +139,14 @@ syntax::Select SelectAll(const syntax::Copy& copy) {
 // The state of a running COPY FROM.
 struct Session::Core::Loading {
   CopyTarget target;
-  // The current estimate of how many rows fit into one transaction.
-  size_t rows_max = std::numeric_limits<size_t>::max();
-  uint64_t written = 0;
+  MemoryBudget memory;
+  RowStore rows{&memory};
 };
 
 Task<absl::Status> Session::Core::Copy(const BoundStatement* bound, ResultSink* sink) {
   const auto& copy = std::get<syntax::Copy>(bound->statement->node);
+  record_.copy = {.running = true, .from = copy.from};
+  const absl::Cleanup ended = [this] { record_.copy = {}; };
   if (copy.from) co_return co_await CopyFrom(&copy, sink);
   CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(copy));
   BoundStatement query;
@@ -147,104 +183,55 @@ Task<absl::Status> Session::Core::CopyTo(const syntax::Copy* copy, const BoundSt
   if (!format.binary && !header.empty()) {
     CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::exchange(header, {})));
   }
-  uint64_t rows = 0;
+  if (copy->query == nullptr && !run->plan().relations.empty())
+    record_.copy.relation = static_cast<int64_t>(run->plan().relations[0].value());
   while (!batch.empty()) {
     for (const Row& row : batch) {
-      CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::exchange(header, {}) + writer.Write(row)));
+      std::string data = std::exchange(header, {}) + writer.Write(row);
+      record_.copy.bytes += std::ssize(data);
+      CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::move(data)));
     }
-    rows += batch.size();
+    record_.copy.rows += std::ssize(batch);
     CO_ASSIGN_OR_RETURN(batch, co_await run->Next());
   }
   if (std::string trailer = header + writer.Trailer(); !trailer.empty()) {
     CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::move(trailer)));
   }
   CO_RETURN_IF_ERROR(co_await sink->EndCopyOut());
-  co_return co_await sink->Complete(absl::StrCat("COPY ", rows));
+  co_return co_await sink->Complete(absl::StrCat("COPY ", record_.copy.rows));
 }
 
 Task<absl::Status> Session::Core::CopyFrom(const syntax::Copy* copy, ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(*copy));
   CO_RETURN_IF_ERROR(CheckWritable("COPY FROM"));
-  if (!options.freeze || !block_.open()) co_return co_await Load(copy, &options, sink);
-  // With FREEZE, commit the block so far, load the rows, and then open a new block.
-  if (block_.transaction()->begun()) {
-    Warn("00000", "COPY WITH (FREEZE) commits what the transaction has done before");
-  }
-  const bool is_explicit = block_.is_explicit();
-  CO_RETURN_IF_ERROR(co_await CommitBlock());
-  const absl::Status loaded = co_await Load(copy, &options, sink);
-  block_.Open(is_explicit, WriteOptions());
-  co_return loaded;
-}
-
-Task<absl::Status> Session::Core::Load(const syntax::Copy* copy, const CopyOptions* options,
-                                       ResultSink* sink) {
   CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
   CO_ASSIGN_OR_RETURN(CopyTarget target, FindCopyTarget(*copy, VisibleCatalog()));
   std::vector<CopyColumn> columns;
   for (const Column& column : target.columns) columns.push_back({column.name, column.type});
   CO_RETURN_IF_ERROR(ApplyColumnOptions(*copy, &columns));
+  record_.copy.relation = static_cast<int64_t>(target.table.value());
   CO_RETURN_IF_ERROR(co_await sink->BeginCopyIn(
-      {.binary = options->format == CopyOptions::Format::kBinary, .columns = columns.size()}));
-  CopyReader reader(*options, std::move(columns), &format_);
-  Loading loading{.target = std::move(target)};
-  const size_t part_bytes = database_.gateway().options().write_bytes_max / 2;
-  std::vector<Row> rows;
-  size_t bytes = 0;
-  while (true) {
-    CO_ASSIGN_OR_RETURN(const std::optional<std::string> piece, co_await sink->CopyData());
-    if (!piece.has_value()) break;
-    CO_RETURN_IF_ERROR(reader.Add(*piece, &rows));
-    bytes += piece->size();
-    if (bytes < part_bytes) continue;
-    CO_RETURN_IF_ERROR(co_await Write(&loading, &rows));
-    rows.clear();
-    bytes = 0;
-  }
-  CO_RETURN_IF_ERROR(reader.Finish(&rows));
-  CO_RETURN_IF_ERROR(co_await Write(&loading, &rows));
-  progress_.rows_copied = 0;
-  co_return co_await sink->Complete(absl::StrCat("COPY ", loading.written));
+      {.binary = options.format == CopyOptions::Format::kBinary, .columns = columns.size()}));
+  CopyReader reader(options, std::move(columns), &format_);
+  Loading loading{.target = std::move(target), .memory = MemoryBudget(Environment().memory)};
+  CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &loading.rows, &record_.copy));
+  const Work work = [this, &loading](SqlTransaction* transaction, ResultSink*) {
+    return InsertRows(&loading, transaction);
+  };
+  if (!loading.rows.empty())
+    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, /*sink=*/nullptr));
+  co_return co_await sink->Complete(absl::StrCat("COPY ", loading.rows.size()));
 }
 
-// Writes the rows. Outside a block, it uses several transactions if they do not fit into one.
-Task<absl::Status> Session::Core::Write(Loading* loading, const std::vector<Row>* rows) {
-  for (size_t begin = 0; begin < rows->size();) {
-    const size_t count = std::min(rows->size() - begin, loading->rows_max);
-    const Work work = [this, loading, rows, begin, count](SqlTransaction* transaction,
-                                                          ResultSink*) {
-      return InsertRows(loading, rows->data() + begin, count, transaction);
-    };
-    absl::Status status = co_await Transact(work, /*writes=*/true, /*sink=*/nullptr);
-    if (status.ok()) {
-      loading->written += count;
-      if (!block_.open()) progress_.rows_copied = loading->written;
-      begin += count;
-    } else if (!absl::IsResourceExhausted(status) || count == 1) {
-      co_return status;
-    } else if (block_.open()) {
-      co_return SqlError(
-          {.sqlstate = sqlstate::kLimitExceeded,
-           .message = "the rows exceed the size limit of a transaction",
-           .detail = ReportOf(status).message,
-           .hint = "Run COPY outside of a transaction block, or WITH (FREEZE) if others may see "
-                   "the rows at once."});
-    } else {
-      loading->rows_max = count / 2;
-    }
-  }
-  co_return absl::OkStatus();
-}
-
-Task<absl::Status> Session::Core::InsertRows(const Loading* loading, const Row* rows, size_t count,
-                                             SqlTransaction* transaction) {
+Task<absl::Status> Session::Core::InsertRows(const Loading* loading, SqlTransaction* transaction) {
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
-  CO_ASSIGN_OR_RETURN(PlannedStatement planned, PlanCopyInto(loading->target, catalog_));
+  CO_ASSIGN_OR_RETURN(PlannedStatement planned, PlanCopyInto(loading->target, VisibleCatalog()));
+  for (const TableId relation : planned.relations) transaction->Use(relation);
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   HideWritesFromPortals(*transaction);
   QueryRun run(std::make_shared<const PlannedStatement>(std::move(planned)), transaction,
                Environment(), {});
-  CO_RETURN_IF_ERROR(run.Open(std::make_unique<GivenRows>(absl::MakeSpan(rows, count))));
+  CO_RETURN_IF_ERROR(run.Open(std::make_unique<ReceivedRows>(&loading->rows, &record_.copy)));
   for (bool more = true; more;) {
     CO_ASSIGN_OR_RETURN(const Batch batch, co_await run.Next());
     more = !batch.empty();

@@ -250,11 +250,7 @@ class Session::Core final : public SessionFacts {
                                      const CopyOptions* options, SqlTransaction* transaction,
                                      ResultSink* sink);
   runtime::Task<absl::Status> CopyFrom(const syntax::Copy* copy, ResultSink* sink);
-  runtime::Task<absl::Status> Load(const syntax::Copy* copy, const CopyOptions* options,
-                                   ResultSink* sink);
-  runtime::Task<absl::Status> Write(Loading* loading, const std::vector<Row>* rows);
-  runtime::Task<absl::Status> InsertRows(const Loading* loading, const Row* rows, size_t count,
-                                         SqlTransaction* transaction);
+  runtime::Task<absl::Status> InsertRows(const Loading* loading, SqlTransaction* transaction);
 
   // --- Defined in session_explain.cc ---
   struct Measured;
@@ -283,8 +279,7 @@ class Session::Core final : public SessionFacts {
 
   // The effects of the current request (a text, or a batch up to Sync) that an error cannot undo.
   struct Progress {
-    bool lasting = false;      // The request has committed something, or may have.
-    uint64_t rows_copied = 0;  // Committed by a COPY that has not finished.
+    bool lasting = false;  // The request has committed something, or may have.
   };
   Progress progress_;
   WaitingCalls calls_{&database_, &settings_, &block_, &notices_};

@@ -34,7 +34,8 @@ Session::Core::Core(Database::Core* database, SessionOptions options)
       record_{.user = std::move(options.user),
               .application_name = std::move(options.application_name),
               .client_address = std::move(options.client_address),
-              .connected = database->Now()},
+              .connected = database->Now(),
+              .database = database_name_},
       views_(database, &settings_, &timeline_, &statements_, &portals_, &block_, &calls_,
              &roles_and_comments_, &progress_.lasting) {
   record_.cancel = record_.terminate = [this] { Cancel(); };
@@ -197,18 +198,11 @@ absl::Status Session::Core::ForPeople(absl::Status error) const {
 absl::Status Session::Core::WithProgress(absl::Status error) const {
   if (error.ok()) return error;
   ErrorReport report = ReportOf(error);
-  if (progress_.rows_copied > 0) {
-    report.hint =
-        absl::StrCat(absl::IsUnknown(error) ? "At least the" : "The", " first ",
-                     progress_.rows_copied, " rows were committed and remain in the table.");
-  } else if (report.sqlstate == sqlstate::kCannotConnectNow && report.hint.empty()) {
-    report.hint =
-        progress_.lasting
-            ? "The request may have taken effect in part or in full. Check before you repeat it."
-            : "Nothing was done. Try again later.";
-  } else {
-    return error;
-  }
+  if (report.sqlstate != sqlstate::kCannotConnectNow || !report.hint.empty()) return error;
+  report.hint =
+      progress_.lasting
+          ? "The request may have taken effect in part or in full. Check before you repeat it."
+          : "Nothing was done. Try again later.";
   return SqlError(std::move(report));
 }
 

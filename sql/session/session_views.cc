@@ -142,16 +142,33 @@ bool ShowsOtherOwners(const Table& view, const SessionFacts& session) {
          std::ranges::any_of(session.catalog().objects(), has_other_owner);
 }
 
+std::vector<Row> ReadCopyProgress(const Table& view, const std::vector<SessionRecord>& sessions) {
+  ViewRows rows(view);
+  for (const SessionRecord& session : sessions) {
+    if (!session.copy.running) continue;
+    rows.Add({{"pid", Number(session.process_id)},
+              {"datname", Datum(session.database)},
+              {"relid", Datum(session.copy.relation)},
+              {"command", Datum(session.copy.from ? "COPY FROM" : "COPY TO")},
+              {"type", Datum("PIPE")},
+              {"bytes_processed", Datum(session.copy.bytes)},
+              {"bytes_total", Number(0)},
+              {"tuples_processed", Datum(session.copy.rows)},
+              {"tuples_excluded", Number(0)}});
+  }
+  return rows.Take();
+}
+
 }  // namespace
 
 // Builds pg_stat_activity, which monitoring tools read.
-std::vector<Row> SessionViews::Activity(const Table& view, const SessionFacts& facts,
+std::vector<Row> SessionViews::Activity(const Table& view,
                                         const std::vector<SessionRecord>& sessions) {
   ViewRows rows(view);
   for (const SessionRecord& session : sessions) {
     const bool is_running = session.state != "idle";
     rows.Add(
-        {{"datname", Datum(facts.database())},
+        {{"datname", Datum(session.database)},
          {"pid", Number(session.process_id)},
          {"leader_pid", Datum()},
          {"usesysid", Number(kOwnerOid)},
@@ -203,7 +220,9 @@ Task<absl::Status> SessionViews::LoadRolesAndComments(const SessionFacts* sessio
 Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Table* view,
                                                                       const SessionFacts* session) {
   if (view->name == "pg_stat_activity")
-    co_return Activity(*view, *session, co_await database_.shared().Sessions());
+    co_return Activity(*view, co_await database_.shared().Sessions());
+  if (view->name == "pg_stat_progress_copy")
+    co_return ReadCopyProgress(*view, co_await database_.shared().Sessions());
   if (view->name == "pg_settings") co_return ReadPgSettings(*view, settings_, *session);
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);

@@ -46,8 +46,7 @@ class SessionViews final : public SystemViews {
  private:
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadStandardView(const Table* view,
                                                                    const SessionFacts* session);
-  static std::vector<Row> Activity(const Table& view, const SessionFacts& facts,
-                                   const std::vector<SessionRecord>& sessions);
+  static std::vector<Row> Activity(const Table& view, const std::vector<SessionRecord>& sessions);
   std::vector<Row> Settings(const SessionFacts& session) const;
   std::vector<Row> Timeline() const;
 

@@ -37,7 +37,7 @@ EXEMPTIONS: List[Exemption] = [
     ),
     Exemption(
         "cli/terminal.cc",
-        {"file", "sleep"},
+        {"environment", "file", "sleep"},
         "waits for keys and reads them from the person's terminal",
     ),
     Exemption(
@@ -66,7 +66,12 @@ EXEMPTIONS: List[Exemption] = [
         "watches the demo's processes and takes requests, outside any World",
     ),
     Exemption("cli/recover_command.cc", {"file"}, "sets the umask of the process"),
-    Exemption("cli/shell.cc", {"file"}, "scripts that a person names, outside any World"),
+    Exemption("cli/shell*", {"file"}, "scripts, data and output files that the user names"),
+    Exemption("cli/import/text_file.cc", {"file"}, "reads the file that the user names"),
+    Exemption("cli/generate_command.cc", {"file"}, "writes the manual pages"),
+    Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
+    Exemption("cli/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
+    Exemption("cli/user_programs.cc", {"environment", "file"}, "runs the user's pager and editor"),
     Exemption(
         "cli/run_shell.cc", {"environment"}, "the history of the shell is in the person's home"
     ),

@@ -34,7 +34,7 @@ TEST(FailureHint, DependsOnWhatTheRequestHasCommitted) {
   EXPECT_EQ(ReportOf(absl::UnavailableError("the connection broke")).hint, "");
 }
 
-TEST(FailureHint, CountsTheRowsThatCopyHasCommitted) {
+TEST(FailureHint, IsNotNeededForCopyWhichCommitsAllOrNothing) {
   txn::TransactionClusterOptions options;
   options.gateway.write_bytes_max = 4000;
   SqlCluster cluster(1, options);
@@ -43,8 +43,8 @@ TEST(FailureHint, CountsTheRowsThatCopyHasCommitted) {
   for (int id = 0; id < 200; ++id) absl::StrAppend(&data, 1000000000 + id, "\n");
   const absl::Status status = cluster.Run("ada", "COPY t FROM STDIN", data + "wrong\n").status();
   const std::string count = cluster.Run("ada", "SELECT count(*) FROM t").TakeRows().at(0);
-  EXPECT_EQ(ReportOf(status).hint,
-            "The first " + count + " rows were committed and remain in the table.");
+  EXPECT_EQ(count, "0");
+  EXPECT_EQ(ReportOf(status).hint, "");
 }
 
 }  // namespace
