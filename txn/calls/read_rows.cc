@@ -1,7 +1,9 @@
 #include "txn/calls/read_rows.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "runtime/executor.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 
@@ -11,19 +13,40 @@ namespace {
 // Reading this number of rows takes about as long as switching to a helper thread and back.
 constexpr size_t kFewRows = 16;
 
-void RunProgram(const RowProgram& program, storage::ScanResult* scanned) {
-  std::vector<ScannedRow> rows;
-  rows.reserve(scanned->rows.size());
-  for (storage::Row& row : scanned->rows) {
-    rows.push_back({std::move(row.key), std::move(row.value)});
-  }
-  scanned->rows.clear();
-  for (ScannedRow& row : program.Run(std::move(rows))) {
-    scanned->rows.push_back({std::move(row.key), {}, std::move(row.value)});
+// A program ends its page early after this time. An expensive one would otherwise outlast the
+// call's timeout, and keep its thread from other scans.
+constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
+constexpr size_t kSampleRows = 3;
+
+// Runs the program on a sample to learn its cost, and then on as many rows as fit into its slice.
+void RunProgram(const RowsWanted& wanted, runtime::Executor* clock, storage::ScanResult* scanned) {
+  std::vector<storage::Row> input = std::exchange(scanned->rows, {});
+  const runtime::MonotonicTime began = clock->Now();
+  size_t done = 0;
+  size_t affordable = kSampleRows;
+  do {
+    std::vector<ScannedRow> rows(std::min(affordable, input.size()) - done);
+    for (ScannedRow& row : rows) {
+      row = {std::move(input[done].key), std::move(input[done].value)};
+      ++done;
+    }
+    for (ScannedRow& row : wanted.program->Run(std::move(rows))) {
+      scanned->rows.push_back({std::move(row.key), {}, std::move(row.value)});
+    }
+    if (done == input.size()) return;
+    const runtime::Duration spent = std::max(clock->Now() - began, runtime::Duration(1));
+    affordable = done * static_cast<size_t>(kProgramSlice / spent);
+  } while (done < affordable);
+  scanned->rest = wanted.scan->range;
+  if (wanted.scan->backward) {
+    scanned->rest->end = storage::KeyAfter(input[done].key);
+  } else {
+    scanned->rest->start = std::move(input[done].key);
   }
 }
 
-absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted) {
+absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted,
+                                  runtime::Executor* clock) {
   RowsFound found;
   if (!wanted.get.empty()) {
     ASSIGN_OR_RETURN(found.cells, read->Get(wanted.get));
@@ -36,7 +59,7 @@ absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted) {
                                  .rows_max = wanted.scan->rows_max,
                                  .bytes_max = wanted.scan->bytes_max}));
     if (wanted.program != nullptr) {
-      RunProgram(*wanted.program, &found.scanned);
+      RunProgram(wanted, clock, &found.scanned);
       RETURN_IF_ERROR(runtime::CheckInterrupt());  // The program may have stopped early.
     }
   }
@@ -60,7 +83,9 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, S
                    (!wanted.scan || wanted.scan->rows_max <= kFewRows);
   auto shared =
       std::make_shared<std::pair<ShardRead, RowsWanted>>(std::move(read), std::move(wanted));
-  const auto read_now = [shared] { return ReadNow(&shared->first, shared->second); };
+  const auto read_now = [shared, clock = &runtime::Executor::Current()] {
+    return ReadNow(&shared->first, shared->second, clock);
+  };
   if (few) {
     shared->first.view().set_brief(true);
     absl::StatusOr<RowsFound> found =
