@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/row_sorter.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -36,18 +38,19 @@ class CommonTableCursor final : public Cursor {
 class HashedScanCursor final : public Cursor {
  public:
   HashedScanCursor(const ScanPlan* plan, ExecutionContext* context)
-      : plan_(*plan), context_(*context) {}
+      : plan_(*plan), context_(*context), rows_(context->kept->Of(*plan->hashed, context)) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (scan_ == nullptr && candidates_ == nullptr) CO_RETURN_IF_ERROR(co_await Begin());
+    if (scan_ == nullptr && !candidates_.ok()) CO_RETURN_IF_ERROR(co_await Begin());
     if (scan_ != nullptr) co_return co_await scan_->Next();
     Batch batch;
     const uint64_t rows_max = std::min<uint64_t>(left_, std::exchange(expected_, kBatchRows));
     for (BatchMeter meter;
-         next_ < candidates_->size() && batch.size() < rows_max && !meter.IsFull(batch); ++next_) {
-      const Row& row = (*candidates_)[next_];
-      CO_ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.hashed->condition, On(&context_, &row)));
-      if (holds) batch.emplace_back(row.begin(), row.begin() + std::ssize(plan_.columns));
+         candidates_->begin < candidates_->end && batch.size() < rows_max && !meter.IsFull(batch);
+         ++candidates_->begin) {
+      CO_ASSIGN_OR_RETURN(const Row* const row, rows_.At(candidates_->begin));
+      CO_ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.hashed->condition, On(&context_, row)));
+      if (holds) batch.emplace_back(row->begin(), row->begin() + std::ssize(plan_.columns));
     }
     left_ -= batch.size();
     co_return batch;
@@ -56,11 +59,10 @@ class HashedScanCursor final : public Cursor {
 
  private:
   Task<absl::Status> Begin() {
-    HashedRows& rows = context_.kept->Of(*plan_.hashed, &context_);
-    CO_ASSIGN_OR_RETURN(const bool loaded, co_await rows.BeginRun());
+    CO_ASSIGN_OR_RETURN(const bool loaded, co_await rows_.BeginRun());
     // If a probe fails, the scan decides whether the other conditions let that error occur.
-    if (loaded) candidates_ = rows.Candidates().value_or(nullptr);
-    if (candidates_ == nullptr) {
+    if (loaded) candidates_ = rows_.Candidates();
+    if (!candidates_.ok()) {
       scan_ = OpenScan(plan_, &context_);
       scan_->Expect(expected_);
     }
@@ -71,9 +73,9 @@ class HashedScanCursor final : public Cursor {
 
   const ScanPlan& plan_;
   ExecutionContext& context_;
+  HashedRows& rows_;
   CursorPtr scan_;  // After Begin(), either this or `candidates_` is set.
-  const std::vector<Row>* candidates_ = nullptr;
-  size_t next_ = 0;
+  absl::StatusOr<HashedRows::Bucket> candidates_;
   uint64_t left_ = 0;
   size_t expected_ = kBatchRows;
 };
@@ -109,32 +111,43 @@ Task<absl::Status> MaterializedQuery::RunToEnd() {
 
 Task<absl::StatusOr<bool>> HashedRows::BeginRun() {
   if (runs_++ != plan_.after_runs) co_return loaded_;
-  const absl::StatusOr<bool> loaded = co_await Load();
-  // A data exception (class 22) may come from a row that no run would have read.
-  if (!loaded.ok() && !absl::StartsWith(ReportOf(loaded.status()).sqlstate, "22")) co_return loaded;
-  loaded_ = loaded.value_or(false);
-  if (!loaded_) {
-    buckets_.clear();
-    memory_.GiveAll();
-  }
-  co_return loaded_;
+  const absl::Status status = co_await Load();
+  loaded_ = status.ok();
+  if (loaded_) co_return true;
+  rows_.Clear();
+  buckets_.clear();
+  memory_.GiveAll();
+  // Single scans need little memory, and may never read the row that raised a data exception.
+  const std::string state = ReportOf(status).sqlstate;
+  if (state == sqlstate::kOutOfMemory || absl::StartsWith(state, "22")) co_return false;
+  co_return status;
 }
 
-Task<absl::StatusOr<bool>> HashedRows::Load() {
-  // The table cannot spill, and scanning again is much slower, so it may exceed work_mem.
-  constexpr size_t kWorkMemFactor = 8;
-  const CursorPtr all = OpenPlan(*plan_.all, &context_);
-  for (;;) {
+Task<absl::Status> HashedRows::Load() {
+  const SortColumn by_hash{.slot = plan_.all->output.size(), .type = kBigintType};
+  RowSorter sorter({by_hash}, context_.memory);
+  for (const CursorPtr all = OpenPlan(*plan_.all, &context_);;) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await all->Next());
-    if (batch.empty()) co_return true;
-    if (context_.memory->ShouldSpill(memory_.held() / kWorkMemFactor)) co_return false;
+    if (batch.empty()) break;
     for (Row& row : batch) {
       CO_ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.keys, &row));
       if (!hash) continue;
-      if (!memory_.Take(BytesOf(row)).ok()) co_return false;
-      buckets_[*hash].push_back(std::move(row));
+      row.emplace_back(static_cast<int64_t>(*hash));
+      CO_RETURN_IF_ERROR(sorter.Add(std::move(row)));
     }
   }
+  CO_RETURN_IF_ERROR(sorter.Finish());
+  while (sorter.remaining() > 0) {
+    CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+    CO_ASSIGN_OR_RETURN(Row row, sorter.Take());
+    const auto [bucket, is_new] = buckets_.try_emplace(static_cast<size_t>(row.back().integer()),
+                                                       Bucket{.begin = rows_.size()});
+    if (is_new) CO_RETURN_IF_ERROR(memory_.Take(2 * sizeof(*bucket)));
+    row.pop_back();
+    CO_RETURN_IF_ERROR(rows_.Add(std::move(row)));
+    bucket->second.end = rows_.size();
+  }
+  co_return absl::OkStatus();
 }
 
 absl::StatusOr<std::optional<size_t>> HashedRows::HashOf(const std::vector<ExpressionPtr>& values,
@@ -148,11 +161,10 @@ absl::StatusOr<std::optional<size_t>> HashedRows::HashOf(const std::vector<Expre
   return hash;
 }
 
-absl::StatusOr<const std::vector<Row>*> HashedRows::Candidates() const {
-  static const std::vector<Row> kNoRows;
+absl::StatusOr<HashedRows::Bucket> HashedRows::Candidates() const {
   ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.probes, nullptr));
   const auto bucket = hash ? buckets_.find(*hash) : buckets_.end();
-  return bucket == buckets_.end() ? &kNoRows : &bucket->second;
+  return bucket == buckets_.end() ? Bucket() : bucket->second;
 }
 
 CursorPtr OpenHashedScan(const ScanPlan& node, ExecutionContext* context) {

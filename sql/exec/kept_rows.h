@@ -35,20 +35,25 @@ class MaterializedQuery {
   RowStore rows_;
 };
 
-// The hash table of a HashedScan.
+// The hash table of a HashedScan. Its rows are sorted by hash, so they can spill to disk.
 class HashedRows {
  public:
   HashedRows(const HashedScan* plan, ExecutionContext* context)
-      : plan_(*plan), context_(*context), memory_(context) {}
+      : plan_(*plan), context_(*context), rows_(context->memory), memory_(context) {}
 
   // Counts a run of the scan, and returns whether this table can answer it.
   runtime::Task<absl::StatusOr<bool>> BeginRun();
-  // Returns the rows that may match the current outer row, in the order of the plan.
-  absl::StatusOr<const std::vector<Row>*> Candidates() const;
+  // The positions of the rows that may match the current outer row, in the order of the plan.
+  struct Bucket {
+    size_t begin = 0;
+    size_t end = 0;
+  };
+  absl::StatusOr<Bucket> Candidates() const;
+  // The result is valid until the next call.
+  absl::StatusOr<const Row*> At(size_t position) { return reader_.Get(position); }
 
  private:
-  // Returns false if the rows take too much memory.
-  runtime::Task<absl::StatusOr<bool>> Load();
+  runtime::Task<absl::Status> Load();
   // Returns nullopt if a value is null.
   absl::StatusOr<std::optional<size_t>> HashOf(const std::vector<ExpressionPtr>& values,
                                                const Row* row) const;
@@ -57,7 +62,9 @@ class HashedRows {
   ExecutionContext& context_;
   size_t runs_ = 0;
   bool loaded_ = false;
-  absl::flat_hash_map<size_t, std::vector<Row>> buckets_;
+  RowStore rows_;
+  RowStore::Reader reader_{&rows_};
+  absl::flat_hash_map<size_t, Bucket> buckets_;
   MemoryHold memory_;
 };
 
