@@ -363,6 +363,14 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
     {12035, "information_schema", "view_table_usage",
      "view_catalog name, view_schema name, view_name name, table_catalog name, table_schema "
      "name, table_name name"},
+    {12050, "pg_catalog", "pg_statio_all_tables",
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8"},
+    {12051, "pg_catalog", "pg_statio_user_tables",
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8"},
     {15001, "isochron", "nodes",
      "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8"},

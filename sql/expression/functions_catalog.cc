@@ -18,6 +18,7 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -208,6 +209,14 @@ absl::StatusOr<Datum> SerialSequence(const Evaluation& in, const std::string& re
 // The system views already hold expressions as text.
 std::string ExpressionText(const std::string& expression) { return expression; }
 
+// `pretty` omits the parentheses around the whole expression.
+std::string ExpressionTextPretty(const std::string& expression, int64_t, bool pretty) {
+  if (!pretty || !expression.starts_with('(') || !expression.ends_with(')')) return expression;
+  const std::string inner = expression.substr(1, expression.size() - 2);
+  // The parentheses of "(a) + (b)" and of "(a, b)" are needed.
+  return syntax::ParseExpression("CASE WHEN true THEN " + inner + " END").ok() ? inner : expression;
+}
+
 // --- Kinds of objects that do not exist ---
 
 Datum Unknown(Arguments) { return Datum(); }
@@ -285,7 +294,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_ts_template_is_visible(oid) bool", Wrap<IsVisible>, kStable},
 
     {"pg_get_expr(text, oid) text", Wrap<ExpressionText>, kStable},
-    {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionText>, kStable},
+    {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionTextPretty>, kStable},
     {"pg_get_indexdef(oid) text", Wrap<IndexDefinition>, kStable},
     {"pg_get_indexdef(oid, int4, bool) text", Wrap<IndexColumnDefinition>, kStable},
     {"pg_get_constraintdef(oid) text", Wrap<ConstraintDefinition>, kStable},

@@ -128,7 +128,6 @@ class Session::Core::DoRun {
       }
       if (std::holds_alternative<syntax::Do>(bound.statement->node))
         co_return NotSupported("DO in a DO block");
-      session_.calls_.locks().BeginAttempt();
       CO_RETURN_IF_ERROR(co_await session_.RunStatement(&bound, &result));
     }
     co_return result.value();

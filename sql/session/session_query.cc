@@ -105,6 +105,7 @@ Task<absl::Status> Session::Core::Transact(Work work, bool writes, ResultSink* s
 Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options,
                                         ResultSink* sink) {
   Attempts attempts(&database_);
+  calls_.BeginAttempt();
   const Settings::Mark settings = settings_.Save();  // A query may call set_config().
   const size_t notices = notices_.size();
   while (true) {
@@ -122,18 +123,19 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
     // The statement looked like a plain read, but a query nested in it locks rows.
     if (options.read_only && !read_only() && HasState(status, sqlstate::kReadOnlyTransaction)) {
       options = WriteOptions();
-      calls_.locks().UndoAttempt();
+      calls_.UndoAttempt();
       continue;
     }
     if (!absl::IsAborted(status)) co_return status;
     notices_.resize(std::min(notices, notices_.size()));
-    calls_.locks().UndoAttempt();
+    calls_.UndoAttempt();
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
   }
 }
 
 // A block's first statement that touches rows can be retried, as the client has seen no data yet.
 Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
+  calls_.BeginAttempt();
   if (block_.transaction()->begun()) {
     absl::Status status = co_await work(block_.transaction(), sink);
     if (!status.ok()) status = co_await block_.transaction()->Reconsider(std::move(status));
@@ -149,7 +151,7 @@ Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
     if (!absl::IsAborted(status) || held.seen()) co_return status;
     held.Forget();
     notices_.resize(std::min(notices, notices_.size()));
-    calls_.locks().UndoAttempt();
+    calls_.UndoAttempt();
     block_.Restart();
     CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
   }

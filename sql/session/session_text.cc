@@ -177,7 +177,6 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
                       .sqlstate = sqlstate::kQueryCancelled,
                       .message = "canceling statement due to statement timeout"});
   runtime::CancelScope* const outer = std::exchange(running_, &scope);
-  calls_.locks().BeginAttempt();
   absl::Status status = co_await runtime::Under(&scope, std::move(statement));
   running_ = outer;
   if (!calls_.locks().empty()) co_await ReleaseLocks();

@@ -1,5 +1,6 @@
 #include "sql/session/waiting_calls.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -107,6 +108,17 @@ Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
   return CallOnSequence(std::move(name), std::move(arguments), session);
 }
 
+void WaitingCalls::BeginAttempt() {
+  repeatable_.clear();
+  repeated_ = 0;
+  locks_.BeginAttempt();
+}
+
+void WaitingCalls::UndoAttempt() {
+  repeated_ = 0;
+  locks_.UndoAttempt();
+}
+
 // --- Sequences ---
 
 Task<absl::StatusOr<SequencePosition>> WaitingCalls::ReadSequence(const Table* sequence) {
@@ -133,13 +145,26 @@ Task<absl::StatusOr<Datum>> WaitingCalls::CallOnSequence(std::string name, Row a
   if (name == "setval") {
     const SequencePosition position{.value = arguments[1].integer(),
                                     .called = arguments.size() < 3 || arguments[2].boolean()};
+    repeatable_.resize(repeated_);
     CO_RETURN_IF_ERROR(co_await sequences.Set(RulesOf(*sequence), position));
     if (position.called) drawn_[id] = {.value = position.value};
     co_return Datum(position.value);
   }
-  const auto block = drawn_.contains(id) ? drawn_.at(id).block : nullptr;
-  CO_ASSIGN_OR_RETURN(const Sequences::Drawn drawn,
-                      co_await sequences.Next(RulesOf(*sequence), block));
+  co_return co_await NextValue(id, RulesOf(*sequence));
+}
+
+Task<absl::StatusOr<Datum>> WaitingCalls::NextValue(TableId id, SequenceRules rules) {
+  constexpr size_t kRepeatableMax = 1000;
+  Sequences::Drawn drawn = drawn_.contains(id) ? drawn_.at(id) : Sequences::Drawn();
+  if (repeated_ < repeatable_.size() && repeatable_[repeated_].first == rules.key) {
+    drawn.value = repeatable_[repeated_++].second;
+  } else {
+    CO_ASSIGN_OR_RETURN(drawn,
+                        co_await database_.coordination().sequences().Next(rules, drawn.block));
+    repeatable_.resize(repeated_);
+    if (repeated_ < kRepeatableMax) repeatable_.emplace_back(std::move(rules.key), drawn.value);
+    repeated_ = repeatable_.size();
+  }
   drawn_[id] = drawn;
   last_sequence_ = id;
   co_return Datum(drawn.value);

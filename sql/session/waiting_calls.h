@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -39,6 +39,11 @@ class WaitingCalls {
   // Implements DISCARD SEQUENCES.
   void ForgetSequences() { drawn_.clear(); }
 
+  // After UndoAttempt(), a retried statement draws the same sequence values again, so it leaves no
+  // gaps. Its advisory locks count only once.
+  void BeginAttempt();
+  void UndoAttempt();
+
   HeldLocks& locks() { return locks_; }
   // Releases the advisory locks whose scope has ended. Call it before the client is answered.
   runtime::Task<void> ReleaseLocks();
@@ -46,6 +51,7 @@ class WaitingCalls {
  private:
   runtime::Task<absl::StatusOr<Datum>> CallOnSequence(std::string name, Row arguments,
                                                       const SessionFacts* session);
+  runtime::Task<absl::StatusOr<Datum>> NextValue(TableId id, SequenceRules rules);
   absl::StatusOr<Datum> LastValue(const Catalog& catalog) const;
   runtime::Task<absl::StatusOr<Datum>> CallOnLock(std::string name, Row arguments,
                                                   const SessionFacts* session);
@@ -56,6 +62,9 @@ class WaitingCalls {
   std::vector<ErrorReport>& notices_;
   std::map<TableId, Sequences::Drawn> drawn_;  // The results of currval().
   TableId last_sequence_;                      // The sequence of the latest nextval().
+  // The first results of nextval() in this statement, and how many of them this attempt has used.
+  std::vector<std::pair<storage::Key, int64_t>> repeatable_;
+  size_t repeated_ = 0;
   HeldLocks locks_;
 };
 

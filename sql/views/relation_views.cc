@@ -2,11 +2,13 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/expression/object_text.h"
+#include "sql/syntax/parse.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -17,10 +19,11 @@ constexpr double kNotCounted = -1;  // A value of pg_class.reltuples.
 // A column's id serves as pg_attribute.attnum, because it never changes and is never reused.
 int64_t NumberOf(const Column& column) { return column.id.value(); }
 
-int64_t ShownColumns(const Table& table) {
-  int64_t shown = 0;
-  for (const Column& column : table.columns) shown += column.hidden ? 0 : 1;
-  return shown;
+// Returns the value of pg_class.relnatts, which counts dropped columns.
+int64_t LastNumber(const Table& table) {
+  int64_t last = 0;
+  for (const Column& column : table.columns) last = column.hidden ? last : NumberOf(column);
+  return last;
 }
 
 // Returns the value of pg_class.relkind.
@@ -60,7 +63,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"relhasindex", Datum(!table.indexes.empty())},
                {"relpersistence", Datum(table.temporary() ? "t" : "p")},
                {"relkind", Datum(KindCode(table))},
-               {"relnatts", Number(ShownColumns(table))},
+               {"relnatts", Number(LastNumber(table))},
                {"relchecks", Number(static_cast<int64_t>(table.checks.size()))},
                {"relhasrules", Datum(table.view.has_value())},
                {"relhastriggers", Datum(HasTriggers(session.catalog(), table))},
@@ -90,11 +93,20 @@ const char* IdentityCode(const Column& column) {
   return column.identity == Column::Identity::kAlways ? "a" : "d";
 }
 
+// An index expression is named after its function, if it is a call.
+std::string AttributeName(const Column& column) {
+  if (!column.is_index_expression()) return column.name;
+  const auto parsed = syntax::ParseExpression(column.generated_text);
+  const auto* const call =
+      parsed.ok() ? std::get_if<syntax::FunctionCall>(&(*parsed)->node) : nullptr;
+  return call != nullptr ? call->name.back() : "expr";
+}
+
 void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool of_table,
                   ViewRows* rows) {
   const int16_t length = LengthOf(column.type);
   rows->Add({{"attrelid", Number(relation)},
-             {"attname", Text(column.is_index_expression() ? "expr" : column.name)},
+             {"attname", Text(AttributeName(column))},
              {"atttypid", Number(OidOf(column.type))},
              {"attstattarget", Number(-1)},
              {"attlen", Number(length)},
@@ -115,8 +127,17 @@ void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool 
 
 void FillAttribute(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& table) {
-    for (const Column& column : table.columns) {
+    for (int64_t number = 0; const Column& column : table.columns) {
       if (column.hidden) continue;
+      // pg_dump requires consecutive numbers, so the gaps are listed as dropped columns.
+      while (++number < NumberOf(column)) {
+        rows->Add({{"attrelid", Number(OidOf(table))},
+                   {"attname", Text(absl::StrCat("........pg.dropped.", number, "........"))},
+                   {"attnum", Number(number)},
+                   {"atttypmod", Number(-1)},
+                   {"attisdropped", Datum(true)},
+                   {"attislocal", Datum(true)}});
+      }
       AddAttribute(OidOf(table), NumberOf(column), column, /*of_table=*/true, rows);
     }
   });
@@ -187,6 +208,19 @@ void FillTables(const SessionFacts& session, ViewRows* rows) {
                {"tableowner", OwnerNameOf(session, table)},
                {"hasindexes", Datum(table.kind == Table::Kind::kStored)},
                {"hastriggers", Datum(HasTriggers(session.catalog(), table))}});
+  });
+}
+
+// Isochron counts no block reads, so the counters are null. ORMs use this view to find a table's OID.
+void FillTableReads(const SessionFacts& session, ViewRows* rows) {
+  ForEachTable(session, [&](const Table& table) {
+    if (table.kind != Table::Kind::kStored) return;
+    rows->Add({{"relid", Number(OidOf(table))},
+               {"schemaname", Text(table.schema)},
+               {"relname", Text(table.name)}});
+    for (const std::string part : {"heap", "idx", "toast", "tidx"}) {
+      rows->Amend({{part + "_blks_read", Datum()}, {part + "_blks_hit", Datum()}});
+    }
   });
 }
 
@@ -265,6 +299,8 @@ absl::Span<const CatalogView> RelationViews() {
       {"pg_catalog", "pg_tables", FillTables},
       {"pg_catalog", "pg_views", FillViews},
       {"pg_catalog", "pg_indexes", FillIndexes},
+      {"pg_catalog", "pg_statio_all_tables", FillTableReads},
+      {"pg_catalog", "pg_statio_user_tables", FillTableReads},
   };
   return kViews;
 }
