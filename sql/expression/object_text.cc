@@ -1,14 +1,17 @@
 #include "sql/expression/object_text.h"
 
+#include <algorithm>
 #include <variant>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/expression/identifier.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/stored_text.h"
+#include "sql/syntax/tokens.h"
 #include "sql/types/format.h"
 #include "sql/types/type_definition.h"
 
@@ -25,6 +28,31 @@ bool PathFinds(const Catalog& catalog, bool is_type, const std::string& schema,
   if (is_type && FindType(name)) return schema == "pg_catalog";
   const Table* const found = is_type ? catalog.FindType("", name) : catalog.FindTable("", name);
   return found != nullptr && found->schema == schema;
+}
+
+// Returns the installed extension that has this function in PostgreSQL, or null.
+const Table* ExtensionOf(const Catalog& catalog, const std::string& function) {
+  if (function.starts_with("uuid_")) return catalog.FindExtension("uuid-ossp");
+  const bool is_crypto =
+      function == "digest" || function == "hmac" || function == "gen_random_bytes";
+  return is_crypto ? catalog.FindExtension("pgcrypto") : nullptr;
+}
+
+// The functions of extensions are built in here, but PostgreSQL needs their schema in a dump.
+std::string QualifyExtensionCalls(const Catalog& catalog, std::string text) {
+  if (!absl::StrContains(text, '(')) return text;
+  const auto tokens = syntax::Tokenize(text);
+  if (!tokens.ok()) return text;
+  for (size_t i = tokens->size(); i-- > 1;) {
+    const syntax::SourceToken& name = (*tokens)[i - 1];
+    if (text[(*tokens)[i].begin] != '(' || (i > 1 && text[(*tokens)[i - 2].begin] == '.')) continue;
+    const Table* const extension =
+        ExtensionOf(catalog, absl::AsciiStrToLower(text.substr(name.begin, name.end - name.begin)));
+    if (extension != nullptr && std::ranges::count(catalog.lookup_path(), extension->schema) == 0) {
+      text.insert(name.begin, QuoteIdentifier(extension->schema) + ".");
+    }
+  }
+  return text;
 }
 
 template <typename Node>
@@ -115,9 +143,10 @@ std::string ShownName(const Catalog& catalog, const Type& type) {
 std::string NameWithSchema(const Table& object) { return QuotedPair(object.schema, object.name); }
 
 std::string ShownText(const Catalog& catalog, const std::string& stored) {
-  if (!absl::StrContains(stored, '.')) return stored;
+  const std::string text = QualifyExtensionCalls(catalog, stored);
+  if (!absl::StrContains(text, '.')) return text;
   return syntax::ShortenNames(
-      stored, [&catalog](bool is_type, const std::string& schema, const std::string& name) {
+      text, [&catalog](bool is_type, const std::string& schema, const std::string& name) {
         return PathFinds(catalog, is_type, schema, name);
       });
 }

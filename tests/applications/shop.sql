@@ -51,6 +51,7 @@ CREATE VIEW debtors (who) AS SELECT email FROM customers c JOIN unpaid ON custom
 CREATE MATERIALIZED VIEW totals AS SELECT customer, sum(cents) FROM "Sales".orders GROUP BY 1;
 CREATE UNIQUE INDEX ON totals (customer);
 
+COMMENT ON SCHEMA public IS 'the first schema';
 COMMENT ON SCHEMA "Sales" IS 'a schema';
 COMMENT ON TYPE state IS 'a type';
 COMMENT ON DOMAIN quantity IS 'a domain';
