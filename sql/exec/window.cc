@@ -306,7 +306,8 @@ class WindowCursor final : public Cursor {
     return absl::OkStatus();
   }
 
-  // Returns the end of the run of rows from `place` on that equal `current` in the first `keys` keys.
+  // Returns the end of the run of rows from `place` on that equal `current` in the first `keys`
+  // keys.
   absl::StatusOr<size_t> EndOfEqual(const Row& current, size_t place, size_t keys, size_t limit) {
     const auto columns = absl::MakeConstSpan(order_.columns()).first(keys);
     for (size_t end = place + 1; end < limit && keys > 0; ++end) {

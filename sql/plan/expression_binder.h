@@ -76,9 +76,11 @@ class ExpressionBinder {
   // Binds a subquery that returns at most one row, and returns the values of its columns.
   absl::StatusOr<std::vector<ExpressionPtr>> BindRowSubquery(const syntax::Subquery& node,
                                                              int position);
-  // Binds one item of a select list or of ROW(...). `table.*` and `(record).*` yield several values.
+  // Binds one item of a select list or of ROW(...). `table.*` and `(record).*` yield several
+  // values.
   absl::Status BindItem(const syntax::Expression& item, std::vector<NamedValue>* values);
-  // Returns the column value `whole` after SET `part` = `value`, where `part` is like column[1].name.
+  // Returns the column value `whole` after SET `part` = `value`, where `part` is like
+  // column[1].name.
   absl::StatusOr<ExpressionPtr> AssignPart(const ExpressionPtr& whole,
                                            const syntax::Expression& part, ExpressionPtr value);
 
@@ -127,7 +129,8 @@ class ExpressionBinder {
                                                             const char* of_what);
 
   Bound BindAs(const syntax::Expression& operand, const Type& type, int position);
-  // Binds the sides of a comparison: field by field if both are row constructors, else as one value.
+  // Binds the sides of a comparison: field by field if both are row constructors, else as one
+  // value.
   absl::Status BindSides(const syntax::Expression& a, const syntax::Expression& b,
                          std::vector<ExpressionPtr>* left, std::vector<ExpressionPtr>* right);
   Bound BindCoalesce(const syntax::Expressions& terms, int position);

@@ -68,8 +68,8 @@ bool IsEquality(const ExpressionPtr& condition) {
   return call != nullptr && call->function->comparison == Comparison::kEqual;
 }
 
-// If the equalities cover a unique key of a table on either side, each row of the other side matches
-// one row of that table. Returns the size of the largest such table, or 0 if there is none.
+// If the equalities cover a unique key of a table on either side, each row of the other side
+// matches one row of that table. Returns the size of the largest such table, or 0 if there is none.
 double KeyedTableRows(const Binding& binding, const Conditions& conditions) {
   AttributeSet equated;
   for (const ExpressionPtr& condition : conditions) {

@@ -124,8 +124,8 @@ class PhysicalPlanner {
   // Returns the assignments that set a subquery's variables from an outer row of `layout`.
   Arguments ArgumentsOf(const Frame& frame, const Layout& layout);
   ExpressionPtr FirstRows(const logical::Limit& limit);
-  // Lowers an expression for a step that cannot wait. If the expression may wait, a projection on top
-  // of `input` computes it instead. Positions in the input's rows stay valid.
+  // Lowers an expression for a step that cannot wait. If the expression may wait, a projection on
+  // top of `input` computes it instead. Positions in the input's rows stay valid.
   ExpressionPtr LowerOn(const ExpressionPtr& expression, Step* input);
   std::vector<ExpressionPtr> LowerOn(std::vector<ExpressionPtr> expressions, Step* input);
   std::vector<SortKey> LowerOn(std::vector<SortKey> keys, Step* input);

@@ -136,8 +136,8 @@ struct LimitPlan {
   ExpressionPtr count = {};  // A null pointer or SQL NULL means no limit.
   ExpressionPtr offset = {};
 };
-// SKIP LOCKED: locks the table rows in each input row, which were read without locks. It drops a row
-// that another transaction holds or has changed since.
+// SKIP LOCKED: locks the table rows in each input row, which were read without locks. It drops a
+// row that another transaction holds or has changed since.
 struct LockRowsPlan {
   PlanPtr input;  // Its rows start with all columns of `tables`.
   std::vector<const Table*> tables;

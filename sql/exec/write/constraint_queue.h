@@ -1,8 +1,8 @@
 // ConstraintQueue: the referential actions and the checks that follow a statement's own writes.
 //
-// Writers note each changed key. At the end of the statement the actions run, and may add more keys.
-// Then foreign keys and deferrable unique constraints are checked in batches. The order of rows
-// within a statement therefore does not matter.
+// Writers note each changed key. At the end of the statement the actions run, and may add more
+// keys. Then foreign keys and deferrable unique constraints are checked in batches. The order of
+// rows within a statement therefore does not matter.
 //
 // Owner:  the statement's top cursor.
 // Bounds: the keys spill to the statement's temporary file.

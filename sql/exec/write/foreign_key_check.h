@@ -1,8 +1,8 @@
 // Checks foreign keys and deferrable unique constraints against the rows that a transaction sees.
 //
 // A foreign key is violated for a key that has a child row and no parent row. A check locks the
-// existence of the parent's index entry, so others may update the parent but not delete it or change
-// its key. A search for children locks the range in which they would be.
+// existence of the parent's index entry, so others may update the parent but not delete it or
+// change its key. A search for children locks the range in which they would be.
 #ifndef SQL_EXEC_WRITE_FOREIGN_KEY_CHECK_H_
 #define SQL_EXEC_WRITE_FOREIGN_KEY_CHECK_H_
 

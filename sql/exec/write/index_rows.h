@@ -20,7 +20,8 @@ class IndexRows {
   // Returns whether the index has an entry for the row. If so, sets the row's hidden columns for
   // the index's expressions, which IndexCodec needs.
   absl::StatusOr<bool> Complete(Row* row) const;
-  // Returns the completed row, which is `row` itself or a copy in `place`, or null without an entry.
+  // Returns the completed row, which is `row` itself or a copy in `place`, or null without an
+  // entry.
   absl::StatusOr<const Row*> Completed(const Row* row, Row* place) const;
   // Whether the predicate or an expression reads the column.
   bool Reads(size_t column) const { return rules_.inputs.Has(column); }

@@ -1,7 +1,7 @@
 // PendingChecks: the deferred constraints of one transaction, and the effect of SET CONSTRAINTS.
 //
-// Each statement checks deferred constraints like any other, and the locks of a passed check keep it
-// true. Only the keys that fail are kept here, to be checked again before the commit.
+// Each statement checks deferred constraints like any other, and the locks of a passed check keep
+// it true. Only the keys that fail are kept here, to be checked again before the commit.
 //
 // Owner:  the transaction.
 // Bounds: Add() fails with 54000 above 256 MB of keys.
