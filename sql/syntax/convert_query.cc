@@ -188,7 +188,7 @@ absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
       if (written.n_locking_clause == 1)
         select->locked_names.emplace_back(name->range_var->relname);
     }
-    // Of several locking clauses, the strongest applies to all tables.
+    // The strongest of several locking clauses applies to all tables.
     select->locking =
         std::max(select->locking, update ? Select::Locking::kUpdate : Select::Locking::kShare);
   }
