@@ -117,8 +117,13 @@ absl::StatusOr<std::string> ConversionText(const Editor& editor, const AlterTabl
   const bool given = !action.using_text.empty();
   ASSIGN_OR_RETURN(const StoredExpression value,
                    StoreExpression(editor, given ? action.using_text : column, &old, kUnknownType));
+  ASSIGN_OR_RETURN(const syntax::ExpressionPtr parsed, syntax::ParseExpression(value.text));
+  if (std::holds_alternative<syntax::Literal>(parsed->node)) {  // It takes the column's type.
+    RETURN_IF_ERROR(StoreExpression(editor, value.text, &old, type).status());
+    return value.text;
+  }
   const Type& from = value.bound->type;
-  if (from.id != TypeId::kUnknown && !Resolver::CanCast(from, type, CastContext::kAssignment)) {
+  if (!Resolver::CanCast(from, type, CastContext::kAssignment)) {
     return SqlError(
         {.sqlstate = sqlstate::kDatatypeMismatch,
          .message = absl::StrCat(given ? "result of USING clause for " : "", "column ",
@@ -129,7 +134,6 @@ absl::StatusOr<std::string> ConversionText(const Editor& editor, const AlterTabl
                                       "::", TypeName(type), "\".")});
   }
   // Migration tools write `USING c::type` even where it changes nothing.
-  ASSIGN_OR_RETURN(const syntax::ExpressionPtr parsed, syntax::ParseExpression(value.text));
   const auto* const cast = std::get_if<syntax::Cast>(&parsed->node);
   const auto* const operand =
       cast == nullptr ? nullptr : std::get_if<syntax::ColumnName>(&cast->operand->node);

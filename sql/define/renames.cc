@@ -119,7 +119,10 @@ absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* ed
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
     RETURN_IF_ERROR(MoveIfFree(schema->name, owned->name, editor->Edit(owned->id), editor));
   }
-  return MoveIfFree(schema->name, table->name, table, editor);
+  const absl::Status moved = MoveIfFree(schema->name, table->name, table, editor);
+  if (moved.ok()) return absl::OkStatus();
+  const ErrorReport conflict = ReportOf(moved);
+  return Error(conflict.sqlstate.c_str(), conflict.message, " in schema ", Quoted(schema->name));
 }
 
 absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor) {

@@ -43,6 +43,11 @@ class Connections(unittest.TestCase):
         return self.ask(client or self.connect(self.node.sql_port),
                         struct.pack("!ii", len(body) + 8, 3 << 16) + body)
 
+    def run_in(self, database, text):
+        client = self.connect(self.node.sql_port)
+        self.assertIn(b"server_version", self.log_in(database, client))
+        return self.ask(client, b"Q" + struct.pack("!i", len(text) + 5) + text.encode() + b"\0")
+
     def test_idle_sockets_on_every_port_starve_nothing(self):
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -80,6 +85,28 @@ class Connections(unittest.TestCase):
         for name in ["isochron", "postgres", "app"]:
             self.assertIn(b"server_version", self.log_in(name))
         self.assertIn(b'C3D000\0Mdatabase "app_test" does not exist', self.log_in("app_test"))
+
+    def test_databases_are_separate(self):
+        self.node.start("--database-names", "app")
+        self.node.sql("CREATE DATABASE shop")
+        for name in ["isochron", "postgres", "shop"]:
+            self.run_in(name, f"CREATE TABLE t AS SELECT 'row of {name}'")
+        for name, home in [("app", b"isochron"), ("postgres", b"postgres"), ("shop", b"shop")]:
+            self.assertIn(b"row of " + home, self.run_in(name, "TABLE t"))
+        self.assertIn(b"C42P04", self.run_in("shop", "CREATE DATABASE app"))
+        self.assertIn(b"C55006", self.run_in("shop", "DROP DATABASE shop"))
+        self.node.sql("DROP DATABASE shop")
+        self.assertIn(b"C3D000", self.log_in("shop"))
+        self.node.sql("CREATE DATABASE shop")
+        self.assertIn(b"C42P01", self.run_in("shop", "TABLE t"))
+
+    def test_postgres_is_an_alias_in_a_cluster_of_edition_1(self):
+        self.node.start()
+        self.node.sql("CREATE TABLE t AS SELECT 'old row'")
+        self.node.stop()
+        pathlib.Path(self.node.data, "edition").write_text("1\n")
+        self.node.start()
+        self.assertIn(b"old row", self.run_in("postgres", "TABLE t"))
 
     def test_names_are_escaped_in_the_log(self):
         self.node.start("--database-names", "*")

@@ -38,8 +38,7 @@ Table Accounts() {
                     .name = "accounts_owner_idx",
                     .columns = {{1, {.descending = true, .nulls_first = true}}},
                     .include = {0},
-                    .state = Index::State::kFilling,
-                    .next = true}};
+                    .predicate_text = "id > 5"}};
   return table;
 }
 
@@ -74,10 +73,22 @@ TEST(CatalogRecords, PreserveEveryFieldOfATable) {
   EXPECT_EQ(back->columns[1].missing.text(), "nobody");
   EXPECT_EQ(back->columns[1].type, table.columns[1].type);
   EXPECT_EQ(back->indexes[1].columns[0].column, 1u);
-  EXPECT_EQ(back->indexes[1].state, Index::State::kFilling);
+  EXPECT_EQ(back->indexes[1].predicate_text, "id > 5");
   EXPECT_EQ(back->interleave_in, table.interleave_in);
   EXPECT_TRUE(absl::IsDataLoss(DecodeTable("\xff").status()));
   EXPECT_TRUE(absl::IsDataLoss(DecodeTable("").status()));
+}
+
+TEST(CatalogRecords, RollBackTheUnfinishedChangeOfAnOlderRelease) {
+  // ADD COLUMN n bigint UNIQUE CHECK (n>0) was interrupted: column 5, index 9 and check "k".
+  const std::string unfinished =
+      "\x22\x09\x08\x05\x12\x01n\x18\x14\x20\x01"
+      "\x2a\x0b\x08\x09\x12\x01u\x22\x02\x08\x05\x30\x01"
+      "\x32\x08\x0a\x01k\x12\x03n>0"
+      "\x5a\x08\x08\x07\x12\x01k\x22\x01\x05";
+  const absl::StatusOr<Table> table = DecodeTable(EncodeTable(Accounts()) + unfinished);
+  ASSERT_TRUE(table.ok()) << table.status();
+  EXPECT_EQ(EncodeTable(*table), EncodeTable(Accounts()));
 }
 
 TEST(CatalogRecords, ReadATableWithoutIdentityFields) {

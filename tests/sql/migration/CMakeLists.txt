@@ -8,4 +8,5 @@ add_isochron_test(
     schema_cluster.cc
     online_builds_test.cc
     schema_lease_test.cc
+    temporary_schemas_test.cc
   LINK sql_session runtime_simulated)

@@ -44,21 +44,20 @@ INSTANTIATE_TEST_SUITE_P(
 
 INSTANTIATE_TEST_SUITE_P(
     Lacking, ErrorTest,
-    testing::Values(WrongCase{"create function f() returns int language sql as ''", "0A000",
-                              "CREATE FUNCTION is not supported yet", 0},
-                    WrongCase{"select 1; create or replace view v as select 1", "0A000",
-                              "CREATE VIEW is not supported yet", 0},
-                    WrongCase{"grant select on t to u", "0A000", "GRANT is not supported yet", 0},
-                    WrongCase{"select a from t group by rollup (a)", "0A000",
-                              "GROUPING SETS is not supported yet", 25},
-                    WrongCase{"select 1; select sum(a) over (rows 2 preceding exclude ties) from t",
-                              "0A000", "EXCLUDE in a window frame is not supported yet", 19},
-                    WrongCase{"create table t (a int generated always as (1) stored)", "0A000",
-                              "a generated column is not supported yet", 22},
-                    WrongCase{"create temp table t (a int)", "0A000",
-                              "a temporary table is not supported yet", 18},
-                    WrongCase{"create index i on t (lower(a))", "0A000",
-                              "an index on an expression is not supported yet", 18}));
+    testing::Values(
+        WrongCase{"create function f() returns int language sql as ''", "0A000",
+                  "CREATE FUNCTION is not supported yet", 0},
+        WrongCase{"select 1; create or replace rule r as on insert to t do nothing", "0A000",
+                  "CREATE RULE is not supported yet", 0},
+        WrongCase{"grant select on t to u", "0A000", "GRANT is not supported yet", 0},
+        WrongCase{"select a from t group by rollup (a)", "0A000",
+                  "GROUPING SETS is not supported yet", 25},
+        WrongCase{"select 1; select sum(a) over (rows 2 preceding exclude ties) from t", "0A000",
+                  "EXCLUDE in a window frame is not supported yet", 19},
+        WrongCase{"create table t () inherits (u)", "0A000", "INHERITS is not supported yet", 13},
+        WrongCase{"create table t of u", "0A000", "CREATE TABLE ... OF is not supported yet", 13},
+        WrongCase{"create index i on t using gist (a)", "0A000",
+                  "the index method gist is not supported yet", 18}));
 
 std::string Repeated(int times, absl::string_view before, absl::string_view middle,
                      absl::string_view after) {
