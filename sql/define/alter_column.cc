@@ -17,6 +17,7 @@
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/user_types.h"
+#include "sql/define/views.h"
 #include "sql/expression/function.h"
 #include "sql/expression/identifier.h"
 #include "sql/plan/attribute.h"
@@ -176,6 +177,7 @@ absl::Status Apply(const AlterTable::AddColumn& action, Table* table, Editor* ed
   }
   RETURN_IF_ERROR(DefineColumn(action.column, table, editor));
   if (table->is_type()) return absl::OkStatus();
+  RETURN_IF_ERROR(HideFromNaturalJoins(*table, table->columns.back(), editor));
   RETURN_IF_ERROR(FillNewColumn(&table->columns.back(), table, editor));
   for (const syntax::Constraint& constraint : action.constraints) {
     RETURN_IF_ERROR(AddConstraint(constraint, table, editor));

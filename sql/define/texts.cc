@@ -36,6 +36,35 @@ absl::StatusOr<std::string> QualifiedRegclass(const Editor& editor, const NameIn
   return QuoteLiteral(name) + (literal.bare ? "::regclass" : "");
 }
 
+// Collects the positions of the timestamptz literals that the binder left for the session to read.
+void FindLocalTimes(const ExpressionPtr& expression, std::set<int>* positions) {
+  const Call* const call = As<Call>(expression);
+  if (call != nullptr && SameKind(expression->type, {TypeId::kTimestamptz}) &&
+      call->arguments.size() == 1 && As<Constant>(call->arguments[0]) != nullptr &&
+      (IsText(call->arguments[0]->type.id) || call->arguments[0]->type.id == TypeId::kUnknown)) {
+    positions->insert({expression->position, call->arguments[0]->position});
+  }
+  for (const ExpressionPtr& part : PartsOf(*expression)) FindLocalTimes(part, positions);
+}
+
+// Adds the session's offset to such literals, so that a constraint means the same for all writers.
+absl::StatusOr<std::string> FixLocalTimes(const Editor& editor, const std::string& text,
+                                          const ExpressionPtr& bound) {
+  std::set<int> positions;
+  FindLocalTimes(bound, &positions);
+  if (positions.empty()) return text;
+  return syntax::ReplaceNames(text, [&](const NameInText& found) -> std::optional<std::string> {
+    if (found.kind != NameInText::Kind::kString ||
+        !positions.contains(static_cast<int>(found.begin))) {
+      return std::nullopt;
+    }
+    const Type type{TypeId::kTimestamptz};
+    const absl::StatusOr<Datum> value = FromText(type, found.name[0], editor.session().format());
+    if (!value.ok()) return std::nullopt;
+    return QuoteLiteral(ToText(type, *value, editor.session().format()));
+  });
+}
+
 }  // namespace
 
 bool StoredExpression::immutable() const { return VolatilityOf(*bound) == Volatility::kImmutable; }
@@ -63,6 +92,12 @@ absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std
                                                  const Table* table, const Type& type) {
   absl::StatusOr<ExpressionPtr> bound = BindTableExpression(editor.catalog(), text, table, type);
   if (!bound.ok()) return Relocated(bound.status(), -1);
+  std::string stored = text;
+  if (table != nullptr) {
+    ASSIGN_OR_RETURN(stored, FixLocalTimes(editor, text, *bound));
+    if (stored != text) bound = BindTableExpression(editor.catalog(), stored, table, type);
+    RETURN_IF_ERROR(bound.status());
+  }
   bool whole_row = false;
   const auto unqualify = [&](const NameInText& found) -> std::optional<std::string> {
     whole_row |= found.kind == NameInText::Kind::kStar;
@@ -70,7 +105,7 @@ absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std
     whole_row |= !table->FindColumn(found.name.back());
     return table->kind == Table::Kind::kDomain ? "VALUE" : QuoteIdentifier(found.name.back());
   };
-  ASSIGN_OR_RETURN(std::string stored, syntax::ReplaceNames(text, unqualify));
+  ASSIGN_OR_RETURN(stored, syntax::ReplaceNames(stored, unqualify));
   if (whole_row) return NotSupported("a whole-row reference in the definition of a table");
   ASSIGN_OR_RETURN(stored, QualifyTypesAndLiterals(editor, stored));
   return StoredExpression{std::move(stored), *std::move(bound)};

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
@@ -147,15 +148,29 @@ bool ReadsItself(const Editor& editor, const Table& view) {
   return seen.contains(view.id);
 }
 
-// Returns a subquery that shows the columns which `view` reads under their old names.
-std::string UnderOldNames(const Table& view, const Table& table, const Column& old_column) {
+// Replaces `table` in the view's query by a subquery. That shows only the columns which the view
+// reads, and shows `old_column` under its old name.
+absl::StatusOr<std::string> ShieldFromTable(const Table& view, const std::string& query,
+                                            const Table& table, const Column& old_column) {
   std::vector<std::string> items;
   for (const Column& column : table.columns) {
     if (!ViewReads(view, table.id, column.id)) continue;
     items.push_back(ColumnReference(table.name, column.name));
     if (column.id == old_column.id) items.back() += " AS " + QuoteIdentifier(old_column.name);
   }
-  return absl::StrCat("(SELECT ", absl::StrJoin(items, ", "), " FROM ", QualifiedName(table), ")");
+  return syntax::ReplaceNames(query, [&](const NameInText& name) -> std::optional<std::string> {
+    if (name.kind != NameInText::Kind::kRelation ||
+        name.name != syntax::Name{table.schema, table.name}) {
+      return std::nullopt;
+    }
+    return absl::StrCat("(SELECT ", absl::StrJoin(items, ", "), " FROM ", QualifiedName(table), ")",
+                        name.bare ? " " + QuoteIdentifier(table.name) : "");
+  });
+}
+
+bool MayJoinNaturally(const Table& view) {
+  return view.view &&
+         absl::AsciiStrToLower(view.view->query_text).find("natural") != std::string::npos;
 }
 
 absl::Status RenameColumnInView(const Editor& editor, const Table& table, const Column& old_column,
@@ -171,19 +186,13 @@ absl::Status RenameColumnInView(const Editor& editor, const Table& table, const 
     return ColumnReference(use->range, table.columns[*table.FindColumn(old_column.id)].name) +
            (name.bare ? " AS " + QuoteIdentifier(old_column.name) : "");
   };
-  const auto wrap = [&](const NameInText& name) -> std::optional<std::string> {
-    const auto* const use = UseAt(query.uses.relations, name);
-    if (use == nullptr || use->table != table.id) return std::nullopt;
-    return UnderOldNames(*view, table, old_column) +
-           (name.bare ? " " + QuoteIdentifier(table.name) : "");
-  };
   std::string& stored = view->view->query_text;
   ASSIGN_OR_RETURN(stored, syntax::ReplaceNames(text, rename));
   // USING and NATURAL JOIN need the old name itself.
   const bool joins_by_name = std::ranges::any_of(
       query.uses.columns, [&](const auto& use) { return use.position < 0 && is_renamed(use); });
-  if (joins_by_name || !KeepsMeaning(editor, *view)) {
-    ASSIGN_OR_RETURN(stored, syntax::ReplaceNames(text, wrap));
+  if (joins_by_name || MayJoinNaturally(*view) || !KeepsMeaning(editor, *view)) {
+    ASSIGN_OR_RETURN(stored, ShieldFromTable(*view, text, table, old_column));
   }
   ASSIGN_OR_RETURN(stored, NameOutputs(editor, stored, view->columns));
   return absl::OkStatus();
@@ -329,6 +338,20 @@ absl::Status RenameColumnInViews(const Column& old_column, Table* table, Editor*
       return failure.ok();
     });
     if (done == 0) return Relocated(failure, -1);
+  }
+  return HideFromNaturalJoins(*table, old_column, editor);
+}
+
+absl::Status HideFromNaturalJoins(const Table& table, const Column& column, Editor* editor) {
+  for (const Table* view : editor->DatabaseObjects()) {
+    if (!MayJoinNaturally(*view) || ViewReads(*view, table.id, column.id)) continue;
+    const std::string& query = view->view->query_text;
+    if (!Mentions(query, table)) continue;
+    editor->Publish();
+    absl::StatusOr<ColumnsByTable> used = UsedBy(*editor, query);
+    if (used.ok() && !(*used)[table.id].contains(column.id)) continue;
+    ASSIGN_OR_RETURN(editor->Edit(view->id)->view->query_text,
+                     ShieldFromTable(*view, query, table, column));
   }
   return absl::OkStatus();
 }

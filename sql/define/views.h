@@ -29,6 +29,8 @@ void Populate(const Table& table, const std::string& query, bool reports_rows, E
 bool ViewReads(const Table& view, TableId table, ColumnId column);
 // Brings the views up to date after a column of `table` was renamed.
 absl::Status RenameColumnInViews(const Column& old_column, Table* table, Editor* editor);
+// Keeps a new or renamed column from becoming a join column of a view's NATURAL JOIN.
+absl::Status HideFromNaturalJoins(const Table& table, const Column& column, Editor* editor);
 // Whether the view's query still binds, and reads the columns that it depends on.
 bool KeepsMeaning(const Editor& editor, const Table& view);
 

@@ -105,7 +105,7 @@ TEST(Between, DeepNestingIsRefused) {
 }
 
 TEST(Text, IsBounded) {
-  EXPECT_EQ(ReportOf(Parse(std::string(9 << 20, ' ')).status()).sqlstate, "54000");
+  EXPECT_EQ(ReportOf(Parse(std::string(kTextMax + 1, ' ')).status()).sqlstate, "54000");
 }
 
 }  // namespace
