@@ -70,7 +70,9 @@ absl::StatusOr<Decimal> Computed(int weight, int scale, void (*compute)(mpfr_ptr
   constexpr int kGuard = 20;
   const std::string first = a.ToText(), second = b.ToText();
   // The operands' digits count too, because they cancel in the logarithm of a number close to 1.
-  const size_t digits = std::max(weight, 0) + scale + 2 * kGuard + first.size() + second.size();
+  // A long integer part cannot cancel, and MPFR cannot be interrupted, so only its start counts.
+  const size_t cancelling = std::min<size_t>(first.size(), a.scale() + kScaleMax);
+  const size_t digits = std::max(weight, 0) + scale + 2 * kGuard + cancelling + second.size();
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   constexpr size_t kQuickDigitsMax = 2000;
   const runtime::SelfContained alone;
@@ -78,7 +80,7 @@ absl::StatusOr<Decimal> Computed(int weight, int scale, void (*compute)(mpfr_ptr
   Float x(first, digits), y(second, digits);
   compute(x.get(), y.get());
   // Rounding in two steps restores an exact half, which binary digits can only approximate.
-  const int guarded = scale + kGuard + static_cast<int>(first.size());
+  const int guarded = scale + kGuard + static_cast<int>(cancelling);
   ASSIGN_OR_RETURN(const Decimal result, x.ToDecimal(std::min(guarded, Decimal::kScaleMax)));
   return result.Rounded(scale);
 }

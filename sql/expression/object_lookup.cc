@@ -129,8 +129,11 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
     return object != nullptr ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
   };
   absl::string_view element = name.name.back();
-  if (const std::optional<Type> type = find(element))
+  if (const std::optional<Type> type = find(element)) {
+    if (name.array && type->array && IsDomain(*type))
+      return NotSupported("an array of a domain over an array");
     return name.array ? ArrayTypeOf(*type) : *type;
+  }
   // "_int4" is the internal name of int4[].
   if (absl::ConsumePrefix(&element, "_")) {
     if (const std::optional<Type> type = find(element)) return ArrayTypeOf(*type);

@@ -31,6 +31,11 @@ absl::StatusOr<Datum> BuildRecord(Arguments fields) {
   size_t bytes = 0;
   for (size_t i = 0; i < fields.size(); ++i) {
     RETURN_IF_ERROR(CheckValueBytes(bytes += fields[i].bytes()));
+    // An untyped parameter counts as text in ROW(), but a later use may have given it another type.
+    if (!IsHeldAs(FieldsOf(record.type)[i].type, fields[i])) {
+      return SqlError("42P08",
+                      absl::StrCat("inconsistent types deduced for field ", i + 1, " of a row"));
+    }
     record.fields.push_back(fields[i]);
   }
   Datum built(std::move(record));
@@ -83,10 +88,11 @@ ExpressionPtr ValueNullTest(ExpressionPtr operand, bool negated) {
 }
 
 // Wraps `value` in the constraints of `type` and its base domains. Errors name the domain `named`.
-absl::StatusOr<ExpressionPtr> Constrained(const Resolver::CheckBinder& bind, const Type& type,
+absl::StatusOr<ExpressionPtr> Constrained(const Resolver::CheckBinder& bind_check, const Type& type,
                                           const TypeDefinition& named, const ExpressionPtr& value) {
   if (!IsDomain(type)) return value;
-  ASSIGN_OR_RETURN(ExpressionPtr result, Constrained(bind, type.definition->base, named, value));
+  ASSIGN_OR_RETURN(ExpressionPtr result,
+                   Constrained(bind_check, type.definition->base, named, value));
   const auto text = [](const std::string& name) { return MakeConstant(kTextType, Datum(name)); };
   const auto require = [&](const ExpressionPtr& condition, const std::string& name) {
     result = InternalCall<EnforceDomain, false>(
@@ -97,14 +103,14 @@ absl::StatusOr<ExpressionPtr> Constrained(const Resolver::CheckBinder& bind, con
   std::vector<DomainCheck> checks = type.definition->checks;
   absl::c_sort(checks, [](const DomainCheck& a, const DomainCheck& b) { return a.name < b.name; });
   for (const DomainCheck& check : checks) {
-    if (!bind) return NotSupported("a domain with a CHECK constraint in this place");
+    if (!bind_check) return NotSupported("a domain with a CHECK constraint in this place");
     // A constraint can cast to its own domain, and would then be expanded without end.
     constexpr int kNestingMax = 32;
     thread_local int nesting = 0;
     if (nesting == kNestingMax)
       return SqlError(sqlstate::kStatementTooComplex, "stack depth limit exceeded");
     ++nesting;
-    const absl::StatusOr<ExpressionPtr> condition = bind(check.text, value);
+    const absl::StatusOr<ExpressionPtr> condition = bind_check(check.text, value);
     --nesting;
     RETURN_IF_ERROR(condition.status());
     require(*condition, check.name);

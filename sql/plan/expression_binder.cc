@@ -176,7 +176,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAs(const syntax::Expression&
   } else if (array->elements.empty()) {
     value = MakeExpression(BaseTypeOf(type), Constant{Datum(Array{})}, position);
   } else {
-    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> elements, BindAll(array->elements));
+    std::vector<ExpressionPtr> elements;
+    for (const auto& element : array->elements) {
+      ASSIGN_OR_RETURN(elements.emplace_back(),
+                       std::holds_alternative<syntax::ArrayOf>(element->node)
+                           ? BindAs(*element, BaseTypeOf(type), position)
+                           : Bind(*element));
+    }
     const bool nested = std::ranges::any_of(
         elements, [](const ExpressionPtr& element) { return element->type.array; });
     const Type each = nested ? BaseTypeOf(type) : ElementTypeOf(type);

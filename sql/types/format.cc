@@ -88,7 +88,10 @@ absl::StatusOr<Datum> StringFromText(const Type& type, absl::string_view text) {
 absl::StatusOr<Datum> JsonFromText(TypeId type, absl::string_view text) {
   if (type == TypeId::kJsonpath) {
     ASSIGN_OR_RETURN(const JsonPath path, ParseJsonPath(text));
-    return Datum(JsonPathText(path));
+    // The normalized text has more parentheses, and must still be within the parser's limit.
+    std::string normalized = JsonPathText(path);
+    RETURN_IF_ERROR(ParseJsonPath(normalized).status());
+    return Datum(std::move(normalized));
   }
   RETURN_IF_ERROR(CheckText(text));
   if (type == TypeId::kJsonb) return Wrap(ParseJsonb(text));

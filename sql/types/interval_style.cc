@@ -43,7 +43,7 @@ std::string VerboseText(const Interval& interval) {
   constexpr const char* kUnits[] = {"year", "mon", "day", "hour", "min", "sec"};
   const IntervalParts parts = SplitInterval(interval);
   std::string text = "@";
-  int sign = 0;  // That of the first part. "ago" negates all parts.
+  int sign = 0;  // The first part sets the sign, and "ago" negates all parts.
   for (size_t i = 0; i < parts.size(); ++i) {
     if (parts[i] == 0) continue;
     if (sign == 0) sign = parts[i] < 0 ? -1 : 1;

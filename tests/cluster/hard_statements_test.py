@@ -32,12 +32,22 @@ class HardStatements(unittest.TestCase):
         for statement, error in (
             ("SELECT $1", "there is no parameter"),
             ("SELECT 1 IN (SELECT ARRAY[1, 2])", "operator does not exist"),
-            ("SELECT ARRAY(SELECT ARRAY[1, 2])", "not supported"),
+            ("SELECT ARRAY(VALUES (ARRAY[1, 2]), (ARRAY[3]))", "different dimensionality"),
             ("SELECT * FROM generate_series(0::numeric, 'inf', 10)", "infinity"),
         ):
             with self.assertRaisesRegex(RuntimeError, error):
                 self.node.sql(statement)
         self.assertTrue(self.node.answers())
+
+    def test_a_timeout_ends_one_long_call(self):
+        # Each call would end with another error if it ran to its end.
+        for call in (
+            "regexp_count(repeat('a', 20000000), 'a|a*b')",
+            "repeat('a', 20000000) LIKE '%' || repeat('_', 50000) || 'b'",
+            "('[' || repeat('1,', 10000000))::jsonb",
+        ):
+            with self.assertRaisesRegex(RuntimeError, "statement timeout"):
+                self.node.sql(f"SET statement_timeout = 100; SELECT {call}")
 
     def test_huge_values_are_refused(self):
         for value in (

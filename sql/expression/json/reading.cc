@@ -171,6 +171,11 @@ class Populator {
  private:
   absl::StatusOr<Datum> ToValue(const Type& type, JsonDocument json, const Datum& base) const {
     if (json.kind() == JsonKind::kNull) return Datum();
+    if (SameKind(type, kJsonType) && json.kind() == JsonKind::kString) {
+      // PostgreSQL normalizes the escapes of a string here.
+      ASSIGN_OR_RETURN(const Datum string, json.To(TypeId::kJsonb));
+      return Datum(JsonbText(Jsonb(string.text())));
+    }
     if (SameKind(type, kJsonType) || SameKind(type, kJsonbType)) return json.To(type.id);
     if (json.kind() != JsonKind::kString) {
       if (type.array) return ToArray(type, json);

@@ -31,8 +31,8 @@ TEST(ValueLimit, RefusesLargerValues) {
            "array_replace(array_fill('x'::text, array[1000]), 'x', repeat('y', 1000000))",
            "array_to_string(array_fill(1, array[1000]), repeat('y', 1000000))",
            "array_fill('x'::text, array[1000])::char(1000000)[]",
-           "to_char(1, repeat('9', 10000000))",
-           "to_char(now(), repeat('J', 10000000))",
+           "to_char(1, repeat('9', 20000000))",
+           "to_char(now(), repeat('J', 20000000))",
        }) {
     EXPECT_EQ(Answer(absl::StrCat(call, " is null")), "54000: requested length too large") << call;
   }

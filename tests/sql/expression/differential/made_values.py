@@ -29,7 +29,7 @@ RULES = {
     "list": "[];[<part>];[<part>, <part>];[ <part>,<part>,<scalar> ]",
     "object": '{};{"a":<part>};{"b": <part>, "a":<part>};{"cc":<part>,"<key>" : <part>,"b":2}',
     "document": "<scalar>;<list>;<list>;<object>;<object>",
-    "token": r'<part>;[;];{;};,;:; ;-;0;.;e;"\u0000";"\ud800";"\x";"',
+    "token": r'<part>;[;];{;};,;:; ;-;0;.;e;"\ud800";"\x";"',
     "json": "'<document>'::json",
     "jsonb": "'<document>'::jsonb",
     "j": "json;jsonb",
@@ -45,6 +45,7 @@ RULES = {
         * FROM <j>_to_recordset('[<object>,<object>]') AS r(a json, b numeric(5,1));
         <j>_populate_record(<pair>, '<object>');
         * FROM <j>_populate_recordset(null::nest, '[{"a":<object>,"b":[<i>]}]');
+        '["\\u000<i>"]'::<j>;
         to_<j>(<any>);<j>_build_array(<any>, <any>);<j>_build_object(<text>, <any>, <i>, 1);
         row_to_json(<row>, <bool>);array_to_json(<array>, <bool>);<j>_object(<array>::text[]);
         <j>_agg(<any>) FROM generate_series(1, <i>);
@@ -82,7 +83,8 @@ RULES = {
         array_remove(<array>, <n>);array_replace(<array>, <n>, 9);array_positions(<array>, <n>);
         trim_array(<array>, <n>);array_fill(7, ARRAY[<i>,<i>], ARRAY[<n>,1]);<array> @> <array>;
         generate_subscripts(<array>, <n>, <bool>);<array>::numeric(3,1)[];<array>::text::int8[];
-        array_agg(x) FROM (VALUES (<array>), (<array>)) t(x);'{{1,<i>},{<i>}}'::int[]""",
+        array_agg(x) FROM (VALUES (<array>), (<array>)) t(x);'{{1,<i>},{<i>}}'::int[];
+        ARRAY[[]]::int[], ARRAY[[<i>, '2'::text]]::int[]""",
     # Enums, records and domains.
     "label": "'sad';'ok';'very happy';null",
     "mood": "<label>::mood",

@@ -103,6 +103,8 @@ class Comparison:
         # Values are compared as the text that the servers send.
         psycopg2.extensions.string_types.clear()
         self.run(SCHEMA)
+        statement = "PREPARE clash AS SELECT ROW($1), $1::int; EXECUTE clash(1)"
+        self.expect(statement, answer(self.ours, statement), answer(self.theirs, statement))
         for family in FAMILIES:
             self.run(f"SELECT <{family}>", count)
         for style in ("iso_8601", "sql_standard", "postgres_verbose"):
