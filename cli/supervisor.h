@@ -1,7 +1,7 @@
 // Supervisor: owns the processes of `isochron demo --processes`.
 //
 // It restarts a node five seconds after an unexpected exit. With --experiments it also serves the
-// requests of server/experiments/supervisor.h. A node killed on request waits for a request to restart.
+// requests of server/experiments/supervisor.h. A node that a request kills stays dead.
 //
 // Concurrency: after Watch(), only the supervisor's own thread uses it, until the destructor.
 #ifndef CLI_SUPERVISOR_H_
