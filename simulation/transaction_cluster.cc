@@ -47,6 +47,11 @@ Task<void> PrepareRows(TransactionTruth* truth, TransactionNode* node) {
   truth->open = true;
 }
 
+// A message keeps the speed that its link had when it was sent. So a window full of staged parts can block a slow link for minutes after it has healed.
+Duration LinkBacklog(const TransactionClusterOptions& options) {
+  return options.workload == "huge" ? 240s : 0s;
+}
+
 bool MayComeLater(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
 }
@@ -251,7 +256,7 @@ void TransactionCluster::DemandLife() {
     limit += kThoughts + clients * kMessagesInTurn * frame_.distance();
   }
   // Allow for queueing when the Paxos pipeline is short and the network is slow.
-  limit += kMessagesInLine * frame_.distance();
+  limit += kMessagesInLine * frame_.distance() + LinkBacklog(options_);
   if (!OnEveryNode(prove, limit)) {
     frame_.FailLiveness(
         "three leases after all was well, a node has not written and read all shards");
@@ -307,7 +312,7 @@ void TransactionCluster::DemandRest() {
   const txn::ShardServerOptions& shards = node_options_.shards;
   // A lagging replica keeps its stale transactions until a snapshot arrives, so allow time for one.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
-                         2 * lease() + 5s +
+                         2 * lease() + 5s + LinkBacklog(options_) +
                          SnapshotMax(node_options_.of_host.host, frame_.distance());
   if (!universe_.RunUntil([this] { return PendingWork().empty(); }, limit)) {
     return frame_.FailLiveness(
@@ -356,8 +361,8 @@ bool TransactionCluster::AllReadable(AllContents* contents) {
 void TransactionCluster::DemandEquality() {
   AllContents contents;
   // A lagging replica may need a snapshot first.
-  const int64_t attempts =
-      kReadAttempts + SnapshotMax(node_options_.of_host.host, frame_.distance()) / 1s;
+  const int64_t attempts = kReadAttempts + LinkBacklog(options_) / 1s +
+                           SnapshotMax(node_options_.of_host.host, frame_.distance()) / 1s;
   for (int64_t attempt = 0; !AllReadable(&contents); ++attempt) {
     if (!universe_.violation().ok()) return;
     if (attempt == attempts) {

@@ -35,5 +35,6 @@ add_floor(
     memory_overlay.cc
     salvage.cc
     table_walk.cc
+    bloom_filter.cc
   FLOORS runtime
   PACKAGES absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

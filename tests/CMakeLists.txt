@@ -26,6 +26,7 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
               $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron
               runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
               bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
+              reference,large,hand-over:1
               sql-bank,sql-append,sql-schema,sql-rebalance:1
               last-copy,sql-broken-link,sql-replace,sql-recover:1)
     set_tests_properties(

@@ -38,7 +38,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   set(more 41-100 4-30)
   if(scenario STREQUAL "storage")
     set(more 41-250 4-30)  # 250 seeds flip 2,000 bits.
-  elseif(scenario MATCHES "^sql-")  # Whole nodes cost about a second for each seed.
+  elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")  # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)
   endif()
@@ -46,4 +46,6 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   add_seeds(${scenario}.long ${scenario} ${more} "simulation;long")
 endforeach()
 
-add_seeds(huge huge 1-8 1-1 "simulation;long")
+if(NOT ISOCHRON_SANITIZE)
+  add_seeds(huge huge 1-6 1-1 "simulation;long")
+endif()

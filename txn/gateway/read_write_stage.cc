@@ -98,13 +98,13 @@ proto::StagedWrites ReadWrite::StagedIn(GroupId group) {
 Task<void> ReadWrite::AwaitInstalls() {
   proto::AwaitInstallRequest request;
   wire::Encode(id_, request.mutable_id());
-  for (const auto& [group, staged] : staged_) {
+  for (const auto& staged : staged_) {
     // The transaction has committed, so giving up only makes the next reader wait instead.
     const MonotonicTime end =
-        core_.Deadline() + static_cast<int64_t>(staged.parts) * core_.options().backoff_max;
+        core_.Deadline() + static_cast<int64_t>(staged.second.parts) * core_.options().backoff_max;
     while (GatewayCore::Now() < end) {
       const absl::StatusOr<proto::AwaitInstallReply> reply =
-          co_await core_.caller().Call(kAwaitInstall, group, request, core_.Deadline());
+          co_await core_.caller().Call(kAwaitInstall, staged.first, request, core_.Deadline());
       if (!reply.ok()) co_return;
       if (reply->installed()) break;
     }

@@ -4,9 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "leveldb/filter_policy.h"
-#include "leveldb/slice.h"
 #include "runtime/status_macros.h"
+#include "storage/bloom_filter.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
 #include "storage/faults.h"
@@ -19,12 +18,6 @@ constexpr size_t kRunBlockBytes = 8 << 10;
 
 enum class ValueForm : uint8_t { kDeleted, kInBlock, kLarge };
 
-// A lookup tries every run, so the filters are dense: one false match in 2,000.
-const leveldb::FilterPolicy& RunFilter() {
-  static const leveldb::FilterPolicy* const kFilter = leveldb::NewBloomFilterPolicy(16);
-  return *kFilter;
-}
-
 }  // namespace
 
 size_t WriteRun::FindBlock(const Key& key) const {
@@ -34,7 +27,7 @@ size_t WriteRun::FindBlock(const Key& key) const {
 
 bool WriteRun::MayContain(const Key& key) const {
   if (key > blocks_.back().last_key || key < first_key_) return false;
-  return RunFilter().KeyMayMatch(key, blocks_[FindBlock(key)].filter);
+  return storage::BloomFilterMayContain(blocks_[FindBlock(key)].filter, key);
 }
 
 absl::StatusOr<WriteBuffer::Value> WriteRun::ValueOf(const Version& version) const {
@@ -123,9 +116,7 @@ absl::StatusOr<WriteRun::Extent> WriteRun::Builder::Append(absl::string_view byt
 absl::Status WriteRun::Builder::FinishBlock() {
   BlockHandle handle;
   ASSIGN_OR_RETURN(handle.extent, Append(block_));
-  const std::vector<leveldb::Slice> keys(keys_.begin(), keys_.end());
-  RunFilter().CreateFilter(keys.data(), static_cast<int>(keys.size()), &handle.filter);
-  handle.filter.shrink_to_fit();
+  handle.filter = storage::MakeBloomFilter(keys_);
   handle.last_key = std::move(keys_.back());
   run_->blocks_.push_back(std::move(handle));
   block_.clear();
