@@ -103,6 +103,19 @@ TEST_F(ContradictionDetectorTest, LeavingTheMajorityAgainRestartsTheRecoveryPeri
   EXPECT_FALSE(Judge().outside);
 }
 
+TEST_F(ContradictionDetectorTest, ClaimsThatHaveOnlyGrownWideDoNotAcquitALiar) {
+  detector_.SetDrift(Drift::FromPpm(100'000));
+  own_off_ = 60ms;
+  Hear(kB, Claim(0ms));
+  Hear(kC, Claim(0ms));
+  for (int second = 0; second < 5; ++second) {
+    now_ = now_ + 1s;
+    EXPECT_TRUE(Judge().outside);
+  }
+  own_off_ = 0ms;
+  EXPECT_FALSE(Hear(kB, Claim(0ms)).outside);
+}
+
 TEST_F(ContradictionDetectorTest, ANodeThatOverlapsAnyMajorityIsNotBlamed) {
   // The wide interval overlaps both narrow ones, which are disjoint, so either could be wrong.
   own_off_ = -2ms;

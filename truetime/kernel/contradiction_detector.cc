@@ -19,6 +19,10 @@ bool Touches(Interval interval, const std::vector<Interval>& stretches) {
   });
 }
 
+// Claims widen with age until they agree with any clock, within a second under the drift of a fixed
+// source. A node regains its trust only on claims that have widened no faster than this.
+constexpr double kRecoveryDriftPpmMax = 2000;
+
 // The points that a strict majority of `nodes` nodes has in common; empty if it has none.
 std::vector<Interval> MajorityPoints(const std::vector<Interval>& claims, size_t nodes) {
   return PointsInAtLeast(claims, nodes / 2 + 1);
@@ -90,12 +94,23 @@ ContradictionDetector::Verdict ContradictionDetector::Judge(MonotonicTime now, I
     }
   }
   const bool heard_majority = judged && !majority.empty();
+  const auto agrees_closely = [&] {
+    const Drift drift =
+        std::ranges::min(drift_, Drift::FromPpm(kRecoveryDriftPpmMax), {}, &Drift::units);
+    std::vector<Interval> narrow = {own};
+    for (const auto& [id, peer] : peers_) {
+      if (!peer.upper.has_value()) continue;
+      const Interval claim = {peer.lower.Below(base, drift), peer.upper->Above(base, drift)};
+      if (claim.valid()) narrow.push_back(claim);
+    }
+    return Touches(own, MajorityPoints(narrow, nodes));
+  };
   if (heard_majority && !Touches(own, majority)) {
     outside_ = true;
     inside_since_.reset();
   } else if (outside_ && heard_majority) {
     if (!inside_since_.has_value()) inside_since_ = now;
-    if (now - *inside_since_ >= options_.inside_for) outside_ = false;
+    if (now - *inside_since_ >= options_.inside_for && agrees_closely()) outside_ = false;
   } else {
     // Regaining trust requires a majority that agrees. The absence of a majority is not enough.
     inside_since_.reset();
