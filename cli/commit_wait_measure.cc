@@ -139,6 +139,11 @@ absl::StatusOr<std::vector<CommitWaitLine>> MeasureLines(
     Measuring* measuring, const CommitWaitPlan& plan,
     const std::function<void(const CommitWaitLine&)>& heard) {
   RETURN_IF_ERROR(measuring->Prepare());
+  // For a second after CREATE TABLE there is no schema lease, and commits take a slower path.
+  constexpr double kWarmUpMilliseconds = 1500;
+  for (const Stopwatch warming; warming.milliseconds() < kWarmUpMilliseconds;) {
+    RETURN_IF_ERROR(measuring->Measure(Duration(0), /*commits=*/10).status());
+  }
   ASSIGN_OR_RETURN(const CommitWaitLine base, measuring->Measure(Duration(0), plan.commits));
   const double overhead = base.total - base.replication - base.exposed;
   std::vector<CommitWaitLine> lines;

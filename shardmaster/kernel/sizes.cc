@@ -79,8 +79,8 @@ std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
     order.reason = "a table with settings of its own gets shards of its own";
   } else if (load.bytes > rules.bytes_max && Cuts(whole.range, load.middle)) {
     order.at = load.middle;
-    order.reason = absl::StrCat("it has ", Megabytes(load.bytes), ", and ",
-                                Megabytes(rules.bytes_max), " are the most");
+    order.reason = absl::StrCat("it has ", Megabytes(load.bytes), ", and the limit is ",
+                                Megabytes(rules.bytes_max));
   } else if (IsTooBusy(picture, load) && Cuts(whole.range, load.half) && ledger->taking() > 1 &&
              LeadWeight(load) > kLevelShare * ledger->mean_leads()) {
     order.at = load.half;
