@@ -337,10 +337,10 @@ Task<absl::Status> AdvisoryLocks::EndLease(uint64_t id) {
 Task<void> AdvisoryLocks::Sweep() {
   const absl::StatusOr<AdvisoryQueues> queues = co_await ListAtHome();
   if (!queues.ok()) co_return;
-  for (const auto& [key, queue] : *queues) {
-    if (!queue.empty()) continue;
+  for (const auto& lock : *queues) {
+    if (!lock.second.empty()) continue;
     const txn::Gateway::Body purge = [&](txn::Transaction* transaction) {
-      return Purge(transaction, &truetime_, key);
+      return Purge(transaction, &truetime_, lock.first);
     };
     if (!(co_await gateway_.Run(purge)).ok()) co_return;
   }

@@ -57,7 +57,7 @@ class HeldLocks {
   struct Held {
     AdvisoryLocks::Ticket ticket;
     int64_t count = 0;                       // Session-level holds.
-    std::optional<uint64_t> savepoint = {};  // Of the first transaction-level hold.
+    std::optional<uint64_t> savepoint = {};  // Set by the first transaction-level hold.
   };
 
   std::vector<AdvisoryLocks::Ticket> TakeUnused();

@@ -159,8 +159,8 @@ Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition po
     return absl::OkStatus();
   };
   CO_RETURN_IF_ERROR(co_await Change(&rules, supply.get(), set));
-  for (const auto& [node, until] : leases) {
-    CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(until));
+  for (const auto& lease : leases) {
+    CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(lease.second));
   }
   co_return absl::OkStatus();
 }

@@ -33,8 +33,7 @@ bool PathFinds(const Catalog& catalog, bool is_type, const std::string& schema,
 // Returns the installed extension that has this function in PostgreSQL, or null.
 const Table* ExtensionOf(const Catalog& catalog, const std::string& function) {
   if (function.starts_with("uuid_")) return catalog.FindExtension("uuid-ossp");
-  const bool is_crypto =
-      function == "digest" || function == "hmac" || function == "gen_random_bytes";
+  const bool is_crypto = function == "digest" || function == "hmac";
   return is_crypto ? catalog.FindExtension("pgcrypto") : nullptr;
 }
 
