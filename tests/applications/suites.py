@@ -46,6 +46,8 @@ for name in dir(Requirements):
     if isinstance(known, property) and "closed" in known.fget.__code__.co_names:
         setattr(Requirements, name, property(lambda self: exclusions.open()))
 """
+# A test that waits for a lock of its own second connection must fail and not hang.
+ENVIRONMENT = {"PGOPTIONS": "-c lock_timeout=10s", "PEEWEE_TEST_BACKEND": "postgres"}
 
 
 class Suite(NamedTuple):
@@ -127,7 +129,7 @@ def run_suite(name: str, folder: Path, server: Database, label: str) -> set[str]
     with log.open("w") as output:
         subprocess.run(
             [sys.executable, *suite.arguments], cwd=tree, stdout=output, stderr=output, check=False,
-            env={**database.environment(), "PEEWEE_TEST_BACKEND": "postgres"}, timeout=3600,
+            env={**database.environment(), **ENVIRONMENT}, timeout=3600,
         )
     return passed_tests(log.read_text(errors="replace"))
 

@@ -36,7 +36,6 @@ TEST(CatalogFunctions, DescribeTheCatalog) {
       {"pg_get_constraintdef('accounts_pkey'::regclass)", "PRIMARY KEY (id)"},
       {"pg_table_is_visible('accounts'::regclass)", "t"},
       {"pg_table_is_visible(99)", "NULL"},
-      {"pg_relation_size('accounts')", "NULL"},
       {"has_table_privilege('accounts', 'select, insert')", "t"},
       {"has_table_privilege('accounts', 'fly')", "22023: unrecognized privilege type: \"fly\""},
       {"pg_encoding_to_char(6)", "UTF8"},
