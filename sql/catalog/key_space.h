@@ -27,7 +27,7 @@ inline constexpr uint32_t kIdsPerPart = uint32_t{1} << 24;
 // The first table id within each part. As in PostgreSQL, clients take lower OIDs for system
 // objects.
 inline constexpr uint32_t kFirstTableId = 16384;
-// The last part is for tables with dedicated shards (sql/schema/table_shards.h). No other shard
+// The last part is for tables with dedicated shards (sql/migration/table_shards.h). No other shard
 // covers its keys, so creating such a table takes no range from an existing shard.
 inline constexpr uint32_t kOwnShardsPart = kParts - 1;
 // Within a part, the numbers from here on are the OIDs of indexes and constraints (oids.h).

@@ -221,7 +221,7 @@ struct Table {
   bool initial_schema = true;
   // Changes whenever a transaction changes the definition.
   uint64_t revision = 0;
-  // The claim of a transaction that is working on the table's rows (sql/schema/claims.h), or 0.
+  // The claim of a transaction that works on the table's rows (sql/migration/claims.h), or 0.
   uint64_t build_claim = 0;
 
   bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }

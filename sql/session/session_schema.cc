@@ -64,7 +64,8 @@ bool ChangesOnlyNewObjects(const SchemaStep& step, const Catalog& committed) {
 // Makes later changes of the same tables wait, instead of failing at their commit.
 Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* transaction) {
   bool locked = false;
-  for (const auto& [id, object] : step->changes) {
+  for (const auto& change : step->changes) {
+    const TableId id = change.first;
     const Table* const table = transaction->migration().catalog().committed()->FindTable(id);
     if (table == nullptr || !table->is_relation()) continue;
     CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
