@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
@@ -118,6 +119,7 @@ class SeriesCursor final : public Cursor {
     Batch batch;
     Datum value;
     while (batch.size() < rows_max_) {
+      CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
       CO_ASSIGN_OR_RETURN(const bool there_is,
                           Guarded([&] { return series_.Next(&context_, &value); }));
       if (!there_is) break;
@@ -164,6 +166,7 @@ class MadeRowsCursor : public Cursor {
       CO_ASSIGN_OR_RETURN(rows_, co_await Make());
       begun_ = true;
     }
+    CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
     co_return TakeBatch(&rows_, &next_);
   }
 
