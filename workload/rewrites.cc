@@ -82,8 +82,9 @@ Task<absl::Status> RewriteWorkload::Rewrite(WorkloadClient* client, txn::Transac
   const txn::Transaction::Savepoint savepoint = transaction->Save();
   CO_RETURN_IF_ERROR(WriteRows(transaction, edition + 1, random.Uniform(0, rows_ / 4)));
   transaction->RollBackTo(savepoint);
-  CO_RETURN_IF_ERROR(
-      co_await runtime::SleepFor(random.Exponential(std::chrono::milliseconds(300))));
+  // A long pause lets another writer commit if a leader fails meanwhile (TX-RECLAIM).
+  const std::chrono::milliseconds pause(random.Chance(0.15) ? 6000 : random.Uniform(0, 300));
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
   if (random.Chance(0.2)) {
     CO_ASSIGN_OR_RETURN(auto own, co_await ReadTable(transaction, txn::LockMode::kShared));
     if (Check(std::move(own)) != edition) journal().Wrong("TX-STAGE: a writer misses its writes");

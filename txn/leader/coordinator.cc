@@ -221,6 +221,8 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
   if (UnderWay(group, id) == nullptr) CO_RETURN_IF_ERROR(Participant::CheckStays(group));
   CommitmentPtr& commit = commits_[id];
   if (commit == nullptr) commit = std::make_shared<Commitment>();
+  // An inherited commit may have been acknowledged. Only votes, which the logs back, decide it.
+  if (commit->decided) co_return reply;
   if (request.refused().empty()) {
     commit->reports[GroupId(request.participant())] = {
         .timestamp = Timestamp(request.timestamp()),
