@@ -165,11 +165,6 @@ const std::shared_ptr<const Catalog>& Catalog::WithScope(const NameScope& scope)
   return cached;
 }
 
-const std::shared_ptr<const Catalog>& Catalog::WithSearchPath(
-    const std::vector<std::string>& path) const {
-  return WithScope({scope_.database, path, scope_.temporary_schema});
-}
-
 const Catalog::Objects& Catalog::database_objects() const {
   return ListOf(contents_->by_database, scope_.database);
 }

@@ -67,7 +67,6 @@ class Catalog {
   // Returns the same objects in another scope. The result is cached for the life of this catalog,
   // so all callers must share one loop.
   const std::shared_ptr<const Catalog>& WithScope(const NameScope& scope) const;
-  const std::shared_ptr<const Catalog>& WithSearchPath(const std::vector<std::string>& path) const;
   // The existing schemas of the scope's path, each once.
   const std::vector<std::string>& search_path() const { return search_path_; }
   // The same, after the temporary schema and pg_catalog unless the path lists them.

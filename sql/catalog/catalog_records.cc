@@ -104,9 +104,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
     out_column->set_operator_class(column.operator_class);
   }
   for (const size_t column : index.include) out->add_include(table.columns[column].id.value());
-  out->set_filling(index.state == Index::State::kFilling);
   out->set_constraint(index.constraint);
-  out->set_next(index.next);
   out->set_predicate_text(index.predicate_text);
   out->set_deferral(static_cast<uint32_t>(index.deferral));
   out->set_oid(index.oid);
@@ -265,9 +263,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .name = in.name(),
               .unique = in.unique(),
               .columns = {},
-              .state = in.filling() ? Index::State::kFilling : Index::State::kPublic,
               .constraint = in.constraint(),
-              .next = in.next(),
               .predicate_text = in.predicate_text(),
               .oid = in.oid()};
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));

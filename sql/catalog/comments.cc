@@ -40,7 +40,6 @@ std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table) {
     objects[CommentKey(table.id, column.id)] = {.oid = OidOf(table), .column = column.id.value()};
   }
   for (const Index& index : table.indexes) {
-    if (index.next) continue;
     objects[CommentKey(table.id, CommentOn::kIndex, index.name)] = {.oid = OidOf(table, index)};
     if (!index.constraint) continue;
     objects[CommentKey(table.id, CommentOn::kConstraint, index.name)] = {

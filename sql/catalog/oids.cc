@@ -44,13 +44,6 @@ uint32_t OidOfSchema(absl::string_view name) {
   return 0;
 }
 
-absl::string_view SchemaOfOid(uint32_t oid) {
-  for (const SchemaOid& schema : Schemas()) {
-    if (schema.oid == oid) return schema.name;
-  }
-  return {};
-}
-
 uint32_t OidOf(const Table& table) { return static_cast<uint32_t>(table.id.value()); }
 
 uint32_t OidOf(const Table& table, const Index& index) {

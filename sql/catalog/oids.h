@@ -45,14 +45,10 @@ struct SchemaOid {
 absl::Span<const SchemaOid> Schemas();
 // Returns 0 if there is no such schema.
 uint32_t OidOfSchema(absl::string_view name);
-// Returns an empty name if no schema has this OID.
-absl::string_view SchemaOfOid(uint32_t oid);
 
 // pg_authid: the built-in role that owns every object without a recorded owner. Each session shows
 // it under the name of the session's user.
 inline constexpr uint32_t kOwnerOid = 10;
-// pg_database: the initial database.
-inline constexpr uint32_t kDatabaseOid = 5;
 
 }  // namespace sql
 

@@ -46,7 +46,7 @@ const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
     return std::ranges::count(ids, columns[key.column].id) > 0;
   };
   for (const Index& index : indexes) {
-    if (!index.unique || index.partial() || index.state != Index::State::kPublic) continue;
+    if (!index.unique || index.partial()) continue;
     if (index.columns.size() == ids.size() && std::ranges::all_of(index.columns, listed)) {
       return &index;
     }

@@ -63,12 +63,6 @@ struct IndexColumn {
 };
 
 struct Index {
-  enum class State : uint8_t {
-    // Writes maintain the index and enforce its uniqueness, but reads must not use it yet.
-    kFilling,
-    kPublic,
-  };
-
   IndexId id;
   std::string name;
   bool unique = false;
@@ -76,12 +70,8 @@ struct Index {
   // The INCLUDE columns, which can be read without fetching the row. The primary index holds all
   // columns anyway.
   std::vector<size_t> include = {};
-  State state = State::kPublic;
   // True if PRIMARY KEY or UNIQUE created the index, false for CREATE INDEX.
   bool constraint = false;
-  // Marks the replacement indexes while a table gets a new primary key. The first of them will be
-  // the primary index, and the others point to its rows.
-  bool next = false;
   // The condition of a partial index, which has entries only for rows that satisfy it.
   std::string predicate_text = {};
   // A deferrable UNIQUE constraint tolerates duplicates until it is checked. Its index therefore
@@ -157,23 +147,6 @@ struct ViewDefinition {
   bool populated = true;  // False for a materialized view WITH NO DATA, which cannot be read.
 };
 
-// The state of a schema change that must scan all rows. The table's indexes in state kFilling also
-// belong to it. The change is finalized after the scan, or rolled back if it fails.
-struct PendingChange {
-  // Identifies the claim that shows a node is still working on the change; 0 if nothing is pending.
-  uint64_t claim = 0;
-  // The names of checks that have not been validated against existing rows yet.
-  std::vector<std::string> checks = {};
-  // Columns that will become NOT NULL. Until then, a temporary check rejects nulls.
-  struct NotNull {
-    ColumnId column;
-    std::string check;
-  };
-  std::vector<NotNull> not_null = {};
-  // The columns that this change added.
-  std::vector<ColumnId> columns = {};
-};
-
 struct Table {
   enum class Kind : uint8_t {
     kStored,      // A table or, if `view` is set, a materialized view.
@@ -204,7 +177,6 @@ struct Table {
   std::optional<TableId> interleave_in = {};
   // The split points of the table's dedicated shards, as written in WITH (split_at = ...).
   std::string split_at = {};
-  PendingChange pending = {};
   // The ids of the next column and index.
   ColumnId next_column = ColumnId(1);
   IndexId next_index = IndexId(1);
@@ -240,7 +212,7 @@ struct Table {
   std::optional<size_t> FindColumn(ColumnId column) const;
   // Returns the positions of columns. CHECKs that they exist.
   std::vector<size_t> PositionsOf(const std::vector<ColumnId>& ids) const;
-  // Returns the first full, public, unique index on exactly these columns, in any order, or null.
+  // Returns the first full unique index on exactly these columns, in any order, or null.
   // The referenced columns of a foreign key always have one.
   const Index* FindUniqueKey(const std::vector<ColumnId>& ids) const;
 };

@@ -130,7 +130,6 @@ class PathChooser {
   AccessPath Choose() {
     std::optional<AccessPath> best;
     for (const Index& index : request_.table.table->indexes) {
-      if (index.state != Index::State::kPublic) continue;
       if (index.partial() && !HasAllRows(index)) continue;
       AddExpressionTests(index);
       AccessPath path = PathOf(index);

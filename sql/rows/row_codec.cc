@@ -23,13 +23,6 @@ using storage::KeyRange;
 
 constexpr size_t kNone = std::numeric_limits<size_t>::max();
 
-// Returns the primary index that `index` points to: the current one, or its replacement.
-const Index& RowsOf(const Table& table, const Index& index) {
-  if (!index.next) return table.primary();
-  return *std::find_if(table.indexes.begin(), table.indexes.end(),
-                       [](const Index& each) { return each.next; });
-}
-
 }  // namespace
 
 IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& index)
@@ -46,7 +39,7 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
   };
   std::for_each(index.columns.begin(), index.columns.end(), add);
   unique_columns_ = key_.size();
-  const Index& rows = RowsOf(table, index);
+  const Index& rows = table.primary();
   if (rows.id == index.id) {
     held_.assign(held_.size(), true);
     if (table.interleave_in) Interleave(catalog);

@@ -90,13 +90,14 @@ Task<absl::StatusOr<std::set<uint64_t>>> TemporarySchemas::Sweep(std::set<uint64
     if (const uint64_t claim = ClaimOfSchema(*object)) by_claim[claim].push_back(object.get());
   }
   std::set<uint64_t> expired;
-  for (const auto& [claim, schemas] : by_claim) {
+  for (const auto& entry : by_claim) {
+    const uint64_t claim = entry.first;
     CO_ASSIGN_OR_RETURN(const bool alive,
                         co_await IsClaimed(&core.gateway(), &core.catalogs().truetime(), claim));
     if (alive) continue;
     expired.insert(claim);
     if (!suspects.contains(claim)) continue;
-    for (const Table* schema : schemas) {
+    for (const Table* schema : entry.second) {
       CO_RETURN_IF_ERROR(co_await Drop(schema->database, schema->name));
     }
     CO_RETURN_IF_ERROR(co_await GiveUpClaim(&core.gateway(), claim));

@@ -111,36 +111,6 @@ TEST(RowCodec, OldRowsStayReadableWhenColumnsAreAddedOrDropped) {
               ElementsAre("'7'", "'9'", "NULL"));
 }
 
-TEST(RowCodec, IndexesOfTheNextPrimaryKeyLeadToRowsThere) {
-  Table table{
-      .id = TableId(20'000),
-      .name = "t",
-      .columns = {{.id = ColumnId(1), .name = "row", .type = kBigintType},
-                  {.id = ColumnId(2), .name = "a", .type = kTextType},
-                  {.id = ColumnId(3), .name = "b", .type = kBigintType}},
-      .indexes = {
-          {.id = IndexId(1), .name = "old", .unique = true, .columns = {{0}}},
-          {.id = IndexId(2), .name = "t_pkey", .unique = true, .columns = {{1}}, .next = true},
-          {.id = IndexId(3), .name = "t_b_idx", .columns = {{2}}, .next = true}}};
-  const Catalog none(1, {});
-  const Row row = {Datum(int64_t{1}), Datum("key"), Datum(int64_t{9})};
-  const StoredRow stored = IndexCodec(none, table, table.indexes[1]).Encode(row);
-  const StoredRow entry = IndexCodec(none, table, table.indexes[2]).Encode(row);
-  // Drop the old primary key and its column.
-  table.indexes.erase(table.indexes.begin());
-  table.columns.erase(table.columns.begin());
-  for (Index& index : table.indexes) {
-    index.next = false;
-    --index.columns[0].column;
-  }
-  const IndexCodec rows(none, table, table.primary());
-  EXPECT_THAT(Shown(table, MustDecode(rows, stored, AllColumns(table))),
-              ElementsAre("'key'", "'9'"));
-  const IndexCodec codec(none, table, table.indexes[1]);
-  EXPECT_EQ(codec.RowKey(entry.key, entry.value).value(), stored.key);
-  EXPECT_EQ(codec.KeyOf({Datum("key"), Datum(int64_t{9})}), entry.key);
-}
-
 // --- Ranges ---
 
 int Place(const Table& table, const IndexColumn& column, const Datum& a, const Datum& b) {
