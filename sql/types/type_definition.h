@@ -48,10 +48,10 @@ struct TypeDefinition {
   std::string schema = {};
   std::string name = {};
 
-  std::vector<EnumLabel> labels = {};    // Of an enum, in ascending order.
-  std::vector<RecordField> fields = {};  // Of a record.
+  std::vector<EnumLabel> labels = {};    // An enum's labels, in ascending order.
+  std::vector<RecordField> fields = {};  // A record's fields.
 
-  // Of a domain.
+  // Only a domain has the following.
   Type base = {};
   bool not_null = false;
   std::string default_text = {};
