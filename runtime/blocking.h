@@ -4,8 +4,8 @@
 //       co_await RunBlocking(&world.blocking(), [db, batch] { return Write(db, batch); });
 //
 // The real world uses helper threads. The simulated world runs the work immediately, and resumes
-// the task after the virtual time that the work costs. Work is never interrupted: a cancelled
-// caller still waits for it. When all threads are busy, callers wait in order.
+// the task after the virtual time that the work costs. A cancelled caller still waits for the work,
+// which may end early at an interrupt check. When all threads are busy, callers wait in order.
 #ifndef RUNTIME_BLOCKING_H_
 #define RUNTIME_BLOCKING_H_
 

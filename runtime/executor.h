@@ -9,7 +9,7 @@
 //              itself when destroyed, so destroying a suspended coroutine is always safe.
 // Crash:       a simulated crash calls DestroyAllTasks(). Every coroutine is destroyed at its
 //              current co_await, and work that the destructors make ready never runs.
-// Concurrency: only Post() may be called from other threads.
+// Concurrency: only Post() and Now() may be called from other threads.
 #ifndef RUNTIME_EXECUTOR_H_
 #define RUNTIME_EXECUTOR_H_
 

@@ -5,7 +5,7 @@
 //
 // Stability:   a reported size changes only when the table has doubled or halved, because each
 //              change invalidates cached plans.
-// Place:       one per node, on the database's loop. The constructor's arguments must outlive it.
+// Place:       one per Database, on its loop. The constructor's arguments must outlive it.
 // Concurrency: one loop.
 #ifndef SQL_SESSION_COUNTED_TABLES_H_
 #define SQL_SESSION_COUNTED_TABLES_H_

@@ -1,4 +1,4 @@
-// Gateway: the entry point for transactions. Every node has one.
+// Gateway: the entry point for transactions. A node has one on each of its loops.
 //
 //   CO_ASSIGN_OR_RETURN(Timestamp s, co_await gateway.Run([](Transaction* t) { return Pay(t); }));
 //
