@@ -140,9 +140,9 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transacti
     co_return Timestamp::Max();
   }
   if (uses_.empty()) co_return Timestamp::Max();
-  if (transaction->writes().bytes() > kLeasedBytesMax) {
-    CO_RETURN_IF_ERROR(co_await transaction->Flush());
-  } else if (std::optional<CatalogLease> lease = catalogs_.Leased()) {
+  CO_RETURN_IF_ERROR(co_await transaction->Flush());
+  const bool small = transaction->writes().bytes() <= kLeasedBytesMax;
+  if (std::optional<CatalogLease> lease = small ? catalogs_.Leased() : std::nullopt) {
     CO_RETURN_IF_ERROR(Advance(std::move(lease->catalog)));
     co_return lease->through;
   }
