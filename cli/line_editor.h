@@ -11,7 +11,8 @@ namespace cli {
 
 class LineEditor {
  public:
-  // Returns the completions of `word`, given the rest of its line. Returns nullopt to complete a file name.
+  // Returns the completions of `word`, given the rest of its line. Returns nullopt to complete a
+  // file name.
   using Completer = std::function<std::optional<std::vector<std::string>>(
       const std::string& before, const std::string& word, const std::string& after)>;
 

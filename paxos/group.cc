@@ -217,7 +217,8 @@ void Group::WatchLead() {
   if (lead_ && !serving_ && applier_.current() && applier_.applied() >= lead_after_) {
     serving_ = true;
     machine_->LeadershipGained(*lead_);
-    // Each leader fills a slot before it serves. If this leader's slot directly follows the predecessor's last, no other leader has served since.
+    // Each leader fills a slot before it serves. If this leader's slot directly follows the
+    // predecessor's last, no other leader has served since.
     const std::optional<Release> release = std::exchange(inherited_, std::nullopt);
     if (release && Next(release->last_slot) == lead_after_) machine_->Inherit(release->bequest);
   }

@@ -121,9 +121,11 @@ class StateMachine {
   // The replica no longer leads under `ballot`. Its lease may have ended before this call.
   virtual void LeadershipLost(Ballot ballot) = 0;
 
-  // Returns the leader's unlogged state for its successor, a few megabytes at most. Called at the end of a hand-over, when the replica has stopped serving, before LeadershipLost().
+  // Returns the leader's unlogged state for its successor, a few megabytes at most. Called at the
+  // end of a hand-over, when the replica has stopped serving, before LeadershipLost().
   virtual std::string Bequeath() { return {}; }
-  // Delivers that state right after LeadershipGained(), unless another leader may have served in between.
+  // Delivers that state right after LeadershipGained(), unless another leader may have served in
+  // between.
   virtual void Inherit(const std::string& /*bequest*/) {}
 };
 

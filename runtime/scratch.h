@@ -1,8 +1,8 @@
 // ScratchSpace: temporary files for data that does not fit in memory.
 //
 // Guarantees:  a file is gone when its owner is destroyed or the process ends. Nothing is synced.
-// Concurrency: Create() is thread-safe, and a file has one user at a time. Calls are synchronous and
-//              normally end in the page cache. The protocol's loop must not make them.
+// Concurrency: Create() is thread-safe, and a file has one user at a time. Calls are synchronous
+//              and normally end in the page cache. The protocol's loop must not make them.
 #ifndef RUNTIME_SCRATCH_H_
 #define RUNTIME_SCRATCH_H_
 

@@ -1,7 +1,8 @@
 // ConnectionBudget: how a node divides its file descriptors among its ports.
 //
 // SQL clients get at most a half, connections from peers an eighth and HTTP a thirty-second.
-// Temporary files get a sixteenth. The rest stays free for the log, the store and connections to peers.
+// Temporary files get a sixteenth. The rest stays free for the log, the store and connections to
+// peers.
 #ifndef SERVER_CONNECTION_BUDGET_H_
 #define SERVER_CONNECTION_BUDGET_H_
 

@@ -65,7 +65,8 @@ class ShardRepairPlanner {
         [this](const std::string& key, absl::string_view value) { return Review(key, value); }));
     RETURN_IF_ERROR(RestorePrepared());
     RETURN_IF_ERROR(AddMissingOutcomes());
-    // A prepare may be gone from both the store and the log, and its commit may still arrive. All prepares were below the end of the last lease.
+    // A prepare may be gone from both the store and the log, and its commit may still arrive. All
+    // prepares were below the end of the last lease.
     meta_.repaired_through =
         std::max(applied_.timestamp, replica_.hard_state.vote.expiry) + kClockMargin;
     plan_.rows = applied_.range;

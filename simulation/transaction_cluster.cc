@@ -47,7 +47,8 @@ Task<void> PrepareRows(TransactionTruth* truth, TransactionNode* node) {
   truth->open = true;
 }
 
-// A message keeps the speed that its link had when it was sent. So a window full of staged parts can block a slow link for minutes after it has healed.
+// A message keeps the speed that its link had when it was sent. So a window full of staged parts
+// can block a slow link for minutes after it has healed.
 Duration LinkBacklog(const TransactionClusterOptions& options) {
   return options.workload == "huge" ? 240s : 0s;
 }

@@ -18,7 +18,8 @@ constexpr char kData = 6;
 constexpr size_t kTimestampBytes = 8;
 constexpr size_t kChecksumBytes = 4;
 constexpr size_t kGroupBytes = 8;
-// A version's prefix ends with kVersionEnd. A piece's has kPieceEnd there, its index, and kPieceEnd.
+// A version's prefix ends with kVersionEnd. A piece's has kPieceEnd there, its index, and
+// kPieceEnd.
 constexpr char kVersionEnd = 1;
 constexpr char kPieceEnd = 2;
 constexpr size_t kPieceSuffixBytes = 6;

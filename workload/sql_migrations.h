@@ -1,9 +1,9 @@
-// SqlMigrations: runs transactions that mix schema changes with writes, while other clients write the
-// same tables.
+// SqlMigrations: runs transactions that mix schema changes with writes, while other clients write
+// the same tables.
 //
-// Each migration adds or drops one feature, such as an index or a foreign key, and records that in a
-// table. Some are rolled back, wholly or to a savepoint. Writers repeat each write in a mirror table
-// whose schema never changes. Every snapshot must satisfy the following:
+// Each migration adds or drops one feature, such as an index or a foreign key, and records that in
+// a table. Some are rolled back, wholly or to a savepoint. Writers repeat each write in a mirror
+// table whose schema never changes. Every snapshot must satisfy the following:
 //
 // - The catalog has exactly the recorded features.
 // - The table equals its mirror, by a scan and through each index.

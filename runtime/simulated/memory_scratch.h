@@ -1,4 +1,5 @@
-// MemoryScratch: a ScratchSpace in memory, for simulated nodes and for tests. It is not thread-safe.
+// MemoryScratch: a ScratchSpace in memory, for simulated nodes and for tests. It is not
+// thread-safe.
 #ifndef RUNTIME_SIMULATED_MEMORY_SCRATCH_H_
 #define RUNTIME_SIMULATED_MEMORY_SCRATCH_H_
 

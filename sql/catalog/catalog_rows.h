@@ -1,4 +1,5 @@
-// Reads and writes the catalog's rows: the definitions, the version, and the list of recent changes.
+// Reads and writes the catalog's rows: the definitions, the version, and the list of recent
+// changes.
 #ifndef SQL_CATALOG_CATALOG_ROWS_H_
 #define SQL_CATALOG_CATALOG_ROWS_H_
 

@@ -19,8 +19,8 @@ uint32_t OidOf(const Table& table);
 uint32_t OidOf(const Table& table, const Index& index);
 // Returns the OID of table.checks[check].
 uint32_t OidOfCheck(const Table& table, size_t check);
-// Returns the OID of the array type of a user-defined type or a row type. The OID of the type itself
-// is the object's id.
+// Returns the OID of the array type of a user-defined type or a row type. The OID of the type
+// itself is the object's id.
 uint32_t OidOfArrayType(const Table& object);
 
 // Each id comes with a block of OIDs: the first for the array type, and the others for indexes and

@@ -23,7 +23,8 @@ class TableIds {
  public:
   explicit TableIds(txn::Gateway* gateway) : gateway_(*gateway) {}
 
-  // Returns an id for a table with dedicated shards, or else one in the shard with the fewest tables.
+  // Returns an id for a table with dedicated shards, or else one in the shard with the fewest
+  // tables.
   runtime::Task<absl::StatusOr<TableId>> Take(const Catalog* catalog, bool own_shards);
   // Takes back an id that was not used.
   void GiveBack(TableId id);

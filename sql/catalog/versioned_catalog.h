@@ -1,8 +1,9 @@
 // VersionedCatalog: a cache of the catalog, and the schema lease that keeps it valid.
 //
-// The catalog at a timestamp is the content of its rows at that timestamp (SC-VERSIONED). The version
-// row also holds the schema lease: a timestamp at or below which no change may commit (SC-LEASE).
-// Within the lease, the cache answers without a message. Otherwise each request reads the version row.
+// The catalog at a timestamp is the content of its rows at that timestamp (SC-VERSIONED). The
+// version row also holds the schema lease: a timestamp at or below which no change may commit
+// (SC-LEASE). Within the lease, the cache answers without a message. Otherwise each request reads
+// the version row.
 //
 // A change must wait for the end of the lease. So the lease is extended only while requests are
 // frequent and the catalog has not changed recently.

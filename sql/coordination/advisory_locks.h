@@ -63,7 +63,8 @@ class AdvisoryLocks {
   AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
   runtime::Task<void> Close();
 
-  // Returns nullopt if the lock is taken and the caller does not wait. Fails with 40P01 on a deadlock.
+  // Returns nullopt if the lock is taken and the caller does not wait. Fails with 40P01 on a
+  // deadlock.
   runtime::Task<absl::StatusOr<std::optional<Ticket>>> Acquire(Wanted wanted);
   // After a failure, the release continues in the background.
   runtime::Task<absl::Status> Release(std::vector<Ticket> tickets);

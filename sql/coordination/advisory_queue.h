@@ -53,8 +53,8 @@ absl::StatusOr<AdvisoryQueue> DecodeAdvisoryQueue(absl::string_view bytes);
 // waiters. A session that already holds the lock in the other mode goes before the waiters.
 AdvisoryQueue BlockersOf(const AdvisoryRequest& request, const AdvisoryQueue& queue);
 
-// Whether `request` is the latest request in a cycle of waiting sessions. Each cycle has exactly one
-// such request, so only one session has to give up.
+// Whether `request` is the latest request in a cycle of waiting sessions. Each cycle has exactly
+// one such request, so only one session has to give up.
 bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues);
 
 }  // namespace sql

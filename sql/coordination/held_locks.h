@@ -33,8 +33,8 @@ class HeldLocks {
 
   bool empty() const { return held_.empty(); }
 
-  // Returns whether the lock was granted. For a transaction-level lock, `savepoint` is the number of
-  // the session's latest savepoint. Fails with 53200 beyond kLocksMax.
+  // Returns whether the lock was granted. For a transaction-level lock, `savepoint` is the number
+  // of the session's latest savepoint. Fails with 53200 beyond kLocksMax.
   runtime::Task<absl::StatusOr<bool>> Lock(AdvisoryLocks::Wanted wanted,
                                            std::optional<uint64_t> savepoint);
   // Returns false if the session does not hold the lock at session level.
@@ -49,7 +49,8 @@ class HeldLocks {
   void BeginAttempt() { attempt_.clear(); }
   void UndoAttempt();
 
-  // Returns the latest timestamp at which the session may commit. Fails with 55000 if one of its locks was revoked.
+  // Returns the latest timestamp at which the session may commit. Fails with 55000 if one of its
+  // locks was revoked.
   absl::StatusOr<runtime::Timestamp> CommitLimit() const;
 
  private:

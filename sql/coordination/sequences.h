@@ -56,7 +56,8 @@ class Sequences {
   runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, std::shared_ptr<Block> block);
   // Implements setval(). Fails with 22003 if the value is out of bounds.
   runtime::Task<absl::Status> Set(SequenceRules rules, SequencePosition position);
-  // Returns a position at or after every value handed out. It is exact unless another node holds a block.
+  // Returns a position at or after every value handed out. It is exact unless another node holds a
+  // block.
   runtime::Task<absl::StatusOr<SequencePosition>> Read(SequenceRules rules);
 
  private:

@@ -20,8 +20,8 @@ absl::StatusOr<Type> BindColumnType(const Editor& editor, const syntax::ColumnDe
 
 // Gives the column its id and appends it.
 absl::Status AppendColumn(Column column, Table* table);
-// Appends a column with its default and its sequence. DefineGeneration() must follow for a generated
-// column, once the columns that it reads exist.
+// Appends a column with its default and its sequence. DefineGeneration() must follow for a
+// generated column, once the columns that it reads exist.
 absl::Status DefineColumn(const syntax::ColumnDefinition& written, Table* table, Editor* editor);
 absl::Status DefineGeneration(const Editor& editor, const Table& table, Column* column);
 absl::Status DefineDefault(const Editor& editor, const std::string& text, Column* column);

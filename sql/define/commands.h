@@ -1,5 +1,5 @@
-// One function for each statement, and one for each action of ALTER. An action receives the editor's
-// copy of an object whose kind allows the action.
+// One function for each statement, and one for each action of ALTER. An action receives the
+// editor's copy of an object whose kind allows the action.
 #ifndef SQL_DEFINE_COMMANDS_H_
 #define SQL_DEFINE_COMMANDS_H_
 

@@ -21,18 +21,13 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/row_access.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/expression/evaluate.h"
 #include "sql/plan/planner.h"
 #include "sql/types/datum.h"
 
 namespace sql {
-
-// A batch holds at most kBatchRows rows and about kBatchBytes (batch_meter.h). Only an empty batch
-// marks the end of the result.
-using Batch = std::vector<Row>;
-inline constexpr size_t kBatchRows = 1024;
-inline constexpr size_t kBatchBytes = 2 << 20;
 
 class ConstraintQueue;
 class DeferredWrites;

@@ -26,7 +26,8 @@ class Groups {
          const ExecutionContext* context)
       : by_(*keys), context_(*context), calls_(calls, context), keys_(TypesOf(*keys), context) {}
 
-  // Add() and Merge() return false, and do nothing, if the table is closed and lacks the row's group.
+  // Add() and Merge() return false, and do nothing, if the table is closed and lacks the row's
+  // group.
   absl::StatusOr<bool> Add(const Row& row);
   // Returns one row per group for Merge(): the keys, then the partial states. The groups cannot be
   // used afterwards.

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/plan/plan.h"
 

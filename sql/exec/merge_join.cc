@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"

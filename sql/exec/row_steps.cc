@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/batch_meter.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
 #include "sql/exec/waiting_calls.h"
 #include "sql/plan/attribute.h"

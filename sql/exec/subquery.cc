@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/batch_meter.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"

@@ -55,7 +55,8 @@ absl::Span<const CastEntry> JsonCasts();
 absl::Span<const CastEntry> NetworkCasts();
 absl::Span<const CastEntry> BitCasts();
 
-// Casts an integer to bit(n). Unlike other casts it depends on the modifier: it keeps the last n bits.
+// Casts an integer to bit(n). Unlike other casts it depends on the modifier: it keeps the last n
+// bits.
 ExpressionPtr IntegerAsBits(ExpressionPtr integer, const Type& to);
 
 // --- Conversions that depend on the session ---

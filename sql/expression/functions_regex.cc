@@ -58,8 +58,9 @@ absl::StatusOr<Datum> MatchFirstPlain(const std::string& text, const std::string
   return MatchFirst(text, pattern, "");
 }
 
-// Implements regexp_matches(). Each row is itself an array, which the type text[] of the call cannot
-// express. The planner knows this, and the function is stable so that it never becomes a constant.
+// Implements regexp_matches(). Each row is itself an array, which the type text[] of the call
+// cannot express. The planner knows this, and the function is stable so that it never becomes a
+// constant.
 absl::StatusOr<Array> MatchEach(const std::string& text, const std::string& pattern,
                                 Arguments arguments) {
   std::string flags = arguments.size() > 2 ? arguments[2].text() : "";

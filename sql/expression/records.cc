@@ -125,7 +125,8 @@ using FieldConverter =
 absl::StatusOr<ExpressionPtr> MapFields(const ExpressionPtr& operand, const Type& to,
                                         FieldConverter convert) {
   std::vector<ExpressionPtr> fields(FieldsOf(to).size());
-  // The fields of ROW(...) are converted as written, so that its literals take their types from `to`.
+  // The fields of ROW(...) are converted as written, so that its literals take their types from
+  // `to`.
   if (const auto* row = As<Call>(operand); row != nullptr && row->function->name == kRowFunction) {
     for (size_t i = 0; i < fields.size(); ++i) {
       ASSIGN_OR_RETURN(fields[i], convert(row->arguments[i], i));

@@ -13,7 +13,8 @@
 
 namespace sql {
 
-// Converts a record, or an array of records, field by field. `to` is not a domain. Fails with 42846.
+// Converts a record, or an array of records, field by field. `to` is not a domain. Fails with
+// 42846.
 absl::StatusOr<ExpressionPtr> CastRecord(Resolver* resolver, const ExpressionPtr& operand,
                                          const Type& to, CastContext context, int position);
 

@@ -7,8 +7,8 @@
 // non-string type; all occurrences in one line are the same type. `any` accepts any type and passes
 // the value as text. `...` makes the last argument variadic, and `?` makes an argument optional.
 // `R` expands to every range type, and `E` is the type of its bounds. `anyenum` and `record` accept
-// every enum and every record. The result of a set-returning function is `setof text`, or with named
-// columns `setof key text, value json`.
+// every enum and every record. The result of a set-returning function is `setof text`, or with
+// named columns `setof key text, value json`.
 #ifndef SQL_EXPRESSION_REGISTRY_H_
 #define SQL_EXPRESSION_REGISTRY_H_
 

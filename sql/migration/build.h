@@ -1,7 +1,7 @@
 // Build: one RowJob that runs on snapshots, and writes its entries in many short transactions.
 //
-// Invariant:   after each successful call, the entries are exactly those of the rows in one snapshot,
-//              and all those rows are valid. After an error, the build is useless.
+// Invariant:   after each successful call, the entries are exactly those of the rows in one
+//              snapshot, and all those rows are valid. After an error, the build is useless.
 // Concurrency: one loop, one call at a time.
 #ifndef SQL_MIGRATION_BUILD_H_
 #define SQL_MIGRATION_BUILD_H_

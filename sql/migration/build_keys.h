@@ -1,8 +1,8 @@
 // The working rows of an online build. They lie under index 0 of the table, so that they are in its
 // first shard. See docs/formats.md, "Catalog".
 //
-// The change log has one row for each row of the table that a transaction has written. The ledger of a
-// rewrite lists the entries that were made from each old row.
+// The change log has one row for each row of the table that a transaction has written. The ledger
+// of a rewrite lists the entries that were made from each old row.
 #ifndef SQL_MIGRATION_BUILD_KEYS_H_
 #define SQL_MIGRATION_BUILD_KEYS_H_
 

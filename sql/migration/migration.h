@@ -1,7 +1,7 @@
 // Migration: the schema changes of one transaction.
 //
-// A statement is planned by Define(), becomes visible to the transaction in Apply(), and gets its work on
-// rows done in Execute(). Everything else sees the changes when the transaction commits.
+// A statement is planned by Define(), becomes visible to the transaction in Apply(), and gets its
+// work on rows done in Execute(). Everything else sees the changes when the transaction commits.
 //
 // Concurrency: one loop, one call at a time.
 #ifndef SQL_MIGRATION_MIGRATION_H_
@@ -41,7 +41,8 @@ class Migration {
   // Supplies `context.new_id`. `context.catalog` is the transaction's catalog in some scope.
   runtime::Task<absl::StatusOr<SchemaStep>> Define(const syntax::Statement* statement,
                                                    EditContext context);
-  // Returns a table of the step that another transaction is building on, or null. The statement must then be defined again later.
+  // Returns a table of the step that another transaction is building on, or null. The statement
+  // must then be defined again later.
   const Table* FindBusyTable(const SchemaStep& step);
   // Gives back the ids of a step that will not be applied.
   void Discard(const SchemaStep& step);

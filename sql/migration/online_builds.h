@@ -1,13 +1,14 @@
 // OnlineBuilds: one transaction's row work on tables that others continue to write (SC-BUILD).
 //
-// 1. Start() puts the transaction's claim on the input tables. From then on, their writers log the keys
-//    that they change. They know nothing of the new definitions.
+// 1. Start() puts the transaction's claim on the input tables. From then on, their writers log the
+//    keys that they change. They know nothing of the new definitions.
 // 2. It runs the job on a snapshot. The entries go under index ids that no committed catalog uses.
 // 3. Finish() replays the logs until few changes are left. It then locks the logs in the client's
 //    transaction, which holds up further writers, and replays the rest.
 //
 // Requires:    the transaction has not written the inputs, and calls Finish() before it reads them.
-// Ends:        with the destructor. Entries that the transaction has not committed are then removed.
+// Ends:        with the destructor. Entries that the transaction has not committed are then
+//              removed.
 // Concurrency: one loop, one call at a time.
 #ifndef SQL_MIGRATION_ONLINE_BUILDS_H_
 #define SQL_MIGRATION_ONLINE_BUILDS_H_

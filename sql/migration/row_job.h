@@ -1,7 +1,8 @@
-// RowJob: the work of a schema change on the existing rows of one table, as a function of those rows.
+// RowJob: the work of a schema change on the existing rows of one table, as a function of those
+// rows.
 //
-// A job validates rows and derives index entries from them. It does not decide where rows are read and
-// entries are written: in the client's transaction, or in an online build (online_builds.h).
+// A job validates rows and derives index entries from them. It does not decide where rows are read
+// and entries are written: in the client's transaction, or in an online build (online_builds.h).
 #ifndef SQL_MIGRATION_ROW_JOB_H_
 #define SQL_MIGRATION_ROW_JOB_H_
 
@@ -43,7 +44,8 @@ class RowJob {
     StoredRow stored;
     // The index, if no other entry in it may have the same values.
     const Index* unique_in = nullptr;
-    // For a deferrable constraint, the entries with these values. Otherwise a duplicate has this key.
+    // For a deferrable constraint, the entries with these values. Otherwise a duplicate has this
+    // key.
     std::optional<txn::KeyRange> equals = {};
   };
   using Entries = std::vector<Entry>;

@@ -1,7 +1,8 @@
 // SchemaService: the part of schema changes that outlives their transactions.
 //
-// It keeps the claims of this loop's builds alive, and takes them off their tables afterwards. It does
-// the same for expired claims of other nodes, and deletes the entries that no index needs (SC-CLAIM).
+// It keeps the claims of this loop's builds alive, and takes them off their tables afterwards. It
+// does the same for expired claims of other nodes, and deletes the entries that no index needs
+// (SC-CLAIM).
 //
 // Place:       one per gateway, on its loop. The constructor's arguments must outlive it.
 // Concurrency: one loop.

@@ -1,8 +1,9 @@
-// TransactionCatalog: the catalog as one read-write transaction sees it, which is the newest committed
-// version with the transaction's own changes on top.
+// TransactionCatalog: the catalog as one read-write transaction sees it, which is the newest
+// committed version with the transaction's own changes on top.
 //
-// It records the revision of each object that the transaction uses. The transaction can commit only at
-// a timestamp at which these revisions are in force (SC-VERSIONED). Other changes do not affect it.
+// It records the revision of each object that the transaction uses. The transaction can commit only
+// at a timestamp at which these revisions are in force (SC-VERSIONED). Other changes do not affect
+// it.
 //
 // Errors:      ABORTED if another transaction has changed a used object, has taken the name of an
 //              edited object, or has changed an object that depends on an edited one.

@@ -57,7 +57,8 @@ RowAccess& SqlTransaction::Rows() {
       bound = txn::ReadBound::At(*options_.at);
     } else if (lease_.catalog != nullptr &&
                lease_.through <= schema_.catalogs().truetime().Now().latest) {
-      // The catalog is known up to this timestamp, which was not in the past when the statement began.
+      // The catalog is known up to this timestamp, which was not in the past when the statement
+      // began.
       bound = txn::ReadBound::At(lease_.through);
     }
     snapshot_ = schema_.gateway().BeginReadOnly(bound);

@@ -1,9 +1,9 @@
-// SqlTransaction: the state that one transaction's statements share: locks and writes or a snapshot,
-// the catalog, schema changes and deferred constraints.
+// SqlTransaction: the state that one transaction's statements share: locks and writes or a
+// snapshot, the catalog, schema changes and deferred constraints.
 //
 // Begins:      at the first read or write of a row. Reading the catalog does not begin it.
-// Catalog:     the definitions that it uses must be in force at its commit timestamp (SC-VERSIONED).
-//              Otherwise the transaction fails with ABORTED and can be retried.
+// Catalog:     the definitions that it uses must be in force at its commit timestamp
+//              (SC-VERSIONED). Otherwise the transaction fails with ABORTED and can be retried.
 // Read only:   rows come from one snapshot, without locks. Writes fail with 25006.
 // Ends:        with Commit(), or with a rollback in the destructor.
 // Concurrency: one loop, one call at a time.

@@ -37,8 +37,8 @@ void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
 absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   if (!transaction_) return InternalError("the mode of a transaction is set outside a block");
   if (read_only() == options.read_only && options_.at == options.at) return absl::OkStatus();
-  // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks of
-  // a snapshot would block its own writes.
+  // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks
+  // of a snapshot would block its own writes.
   if (!transaction_->begun() &&
       ((savepoints_.empty() && !snapshot_locks_) || (options_.read_only && options.read_only))) {
     options_ = options;

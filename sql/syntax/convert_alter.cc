@@ -201,7 +201,8 @@ class AlterReader {
     ASSIGN_OR_RETURN(
         alter_.table,
         ToRelationName(ToStrings(List(written.n_type_name, written.type_name)), conversion_));
-    // The tree does not tell an empty label from a missing one, but the keyword before the last does.
+    // The tree does not tell an empty label from a missing one, but the keyword before the last
+    // does.
     ASSIGN_OR_RETURN(const std::vector<SourceToken> tokens, Tokenize(std::string(text_)));
     const PgQuery__Token keyword = tokens[tokens.size() - 2].kind;
     if (keyword == PG_QUERY__TOKEN__TO)

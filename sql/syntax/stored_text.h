@@ -46,8 +46,8 @@ absl::StatusOr<std::vector<NameInText>> FindNames(const std::string& text);
 using NameReplacer = absl::FunctionRef<std::optional<std::string>(const NameInText&)>;
 absl::StatusOr<std::string> ReplaceNames(const std::string& text, NameReplacer replace);
 
-// Gives new, quoted aliases to the outputs of a query, by position. Returns nullopt unless the query
-// has a select list without stars.
+// Gives new, quoted aliases to the outputs of a query, by position. Returns nullopt unless the
+// query has a select list without stars.
 std::optional<std::string> SetOutputAliases(const std::string& query,
                                             const std::map<size_t, std::string>& aliases);
 

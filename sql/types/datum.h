@@ -59,7 +59,8 @@ struct Array {
   std::vector<ArrayDimension> shape = {};
 };
 
-// A record knows its type, because the values of one `record` expression may differ in their fields.
+// A record knows its type, because the values of one `record` expression may differ in their
+// fields.
 struct Record {
   Type type;  // Has a definition, and is not a domain.
   std::vector<Datum> fields;

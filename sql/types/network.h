@@ -20,8 +20,8 @@ struct Inet {
   int prefix = 32;
   Bits address = 0;
 
-  // A Datum holds the width, the network, the prefix and the address as bytes. In this sequence they
-  // sort in PostgreSQL's order.
+  // A Datum holds the width, the network, the prefix and the address as bytes. In this sequence
+  // they sort in PostgreSQL's order.
   static Inet Of(const Datum& value);
   Datum ToDatum() const;
   // `bytes` are 4 or 16, the most significant first.

@@ -26,8 +26,8 @@ struct RangeBounds {
 Type SubtypeOf(TypeId range);
 
 Datum EmptyRange();
-// Ranges of integers and dates are normalized to the form [a,b). Fails with 22000 if the lower bound
-// is above the upper.
+// Ranges of integers and dates are normalized to the form [a,b). Fails with 22000 if the lower
+// bound is above the upper.
 absl::StatusOr<Datum> MakeRange(TypeId range, RangeBounds bounds);
 // Returns nullopt for an empty range.
 std::optional<RangeBounds> BoundsOfRange(const Datum& range);

@@ -117,7 +117,8 @@ struct Type {
   friend bool operator==(const Type&, const Type&) = default;
 };
 
-// Returns the OID of the enum or composite type under any arrays and domains, or 0 if there is none.
+// Returns the OID of the enum or composite type under any arrays and domains, or 0 if there is
+// none.
 uint32_t IdentityOf(const Type& type);
 
 // Whether two types are equal, ignoring modifiers, domains and the fields of anonymous records.

@@ -1,5 +1,5 @@
-// The dependencies between objects. pg_dump orders its output by them, and ORMs use them to find the
-// sequence of a column.
+// The dependencies between objects. pg_dump orders its output by them, and ORMs use them to find
+// the sequence of a column.
 #include <string>
 
 #include "sql/expression/object_lookup.h"

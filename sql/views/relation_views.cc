@@ -211,7 +211,8 @@ void FillTables(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
-// Isochron counts no block reads, so the counters are null. ORMs use this view to find a table's OID.
+// Isochron counts no block reads, so the counters are null. ORMs use this view to find a table's
+// OID.
 void FillTableReads(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& table) {
     if (table.kind != Table::Kind::kStored) return;

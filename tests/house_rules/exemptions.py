@@ -67,11 +67,16 @@ EXEMPTIONS: List[Exemption] = [
     ),
     Exemption("cli/recover_command.cc", {"file"}, "sets the umask of the process"),
     Exemption("cli/shell*", {"file"}, "scripts, data and output files that the user names"),
-    Exemption("cli/import/text_file.cc", {"file"}, "reads the file that the user names"),
+    Exemption(
+        "cli/import/text_file.cc",
+        {"file", "printed-pointer"},
+        "reads the file that the user names; iconv reports failure as the address -1",
+    ),
+    Exemption("cli/sql_client.cc", {"sleep"}, "shows progress while it waits for the server"),
     Exemption("cli/generate_command.cc", {"file"}, "writes the manual pages"),
     Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
     Exemption("cli/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
-    Exemption("cli/user_programs.cc", {"environment", "file"}, "runs the user's pager and editor"),
+    Exemption("cli/user_programs.cc", {"environment", "file", "thread"}, "runs pager and editor"),
     Exemption(
         "cli/run_shell.cc", {"environment"}, "the history of the shell is in the person's home"
     ),

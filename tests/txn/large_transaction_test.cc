@@ -35,7 +35,7 @@ class OpenTransactions : public testing::Test {
 
   void Store(const Key& key, const std::string& value) {
     Transaction* const writer = Begin();
-ASSERT_TRUE(Await(writer->Get({key}, LockMode::kExclusive)).ok());
+    ASSERT_TRUE(Await(writer->Get({key}, LockMode::kExclusive)).ok());
     ASSERT_TRUE(writer->Put(key, value).ok());
     ASSERT_EQ(Await(writer->Commit()).status(), absl::OkStatus());
   }

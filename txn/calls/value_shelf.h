@@ -1,7 +1,8 @@
 // ValueShelf: holds the values of large replies, which the caller then fetches in slices. So no
 // message is large enough to delay leases or commits.
 //
-// Place:       one per ShardServer. CallNode() fetches the values, so its callers see whole replies.
+// Place:       one per ShardServer. CallNode() fetches the values, so its callers see whole
+//              replies.
 // Bounded:     values go when their last slice is fetched, or after a few seconds without a fetch.
 // Concurrency: one loop.
 
@@ -28,7 +29,8 @@ class ValueShelf {
  public:
   using Cells = google::protobuf::RepeatedPtrField<isochron::txn::Cell>;
 
-  // Takes the values out of `cells` if they are large together, and returns their ticket, or else 0. Refuses with kNotNow while the shelf is full.
+  // Takes the values out of `cells` if they are large together, and returns their ticket, or else
+  // 0. Refuses with kNotNow while the shelf is full.
   absl::StatusOr<uint64_t> Shelve(Cells* cells, runtime::Random* random);
   // Returns a slice of the concatenated values, or "" if they are gone.
   std::string Fetch(uint64_t ticket, uint64_t offset);

@@ -59,7 +59,8 @@ struct GatewayOptions {
   // The interval between an open transaction's keep-alives.
   runtime::Duration keep_alive_every = std::chrono::seconds(2);
   size_t transactions_max = 10'000;
-  // The size of a transaction's buffer: keys, values and a fixed overhead per write. A transaction within it commits with one log entry per group. A larger one is staged (TX-STAGE).
+  // The size of a transaction's buffer: keys, values and a fixed overhead per write. A transaction
+  // within it commits with one log entry per group. A larger one is staged (TX-STAGE).
   size_t write_bytes_max = 3 << 20;
   // Holds the writes beyond the buffer. It must outlive the gateway. If null, they are refused.
   runtime::ScratchSpace* scratch = nullptr;
@@ -67,7 +68,8 @@ struct GatewayOptions {
   size_t part_bytes = 256 << 10;
   // Limit on one value. It leaves room for a datum of 256 MiB and the rest of its row.
   size_t value_bytes_max = 257 << 20;
-  // Beyond this size of a transaction's locks in one group, neighbouring locks are joined into ranges (TX-ESCALATE).
+  // Beyond this size of a transaction's locks in one group, neighbouring locks are joined into
+  // ranges (TX-ESCALATE).
   size_t lock_bytes_max = 2 << 20;
   // A transaction that has sent no request for this long confirms its locks before it commits.
   runtime::Duration confirm_after = std::chrono::milliseconds(100);

@@ -67,7 +67,8 @@ class LockLedger {
   void Granted(storage::GroupId group, const std::vector<Lock>& locks,
                const isochron::txn::Ballot& ballot, runtime::MonotonicTime now);
 
-  // Returns the locks to request for `missing`. If the group's locks would exceed `bytes_max`, these are fewer and wider, and also cover the locks already held (TX-ESCALATE).
+  // Returns the locks to request for `missing`. If the group's locks would exceed `bytes_max`,
+  // these are fewer and wider, and also cover the locks already held (TX-ESCALATE).
   std::vector<Lock> Escalate(storage::GroupId group, std::vector<Lock> missing, size_t bytes_max);
   std::vector<Lock> LocksIn(storage::GroupId group) const;
   // Whether the group has confirmed any lock.

@@ -38,7 +38,8 @@ class PartCutter {
   PartCutter(const WriteBuffer* writes, const GatewayOptions* options)
       : options_(*options), reader_(writes, {}, /*backward=*/false) {}
 
-  // Returns no parts at the end. After an error because the map lacks a shard, it may be called again.
+  // Returns no parts at the end. After an error because the map lacks a shard, it may be called
+  // again.
   absl::StatusOr<std::vector<Part>> NextWave(const ShardMap& map);
   void Acknowledged(const Part& part);
   // The part's keys have moved. The next wave cuts it again.

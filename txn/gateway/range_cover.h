@@ -22,7 +22,8 @@ class RangeCover {
   explicit RangeCover(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   void Add(KeyRange range);
-  // Returns sorted, disjoint ranges within the size, or else a single range. They reach no further than the lowest and the highest key added.
+  // Returns sorted, disjoint ranges within the size, or else a single range. They reach no further
+  // than the lowest and the highest key added.
   const std::vector<KeyRange>& Ranges();
 
  private:

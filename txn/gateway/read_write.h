@@ -139,7 +139,8 @@ class ReadWrite final : public Transaction {
   // Whether the transaction has spilled writes or escalated locks.
   bool IsLarge() const;
   bool MayRecoverFrom(const absl::Status& error) const;
-  // Reclaims the locks after `error` if that can help, and returns OK if the request may be repeated (TX-RECLAIM).
+  // Reclaims the locks after `error` if that can help, and returns OK if the request may be
+  // repeated (TX-RECLAIM).
   runtime::Task<absl::Status> Recover(absl::Status error, MonotonicTime deadline);
   runtime::Task<absl::Status> ReclaimAll();
   runtime::Task<absl::Status> Reclaim(storage::GroupId from, storage::GroupId at,

@@ -23,7 +23,8 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   if (request.on_conflict() == proto::AccessRequest::WOUND) {
     locks = ledger_.Escalate(group, std::move(locks), core_.options().lock_bytes_max);
   }
-  // If locked keys have moved, others may have written them, and this read could contradict an earlier one.
+  // If locked keys have moved, others may have written them, and this read could contradict an
+  // earlier one.
   if (ledger_.FindEarlierOwner(group, locks)) {
     co_return Refuse(Refusal::Kind::kWrongRange, "keys that the transaction had locked were moved");
   }
@@ -151,7 +152,8 @@ Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime deadline
   co_return error;
 }
 
-// The ledger changes only if all locks are confirmed. Until then it names the old generations, and the shards that gave keys away refuse the transaction.
+// The ledger changes only if all locks are confirmed. Until then it names the old generations, and
+// the shards that gave keys away refuse the transaction.
 Task<absl::Status> ReadWrite::ReclaimAll() {
   LockLedger reclaimed;
   std::vector<Task<absl::Status>> tasks;

@@ -61,13 +61,16 @@ class Transaction {
 
   // Returns which keys exist, and keeps the answer true. Others may still update an existing row.
   virtual runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) = 0;
-  // Locks those keys that no open transaction holds or waits for, and returns which it got. It wounds no transaction, and waits only for commits in progress.
+  // Locks those keys that no open transaction holds or waits for, and returns which it got. It
+  // wounds no transaction, and waits only for commits in progress.
   virtual runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
                                                                    LockMode mode) = 0;
-  // Like Get(), but waits for younger holders instead of wounding them. To avoid a deadlock, every transaction must lock these keys last, after LockWrites().
+  // Like Get(), but waits for younger holders instead of wounding them. To avoid a deadlock, every
+  // transaction must lock these keys last, after LockWrites().
   virtual runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) = 0;
 
-  // These read the newest committed rows and this transaction's writes without locks. The result may be out of date at once, so it only serves to choose the keys to lock.
+  // These read the newest committed rows and this transaction's writes without locks. The result
+  // may be out of date at once, so it only serves to choose the keys to lock.
   virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;
   virtual runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) = 0;
 
@@ -90,7 +93,9 @@ class Transaction {
   virtual void KeepTimeline() = 0;
   virtual const Timeline* timeline() const = 0;
 
-  // Does the part of a commit that can take long, so call it before CommitBy(). It sends a large transaction's writes to the shards. Afterwards, only one more buffer of writes is accepted, and RollBackTo() may end the transaction. Commit() calls it if necessary.
+  // Does the part of a commit that can take long, so call it before CommitBy(). It sends a large
+  // transaction's writes to the shards. Afterwards, only one more buffer of writes is accepted, and
+  // RollBackTo() may end the transaction. Commit() calls it if necessary.
   virtual runtime::Task<absl::Status> Flush() = 0;
   // Like Flush(), but also takes all the locks that the writes so far need.
   virtual runtime::Task<absl::Status> LockWrites() = 0;

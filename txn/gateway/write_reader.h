@@ -15,7 +15,8 @@ namespace txn {
 absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& writes,
                                                             const Key& key);
 
-// Visits the newest write of each key in a range, in scan order. `writes` must not change meanwhile.
+// Visits the newest write of each key in a range, in scan order. `writes` must not change
+// meanwhile.
 class WriteReader {
  public:
   WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward);

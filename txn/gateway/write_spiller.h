@@ -19,7 +19,8 @@ namespace txn {
 
 class WriteSpiller {
  public:
-  // The arguments must outlive this object. `scratch` may be null if the buffer refuses writes beyond `bytes_max` itself.
+  // The arguments must outlive this object. `scratch` may be null if the buffer refuses writes
+  // beyond `bytes_max` itself.
   WriteSpiller(WriteBuffer* writes, runtime::ScratchSpace* scratch, size_t bytes_max)
       : writes_(*writes), scratch_(scratch), bytes_max_(bytes_max) {}
 

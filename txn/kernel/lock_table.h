@@ -107,7 +107,8 @@ class LockTable {
   LockAnswer Acquire(RequestId request, const TransactionId& transaction, const Age& age,
                      std::vector<Lock> wants, MonotonicTime now,
                      OnConflict on_conflict = OnConflict::kWound);
-  // Grants the locks only if that needs no wait and no wound. It ignores the table's limits, and also serves a prepared transaction.
+  // Grants the locks only if that needs no wait and no wound. It ignores the table's limits, and
+  // also serves a prepared transaction.
   [[nodiscard]] bool TryAcquire(const TransactionId& transaction, const Age& age,
                                 std::vector<Lock> wants, MonotonicTime now);
   // Protects the transaction from wounds. Returns false if it is already wounded, waits for a lock,

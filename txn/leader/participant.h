@@ -69,7 +69,9 @@ class Participant {
   std::string Bequeath() const;
   // Opens the transactions of a bequest. Call it right after Begin().
   void Inherit(const std::string& bytes, const ShardDescriptor& descriptor);
-  // Refuses locks in `range` until Reopen() or End(), and suspends the open transactions that hold some. Returns their locks as the bequest for `child`, or UNAVAILABLE if another range is closed.
+  // Refuses locks in `range` until Reopen() or End(), and suspends the open transactions that hold
+  // some. Returns their locks as the bequest for `child`, or UNAVAILABLE if another range is
+  // closed.
   absl::StatusOr<std::string> Close(const GroupPtr& group, KeyRange range, storage::GroupId child);
   void Reopen();
   const std::optional<KeyRange>& closed() const { return closed_; }
@@ -109,7 +111,8 @@ class Participant {
 
   // Opens or continues a transaction here, or returns why it cannot go on (TX-EPOCH).
   absl::Status Enter(const GroupPtr& group, const Attempt& attempt);
-  // Like Enter(), for a commit or prepare. It is refused during a hand-over, so that the successor gets it. Otherwise the transaction's fate is decided in this ballot.
+  // Like Enter(), for a commit or prepare. It is refused during a hand-over, so that the successor
+  // gets it. Otherwise the transaction's fate is decided in this ballot.
   absl::Status EnterToCommit(const GroupPtr& group, const Attempt& attempt);
   // Acquires locks and returns the time waited. `ballot` is the one in which Enter() succeeded.
   runtime::Task<absl::StatusOr<runtime::Duration>> TakeLocks(
@@ -156,9 +159,11 @@ class Participant {
   struct Open {
     MonotonicTime heard_at;
     Age age;
-    // The ballot that its requests must name: the one in which it was opened, perhaps at a predecessor (TX-BEQUEST).
+    // The ballot that its requests must name: the one in which it was opened, perhaps at a
+    // predecessor (TX-BEQUEST).
     paxos::Ballot ballot;
-    // The generation in which some of its locked keys left the shard, and the newest generation that its gateway has named. It cannot go on until the gateway has caught up (TX-RECLAIM).
+    // The generation in which some of its locked keys left the shard, and the newest generation
+    // that its gateway has named. It cannot go on until the gateway has caught up (TX-RECLAIM).
     uint64_t moved_in = 0;
     uint64_t known_generation = 0;
     std::vector<storage::GroupId> heirs = {};  // The children that were given some of its locks.

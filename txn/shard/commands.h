@@ -52,7 +52,8 @@ struct Prepare {
   std::vector<KeyRange> locks = {};  // Exclusive locks other than those on the written keys.
   Timestamp valid_through = Timestamp::Max();
   std::vector<GroupId> participants = {};  // The other written groups; set only at the coordinator.
-  // The number of parts staged here, whose keys `locks` covers. If it is wrong, the transaction aborts.
+  // The number of parts staged here, whose keys `locks` covers. If it is wrong, the transaction
+  // aborts.
   uint64_t parts = 0;
 
   friend bool operator==(const Prepare&, const Prepare&) = default;
@@ -156,7 +157,8 @@ struct Close {
   friend bool operator==(const Close&, const Close&) = default;
 };
 
-// TX-STAGE: stores a part of an undecided transaction's writes (part.h). No read sees it. Has no effect if the transaction is prepared or already has a part with this number.
+// TX-STAGE: stores a part of an undecided transaction's writes (part.h). No read sees it. Has no
+// effect if the transaction is prepared or already has a part with this number.
 struct Stage {
   TransactionId id;
   uint64_t number = 0;
@@ -165,7 +167,8 @@ struct Stage {
   friend bool operator==(const Stage&, const Stage&) = default;
 };
 
-// Removes a decided transaction's next part, and writes its rows if the transaction has committed. When no part is left, the transaction stops being prepared.
+// Removes a decided transaction's next part, and writes its rows if the transaction has committed.
+// When no part is left, the transaction stops being prepared.
 struct Unstage {
   TransactionId id;
 

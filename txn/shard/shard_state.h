@@ -108,7 +108,8 @@ class ShardState {
   std::optional<paxos::Birth> TakeBirth() { return std::exchange(birth_, std::nullopt); }
   // Returns the shard that the last command merged into this one, if any.
   std::optional<paxos::Takeover> TakeTakeover() { return std::exchange(takeover_, std::nullopt); }
-  // Whether the next batch needs a checkpoint because the descriptor, the closed flag or the staged parts changed.
+  // Whether the next batch needs a checkpoint because the descriptor, the closed flag or the staged
+  // parts changed.
   bool NeedsCheckpoint() const;
   // Adds all changes since the last checkpoint, except rows, after the batch's last command.
   void Checkpoint(storage::ApplyBatch* batch);

@@ -1,7 +1,8 @@
 // StagingArea: the parts that large transactions have staged in a shard (TX-STAGE).
 //
 // Place:       part of ShardState. The parts are in the group's stored state, so snapshots carry
-//              them. Memory holds one summary per transaction, and the changes since the checkpoint.
+//              them. Memory holds one summary per transaction, and the changes since the
+//              checkpoint.
 // Crash:       parts are added and removed only with a checkpoint, so replay finds what it needs.
 // Concurrency: one loop. Methods that take a view read the disk.
 
@@ -51,7 +52,8 @@ class StagingArea {
                                                 storage::View* view) const;
 
  private:
-  // Returns the part with the lowest number at or above `number`, even if it was taken since the checkpoint.
+  // Returns the part with the lowest number at or above `number`, even if it was taken since the
+  // checkpoint.
   absl::StatusOr<std::optional<storage::StateEntry>> FindFrom(const TransactionId& id,
                                                               uint64_t number,
                                                               storage::View* view) const;

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "runtime/interrupt.h"
-#include "sql/exec/program_coding.h"
 #include "sql/exec/spill/block_file.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/value_coding.h"
 #include "storage/coding.h"
 
 namespace sql {

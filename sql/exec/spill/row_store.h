@@ -18,7 +18,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/batch_meter.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/types/datum.h"
 

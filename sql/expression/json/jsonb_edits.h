@@ -1,4 +1,5 @@
-// The operators and functions that only jsonb has: containment, concatenation and changes at a path.
+// The operators and functions that only jsonb has: containment, concatenation and changes at a
+// path.
 #ifndef SQL_EXPRESSION_JSON_JSONB_EDITS_H_
 #define SQL_EXPRESSION_JSON_JSONB_EDITS_H_
 

@@ -1,4 +1,5 @@
-// PathItem: one value during the evaluation of an SQL/JSON path, with the operations on single items.
+// PathItem: one value during the evaluation of an SQL/JSON path, with the operations on single
+// items.
 #ifndef SQL_EXPRESSION_JSON_PATH_ITEM_H_
 #define SQL_EXPRESSION_JSON_PATH_ITEM_H_
 

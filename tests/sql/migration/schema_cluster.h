@@ -1,4 +1,5 @@
-// SchemaCluster: runs statements on any node of a cluster, in new sessions, and returns text results.
+// SchemaCluster: runs statements on any node of a cluster, in new sessions, and returns text
+// results.
 //
 //   sql.Run(1, "create table t (a int primary key)")    "CREATE TABLE"
 //   sql.Run(2, "insert into t values (1), (2)")         "(2)", which is how many rows it changed

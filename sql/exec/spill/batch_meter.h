@@ -2,14 +2,21 @@
 //
 // The step asks before it adds each row, starting with the empty batch. The first row is not
 // measured, so a batch holds at most kBatchBytes plus two rows.
-#ifndef SQL_EXEC_BATCH_METER_H_
-#define SQL_EXEC_BATCH_METER_H_
+#ifndef SQL_EXEC_SPILL_BATCH_METER_H_
+#define SQL_EXEC_SPILL_BATCH_METER_H_
 
 #include <cstddef>
+#include <vector>
 
-#include "sql/exec/execute.h"
+#include "sql/types/datum.h"
 
 namespace sql {
+
+// A batch holds at most kBatchRows rows and about kBatchBytes. Only an empty batch
+// marks the end of the result.
+using Batch = std::vector<Row>;
+inline constexpr size_t kBatchRows = 1024;
+inline constexpr size_t kBatchBytes = 2 << 20;
 
 class BatchMeter {
  public:
@@ -28,7 +35,7 @@ class BatchMeter {
       const Datum& value = row[i];
       if (value.kind() == Datum::Kind::kText) {
         bytes += value.text().size();
-      } else if (value.kind() == Datum::Kind::kDecimal) {
+      } else if (value.kind() == Datum::Kind::kDecimal || value.kind() == Datum::Kind::kRecord) {
         bytes += value.bytes();
       } else if (value.kind() == Datum::Kind::kArray) {
         // Copies of an array share its elements.
@@ -46,4 +53,4 @@ class BatchMeter {
 
 }  // namespace sql
 
-#endif  // SQL_EXEC_BATCH_METER_H_
+#endif  // SQL_EXEC_SPILL_BATCH_METER_H_
