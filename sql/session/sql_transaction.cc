@@ -21,6 +21,24 @@ namespace sql {
 using runtime::Task;
 using runtime::Timestamp;
 
+namespace {
+
+Timeout LockTimeout(std::optional<runtime::Duration> after) {
+  return {.after = after,
+          .sqlstate = sqlstate::kLockNotAvailable,
+          .message = "canceling statement due to lock timeout"};
+}
+
+// Takes the locks that the commit would otherwise wait for, when it can no longer be cancelled.
+Task<absl::Status> LockWritesWithin(runtime::Duration timeout, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await transaction->Flush());
+  TimeoutScope scope(co_await runtime::CurrentCancelScope(), LockTimeout(timeout));
+  const absl::Status locked = co_await runtime::Under(&scope, transaction->LockWrites());
+  co_return !locked.ok() && scope.cancelled() ? scope.reason() : locked;
+}
+
+}  // namespace
+
 absl::Status ReadOnlyViolation(absl::string_view command) {
   return SqlError(sqlstate::kReadOnlyTransaction,
                   absl::StrCat("cannot execute ", command, " in a read-only transaction"));
@@ -200,6 +218,9 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
     CO_RETURN_IF_ERROR(co_await pending_checks_.RunAll(context));
   }
   if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
+  if (lock_timeout_.has_value()) {
+    CO_RETURN_IF_ERROR(co_await LockWritesWithin(*lock_timeout_, transaction_.get()));
+  }
   CO_ASSIGN_OR_RETURN(Timestamp latest, co_await catalog_.PrepareCommit(transaction_.get()));
   if (options_.advisory_locks != nullptr && !transaction_->writes().empty()) {
     CO_ASSIGN_OR_RETURN(const Timestamp held_until, options_.advisory_locks->CommitLimit());
@@ -260,10 +281,7 @@ Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> rea
     CO_RETURN_IF_ERROR(co_await migration_->builds().Finish());
   }
   // The timeout covers the whole read, since lock waits are the part that can take long.
-  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
-                     {.after = lock_timeout_,
-                      .sqlstate = sqlstate::kLockNotAvailable,
-                      .message = "canceling statement due to lock timeout"});
+  TimeoutScope scope(co_await runtime::CurrentCancelScope(), LockTimeout(lock_timeout_));
   absl::StatusOr<T> result = co_await runtime::Under(&scope, std::move(read));
   if (!result.ok() && scope.cancelled()) co_return scope.reason();
   co_return result;
