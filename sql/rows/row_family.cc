@@ -22,7 +22,7 @@ const Table* FindTable(const Catalog& catalog, const storage::Key& key) {
 
 storage::Key FamilyStart(const Catalog& catalog, const storage::Key& key) {
   const Table* const table = FindTable(catalog, key);
-  if (table == nullptr) return key;
+  if (table == nullptr || table->indexes.empty()) return key;  // A sequence has no index.
   const storage::Key prefix = IndexPrefix(table->id, table->primary().id);
   if (!absl::StartsWith(key, prefix)) return key;
   storage::KeyReader reader(absl::string_view(key).substr(prefix.size()));
