@@ -54,7 +54,8 @@ class Sequences::Block {
 struct Sequences::Supply {
   std::shared_ptr<Block> block;
   runtime::MonotonicTime received;  // When `block` became available.
-  runtime::Event idle;              // Not set during Change().
+  // Acts as a lock: IdleSupply() resets it, and its caller sets it when `block` is up to date.
+  runtime::Event idle;
 };
 
 namespace {
@@ -118,8 +119,12 @@ std::optional<int64_t> Sequences::Take(const SequenceRules& rules, Block* block)
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
-  if (const auto value = Take(rules, supply->block.get())) co_return Drawn{*value, supply->block};
+  if (const auto value = Take(rules, supply->block.get())) {
+    supply->idle.Set();
+    co_return Drawn{*value, supply->block};
+  }
   absl::StatusOr<Drawn> drawn = co_await Reserve(&rules, supply.get());
+  supply->idle.Set();
   // An uncertain reservation leaves at most a gap. The client's transaction has not committed.
   if (absl::IsUnknown(drawn.status())) {
     co_return absl::AbortedError(
@@ -158,7 +163,9 @@ Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition po
     leases = counter->leases;
     return absl::OkStatus();
   };
-  CO_RETURN_IF_ERROR(co_await Change(&rules, supply.get(), set));
+  const absl::Status changed = co_await Change(&rules, supply.get(), set);
+  supply->idle.Set();
+  CO_RETURN_IF_ERROR(changed);
   for (const auto& lease : leases) {
     CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(lease.second));
   }
@@ -169,6 +176,7 @@ Task<absl::StatusOr<SequencePosition>> Sequences::ReadAtHome(SequenceRules rules
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
   const std::shared_ptr<const Block> block = supply->block;
   const int64_t last_taken = block != nullptr ? block->last_taken() : 0;
+  supply->idle.Set();
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
   CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await reads->Get({rules.key}));
   CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(rules, rows.front()));
@@ -187,7 +195,10 @@ Task<absl::StatusOr<std::shared_ptr<Sequences::Supply>>> Sequences::IdleSupply(
       supply->idle.Set();
       scope_.Spawn(Retire(*rules, supply));
     }
-    if (supply->idle.is_set()) co_return supply;
+    if (supply->idle.is_set()) {
+      supply->idle.Reset();
+      co_return supply;
+    }
     CO_RETURN_IF_ERROR(co_await supply->idle.Wait());
   }
 }
@@ -204,12 +215,10 @@ Task<absl::Status> Sequences::Change(const SequenceRules* rules, Supply* supply,
     });
     return edit(counter);
   };
-  supply->idle.Reset();
   const absl::StatusOr<Timestamp> committed =
       co_await gateway_.Run([&](txn::Transaction* transaction) {
         return EditCounter(transaction, rules, give_up_and_edit);
       });
-  supply->idle.Set();
   co_return committed.status();
 }
 
@@ -223,7 +232,9 @@ Task<void> Sequences::Retire(SequenceRules rules, std::shared_ptr<Supply> supply
     const Edit require_row = [](SequenceCounter* counter) {
       return counter->version > 1 ? absl::OkStatus() : absl::NotFoundError("the sequence is gone");
     };
+    supply->idle.Reset();
     (co_await Change(&rules, supply.get(), require_row)).IgnoreError();
+    supply->idle.Set();
   }
   supplies_.erase(rules.key);
 }

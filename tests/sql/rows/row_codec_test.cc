@@ -8,6 +8,7 @@
 #include <map>
 #include <numeric>
 
+#include "sql/catalog/key_space.h"
 #include "sql/rows/column_coding.h"
 #include "sql/rows/row_family.h"
 #include "sql/types/decimal.h"
@@ -253,6 +254,17 @@ TEST_F(Interleaved, AShardBoundaryKeepsARowWithItsChildren) {
   for (const storage::Key& key : {customer_.All().start, storage::Key("a"), storage::Key()}) {
     EXPECT_EQ(FamilyStart(catalog_, key), key);
   }
+}
+
+TEST(RowFamily, ASequenceHasNone) {
+  const Table sequence{.id = TableId(20'000),
+                       .name = "s",
+                       .kind = Table::Kind::kSequence,
+                       .columns = {},
+                       .sequence = SequenceDefinition()};
+  const Catalog catalog(1, {std::make_shared<const Table>(sequence)});
+  const storage::Key counter = TableRange(sequence.id).start + "0";
+  EXPECT_EQ(FamilyStart(catalog, counter), counter);
 }
 
 // --- Corrupt data ---

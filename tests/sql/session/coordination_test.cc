@@ -114,6 +114,19 @@ TEST(CoordinationWalk, AdvisoryLock) { tests::WalkSeeds(3, WalkLock); }
 
 class CoordinationTest : public testing::Test, protected ClientPerNode {};
 
+TEST_F(CoordinationTest, ConcurrentSessionsOfANodeLeaveNoGaps) {
+  ASSERT_EQ(Ask(1, "CREATE SEQUENCE s"), "");
+  const std::string names[] = {"a", "b", "c", "d", "e"};
+  // The sessions sleep until the same moment, so that they all wait for the first block.
+  const std::string start = Ask(1, "SELECT now() + interval '30 s'");
+  for (const std::string& name : names) {
+    cluster().Begin(name, "SELECT pg_sleep(extract(epoch FROM '" + start +
+                              "' - clock_timestamp())); SELECT nextval('s')");
+  }
+  for (const std::string& name : names) ASSERT_TRUE(cluster().Await(name));
+  EXPECT_EQ(Ask(1, "SELECT nextval('s')"), "6");
+}
+
 TEST_F(CoordinationTest, SetvalEndsTheBlocksOfOtherNodes) {
   ASSERT_EQ(Ask(1, "CREATE SEQUENCE s CACHE 100"), "");
   EXPECT_EQ(Ask(2, "SELECT nextval('s')"), "1");
