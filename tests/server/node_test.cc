@@ -244,33 +244,11 @@ TEST(NodeTest, AllNodesFindBothHalvesOfAnOrderedSplit) {
 
 // --- The shard master ---
 
-// A stub session with an empty catalog, for calling the functions of schema isochron.
-class NoTables final : public sql::SessionFacts {
- public:
-  const sql::FormatOptions& format() const override { return format_; }
-  int64_t transaction_start() const override { return 0; }
-  int64_t statement_start() const override { return 0; }
-  int64_t clock() const override { return 0; }
-  runtime::Random& random() const override { return random_; }
-  const std::string& user() const override { return name_; }
-  const std::string& database() const override { return name_; }
-  int32_t process_id() const override { return 0; }
-  int64_t NewRowId() const override { return 0; }
-  std::optional<std::string> Setting(absl::string_view) const override { return std::nullopt; }
-  const sql::Catalog& catalog() const override { return catalog_; }
-
- private:
-  const sql::FormatOptions format_;
-  const std::string name_;
-  const sql::Catalog catalog_{1, {}};
-  mutable runtime::Random random_{1};
-};
-
 Task<void> Ask(Node* node, std::string function, std::vector<std::string> arguments,
                std::string* answer) {
   shardmaster::ShardFunctions functions(&node->master());
-  const NoTables session;
-  const auto lines = co_await functions.Call(std::move(function), std::move(arguments), &session);
+  const sql::Catalog no_tables(1, {});
+  const auto lines = co_await functions.Call(std::move(function), std::move(arguments), &no_tables);
   if (!lines || !lines->ok()) {
     *answer = lines ? std::string(lines->status().message()) : "there is no such function";
   } else {
