@@ -58,9 +58,11 @@ def load(node):
     node.sql("CREATE TABLE small (id int PRIMARY KEY)")
     node.sql("INSERT INTO small VALUES (1)")
     draw = random.Random(1)
-    rows = "".join(f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS))
-    said = psql(node, "COPY wide FROM STDIN", rows)
-    assert said == "", said
+    rows = [f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS)]
+    # The tests damage rows. One large transaction would also leave files of staged parts.
+    for first in range(0, ROWS, 150):
+        said = psql(node, "COPY wide FROM STDIN", "".join(rows[first : first + 150]))
+        assert said == "", said
     until("a log cut", lambda: re.search(r"log_cuts_total [1-9]", get(node, "metrics")[1]))
 
 
