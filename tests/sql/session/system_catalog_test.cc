@@ -48,7 +48,7 @@ TEST_F(SystemCatalogTest, Attributes) {
   EXPECT_THAT(Select(columns, "pg_catalog.pg_attribute", "attrelid", "16399"),
               ElementsAre("a|1|23|-1|4|t|p|f|f|0", "b|2|25|-1|-1|f|x|f|f|100"));
   EXPECT_THAT(Select({"adnum", "adbin"}, "pg_catalog.pg_attrdef", "adrelid", "16389"),
-              ElementsAre("2|'x'"));
+              ElementsAre("2|'x'::character varying"));
 }
 
 TEST_F(SystemCatalogTest, Indexes) {
@@ -100,7 +100,7 @@ TEST_F(SystemCatalogTest, InformationSchema) {
                       "numeric_precision", "numeric_precision_radix", "numeric_scale", "udt_name"},
                      "information_schema.columns", "table_name", "t"),
               ElementsAre("id|1||NO|bigint|||64|2|0|int8",
-                          "name|2|'x'|NO|character varying|20|80||||varchar",
+                          "name|2|'x'::character varying|NO|character varying|20|80||||varchar",
                           "amount|3||YES|numeric|||10|10|2|numeric"));
   EXPECT_THAT(
       Select({"constraint_name", "constraint_type", "is_deferrable"},
@@ -143,7 +143,8 @@ TEST_F(SystemCatalogTest, PsqlDescribesATable) {
                      "a.attnotnull FROM pg_catalog.pg_attribute a "
                      "WHERE a.attrelid = '16389' AND a.attnum > 0 AND NOT a.attisdropped "
                      "ORDER BY a.attnum"),
-      ElementsAre("id|bigint||t", "name|character varying(20)|'x'|t", "amount|numeric(10,2)||f"));
+      ElementsAre("id|bigint||t", "name|character varying(20)|'x'::character varying|t",
+                  "amount|numeric(10,2)||f"));
   EXPECT_THAT(
       session_.Query("SELECT c2.relname, i.indisprimary, i.indisunique, i.indisvalid, "
                      "pg_catalog.pg_get_indexdef(i.indexrelid, 0, true), "
@@ -153,13 +154,12 @@ TEST_F(SystemCatalogTest, PsqlDescribesATable) {
                      "AND conindid = i.indexrelid AND contype IN ('p','u','x')) "
                      "WHERE c.oid = '16389' AND c.oid = i.indrelid AND i.indexrelid = c2.oid "
                      "ORDER BY i.indisprimary DESC, c2.relname"),
-      ElementsAre(
-          "t_pkey|t|t|t|CREATE UNIQUE INDEX t_pkey ON public.t USING btree (id)|"
-          "PRIMARY KEY (id)|p",
-          "t_amount|f|f|t|CREATE INDEX t_amount ON public.t USING btree (amount DESC, name) "
-          "INCLUDE (id)||",
-          "t_name_key|f|t|t|CREATE UNIQUE INDEX t_name_key ON public.t USING btree (name)|"
-          "UNIQUE (name)|u"));
+      ElementsAre("t_pkey|t|t|t|CREATE UNIQUE INDEX t_pkey ON t USING btree (id)|"
+                  "PRIMARY KEY (id)|p",
+                  "t_amount|f|f|t|CREATE INDEX t_amount ON t USING btree (amount DESC, name) "
+                  "INCLUDE (id)||",
+                  "t_name_key|f|t|t|CREATE UNIQUE INDEX t_name_key ON t USING btree (name)|"
+                  "UNIQUE (name)|u"));
 }
 
 // SQLAlchemy uses a query of this form to read a primary key.
