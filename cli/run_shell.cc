@@ -28,7 +28,6 @@ absl::Status RunAll(const RunShellOptions& options, Shell* shell) {
   run(options.commands, &Shell::RunText);
   run(options.files, &Shell::RunFile);
   if (options.commands.empty() && options.files.empty()) error = shell->RunScript(&std::cin);
-  shell->Report(error);
   return error;
 }
 

@@ -78,9 +78,13 @@ absl::Status Shell::RunText(const std::string& text) {
 
 absl::Status Shell::RunFile(const std::string& path) {
   std::ifstream file(path);
-  if (!file) return absl::NotFoundError(absl::StrCat("cannot read ", path));
-  if (depth_ >= kDepthMax)
-    return absl::FailedPreconditionError("script files include each other too deeply");
+  if (!file || depth_ >= kDepthMax) {
+    absl::Status refused =
+        file ? absl::FailedPreconditionError("script files include each other too deeply")
+             : absl::NotFoundError(absl::StrCat("cannot read ", path));
+    PrintError(refused, "");
+    return refused;
+  }
   ++depth_;
   const absl::Status done = RunScript(&file);
   --depth_;
@@ -206,7 +210,10 @@ absl::StatusOr<ResultTable> Shell::Ask(const std::string& query) {
   return Escaped(std::move(table));
 }
 
-absl::Status Shell::Command(absl::string_view line) { return ShellCommands(this).Run(line); }
+absl::Status Shell::Command(absl::string_view line) {
+  last_printed_ = absl::OkStatus();
+  return ShellCommands(this).Run(line);
+}
 
 // --- Interactive use ---
 
