@@ -8,10 +8,12 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   # the address sanitizer runs the simulation. --preset asan and --preset tsan run whole suites.
   set(threads ${CMAKE_CTEST_COMMAND} --test-dir ${CMAKE_SOURCE_DIR}/build/tsan --output-on-failure
               --no-tests=error --label-regex ^threads$)
-  add_test(NAME sanitizer.threads COMMAND ${threads} --label-exclude ^storage$)
+  add_test(NAME sanitizer.threads COMMAND ${threads} --label-exclude "^(storage|cluster)$")
+  add_test(NAME sanitizer.threads.cluster COMMAND ${threads} --label-regex ^cluster$)
   add_test(NAME sanitizer.threads.storage COMMAND ${threads} --label-regex ^storage$)
   set_tests_properties(sanitizer.threads PROPERTIES LABELS sanitizer TIMEOUT 1200)
-  set_tests_properties(sanitizer.threads.storage PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
+  set_tests_properties(sanitizer.threads.storage sanitizer.threads.cluster
+                       PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
   # A minute of each fuzzer; scripts/fuzz runs them for longer.
   file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*_fuzz.cc)
   foreach(fuzzer ${fuzzers})
