@@ -66,17 +66,16 @@ void WriteLatencies(const Transfers& transfers, runtime::Timestamp began, std::o
 
 Task<runtime::Random> NewRandom(runtime::World* world) { co_return world->random().Fork(); }
 
-// Returns the SQL addresses of the live nodes in the cluster of `address` that accept a connection.
+// Returns the SQL addresses of the nodes in the cluster of `address` that accept a connection.
 // Returns only `address` if the cluster does not list it, as for a proxy or for PostgreSQL.
 Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, std::string address) {
   std::vector<std::string> found = {address};
   PostgresConnector first(world, found);
   const auto connection = co_await first.Connect();
   if (!connection.ok()) co_return found;
-  const auto results = co_await (*connection)
-                           ->Run(
-                               "SELECT sql_address FROM isochron.nodes WHERE live AND sql_address "
-                               "<> '' ORDER BY node");
+  const auto results =
+      co_await (*connection)
+          ->Run("SELECT sql_address FROM isochron.nodes WHERE sql_address <> '' ORDER BY node");
   if (!results.ok()) co_return found;
   std::vector<std::string> others;
   for (const auto& row : results->front().rows) others.push_back(row.front().value_or(""));

@@ -74,7 +74,7 @@ class Packages(unittest.TestCase):
             + "SELECT timestamptz '2020-01-01 00:00+00' AT TIME ZONE 'Asia/Kathmandu';")
         isochron = [*ISOLATED, sys.executable, "-c", ENTER, self.root, f"/{prefix}/bin/isochron"]
         shown = run(*isochron, "demo", "--processes", "--experiments", "--run", "tour.sql")
-        self.assertIn("commit wait", shown)
+        self.assertIn("2001 | Grace   |  125.00 | 300.00", shown)
         self.assertIn("2020-01-01 05:45:00", shown)
         run(*isochron, "sim", "--scenario", "bank", "--seeds", "1-1")
 
