@@ -11,9 +11,10 @@ from typing import NamedTuple
 
 from databases import Database, isochron, postgresql
 
+# inspectdb is left out: one of its models needs an ICU collation, which would stop the whole run.
 DJANGO_APPLICATIONS = """
     aggregation annotations basic bulk_create constraints custom_pk dates datetimes db_functions
-    delete expressions expressions_case expressions_window fixtures get_or_create indexes inspectdb
+    delete expressions expressions_case expressions_window fixtures get_or_create indexes
     introspection lookup many_to_many many_to_one model_fields one_to_one ordering queries schema
     select_related transactions update
 """.split()
@@ -47,7 +48,7 @@ for name in dir(Requirements):
         setattr(Requirements, name, property(lambda self: exclusions.open()))
 """
 # A test that waits for a lock of its own second connection must fail and not hang.
-ENVIRONMENT = {"PGOPTIONS": "-c lock_timeout=10s", "PEEWEE_TEST_BACKEND": "postgres"}
+ENVIRONMENT = {"PGOPTIONS": "-c lock_timeout=3s", "PEEWEE_TEST_BACKEND": "postgres"}
 
 
 class Suite(NamedTuple):
