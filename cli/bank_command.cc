@@ -28,8 +28,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 struct BankFlags {
   std::string at = kDefaultClientAddress;
