@@ -8,6 +8,7 @@
 #include "cluster/records.h"
 #include "cluster/shard_numbers.h"
 #include "runtime/executor.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
@@ -65,8 +66,16 @@ Task<absl::Status> NewShards::Found(std::vector<storage::KeyRange> ranges) {
   CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
   for (size_t begin = 0; begin < shards.size(); begin += kToldMax) {
     const size_t end = std::min(shards.size(), begin + kToldMax);
-    CO_RETURN_IF_ERROR(co_await TellAll({shards.begin() + static_cast<ptrdiff_t>(begin),
-                                         shards.begin() + static_cast<ptrdiff_t>(end)}));
+    const std::vector<cluster::ShardRecord> some(shards.begin() + static_cast<ptrdiff_t>(begin),
+                                                 shards.begin() + static_cast<ptrdiff_t>(end));
+    // Calls to a node that has just started fail at once until the next connection attempt.
+    const auto give_up = runtime::Executor::Current().Now() + std::chrono::seconds(3);
+    absl::Status told = co_await TellAll(some);
+    while (!told.ok() && runtime::Executor::Current().Now() < give_up) {
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(100)));
+      told = co_await TellAll(some);
+    }
+    CO_RETURN_IF_ERROR(told);
   }
   co_return absl::OkStatus();
 }
@@ -95,7 +104,7 @@ Task<absl::Status> NewShards::Place(sql::TableId table, sql::TablePlacement plac
   CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
   co_return co_await master_.rows().ChangeWishes([&](MasterRows::Wishes* wishes) -> absl::Status {
     const wire::ShardWishes::Table wish = ChangeTable(table, placement, wishes);
-    const absl::Status possible = CheckRules(picture, RulesOf(wish, picture.rules));
+    absl::Status possible = CheckRules(picture, RulesOf(wish, picture.rules));
     if (possible.ok()) return possible;
     return sql::SqlError(sql::sqlstate::kInvalidParameter, possible.message());
   });
