@@ -6,6 +6,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 from typing import Iterator, NamedTuple
 
 from node_process import Node, free_port, start_cluster, until
@@ -44,6 +45,20 @@ class Database(NamedTuple):
         return Database(self.port, name)
 
 
+def wait_for_stable_leaders(node: Node) -> None:
+    """Waits until a new cluster has spread its leaders.
+
+    A commit that overlaps a hand-over can fail with 40001, which migration tools do not retry.
+    """
+    def stable() -> bool:
+        query = "SELECT leader FROM isochron.shards ORDER BY shard"
+        before = node.sql(query)
+        time.sleep(4)
+        return len(set(before)) > 1 and node.sql(query) == before
+
+    until("stable leaders", stable)
+
+
 @contextlib.contextmanager
 def isochron(executable: str, count: int) -> Iterator[list[Database]]:
     """Starts one node or a cluster, and yields one entry for each node."""
@@ -55,6 +70,7 @@ def isochron(executable: str, count: int) -> Iterator[list[Database]]:
             nodes[0].start()
         else:
             start_cluster(nodes)
+            wait_for_stable_leaders(nodes[0])
         yield [Database(node.sql_port) for node in nodes]
 
 
