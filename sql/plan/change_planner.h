@@ -39,7 +39,7 @@ class ChangePlanner {
   const PhysicalPlanner& planner() const { return planner_; }
 
  private:
-  // What is computed from each written row: RETURNING and the check options of views.
+  // RETURNING and the check options of views, which are evaluated on each written row.
   struct Returning {
     std::vector<Query::Column> columns;
     std::vector<ExpressionPtr> checks;

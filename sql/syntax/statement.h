@@ -120,7 +120,7 @@ struct Assignment {
 };
 
 struct OnConflict {
-  // The conflict target consists of columns and expressions. If it is empty, any unique index.
+  // The conflict target lists columns and expressions. An empty one matches any unique index.
   std::vector<std::string> columns = {};
   Expressions expressions = {};
   ExpressionPtr index_predicate = {};  // The WHERE of the conflict target.
