@@ -6,6 +6,7 @@ The limits allow for a loaded machine. Each measured delay is printed.
 """
 
 import os
+import random
 import signal
 import socket
 import sys
@@ -27,6 +28,8 @@ SOON = 3
 CLOSED = "server closed the connection"
 SERIES = "generate_series(1, 100000000000) g"
 ENDLESS = f"SELECT count(*) FROM {SERIES}"
+# A periodic text needs few automaton states, and would be searched in milliseconds.
+NOISE = f"{random.Random(1).getrandbits(100000):b}"
 KINDS = {
     "series": ENDLESS,
     "cross join": "SELECT count(*) FROM t a, t b, t c, t d",
@@ -35,7 +38,7 @@ KINDS = {
     "recursion": "WITH RECURSIVE r AS (SELECT 1 UNION ALL SELECT * FROM r) SELECT count(*) FROM r",
     "sort": f"SELECT g FROM {SERIES} ORDER BY -g",
     "window": f"SELECT sum(g) OVER () FROM {SERIES}",
-    "regex": "SELECT repeat('ab', 5000000) ~ ('(a|b)*a' || repeat('(a|b)', 900) || 'c')",
+    "regex": f"SELECT repeat('{NOISE}', 100) ~ ('(0|1)*1' || repeat('(0|1)', 900) || '2')",
     "like": "SELECT repeat('a', 5000000) LIKE '%' || repeat('a_', 50000) || 'b%'",
     "numeric": f"SELECT max((1e60000 - g) * (1e60000 - 1)) FROM {SERIES}",
     "filter at the shard": "SELECT count(*) FROM t WHERE md5(repeat(i::text, 3000000)) = ''",
