@@ -77,7 +77,11 @@ absl::Status RecordedTransaction::Delete(Key key) { return transaction_->Delete(
 
 runtime::Task<absl::Status> RecordedTransaction::Commit() {
   journal_.Commits(entry_);
-  const absl::StatusOr<runtime::Timestamp> committed = co_await transaction_->Commit();
+  absl::StatusOr<runtime::Timestamp> committed = co_await transaction_->Commit();
+  while (absl::IsAborted(committed.status())) {
+    if (!co_await transaction_->Reopen()) break;
+    committed = co_await transaction_->Commit();
+  }
   if (committed.ok()) {
     timestamp_ = *committed;
     journal_.Committed(entry_, *committed);

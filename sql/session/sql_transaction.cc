@@ -221,13 +221,28 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   if (lock_timeout_.has_value()) {
     CO_RETURN_IF_ERROR(co_await LockWritesWithin(*lock_timeout_, transaction_.get()));
   }
-  CO_ASSIGN_OR_RETURN(Timestamp latest, co_await catalog_.PrepareCommit(transaction_.get()));
+  CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
+  co_return LimitCommit(lease);
+}
+
+absl::Status SqlTransaction::LimitCommit(Timestamp schema_lease) {
+  Timestamp held_until = Timestamp::Max();
   if (options_.advisory_locks != nullptr && !transaction_->writes().empty()) {
-    CO_ASSIGN_OR_RETURN(const Timestamp held_until, options_.advisory_locks->CommitLimit());
-    latest = std::min(latest, held_until);
+    ASSIGN_OR_RETURN(held_until, options_.advisory_locks->CommitLimit());
   }
-  transaction_->CommitBy(latest);
-  co_return absl::OkStatus();
+  transaction_->CommitBy(std::min(schema_lease, held_until));
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Timestamp>> SqlTransaction::CommitAgain() {
+  if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
+  Timestamp lease = Timestamp::Max();
+  // A schema change has written its definitions already, and holds their locks again.
+  if (catalog_.changes().empty()) {
+    CO_ASSIGN_OR_RETURN(lease, co_await catalog_.PrepareCommit(transaction_.get()));
+  }
+  CO_RETURN_IF_ERROR(LimitCommit(lease));
+  co_return co_await runtime::Shielded(transaction_->Commit());
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const FormatOptions* format) {
@@ -236,6 +251,10 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
   if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
   // Cancelling the commit would leave its outcome unknown. It has its own deadline.
   absl::StatusOr<Timestamp> committed = co_await runtime::Shielded(transaction_->Commit());
+  while (absl::IsAborted(committed.status())) {
+    if (!co_await transaction_->Reopen()) break;
+    committed = co_await CommitAgain();
+  }
   if (absl::IsUnknown(committed.status())) {
     committed = co_await runtime::Shielded(
         ConcludeCommit(&schema_.gateway(), transaction_.get(), committed.status()));

@@ -141,6 +141,10 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<T>> ReadWithCare(runtime::Task<absl::StatusOr<T>> read);
 
   runtime::Task<absl::Status> PrepareCommit(const FormatOptions* format);
+  // Limits the commit timestamp to `schema_lease` and to the lease of the advisory locks.
+  absl::Status LimitCommit(runtime::Timestamp schema_lease);
+  // Commits a transaction that was reopened (TX-REOPEN).
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitAgain();
   void KeepTimeline();
   // Returns `status`. If it is ABORTED, the next attempt inherits this one's age.
   absl::Status NoteLoss(absl::Status status);

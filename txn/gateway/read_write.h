@@ -1,7 +1,7 @@
 // ReadWrite: a read-write transaction at its gateway (TX-LOCKS, TX-EPOCH, TX-2PC, TX-ONCE).
 //
 // States:      open -> committing -> ended. An error ends the transaction, and later calls return
-//              the same error.
+//              the same error. Only Reopen() leads back.
 // Locks:       are taken at the groups' leaders. Each request repeats the group's ballot, so locks
 //              lost in a change of leader are detected (TX-EPOCH).
 // Commit:      Commit() in read_write_commit.cc follows the steps in docs/transactions.md.
@@ -64,6 +64,7 @@ class ReadWrite final : public Transaction {
   void KeepTimeline() override { timeline_.emplace(GatewayCore::Now()); }
   const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() override;
+  runtime::Task<bool> Reopen() override;
   runtime::Task<void> Rollback() override;
 
   // Sends keep-alives to the groups with no recent contact (TX-ALIVE).
@@ -138,6 +139,8 @@ class ReadWrite final : public Transaction {
                                        MonotonicTime deadline);
   // Whether the transaction has spilled writes or escalated locks.
   bool IsLarge() const;
+  // Whether all the leaders that granted locks can reclaim them.
+  bool CanReclaim() const;
   bool MayRecoverFrom(const absl::Status& error) const;
   // Reclaims the locks after `error` if that can help, and returns OK if the request may be
   // repeated (TX-RECLAIM).
@@ -186,7 +189,7 @@ class ReadWrite final : public Transaction {
   void SignRequest(storage::GroupId group, Request* request) const;
 
   GatewayCore& core_;
-  const TransactionId id_;
+  TransactionId id_;
   const Age age_;
   State state_ = State::kOpen;
   absl::Status end_;  // The error that calls return after the transaction has ended.
@@ -196,8 +199,10 @@ class ReadWrite final : public Transaction {
   WriteBuffer after_staging_;              // The writes that came too late for the parts.
   const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
   LockLedger ledger_;
-  MonotonicTime active_at_;    // The last reply, apart from background keep-alives.
-  bool must_reclaim_ = false;  // A keep-alive found that locks were lost or have moved.
+  MonotonicTime active_at_;     // The last reply, apart from background keep-alives.
+  bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.
+  bool commit_failed_ = false;  // A commit request has certainly not committed.
+  int reopenings_ = 0;
   std::optional<storage::GroupId> coordinator_;
   Groups participants_;  // The groups that the commit may have prepared.
   runtime::Timestamp commit_by_ = runtime::Timestamp::Max();

@@ -45,7 +45,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   }
   Spend(TimelineStep::Kind::kWay);
   if (!committed.ok()) {
-    if (!absl::IsUnknown(committed.status())) co_return Fail(committed.status());
+    commit_failed_ = !absl::IsUnknown(committed.status());
+    if (commit_failed_) co_return Fail(committed.status());
     // The transaction may still commit, so its read locks must stay too (TX-READ-GUARD).
     End(State::kEnded, TransactionError(committed.status()));
     co_return end_;

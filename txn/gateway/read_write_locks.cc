@@ -8,6 +8,7 @@
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
+#include "txn/kernel/lock_conflict.h"
 
 namespace txn {
 
@@ -133,13 +134,16 @@ bool ReadWrite::IsLarge() const {
          });
 }
 
-bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
+bool ReadWrite::CanReclaim() const {
   // Leaders of earlier releases report no generation, and know no Reclaim.
-  const auto is_old = [](const auto& one) {
+  return std::ranges::none_of(ledger_.groups(), [](const auto& one) {
     return one.second.ballot && one.second.generation == 0;
-  };
+  });
+}
+
+bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
   const std::optional<Refusal> refusal = RefusalOf(error);
-  if (!refusal || std::ranges::any_of(ledger_.groups(), is_old)) return false;
+  if (!refusal || !CanReclaim()) return false;
   return refusal->kind == Refusal::Kind::kWrongRange || (refusal->locks_lost && IsLarge());
 }
 
@@ -150,6 +154,36 @@ Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime deadline
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(core_.options().backoff_min));
   }
   co_return error;
+}
+
+Task<bool> ReadWrite::Reopen() {
+  constexpr int kReopeningsMax = 3;
+  const absl::Status aborted = end_;
+  // Staged parts are bound to the old id.
+  if (!std::exchange(commit_failed_, false) || !absl::IsAborted(aborted) || !staged_.empty() ||
+      ExplainsConflict(aborted.message()) || !CanReclaim() || ++reopenings_ > kReopeningsMax) {
+    co_return false;
+  }
+  absl::Status refused;
+  const TransactionId id = core_.NewId(&refused);
+  if (!refused.ok()) co_return false;
+  id_ = id;
+  state_ = State::kOpen;
+  end_ = absl::OkStatus();
+  coordinator_.reset();
+  participants_.clear();
+  commit_by_ = Timestamp::Max();
+  for (auto& [group, known] : ledger_.groups()) {
+    known.ballot.reset();
+    known.telling = false;
+  }
+  core_.Add(this);
+
+  absl::Status reclaimed = co_await ReclaimAll();
+  if (!reclaimed.ok()) reclaimed = co_await Recover(reclaimed, core_.Deadline());
+  Spend(TimelineStep::Kind::kLock);
+  if (!reclaimed.ok()) Fail(aborted).IgnoreError();
+  co_return state_ == State::kOpen;
 }
 
 // The ledger changes only if all locks are confirmed. Until then it names the old generations, and
@@ -181,7 +215,7 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   SignRequest(at, &request);
   if (from != at) request.clear_ballot();
   request.set_held_at(ledger_.At(from).held_at.nanoseconds());
-  request.set_acquire(IsLarge());
+  request.set_acquire(IsLarge() || reopenings_ > 0);
   wire::Encode(locks, request.mutable_locks());
   while (!request.locks().empty()) {
     const MonotonicTime deadline = core_.Deadline();

@@ -105,6 +105,10 @@ class Transaction {
   // transaction without writes is ordered after all versions that it read. After UNKNOWN, the
   // transaction may have committed or may still commit; ask Gateway::Conclude().
   virtual runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() = 0;
+  // After a Commit() that aborted without a lock conflict, takes the locks again under a new id
+  // (TX-REOPEN). Returns true if nothing that they cover has changed. The transaction is then open
+  // with its writes, and has no commit deadline.
+  virtual runtime::Task<bool> Reopen() = 0;
   virtual runtime::Task<void> Rollback() = 0;
 
  protected:

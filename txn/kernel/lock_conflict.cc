@@ -1,6 +1,7 @@
 #include "txn/kernel/lock_conflict.h"
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/format.h"
 
@@ -66,6 +67,10 @@ std::string Explain(const LockConflict& conflict, const KeyPrinter& print_keys) 
   return absl::StrCat("transaction ", ToText(conflict.loser.transaction),
                       " was aborted for an older one that wanted one of its locks; which one is "
                       "not known any more, since many others were aborted after it");
+}
+
+bool ExplainsConflict(absl::string_view why) {
+  return absl::StrContains(why, " was aborted for ") || absl::StrContains(why, ", where ");
 }
 
 std::string ExplainOther(const LockConflict& conflict, const KeyPrinter& print_keys) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/transaction_id.h"
@@ -40,6 +41,8 @@ std::string PrintKeys(const KeyRange& range);
 
 // Describes the conflict in one sentence, without a full stop.
 std::string Explain(const LockConflict& conflict, const KeyPrinter& print_keys = PrintKeys);
+// Whether `why` contains a result of Explain(). The reason for an abort is logged only as text.
+bool ExplainsConflict(absl::string_view why);
 
 // Describes the blocker: "transaction 1gy... held an exclusive lock on key "a"".
 std::string ExplainOther(const LockConflict& conflict, const KeyPrinter& print_keys = PrintKeys);

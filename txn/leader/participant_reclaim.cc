@@ -26,10 +26,9 @@ absl::StatusOr<std::vector<Lock>> CheckUnchanged(storage::View* view, std::vecto
         const storage::ChangeSearch search,
         view->FindChange(lock.range, since, lock.mode == LockMode::kExistence, &steps));
     if (search.changed) {
-      return Refuse(
-          Refusal::Kind::kAborted,
-          absl::StrCat("another transaction wrote ", PrintKeys(PointRange(*search.changed)),
-                       " after a change of leader had freed its lock"));
+      return Refuse(Refusal::Kind::kAborted, absl::StrCat("another transaction wrote ",
+                                                          PrintKeys(PointRange(*search.changed)),
+                                                          " after its lock was lost"));
     }
     if (search.resume) {
       lock.range.start = *search.resume;
