@@ -5,53 +5,53 @@ find_library(LIBEDIT edit REQUIRED)
 add_floor(
   cli EXCEPTIONS
   SOURCES  # The commands come first, so that the slow CLI11 code is in few unity files.
-    bank_command.cc
-    check_command.cc
-    commit_wait_command.cc
-    demo_command.cc
-    shards_command.cc
-    sim_command.cc
-    sql_command.cc
-    start_command.cc
-    truetime_command.cc
-    recover_command.cc
-    chart.cc
+    commands/bank_command.cc
+    commands/check_command.cc
+    commands/commit_wait_command.cc
+    commands/demo_command.cc
+    commands/generate_command.cc
+    commands/import_command.cc
+    commands/recover_command.cc
+    commands/repair_command.cc
+    commands/shards_command.cc
+    commands/sim_command.cc
+    commands/sql_command.cc
+    commands/start_command.cc
+    commands/truetime_command.cc
     command.cc
-    commit_wait_measure.cc
-    commit_wait_plot.cc
-    line_editor.cc
-    node_processes.cc
     parse.cc
-    postgres_connection.cc
-    printable.cc
-    result_table.cc
-    run_shell.cc
-    shard_chart.cc
-    shell.cc
-    shell_commands.cc
-    sql_client.cc
-    statement_splitter.cc
-    terminal.cc
-    timeline_chart.cc
-    truetime_run.cc
-    truetime_view.cc
-    truetime_wait.cc
-    repair_command.cc
-    import_command.cc
-    generate_command.cc
-    run_import.cc
-    completion.cc
-    shell_output.cc
-    user_programs.cc
+    client/postgres_connection.cc
+    client/sql_client.cc
+    clock/commit_wait_measure.cc
+    clock/commit_wait_plot.cc
+    clock/truetime_run.cc
+    clock/truetime_view.cc
+    clock/truetime_wait.cc
+    demo/demo_control.cc
+    demo/node_processes.cc
+    demo/supervisor.cc
     import/column_survey.cc
     import/delimited.cc
     import/import_plan.cc
     import/json_rows.cc
     import/notations.cc
     import/record_reader.cc
+    import/run_import.cc
     import/text_file.cc
-    supervisor.cc
-    demo_control.cc
+    shell/completion.cc
+    shell/line_editor.cc
+    shell/run_shell.cc
+    shell/shell.cc
+    shell/shell_commands.cc
+    shell/shell_output.cc
+    shell/statement_splitter.cc
+    shell/user_programs.cc
+    terminal/chart.cc
+    terminal/printable.cc
+    terminal/result_table.cc
+    terminal/shard_chart.cc
+    terminal/terminal.cc
+    terminal/timeline_chart.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
@@ -59,7 +59,7 @@ add_floor(
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
 
 # bench/ depends on the cli library, so the `isochron bench` command is linked here instead.
-add_executable(isochron main.cc bench_command.cc)
+add_executable(isochron main.cc commands/bench_command.cc)
 target_link_libraries(isochron PRIVATE cli paxos_bench transactions_bench isochron_warnings)
 use_exceptions(isochron)
 

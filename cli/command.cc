@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <string>
 
-#include "cli/printable.h"
+#include "cli/terminal/printable.h"
 
 namespace cli {
 

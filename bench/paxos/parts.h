@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "bench/paxos/cluster.h"
 #include "bench/report.h"
-#include "cli/bench_command.h"
+#include "cli/commands/bench_command.h"
 
 namespace bench {
 

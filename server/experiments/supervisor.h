@@ -1,5 +1,5 @@
 // The client of the supervisor in `isochron demo --processes --experiments`, which owns the nodes'
-// processes (cli/supervisor.h).
+// processes (cli/demo/supervisor.h).
 //
 // The supervisor listens on the loopback UDP ports that have the numbers of the nodes' SQL ports. A
 // client therefore finds it from any SQL address, even while every node is dead. A request is one

@@ -1,5 +1,5 @@
 // Tests the terminal column chart.
-#include "cli/chart.h"
+#include "cli/terminal/chart.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

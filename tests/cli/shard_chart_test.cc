@@ -1,5 +1,5 @@
 // Tests the chart that `isochron shards` prints.
-#include "cli/shard_chart.h"
+#include "cli/terminal/shard_chart.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -2,9 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/result_table.h"
-#include "cli/statement_splitter.h"
-#include "cli/timeline_chart.h"
+#include "cli/shell/statement_splitter.h"
+#include "cli/terminal/result_table.h"
+#include "cli/terminal/timeline_chart.h"
 
 namespace cli {
 namespace {

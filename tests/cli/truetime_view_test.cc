@@ -1,5 +1,5 @@
 // Tests the output of `isochron truetime`.
-#include "cli/truetime_view.h"
+#include "cli/clock/truetime_view.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -36,51 +36,63 @@ EXEMPTIONS: List[Exemption] = [
         "checks the simulated disk with a store, LevelDB itself",
     ),
     Exemption(
-        "cli/terminal.cc",
+        "cli/terminal/terminal.cc",
         {"environment", "file", "sleep"},
         "waits for keys and reads them from the person's terminal",
     ),
     Exemption(
-        "cli/node_processes.cc",
+        "cli/demo/node_processes.cc",
         {"file", "thread"},
         "starts nodes as processes, each of which has a World",
     ),
     Exemption(
-        "cli/check_command.cc", {"file"}, "the history that a person names, outside any World"
+        "cli/commands/check_command.cc",
+        {"file"},
+        "the history that a person names, outside any World",
     ),
     Exemption(
-        "cli/sim_command.cc", {"file"}, "--trace FILE is written for a person, outside any World"
+        "cli/commands/sim_command.cc",
+        {"file"},
+        "--trace FILE is written for a person, outside any World",
     ),
     Exemption(
-        "cli/bank_command.cc", {"file"}, "--history FILE is written for a person, outside any World"
+        "cli/commands/bank_command.cc",
+        {"file"},
+        "--history FILE is written for a person, outside any World",
     ),
     Exemption(
-        "cli/commit_wait_command.cc",
+        "cli/commands/commit_wait_command.cc",
         {"file"},
         "--svg FILE is drawn for a person, outside any World",
     ),
-    Exemption("cli/supervisor.h", {"thread"}, "watches the demo's processes beside the shell"),
+    Exemption("cli/demo/supervisor.h", {"thread"}, "watches the demo's processes beside the shell"),
     Exemption(
-        "cli/supervisor.cc",
+        "cli/demo/supervisor.cc",
         {"sleep", "socket", "thread"},
         "watches the demo's processes and takes requests, outside any World",
     ),
-    Exemption("cli/recover_command.cc", {"file"}, "sets the umask of the process"),
-    Exemption("cli/shell*", {"file"}, "scripts, data and output files that the user names"),
+    Exemption("cli/commands/recover_command.cc", {"file"}, "sets the umask of the process"),
+    Exemption("cli/shell/shell*", {"file"}, "scripts, data and output files that the user names"),
     Exemption(
         "cli/import/text_file.cc",
         {"file", "printed-pointer"},
         "reads the file that the user names; iconv reports failure as the address -1",
     ),
-    Exemption("cli/sql_client.cc", {"sleep"}, "shows progress while it waits for the server"),
-    Exemption("cli/generate_command.cc", {"file"}, "writes the manual pages"),
-    Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
-    Exemption("cli/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
-    Exemption("cli/user_programs.cc", {"environment", "file", "thread"}, "runs pager and editor"),
     Exemption(
-        "cli/run_shell.cc", {"environment"}, "the history of the shell is in the person's home"
+        "cli/client/sql_client.cc", {"sleep"}, "shows progress while it waits for the server"
     ),
-    Exemption("cli/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
+    Exemption("cli/commands/generate_command.cc", {"file"}, "writes the manual pages"),
+    Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
+    Exemption("cli/client/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
+    Exemption(
+        "cli/shell/user_programs.cc", {"environment", "file", "thread"}, "runs pager and editor"
+    ),
+    Exemption(
+        "cli/shell/run_shell.cc",
+        {"environment"},
+        "the history of the shell is in the person's home",
+    ),
+    Exemption("cli/terminal/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
     # Tests of the real runtime run outside the event loops that they observe.
     Exemption(
         "tests/runtime/real/*",

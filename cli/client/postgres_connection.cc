@@ -1,0 +1,170 @@
+#include "cli/client/postgres_connection.h"
+
+#include <libpq-fe.h>
+#include <sys/ioctl.h>
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "runtime/blocking.h"
+#include "runtime/real/loop.h"
+#include "runtime/real/socket_watch.h"
+#include "runtime/status_macros.h"
+#include "runtime/world.h"
+#include "sql/types/error.h"
+
+namespace cli {
+
+using runtime::Task;
+using workload::SqlConnection;
+using workload::SqlResult;
+
+namespace {
+
+struct CloseConnection {
+  void operator()(PGconn* connection) const { PQfinish(connection); }
+};
+using Handle = std::unique_ptr<PGconn, CloseConnection>;
+
+struct ClearResult {
+  void operator()(PGresult* result) const { PQclear(result); }
+};
+using Answer = std::unique_ptr<PGresult, ClearResult>;
+
+absl::Status Broken(const PGconn* connection) {
+  return ConnectionError(PQerrorMessage(connection));
+}
+
+std::string Field(const PGresult* answer, int field) {
+  const char* const text = PQresultErrorField(answer, field);
+  return text == nullptr ? "" : text;
+}
+
+SqlResult ResultOf(PGresult* answer) {
+  SqlResult result;
+  result.rows.resize(static_cast<size_t>(PQntuples(answer)));
+  for (int row = 0; row < PQntuples(answer); ++row) {
+    for (int column = 0; column < PQnfields(answer); ++column) {
+      std::optional<std::string>& value = result.rows[static_cast<size_t>(row)].emplace_back();
+      if (PQgetisnull(answer, row, column) == 0) value = PQgetvalue(answer, row, column);
+    }
+  }
+  if (!absl::SimpleAtoi(PQcmdTuples(answer), &result.changed)) result.changed = 0;
+  return result;
+}
+
+class PostgresConnection final : public SqlConnection {
+ public:
+  explicit PostgresConnection(Handle connection)
+      : connection_(std::move(connection)),
+        watch_(&real::Loop::Current(), PQsocket(connection_.get())) {}
+
+  const absl::Status& status() const { return watch_.status(); }
+
+  Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
+    if (PQsendQuery(connection_.get(), text.c_str()) != 1) co_return Broken(connection_.get());
+    CO_RETURN_IF_ERROR(co_await Flush());
+    std::vector<SqlResult> results;
+    absl::Status error;
+    while (true) {
+      CO_RETURN_IF_ERROR(co_await WaitForAnswer());
+      const Answer answer(PQgetResult(connection_.get()));
+      if (answer == nullptr) break;
+      const ExecStatusType status = PQresultStatus(answer.get());
+      if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) {
+        results.push_back(ResultOf(answer.get()));
+      } else {
+        error.Update(ErrorOf(answer.get()));
+      }
+    }
+    if (PQstatus(connection_.get()) != CONNECTION_OK) co_return Broken(connection_.get());
+    if (!error.ok()) co_return error;
+    co_return results;
+  }
+
+ private:
+  Task<absl::Status> Flush() {
+    while (true) {
+      const int left = PQflush(connection_.get());
+      if (left == 0) co_return absl::OkStatus();
+      if (left < 0) co_return Broken(connection_.get());
+      watch_.Filled();
+      CO_RETURN_IF_ERROR(co_await watch_.Writable());
+    }
+  }
+
+  // Waits until PQgetResult() would not block.
+  Task<absl::Status> WaitForAnswer() {
+    while (PQisBusy(connection_.get()) != 0) {
+      int waiting = 0;
+      if (ioctl(PQsocket(connection_.get()), FIONREAD, &waiting) == 0 && waiting == 0) {
+        watch_.Drained();
+      }
+      CO_RETURN_IF_ERROR(co_await watch_.Readable());
+      if (PQconsumeInput(connection_.get()) != 1) co_return Broken(connection_.get());
+    }
+    co_return absl::OkStatus();
+  }
+
+  const Handle connection_;
+  real::SocketWatch watch_;  // Destroyed before the socket is closed.
+};
+
+Handle ConnectNow(const std::string& info) {
+  Handle connection(PQconnectdb(info.c_str()));
+  // Workloads ignore notices.
+  PQsetNoticeProcessor(connection.get(), [](void*, const char*) {}, nullptr);
+  return connection;
+}
+
+}  // namespace
+
+absl::Status ErrorOf(const PGresult* answer) {
+  const std::string state = Field(answer, PG_DIAG_SQLSTATE);
+  if (state.empty()) return ConnectionError(PQresultErrorMessage(answer));
+  int position = 0;  // In characters, starting at 1.
+  if (!absl::SimpleAtoi(Field(answer, PG_DIAG_STATEMENT_POSITION), &position)) position = 0;
+  return sql::SqlError({.sqlstate = state,
+                        .message = Field(answer, PG_DIAG_MESSAGE_PRIMARY),
+                        .detail = Field(answer, PG_DIAG_MESSAGE_DETAIL),
+                        .hint = Field(answer, PG_DIAG_MESSAGE_HINT),
+                        .position = position - 1});
+}
+
+absl::Status ConnectionError(const std::string& message) {
+  return absl::UnavailableError(absl::StripAsciiWhitespace(message.substr(0, message.find('\n'))));
+}
+
+std::string ConnectionInfo(const std::string& address) {
+  if (absl::StrContains(address, "=") || absl::StrContains(address, "://")) return address;
+  // A lone number is a port on this machine, and a lone host has the default port.
+  const bool only_port = address.find_first_not_of("0123456789") == std::string::npos;
+  const size_t colon = address.ends_with(']') ? std::string::npos : address.rfind(':');
+  std::string host = only_port ? "" : address.substr(0, colon);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  std::string port = only_port || colon != std::string::npos ? address.substr(colon + 1) : "";
+  if (const char* const chosen = std::getenv("PGPORT"); port.empty())
+    port = chosen != nullptr ? chosen : "5433";
+  return absl::StrCat("host=", host.empty() ? "127.0.0.1" : host, " port=", port,
+                      " user=isochron dbname=isochron connect_timeout=5");
+}
+
+PostgresConnector::PostgresConnector(runtime::World* world, std::vector<std::string> addresses)
+    : world_(*world), addresses_(std::move(addresses)) {}
+
+Task<absl::StatusOr<std::unique_ptr<SqlConnection>>> PostgresConnector::Connect() {
+  const std::string info = ConnectionInfo(addresses_[next_++ % addresses_.size()]);
+  Handle made =
+      co_await runtime::RunBlocking(&world_.blocking(), [info] { return ConnectNow(info); });
+  if (PQstatus(made.get()) != CONNECTION_OK) co_return Broken(made.get());
+  if (PQsetnonblocking(made.get(), 1) != 0) co_return Broken(made.get());
+  auto connection = std::make_unique<PostgresConnection>(std::move(made));
+  CO_RETURN_IF_ERROR(connection->status());
+  co_return connection;
+}
+
+}  // namespace cli

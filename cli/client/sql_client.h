@@ -1,0 +1,81 @@
+// SqlClient: the shell's connection to a node (libpq). Calls block, and Ctrl-C cancels the running
+// statement.
+#ifndef CLI_CLIENT_SQL_CLIENT_H_
+#define CLI_CLIENT_SQL_CLIENT_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/terminal/result_table.h"
+#include "sql/types/error.h"
+
+namespace cli {
+
+// The result of one statement.
+struct SqlAnswer {
+  std::optional<ResultTable> table;
+  std::string tag;  // The command tag, such as "INSERT 0 1".
+};
+
+using CopySender = std::function<absl::Status(const std::string& data)>;
+
+// Callbacks that receive the output of statements as it arrives. Only those for COPY are required,
+// and only for that statement.
+struct SqlHearer {
+  std::function<void(const SqlAnswer& answer)> answer;
+  // Notices and warnings: "NOTICE:  relation "t" already exists, skipping".
+  std::function<void(const std::string& text)> notice;
+  // Sends all data of COPY FROM STDIN. An error cancels the statement.
+  std::function<absl::Status(const CopySender& send)> copy_in;
+  // Receives the data of COPY TO STDOUT.
+  std::function<void(const std::string& data)> copy_out;
+  // Called several times a second while the server is silent.
+  std::function<void()> waiting;
+};
+
+// These quote an identifier and a string for use in a statement.
+std::string QuotedName(const std::string& name);
+std::string QuotedText(const std::string& text);
+
+class SqlClient {
+ public:
+  // `address`: see ConnectionInfo(). Fails with SQLSTATE 08001 and libpq's message. A nonempty
+  // `database` overrides the address's.
+  static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address,
+                                                            const std::string& database = "");
+  // Opens a connection to another database of the same node.
+  absl::StatusOr<std::unique_ptr<SqlClient>> ConnectToDatabase(const std::string& database) const;
+  ~SqlClient();
+  SqlClient(const SqlClient&) = delete;
+  SqlClient& operator=(const SqlClient&) = delete;
+
+  // Runs all statements of `text`, up to the first that fails. SQLSTATE 08006: the connection was
+  // lost and the outcome is unknown. The next call connects again.
+  absl::Status Run(const std::string& text, const SqlHearer& hearer);
+  // Runs `text` and returns its last result.
+  absl::StatusOr<ResultTable> Ask(const std::string& text);
+
+  // '=' between transactions, '*' in one, '!' in one that has failed.
+  char transaction_mark() const;
+  std::string server_version() const;
+  std::string database() const;
+  // Returns "host:port".
+  std::string address() const;
+
+ private:
+  struct Connection;
+  explicit SqlClient(std::unique_ptr<Connection> connection);
+  absl::Status TakeAnswer(void* result, const SqlHearer& hearer);
+  absl::Status CopyIn(const SqlHearer& hearer);
+  absl::Status CopyOut(const SqlHearer& hearer);
+
+  const std::unique_ptr<Connection> connection_;
+};
+
+}  // namespace cli
+
+#endif  // CLI_CLIENT_SQL_CLIENT_H_

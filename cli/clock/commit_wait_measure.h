@@ -1,0 +1,47 @@
+// Measures SQL commit latency as a function of clock uncertainty.
+#ifndef CLI_CLOCK_COMMIT_WAIT_MEASURE_H_
+#define CLI_CLOCK_COMMIT_WAIT_MEASURE_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/client/sql_client.h"
+#include "runtime/time.h"
+
+namespace cli {
+
+// The median latencies at one epsilon, in milliseconds.
+struct CommitWaitLine {
+  double epsilon = 0;
+  // The client's latency for a single-row UPDATE, followed by its components.
+  double total = 0;
+  double replication = 0;
+  double overlapped = 0;  // Commit wait that overlapped with replication.
+  double exposed = 0;     // Commit wait that remained after replication.
+  // The predicted latency: max(2 * epsilon, replication) plus a fixed overhead. The replication
+  // time and the overhead come from a separate run at epsilon 0, not from this line.
+  double model = 0;
+  // The latencies of a two-shard write and of a read.
+  double two_shards = 0;
+  double read = 0;
+};
+
+struct CommitWaitPlan {
+  std::vector<runtime::Duration> epsilons;
+  int commits = 50;
+};
+
+// Sets each epsilon on all nodes and measures commits, then restores the original values. Calls
+// `heard` with each result. Returns the server's error if the cluster runs without --experiments.
+absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(
+    SqlClient* client, const CommitWaitPlan& plan,
+    const std::function<void(const CommitWaitLine&)>& heard);
+
+// Plots the results as SVG.
+std::string DrawCommitWait(const std::vector<CommitWaitLine>& lines);
+
+}  // namespace cli
+
+#endif  // CLI_CLOCK_COMMIT_WAIT_MEASURE_H_

@@ -1,0 +1,108 @@
+// isochron commit-wait: measures commit latency on a running cluster as epsilon grows.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <fstream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "cli/client/client_address.h"
+#include "cli/clock/commit_wait_measure.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "cli/terminal/terminal.h"
+
+namespace cli {
+namespace {
+
+class CommitWaitCommand final : public Command {
+ public:
+  CLI::App* Describe(CLI::App* app) override {
+    CLI::App* wait = app->add_subcommand(
+        "commit-wait",
+        "Measure what commits cost as the clocks' uncertainty grows (needs a cluster "
+        "that was started with --experiments)");
+    wait->add_option("--at", address_, "A node: host:port or postgresql://...")
+        ->capture_default_str();
+    wait->add_option("--epsilon", epsilons_, "Clock uncertainties to measure, comma-separated")
+        ->capture_default_str();
+    wait->add_option("--commits", commits_, "Number of commits for each epsilon")
+        ->capture_default_str();
+    wait->add_option("--svg", svg_, "Draw the plot into this file");
+    wait->add_flag("--json", json_, "Print the result as JSON");
+    return wait;
+  }
+
+  int Run() override;
+
+ private:
+  std::string address_ = kDefaultClientAddress;
+  std::string epsilons_ = "0,1ms,2ms,4ms,7ms,10ms";
+  int commits_ = 50;
+  std::string svg_;
+  bool json_ = false;
+};
+
+void Print(const CommitWaitLine& line) {
+  std::printf("%s\n", absl::StrFormat("%8.1f ms %9.2f %12.2f %11.2f %9.2f %8.2f %12.2f %7.2f",
+                                      line.epsilon, line.total, line.replication, line.overlapped,
+                                      line.exposed, line.model, line.two_shards, line.read)
+                          .c_str());
+  std::fflush(stdout);
+}
+
+std::string ToJson(const std::vector<CommitWaitLine>& lines) {
+  nlohmann::json all = nlohmann::json::array();
+  for (const CommitWaitLine& line : lines) {
+    all.push_back({{"epsilon_ms", line.epsilon},
+                   {"total_ms", line.total},
+                   {"replication_ms", line.replication},
+                   {"commit_wait_overlapped_ms", line.overlapped},
+                   {"commit_wait_exposed_ms", line.exposed},
+                   {"model_ms", line.model},
+                   {"two_shards_ms", line.two_shards},
+                   {"read_ms", line.read}});
+  }
+  return all.dump(2);
+}
+
+int CommitWaitCommand::Run() {
+  const absl::StatusOr<std::vector<runtime::Duration>> epsilons = ParseDurations(epsilons_);
+  if (!epsilons.ok()) return Refuse(epsilons.status());
+  if (commits_ < 1 || commits_ > 100'000) {
+    return Refuse(absl::InvalidArgumentError("--commits is from 1 to 100000"));
+  }
+  std::ofstream svg;
+  if (!svg_.empty()) {
+    svg.open(svg_);
+    if (!svg) return Refuse(absl::InvalidArgumentError(absl::StrCat("cannot write ", svg_)));
+  }
+  const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+  if (!client.ok()) return Refuse(client.status());
+  WatchForInterrupts();  // An interrupted measurement still restores the clocks.
+  if (!json_) {
+    std::printf(
+        "Medians of %d commits of one row, in milliseconds.\nThe model is max(2 epsilon, "
+        "replication) plus overhead, calibrated once at epsilon 0.\n\n"
+        "    epsilon     total  replication  overlapped   exposed    model   two shards    read\n",
+        commits_);
+  }
+  const absl::StatusOr<std::vector<CommitWaitLine>> lines =
+      MeasureCommitWait(client->get(), {.epsilons = *epsilons, .commits = commits_},
+                        [this](const CommitWaitLine& line) {
+                          if (!json_) Print(line);
+                        });
+  if (!lines.ok()) return Refuse(lines.status());
+  if (json_) std::printf("%s\n", ToJson(*lines).c_str());
+  if (svg.is_open()) svg << DrawCommitWait(*lines);
+  return kExitOk;
+}
+
+}  // namespace
+
+std::unique_ptr<Command> MakeCommitWaitCommand() { return std::make_unique<CommitWaitCommand>(); }
+
+}  // namespace cli

@@ -1,0 +1,127 @@
+// isochron demo: a whole cluster on this machine, until Ctrl-C.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "cli/command.h"
+#include "cli/demo/supervisor.h"
+#include "cli/parse.h"
+#include "cli/shell/run_shell.h"
+#include "cli/terminal/terminal.h"
+#include "runtime/format.h"
+#include "runtime/status_macros.h"
+#include "server/local_cluster.h"
+
+namespace cli {
+namespace {
+
+class DemoCommand final : public Command {
+ public:
+  CLI::App* Describe(CLI::App* app) override;
+  int Run() override;
+
+ private:
+  absl::StatusOr<int> RunHere(const std::vector<server::RealNodeOptions>& nodes);
+  absl::StatusOr<int> RunInProcesses(const std::vector<server::RealNodeOptions>& nodes);
+  // `lines` describes the nodes.
+  void PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
+                   const std::string& lines) const;
+  // Blocks until the demo ends, and returns the exit status.
+  int Serve(const std::string& address) const;
+
+  server::LocalClusterOptions options_;
+  std::string epsilon_ = "100us";
+  bool processes_ = false;
+  bool shell_ = false;
+  std::string script_;
+};
+
+CLI::App* DemoCommand::Describe(CLI::App* app) {
+  CLI::App* demo = app->add_subcommand("demo", "Run a whole cluster on this machine");
+  demo->add_option("--data", options_.data, "Data directory")->capture_default_str();
+  demo->add_option("--nodes", options_.nodes, "Nodes of a new cluster")->capture_default_str();
+  demo->add_option("--shards", options_.shards, "Shards of a new cluster")->capture_default_str();
+  demo->add_option("--zones", options_.zones, "Zones over which the nodes are spread")
+      ->capture_default_str();
+  demo->add_option("--epsilon", epsilon_, "How far the clock may be off")->capture_default_str();
+  demo->add_flag("--processes", processes_, "Run each node as a process, which can be killed");
+  demo->add_flag("--experiments", options_.experiments,
+                 "Let SQL, the shell and the console degrade clocks, cut off nodes, and kill them");
+  demo->add_flag("--shell", shell_, "Open the SQL shell; quitting it stops the cluster");
+  demo->add_option("--run", script_, "Run this SQL script, then stop the cluster");
+  return demo;
+}
+
+void DemoCommand::PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
+                              const std::string& lines) const {
+  absl::PrintF("Isochron is running: %d nodes in %s, data in %s.\n\n", nodes.size(),
+               processes_ ? "processes of their own" : "one process", options_.data);
+  absl::PrintF("%s", lines);
+  const std::string& sql = nodes.front().sql_listen;
+  const size_t colon = sql.rfind(':');
+  absl::PrintF(
+      "\n  time     this machine's clock, declared right within %s: all nodes read the same one\n",
+      runtime::FormatDuration(options_.epsilon));
+  absl::PrintF("  console  http://%s/\n", nodes.front().http_listen);
+  absl::PrintF("  shell    isochron sql %s\n", sql);
+  absl::PrintF("  psql     psql -h %s -p %s -U isochron\n", sql.substr(0, colon),
+               sql.substr(colon + 1));
+  std::fflush(stdout);
+}
+
+int DemoCommand::Serve(const std::string& address) const {
+  ShellOptions shell;
+  shell.echo = !script_.empty();
+  if (!script_.empty()) return RunShell({.address = address, .files = {script_}, .shell = shell});
+  if (shell_) {
+    const int status = RunShell({.address = address});
+    absl::PrintF("The cluster stops. The next start continues with the data in %s.\n",
+                 options_.data);
+    return status;
+  }
+  absl::PrintF("\nCtrl-C stops it; the next start continues with the same data.\n");
+  std::fflush(stdout);
+  WaitForInterrupt();
+  absl::PrintF("\nstopping\n");
+  std::fflush(stdout);
+  return kExitOk;
+}
+
+absl::StatusOr<int> DemoCommand::RunHere(const std::vector<server::RealNodeOptions>& nodes) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<server::LocalCluster> cluster,
+                   server::LocalCluster::Start(nodes));
+  std::string lines;
+  for (size_t i = 0; i < nodes.size(); ++i) lines += DescribeLocalNode(i, nodes[i]) + "\n";
+  PrintBanner(nodes, lines);
+  return Serve(nodes.front().sql_listen);
+}
+
+absl::StatusOr<int> DemoCommand::RunInProcesses(const std::vector<server::RealNodeOptions>& nodes) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<Supervisor> supervisor,
+                   Supervisor::Start(options_, nodes));
+  PrintBanner(nodes, supervisor->List() + "\n");
+  supervisor->Watch();
+  return Serve(nodes.front().sql_listen);
+}
+
+int DemoCommand::Run() {
+  const absl::StatusOr<runtime::Duration> epsilon = ParseDuration(epsilon_);
+  if (!epsilon.ok()) return Refuse(epsilon.status());
+  options_.epsilon = *epsilon;
+  WatchForInterrupts();
+  const absl::StatusOr<std::vector<server::RealNodeOptions>> nodes =
+      server::PrepareLocalCluster(options_);
+  if (!nodes.ok()) return Refuse(nodes.status());
+  const absl::StatusOr<int> ran = processes_ ? RunInProcesses(*nodes) : RunHere(*nodes);
+  return ran.ok() ? *ran : Refuse(ran.status());
+}
+
+}  // namespace
+
+std::unique_ptr<Command> MakeDemoCommand() { return std::make_unique<DemoCommand>(); }
+
+}  // namespace cli

@@ -1,0 +1,76 @@
+// isochron import: loads a file into a table.
+#include <CLI/CLI.hpp>
+#include <memory>
+
+#include "cli/client/client_address.h"
+#include "cli/command.h"
+#include "cli/import/run_import.h"
+
+namespace cli {
+
+namespace {
+
+class ImportCommand final : public Command {
+ public:
+  CLI::App* Describe(CLI::App* app) override {
+    CLI::App* const command =
+        app->add_subcommand("import", "Create or fill a table from a CSV, TSV or JSON lines file");
+    const auto option = [command](const char* name, auto* value, const char* help) {
+      return command->add_option(name, *value, help)->allow_extra_args(false);
+    };
+    option("file", &options_.file, "The file, or - for standard input")->required();
+    option("--at", &options_.address, "A node: host:port, or postgresql://...")
+        ->default_val(kDefaultClientAddress);
+    option("-d,--database", &options_.database, "The database (default: isochron)");
+    option("--table", &options_.table, "The table (default: the name of the file)");
+    option("--primary-key", &options_.primary_key, "The key columns of a new table")
+        ->delimiter(',');
+    command->add_flag("--dry-run", options_.dry_run, "Only show how the file is understood");
+    command->add_flag("-y,--yes", options_.yes, "Do not ask before writing");
+    option("--encoding", &options_.encoding, "The file's encoding, such as Windows-1250");
+    option("--separator", &separator_, "One character, or tab, or none for a single column");
+    DelimitedOptions& layout = options_.delimited;
+    CLI::Option* const header =
+        option("--header-line", &layout.header_line, "The line that names the columns");
+    command->add_flag("--no-header", layout.no_header, "The first line is data")->excludes(header);
+    command->add_flag("--keep-totals", layout.keep_totals, "Import final total and footnote rows");
+    command->add_flag("--keep-spaces", layout.keep_spaces, "Keep spaces around unquoted text");
+    command->add_flag("--short-rows", layout.short_rows, "Missing fields at a row's end are NULL");
+    option("--decimal", &decimal_, "The decimal mark")->check(CLI::IsMember({"point", "comma"}));
+    option("--dates", &dates_, "The order of day, month and year")
+        ->check(CLI::IsMember({"dmy", "mdy", "ymd"}));
+    option("--first-year", &options_.choices.rules.first_year,
+           "The earliest year that two digits can mean, such as 1950")
+        ->check(CLI::Range(1000, 9000));
+    option("--null", &options_.choices.rules.nulls, "A word that means NULL; may be repeated");
+    option("--text", &options_.choices.text_columns, "Columns to take as written")->delimiter(',');
+    return command;
+  }
+
+  int Run() override {
+    if (separator_ == "tab" || separator_ == "\\t") separator_ = "\t";
+    if (separator_ == "none") separator_.assign(1, '\0');
+    if (separator_.size() > 1 || separator_.find_first_of("\"\r\n") == 0) {
+      return Refuse(absl::InvalidArgumentError("--separator takes one character, or tab, or none"));
+    }
+    if (!separator_.empty()) options_.delimited.separator = separator_[0];
+    if (decimal_ == "point") options_.choices.numbers = Notation::kDecimalPoint;
+    if (decimal_ == "comma") options_.choices.numbers = Notation::kDecimalComma;
+    if (dates_ == "dmy") options_.choices.dates = Notation::kDayFirst;
+    if (dates_ == "mdy") options_.choices.dates = Notation::kMonthFirst;
+    if (dates_ == "ymd") options_.choices.dates = Notation::kYearFirst;
+    return RunImport(options_);
+  }
+
+ private:
+  ImportOptions options_;
+  std::string separator_;
+  std::string decimal_;
+  std::string dates_;
+};
+
+}  // namespace
+
+std::unique_ptr<Command> MakeImportCommand() { return std::make_unique<ImportCommand>(); }
+
+}  // namespace cli

@@ -1,0 +1,58 @@
+// isochron repair: checks the store of a stopped node, and abandons data that has no intact copy.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/command.h"
+#include "cli/terminal/printable.h"
+#include "server/real_node.h"
+#include "server/repair.h"
+
+namespace cli {
+namespace {
+
+class RepairCommand final : public Command {
+ public:
+  CLI::App* Describe(CLI::App* app) override {
+    CLI::App* repair = app->add_subcommand(
+        "repair", "Check a stopped node's store, and give up damaged rows that have no other copy");
+    repair->add_option("--data", options_.data, "The node's data directory")->required();
+    repair->add_flag("--accept-data-loss", options_.accept_data_loss,
+                     "Give up what is listed. Without this flag it is only listed");
+    return repair;
+  }
+
+  int Run() override {
+    const auto world = server::MakeNobody({});
+    if (!world.ok()) return Refuse(world.status());
+    const absl::StatusOr<server::RepairReport> report =
+        (*world)->RunUntilDone(server::Repair(world->get(), options_));
+    if (!report.ok()) return Refuse(report.status());
+    for (const std::string& path : report->set_aside) {
+      std::printf("The damaged files are kept in %s.\n", path.c_str());
+    }
+    if (report->losses.empty()) {
+      std::puts("Nothing has to be given up. Start the node.");
+      return kExitOk;
+    }
+    std::puts(options_.accept_data_loss ? "The repair gave up:" : "A repair would give up:");
+    for (const std::string& loss : report->losses) std::printf("  %s\n", Printable(loss).c_str());
+    if (!options_.accept_data_loss) {
+      std::puts("Nothing was given up. To repair, run this again with --accept-data-loss.");
+      return kExitFailed;
+    }
+    std::puts("Start the node. Then drop and create the indexes of these tables again.");
+    return kExitOk;
+  }
+
+ private:
+  server::RepairOptions options_;
+};
+
+}  // namespace
+
+std::unique_ptr<Command> MakeRepairCommand() { return std::make_unique<RepairCommand>(); }
+
+}  // namespace cli

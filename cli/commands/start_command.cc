@@ -1,0 +1,254 @@
+// isochron start: one node of a cluster, until Ctrl-C or SIGTERM.
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "cli/terminal/terminal.h"
+#include "runtime/format.h"
+#include "runtime/real/service_manager.h"
+#include "runtime/status_macros.h"
+#include "server/real_node.h"
+#include "sql/wire/access_rules.h"
+
+namespace cli {
+
+using sql::wire::AccessRules;
+
+namespace {
+
+// After this timeout the banner is printed even if some shard does not respond yet.
+constexpr runtime::Duration kServingMax = std::chrono::seconds(10);
+
+// CLI11's validators return an empty text on success.
+bool IsFile(const std::string& path) { return CLI::ExistingFile(path).empty(); }
+bool IsDirectory(const std::string& path) { return CLI::ExistingDirectory(path).empty(); }
+
+void TellSystemd(absl::string_view state) {
+  const absl::Status told = real::NotifyServiceManager(state);
+  if (!told.ok()) absl::FPrintF(stderr, "WARNING: %s\n", told.message());
+}
+
+class StartCommand final : public Command {
+ public:
+  CLI::App* Describe(CLI::App* app) override;
+  int Run() override;
+
+ private:
+  void DescribeSecurity();
+  // Reads the --config file. Flags take precedence over its settings.
+  absl::Status ReadConfig();
+  absl::Status ReadTime();
+  absl::Status CheckPaths() const;
+  std::string DescribeProtection(const server::Admission& admission) const;
+  void PrintBanner(server::RealNode* node, bool serving) const;
+
+  CLI::App* start_ = nullptr;
+  server::RealNodeOptions options_;
+  std::string time_ = "chrony";
+  std::vector<std::string> allow_ = AccessRules::Defaults();
+  std::string config_;
+  bool no_console_ = false;
+};
+
+CLI::App* StartCommand::Describe(CLI::App* app) {
+  start_ = app->add_subcommand("start", "Run one node: the first founds a cluster, others join it");
+  const auto add = [this](const char* flag, auto* value, const char* what) {
+    start_->add_option(flag, *value, what)->capture_default_str();
+  };
+  add("--data", &options_.data, "Data directory; created if it does not exist");
+  start_->add_option("--join", options_.join,
+                     "HOST:PORT of members of the cluster to join; needed at the first start only");
+  add("--listen", &options_.listen, "HOST:PORT to listen on for other nodes");
+  add("--advertise", &options_.advertise,
+      "HOST:PORT that other nodes connect to (default: --listen)");
+  add("--sql", &options_.sql_listen, "HOST:PORT to listen on for SQL clients");
+  add("--http", &options_.http_listen, "HOST:PORT for /metrics, /healthz, /readyz and /status");
+  add("--zone", &options_.zone,
+      "Failure domain of this node, such as a rack. Replicas are spread over zones");
+  add("--time", &time_,
+      "Time source: chrony, chrony:ADDRESS, or fixed:EPSILON if all nodes share one machine");
+  add("--shards", &options_.shards, "Number of shards that a new cluster starts with");
+  add("--replicas", &options_.replicas, "Number of replicas of each shard");
+  add("--copy-rate", &options_.copy_rate,
+      "Limit on copying shards to this node, in MB/s; 0: no limit");
+  add("--sql-loops", &options_.sql_loops,
+      "Number of event loops for SQL sessions; 0: one per core");
+  add("--sql-memory", &options_.sql_memory,
+      "Limit on the memory of all statements together, in MB");
+  add("--temporary", &options_.temporary,
+      "Directory for the temporary files of statements (default: in the data directory)");
+  add("--max-connections", &options_.max_connections,
+      "Limit on SQL sessions; 5 more are reserved for psql and isochron sql");
+  start_->add_option("--database-names", options_.database_names,
+                     "Other names of the database isochron; '*' accepts any name");
+  add("--log", &options_.log_file, "Log file (default: standard error)");
+  start_->add_flag("--experiments", options_.experiments,
+                   "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
+  start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
+  DescribeSecurity();
+  start_->add_option(
+      "--config", config_,
+      "TOML file with these settings, such as data = \"/var/lib/isochron\"; flags override it");
+  return start_;
+}
+
+void StartCommand::DescribeSecurity() {
+  start_->add_option(
+      "--join-secret", options_.tls.join_secrets,
+      "Secret that all nodes share; the first node prints it. It is saved in the data directory");
+  start_->add_option("--join-secret-file", options_.join_secret_file,
+                     "File with the join secret, which keeps it out of the process list");
+  start_->add_option("--ca", options_.tls.ca_file,
+                     "PEM file of the authority that signs the nodes' certificates");
+  start_->add_option(
+      "--certificate", options_.tls.certificate_file,
+      "PEM file of this node's certificate, for nodes, SQL and HTTP; reloaded when it changes");
+  start_->add_option("--key", options_.tls.key_file, "PEM file of the certificate's private key");
+  start_->add_flag("--allow-plain-nodes", options_.tls.allow_plain,
+                   "Also talk to nodes without a join secret or certificate. Unsafe: meant for the "
+                   "time in which a cluster adopts one");
+  start_
+      ->add_option("--allow", allow_,
+                   "Access rules for SQL clients, each \"local|all|NETWORK trust|password [tls]\". "
+                   "The first rule that matches the client's address applies")
+      ->capture_default_str();
+}
+
+absl::Status StartCommand::CheckPaths() const {
+  if (options_.data.empty() || IsFile(options_.data)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--data '", options_.data, "' is not a directory"));
+  }
+  if (!options_.tls.join_secrets.empty() && !options_.join_secret_file.empty()) {
+    return absl::InvalidArgumentError("give either --join-secret or --join-secret-file, not both");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StartCommand::ReadConfig() {
+  if (config_.empty()) return absl::OkStatus();
+  if (IsDirectory(config_)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--config ", config_, " is a directory, not a file"));
+  }
+  std::vector<CLI::ConfigItem> items;
+  try {
+    items = CLI::ConfigTOML().from_file(config_);
+  } catch (const CLI::Error& error) {
+    return absl::InvalidArgumentError(absl::StrCat("cannot read ", config_, ": ", error.what()));
+  }
+  for (const CLI::ConfigItem& item : items) {
+    if (!item.parents.empty()) {
+      return absl::InvalidArgumentError(absl::StrCat(config_, " has a section [",
+                                                     item.parents.front(),
+                                                     "]: write all settings at the top level"));
+    }
+    CLI::Option* const option = start_->get_option_no_throw("--" + item.name);
+    if (option == nullptr || item.name == "config") {
+      return absl::InvalidArgumentError(absl::StrCat(config_, " sets '", item.fullname(),
+                                                     "', which isochron start does not know"));
+    }
+    if (!option->empty()) continue;
+    try {
+      option->add_result(item.inputs);
+      option->run_callback();
+    } catch (const CLI::Error& error) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(config_, " sets '", item.name, "' to an invalid value: ", error.what()));
+    }
+    if (int number = 0; item.name == "data" && absl::SimpleAtoi(options_.data, &number) &&
+                        !IsDirectory(options_.data)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          config_, " sets 'data' to a number: write a path, such as \"./", number, "\""));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StartCommand::ReadTime() {
+  absl::string_view rest = time_;
+  if (absl::ConsumePrefix(&rest, "fixed:")) {
+    ASSIGN_OR_RETURN(options_.fixed_epsilon, ParseDuration(rest));
+    return absl::OkStatus();
+  }
+  if (rest == "chrony") return absl::OkStatus();
+  if (absl::ConsumePrefix(&rest, "chrony:") && !rest.empty()) {
+    options_.chrony = std::string(rest);
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "there is no time source '", time_, "': it is chrony, chrony:ADDRESS or fixed:EPSILON"));
+}
+
+std::string StartCommand::DescribeProtection(const server::Admission& admission) const {
+  std::vector<std::string> accepted;
+  if (options_.tls.enabled()) accepted.emplace_back("TLS");
+  if (!admission.join_secrets.empty()) {
+    accepted.push_back(absl::StrCat("join secret in ", options_.data, "/join-secret"));
+  }
+  if (accepted.empty()) return "";
+  if (options_.tls.allow_plain) accepted.emplace_back("plain text");
+  return absl::StrCat(" (", absl::StrJoin(accepted, ", or "), ")");
+}
+
+void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
+  const cluster::NodeRecord& self = node->self();
+  absl::PrintF("Isochron node %d is running; data in %s.\n\n", self.node.value(), options_.data);
+  absl::PrintF("  nodes    %s%s\n", self.address, DescribeProtection(node->admission()));
+  if (!self.sql_address.empty()) {
+    absl::PrintF("  SQL      %s, so: isochron sql %s\n", self.sql_address, self.sql_address);
+  }
+  if (!self.http_address.empty()) {
+    const char* const scheme = options_.tls.enabled() ? "https" : "http";
+    absl::PrintF("  HTTP     %s://%s/status\n", scheme, self.http_address);
+    if (options_.console) absl::PrintF("  console  %s://%s/\n", scheme, self.http_address);
+  }
+  absl::PrintF("  time     %s\n", node->DescribeTime());
+  if (node->admission().secret_generated) {
+    absl::PrintF("\nStart the other nodes with\n\n  --join %s --join-secret %s\n", self.address,
+                 node->admission().join_secrets.front());
+  }
+  for (const std::string& warning : node->warnings()) absl::PrintF("\nWARNING: %s\n", warning);
+  if (!serving) absl::PrintF("\nSome shards do not answer yet. Waiting for the other nodes.\n");
+  std::fflush(stdout);
+}
+
+int StartCommand::Run() {
+  absl::Status read = ReadConfig();
+  read.Update(ReadTime());
+  read.Update(CheckPaths());
+  const absl::StatusOr<AccessRules> access = AccessRules::Parse(allow_);
+  read.Update(access.status());
+  if (!read.ok()) return Refuse(read);
+  options_.access = *access;
+  options_.console = !no_console_;
+  WatchForInterrupts();
+  options_.stopped = &Interrupted;
+  const absl::StatusOr<std::unique_ptr<server::RealNode>> node = server::RealNode::Create(options_);
+  if (!node.ok()) return Refuse(node.status());
+  TellSystemd("STATUS=Waiting for the clock and opening the data");
+  if (const absl::Status opened = (*node)->Open({}); !opened.ok()) return Refuse(opened);
+  PrintBanner(node->get(), (*node)->WaitUntilServing(kServingMax).ok());
+  // Readiness does not depend on the other nodes, which may be started only after this one.
+  TellSystemd("READY=1\nSTATUS=Running");
+  const absl::Status over = (*node)->WaitUntilStopped();
+  TellSystemd("STOPPING=1\nSTATUS=Stopping");
+  (*node)->Close(over.ok() ? server::Node::Leaving::kHandsOver : server::Node::Leaving::kWithAll);
+  return over.ok() ? kExitOk : Refuse(over);
+}
+
+}  // namespace
+
+std::unique_ptr<Command> MakeStartCommand() { return std::make_unique<StartCommand>(); }
+
+}  // namespace cli

@@ -1,0 +1,85 @@
+#include "cli/demo/demo_control.h"
+
+#include <memory>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "cli/parse.h"
+#include "runtime/status_macros.h"
+#include "server/experiments/supervisor.h"
+#include "server/real_node.h"
+
+namespace cli {
+namespace {
+
+constexpr char kDemoUsage[] = R"(\demo ls                list the nodes and their processes
+\demo kill NODE         end a node with SIGKILL
+\demo restart NODE      start it again
+\demo add               start one more node
+\demo cut NODE [20s]    disconnect a node from the other nodes for a while
+\demo heal NODE         reconnect it now
+\demo epsilon 50ms      set the clock uncertainty of all nodes
+\demo offset NODE 60ms  make a node's clock wrong; 0 corrects it
+)";
+
+absl::StatusOr<std::string> Supervise(const SqlClient& client, const std::string& request) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> world, server::MakeNobody({}));
+  ASSIGN_OR_RETURN(const std::string reply, world->RunUntilDone(server::AskSupervisor(
+                                                world.get(), client.address(), request)));
+  return reply + "\n";
+}
+
+// Calls a function of server/experiments/faults.h. An empty `node` means all nodes that answer.
+absl::Status InjectFault(SqlClient* client, const char* function, const std::string& node,
+                         absl::string_view length) {
+  if (uint32_t number = 0; !node.empty() && !absl::SimpleAtoi(node, &number)) {
+    return absl::InvalidArgumentError(absl::StrCat("a node is a number, not '", node, "'"));
+  }
+  const int sign = absl::ConsumePrefix(&length, "-") ? -1 : 1;
+  ASSIGN_OR_RETURN(const runtime::Duration duration, ParseDuration(length));
+  return client
+      ->Ask(absl::StrFormat("SELECT isochron.%s(%s, '%d us')%s", function,
+                            node.empty() ? "node" : node, sign * duration.count() / 1000,
+                            node.empty() ? " FROM isochron.truetime" : ""))
+      .status();
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> RunDemoCommand(SqlClient* client, const std::string& arguments) {
+  std::vector<std::string> words =
+      absl::StrSplit(arguments, absl::ByAnyChar(" \t;"), absl::SkipEmpty());
+  if (words.empty()) return kDemoUsage;
+  const auto is = [&words](const char* verb, size_t count) {
+    return words[0] == verb && words.size() == count + 1;
+  };
+  if (is("ls", 0) || is("add", 0) || is("kill", 1) || is("restart", 1)) {
+    return Supervise(*client, absl::StrJoin(words, " "));
+  }
+  if (is("cut", 1)) words.emplace_back("20s");
+  if (is("cut", 2)) {
+    RETURN_IF_ERROR(InjectFault(client, "cut_off", words[1], words[2]));
+    return absl::StrCat("node ", words[1], " is cut off for ", words[2], "\n");
+  }
+  if (is("heal", 1)) {
+    RETURN_IF_ERROR(InjectFault(client, "cut_off", words[1], "0"));
+    return absl::StrCat("node ", words[1], " is connected\n");
+  }
+  if (is("epsilon", 1)) {
+    RETURN_IF_ERROR(InjectFault(client, "set_epsilon", "", words[1]));
+    return absl::StrCat("epsilon is ", words[1], "\n");
+  }
+  if (is("offset", 2)) {
+    RETURN_IF_ERROR(InjectFault(client, "set_offset", words[1], words[2]));
+    return absl::StrCat("the clock of node ", words[1], " is off by ", words[2], "\n");
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("\\demo has no form '", arguments, "'; \\demo alone lists the forms"));
+}
+
+}  // namespace cli

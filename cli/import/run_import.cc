@@ -1,0 +1,201 @@
+#include "cli/import/run_import.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+#include "cli/client/sql_client.h"
+#include "cli/command.h"
+#include "cli/import/text_file.h"
+#include "cli/terminal/printable.h"
+#include "cli/terminal/progress_line.h"
+#include "cli/terminal/terminal.h"
+#include "runtime/status_macros.h"
+
+namespace cli {
+
+namespace {
+
+std::string TableNameFor(absl::string_view path) {
+  path.remove_prefix(path.rfind('/') + 1);
+  return SqlNameFor(path.substr(0, path.rfind('.')));
+}
+
+// Appends a row in the text format of COPY.
+void AppendCopyRow(const ImportPlan& plan, const SheetRow& row, std::string* out) {
+  for (const ImportColumn& column : plan.columns) {
+    std::optional<std::string> value = ImportedValue(column, row);
+    if (value && value->find_first_of("\\\t\r\n") != std::string::npos) {
+      absl::StrReplaceAll({{"\\", "\\\\"}, {"\t", "\\t"}, {"\r", "\\r"}, {"\n", "\\n"}}, &*value);
+    }
+    absl::StrAppend(out, value.value_or("\\N"), "\t");
+  }
+  out->back() = '\n';
+}
+
+class Import {
+ public:
+  Import(const ImportOptions* options, SqlClient* client)
+      : options_(*options),
+        client_(*client),
+        table_(options->table.empty() ? QuotedName(TableNameFor(options->file)) : options->table) {}
+
+  absl::Status Run() {
+    ASSIGN_OR_RETURN(file_, TextFile::Open(options_.file, options_.encoding));
+    const bool json = !options_.delimited.separator && LooksLikeJson(file_->text());
+    ASSIGN_OR_RETURN(sheet_, json ? ReadJsonRows(file_->text())
+                                  : ReadDelimited(file_->text(), options_.delimited));
+    RETURN_IF_ERROR(ReadTable());
+    ASSIGN_OR_RETURN(plan_, PlanImport(sheet_, existing_, options_.choices));
+    std::fputs(Printable(Describe()).c_str(), stdout);
+    std::fflush(stdout);
+    if (options_.dry_run) return absl::OkStatus();
+    if (!options_.yes && IsTerminal()) {
+      std::printf("Import? [y/N] ");
+      std::string answer;
+      std::getline(std::cin, answer);
+      if (!absl::StartsWithIgnoreCase(answer, "y"))
+        return absl::CancelledError("nothing was imported");
+    }
+    const Stopwatch watch;
+    if (const absl::Status loaded = Load(); !loaded.ok()) return Explain(loaded);
+    RETURN_IF_ERROR(client_.Ask("COMMIT").status());
+    std::printf("Imported %zu row%s in %.1f s.\n", plan_.rows, plan_.rows == 1 ? "" : "s",
+                watch.milliseconds() / 1000);
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status ReadTable() {
+    if (table_ == QuotedName("")) return absl::InvalidArgumentError("name the table with --table");
+    ASSIGN_OR_RETURN(const ResultTable columns,
+                     client_.Ask(absl::StrCat(
+                         "SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE "
+                         "attnum > 0 AND NOT attisdropped AND attrelid = to_regclass(",
+                         QuotedText(table_), ") ORDER BY attnum")));
+    for (const auto& row : columns.rows)
+      existing_.push_back({.name = row[0].value_or(""), .type = row[1].value_or("")});
+    if (existing_.empty() || options_.primary_key.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        absl::StrCat("--primary-key is for a new table, but ", table_, " exists"));
+  }
+
+  // Returns the data row with this number, counted from 1.
+  SheetRow RowNumber(size_t number) const {
+    SheetRow found;
+    sheet_
+        .for_each_row([&](const SheetRow& row) {
+          if (--number > 0) return absl::OkStatus();
+          found = row;
+          return absl::CancelledError();
+        })
+        .IgnoreError();
+    return found;
+  }
+
+  std::string Describe() const {
+    const SheetRow first = RowNumber(1);
+    ResultTable table{
+        .columns = {{"heading"}, {"column"}, {"type"}, {"first value"}, {"read with"}}, .rows = {}};
+    for (const ImportColumn& column : plan_.columns) {
+      const std::optional<std::string> value = ImportedValue(column, first);
+      table.rows.push_back({sheet_.headings[column.source], column.name, column.type,
+                            value ? Excerpt(*value) : "NULL", column.remark});
+    }
+    std::string text = absl::StrCat(options_.file, ": ", file_->encoding(), ", ", sheet_.format,
+                                    "\n\n", Draw(table, {.row_count = false}), "\n");
+    if (!file_->doubt().empty()) absl::StrAppend(&text, file_->doubt(), "\n");
+    for (const std::string& note : sheet_.notes) absl::StrAppend(&text, note, "\n");
+    for (const std::string& note : plan_.notes) absl::StrAppend(&text, note, "\n");
+    return absl::StrCat(text, "Rows for the ", existing_.empty() ? "new" : "existing", " table ",
+                        table_, ": ", plan_.rows,
+                        sheet_.json ? ".\n" : ". Empty cells become NULL.\n");
+  }
+
+  absl::Status Load() {
+    std::vector<std::string> names;
+    std::vector<std::string> parts;
+    for (const ImportColumn& column : plan_.columns) {
+      names.push_back(QuotedName(column.name));
+      parts.push_back(absl::StrCat(names.back(), " ", column.type));
+    }
+    if (std::vector<std::string> key = options_.primary_key; !key.empty()) {
+      for (std::string& name : key) name = QuotedName(SqlNameFor(name));
+      parts.push_back(absl::StrCat("PRIMARY KEY (", absl::StrJoin(key, ", "), ")"));
+    }
+    RETURN_IF_ERROR(client_.Ask("BEGIN").status());
+    if (existing_.empty()) {
+      RETURN_IF_ERROR(
+          client_.Ask(absl::StrCat("CREATE TABLE ", table_, " (", absl::StrJoin(parts, ", "), ")"))
+              .status());
+    }
+    ProgressLine progress;
+    SqlHearer hearer;
+    hearer.waiting = [&] { progress.Show("Writing"); };
+    hearer.copy_in = [this](const CopySender& send) { return SendRows(send); };
+    return client_.Run(
+        absl::StrCat("COPY ", table_, " (", absl::StrJoin(names, ", "), ") FROM STDIN"), hearer);
+  }
+
+  absl::Status SendRows(const CopySender& send) const {
+    ProgressLine progress;
+    std::string data;
+    size_t sent = 0;
+    return sheet_.for_each_row([&](const SheetRow& row) {
+      AppendCopyRow(plan_, row, &data);
+      if (++sent < plan_.rows && data.size() < (64 << 10)) return absl::OkStatus();
+      progress.Show(absl::StrCat(sent, " of ", plan_.rows, " rows"));
+      return send(std::exchange(data, {}));
+    });
+  }
+
+  // The server counts the rows that it was sent. The user needs the line of the file.
+  absl::Status Explain(const absl::Status& error) const {
+    const sql::ErrorReport report = sql::ReportOf(error);
+    absl::string_view place = report.detail;
+    std::string message = report.message;
+    if (size_t row = 0; absl::ConsumePrefix(&place, "COPY, line ") &&
+                        absl::SimpleAtoi(place.substr(0, place.find(',')), &row)) {
+      message = absl::StrCat("line ", RowNumber(row).line,
+                             absl::ClippedSubstr(place, place.find(',')), ": ", message);
+    } else if (report.sqlstate == "08006") {
+      message = "the connection was lost before the commit";
+    } else if (!report.detail.empty()) {
+      absl::StrAppend(&message, ": ", absl::StripSuffix(report.detail, "."));
+    }
+    return absl::AbortedError(absl::StrCat(message, "; nothing was imported"));
+  }
+
+  const ImportOptions& options_;
+  SqlClient& client_;
+  const std::string table_;
+  std::unique_ptr<TextFile> file_;
+  Sheet sheet_;
+  std::vector<ImportColumn> existing_;
+  ImportPlan plan_;
+};
+
+}  // namespace
+
+int RunImport(const ImportOptions& options) {
+  const absl::StatusOr<std::unique_ptr<SqlClient>> client =
+      SqlClient::Connect(options.address, options.database);
+  if (!client.ok()) return Refuse(client.status());
+  const absl::Status done = Import(&options, client->get()).Run();
+  if (done.ok()) return kExitOk;
+  std::fputs(
+      Printable(absl::StrCat("isochron: ", options.file, ": ", done.message(), "\n")).c_str(),
+      stderr);
+  return kExitFailed;
+}
+
+}  // namespace cli

@@ -1,0 +1,103 @@
+#include "cli/terminal/shard_chart.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+
+namespace cli {
+namespace {
+
+using Cells = std::vector<std::optional<std::string>>;
+
+constexpr int kNodeWidth = 9;
+
+std::string Text(const Cells& row, size_t column) { return row.at(column).value_or(""); }
+
+double Number(const Cells& row, size_t column) {
+  double number = 0;
+  return absl::SimpleAtod(Text(row, column), &number) ? number : 0;
+}
+
+std::string Size(double bytes) {
+  for (const char* const unit : {"B", "kB", "MB"}) {
+    if (bytes < 1000) return absl::StrFormat("%.0f %s", bytes, unit);
+    bytes /= 1024;
+  }
+  return absl::StrFormat("%.1f GB", bytes);
+}
+
+std::string Middle(const std::string& text, int width) {
+  const int left = std::max(0, (width - CellsOf(text)) / 2);
+  return absl::StrCat(
+      std::string(static_cast<size_t>(left), ' '), text,
+      std::string(static_cast<size_t>(std::max(0, width - left - CellsOf(text))), ' '));
+}
+
+std::string NodeLine(const ResultTable& nodes, const std::string& title,
+                     std::string (*tell)(const Cells& node)) {
+  std::string line = absl::StrFormat("%-12s", title);
+  for (const Cells& node : nodes.rows) absl::StrAppend(&line, Middle(tell(node), kNodeWidth));
+  return line;
+}
+
+std::string State(const Cells& node) {
+  if (Text(node, 2) != "t") return "silent";
+  return Text(node, 3) == "t" ? "drained" : "";
+}
+
+std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
+  std::string line = absl::StrFormat("shard %-6s", Text(shard, 0));
+  std::string on = Text(shard, 2);
+  on.erase(std::remove_if(on.begin(), on.end(), [](char c) { return c == '{' || c == '}'; }),
+           on.end());
+  const std::vector<std::string> members = absl::StrSplit(on, ',');
+  for (const Cells& node : nodes.rows) {
+    const std::string id = Text(node, 0);
+    const bool has = std::find(members.begin(), members.end(), id) != members.end();
+    const char* const mark = id == Text(shard, 3) ? "●" : has ? "○" : "·";
+    absl::StrAppend(&line, Middle(mark, kNodeWidth));
+  }
+  absl::StrAppend(&line, absl::StrFormat("%9s %7.0f/s  ", Size(Number(shard, 4)), Number(shard, 5)),
+                  Text(shard, 1));
+  const std::string whole = Text(shard, 6);
+  return whole.empty() ? line : absl::StrCat(line, "  (whole: ", whole, ")");
+}
+
+}  // namespace
+
+std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
+  std::vector<std::string> lines = {
+      NodeLine(tables.nodes, "", [](const Cells& node) { return "node " + Text(node, 0); }),
+      NodeLine(tables.nodes, "zone", [](const Cells& node) { return Text(node, 1); }),
+      NodeLine(tables.nodes, "leads", [](const Cells& node) { return Text(node, 4); }),
+      NodeLine(tables.nodes, "requests/s",
+               [](const Cells& node) { return absl::StrFormat("%.0f", Number(node, 5)); }),
+  };
+  if (std::ranges::any_of(tables.nodes.rows,
+                          [](const Cells& node) { return !State(node).empty(); })) {
+    lines.push_back(NodeLine(tables.nodes, "", State));
+  }
+  lines.emplace_back();
+  for (const Cells& shard : tables.shards.rows) lines.push_back(ShardLine(tables.nodes, shard));
+  lines.emplace_back();
+  lines.emplace_back("● leads   ○ has a replica");
+  if (!tables.operations.rows.empty()) lines.emplace_back();
+  for (const Cells& operation : tables.operations.rows) {
+    lines.push_back(absl::StrCat(Text(operation, 0), ": ", Text(operation, 1), ", because ",
+                                 Text(operation, 2)));
+  }
+  for (std::string& line : lines) {
+    while (CellsOf(line) > std::max(width, 40)) {
+      // Remove the last UTF-8 character, which may have several bytes.
+      while (line.size() > 1 && (line.back() & 0xC0) == 0x80) line.pop_back();
+      line.pop_back();
+    }
+  }
+  return lines;
+}
+
+}  // namespace cli

@@ -1,0 +1,25 @@
+// Draws shard placement in a terminal: a line for each shard, a column for each node.
+#ifndef CLI_TERMINAL_SHARD_CHART_H_
+#define CLI_TERMINAL_SHARD_CHART_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/terminal/result_table.h"
+
+namespace cli {
+
+// Rows from the views of schema isochron. Each table has the listed columns in that order.
+struct ShardTables {
+  ResultTable nodes;       // Columns: node, zone, live, drained, leads, requests.
+  ResultTable shards;      // Columns: shard, tables, nodes, leader, bytes, requests, not_split.
+  ResultTable operations;  // Running and recent operations. Columns: state, what, reason.
+};
+
+// Truncates lines to `width` characters, but not below 40.
+std::vector<std::string> DrawShards(const ShardTables& tables, int width);
+
+}  // namespace cli
+
+#endif  // CLI_TERMINAL_SHARD_CHART_H_

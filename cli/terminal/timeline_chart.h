@@ -1,0 +1,27 @@
+// Where a transaction's time went, as bars in a terminal.
+#ifndef CLI_TERMINAL_TIMELINE_CHART_H_
+#define CLI_TERMINAL_TIMELINE_CHART_H_
+
+#include <string>
+#include <vector>
+
+namespace cli {
+
+struct TimelineBar {
+  std::string step;
+  double began_ms = 0;  // Relative to the start of the transaction.
+  double lasted_ms = 0;
+  std::string detail = {};
+  // The bar overlaps other steps, like the part of commit wait that runs during replication.
+  bool beside = false;
+  // The transaction waited for its client.
+  bool client = false;
+};
+
+// Draws one line per bar on a common scale, `width` characters in all. Waits for the client are
+// left out of the scale if they would dwarf the rest, as a user's typing does.
+std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width);
+
+}  // namespace cli
+
+#endif  // CLI_TERMINAL_TIMELINE_CHART_H_
