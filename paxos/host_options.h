@@ -4,13 +4,24 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "paxos/kernel/options.h"
 #include "runtime/time.h"
 #include "storage/log_store.h"
 #include "storage/store.h"
 
+namespace storage {
+class Salvage;
+}
+
 namespace paxos {
+
+// Returns the ranges of a group's state in which its other records prove that no key exists. They
+// are ranges of stored keys, in order. Damage inside them costs nothing (PX-LAST-COPY).
+using VacantStateFinder = absl::StatusOr<std::vector<storage::KeyRange>> (*)(storage::Salvage*,
+                                                                             storage::GroupId);
 
 struct HostOptions {
   // Shared by all groups, except for `self`.
@@ -19,6 +30,8 @@ struct HostOptions {
   storage::LogStoreOptions log;
   // The directory defaults to "store". The host sets `state_changed` itself.
   storage::StoreOptions store;
+  // If null, any damage to a group's state makes the state unusable.
+  VacantStateFinder find_vacant_state = nullptr;
 
   // Timers more than two periods away are rounded to the end of a period, so that the messages of
   // all groups share a batch. 0 selects a thirtieth of the lease.
