@@ -58,6 +58,7 @@ std::string Participant::Bequeath() const {
     if (holder.locks().empty()) continue;  // It was wounded, or has nothing to lose.
     wire::Encode(open.ballot, holder.mutable_ballot());
     holder.set_moved_in(open.moved_in);
+    holder.set_silent_for((runtime::Now() - open.heard_at).count());
     wire::Encode(open.heirs, holder.mutable_heirs());
     AppendIfRoom(std::move(holder), &bequest);
   }
@@ -69,7 +70,8 @@ void Participant::Inherit(const std::string& bytes, const ShardDescriptor& descr
   if (!bequest.ParseFromString(bytes)) return;
   for (const proto::Bequest::Holder& holder : bequest.holders()) {
     const TransactionId id = wire::Decode(holder.id());
-    Open open{.heard_at = runtime::Now(),
+    // TX-ALIVE: the silence continues, or each hand-over would renew the locks of a dead gateway.
+    Open open{.heard_at = runtime::Now() - runtime::Duration(holder.silent_for()),
               .age = wire::Decode(holder.age()),
               .ballot = holder.has_ballot() ? wire::Decode(holder.ballot()) : *locks_.ballot(),
               .moved_in = holder.moved_in()};
@@ -95,6 +97,7 @@ absl::StatusOr<std::string> Participant::Close(const GroupPtr& group, KeyRange r
     open.suspended = true;
     if (open.asked_to_commit) continue;
     open.heirs.push_back(child);
+    holder.set_silent_for((runtime::Now() - open.heard_at).count());
     AppendIfRoom(std::move(holder), &bequest);
   }
   closed_ = std::move(range);
