@@ -12,6 +12,7 @@
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/log.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -120,6 +121,7 @@ Task<absl::Status> ShardMaster::Rest(runtime::Duration pause, runtime::Duration 
 }
 
 Task<bool> ShardMaster::LookAfterAll() {
+  world_.experiments().Probe("shardmaster.wait.picture");
   absl::StatusOr<Picture> picture = co_await TakeWholePicture();
   if (!picture.ok()) co_return true;
   JudgeNodes(&*picture);
@@ -162,6 +164,7 @@ void ShardMaster::BeginOrders(std::vector<Order> orders, const Picture& picture)
 
 Task<void> ShardMaster::CarryOut(Order order, NodeId leader) {
   const OrderKey key(order.group, order.kind);
+  world_.experiments().Probe("shardmaster.wait.order");
   const absl::Status done = co_await Give(order, leader);
   const auto found = under_way_.find(key);
   if (found == under_way_.end()) co_return;

@@ -51,6 +51,7 @@ add_floor(
     story/narrator.cc
     story/stage.cc
     story/plays.cc
+    steering.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/exec sql/session
          server workload
   PACKAGES leveldb::leveldb)

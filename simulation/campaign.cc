@@ -39,8 +39,14 @@ CampaignResult RunCampaign(const Scenario& scenario, const CampaignOptions& opti
     for (const auto& [probe, count] : result.probes) campaign.probes[probe] += count;
     const bool stop = options.on_seed && !options.on_seed(result);
     if (!result.violation.ok()) campaign.failure = std::move(result);
-    if (stop || campaign.failure.has_value() || seed == options.last_seed) return campaign;
+    if (stop || campaign.failure.has_value() || seed == options.last_seed) break;
   }
+  if (!campaign.failure && campaign.seeds >= kSeedsToReachProbes && options.without.empty()) {
+    for (const char* const probe : scenario.required_probes) {
+      if (!campaign.probes.contains(probe)) campaign.missed_probes.emplace_back(probe);
+    }
+  }
+  return campaign;
 }
 
 }  // namespace simulation

@@ -8,11 +8,15 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "runtime/time.h"
 #include "simulation/scenario.h"
 
 namespace simulation {
+
+// A campaign of at least this many seeds, with all rules on, must reach the required probes.
+inline constexpr uint64_t kSeedsToReachProbes = 12;
 
 struct CampaignOptions {
   uint64_t first_seed = 1;
@@ -29,7 +33,10 @@ struct CampaignResult {
   runtime::Duration simulated{};
   uint64_t hash = 0;  // Combines the seeds' hashes in order.
   std::map<std::string, uint64_t> probes;
-  std::optional<SeedResult> failure;  // The first seed that failed; the campaign ends with it.
+  std::optional<SeedResult> failure;       // The first seed that failed; the campaign ends with it.
+  std::vector<std::string> missed_probes;  // The required probes that no seed reached.
+
+  bool ok() const { return !failure.has_value() && missed_probes.empty(); }
 };
 
 CampaignResult RunCampaign(const Scenario& scenario, const CampaignOptions& options);

@@ -41,39 +41,43 @@ runtime::Task<void> Nemesis::Reign(Duration length) {
     if (universe_.now() >= end) break;
     Strike();
   }
-  HealAll();
+  faults_.HealAll();
 }
 
 void Nemesis::Strike() {
   const auto victim = random_.Uniform(0, static_cast<int64_t>(universe_.nodes().size()) - 1);
   const auto kind = random_.Uniform(0, static_cast<int64_t>(options_.harms.size()) - 1);
   NodeWorld& node = *std::next(universe_.nodes().begin(), victim)->second;
-  const Harm& harm = options_.harms[static_cast<size_t>(kind)];
-  const std::string key = absl::StrCat(harm.name, " n", node.node().value());
-  if (at_work_.contains(key)) return;
-  std::function<void()> undo = harm.inflict(&node);
-  if (undo == nullptr) return;
-  if (universe_.tracing()) universe_.Trace(absl::StrCat("nemesis ", key));
-  at_work_[key] = std::move(undo);
-  universe_.Spawn(UndoLater(key));
+  faults_.Inflict(options_.harms[static_cast<size_t>(kind)], &node, options_.harm_lasts);
 }
 
-runtime::Task<void> Nemesis::UndoLater(std::string key) {
-  if (!(co_await runtime::SleepFor(random_.Exponential(options_.harm_lasts))).ok()) co_return;
+bool ActiveFaults::Inflict(const Harm& harm, NodeWorld* node, Duration lasts) {
+  const std::string key = absl::StrCat(harm.name, " n", node->node().value());
+  if (undo_.contains(key)) return false;
+  std::function<void()> undo = harm.inflict(node);
+  if (undo == nullptr) return false;
+  if (universe_.tracing()) universe_.Trace(absl::StrCat("nemesis ", key));
+  undo_[key] = std::move(undo);
+  universe_.Spawn(UndoLater(key, lasts));
+  return true;
+}
+
+runtime::Task<void> ActiveFaults::UndoLater(std::string key, Duration lasts) {
+  if (!(co_await runtime::SleepFor(random_.Exponential(lasts))).ok()) co_return;
   Undo(key);
 }
 
-void Nemesis::Undo(const std::string& key) {
-  const auto found = at_work_.find(key);
-  if (found == at_work_.end()) return;
+void ActiveFaults::Undo(const std::string& key) {
+  const auto found = undo_.find(key);
+  if (found == undo_.end()) return;
   if (universe_.tracing()) universe_.Trace(absl::StrCat("nemesis ends ", key));
   const std::function<void()> undo = std::move(found->second);
-  at_work_.erase(found);
+  undo_.erase(found);
   undo();
 }
 
-void Nemesis::HealAll() {
-  while (!at_work_.empty()) Undo(at_work_.begin()->first);
+void ActiveFaults::HealAll() {
+  while (!undo_.empty()) Undo(undo_.begin()->first);
 }
 
 }  // namespace simulation

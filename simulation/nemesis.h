@@ -37,6 +37,26 @@ std::vector<Harm> DiskHarms(simulated::Universe* universe);
 // Concatenates the lists. A harm that appears twice is injected twice as often.
 std::vector<Harm> AllOf(std::initializer_list<std::vector<Harm>> kinds);
 
+// The faults that are in force, at most one of each kind per node.
+class ActiveFaults {
+ public:
+  // The arguments must outlive this object.
+  ActiveFaults(simulated::Universe* universe, runtime::Random* random)
+      : universe_(*universe), random_(*random) {}
+
+  // Applies `harm` for a random time with the mean `lasts`. Returns false if it does not apply.
+  bool Inflict(const Harm& harm, simulated::NodeWorld* node, runtime::Duration lasts);
+  void HealAll();
+
+ private:
+  runtime::Task<void> UndoLater(std::string key, runtime::Duration lasts);
+  void Undo(const std::string& key);
+
+  simulated::Universe& universe_;
+  runtime::Random& random_;
+  std::map<std::string, std::function<void()>> undo_;  // Keyed by kind and victim.
+};
+
 struct NemesisOptions {
   std::vector<Harm> harms;
   // The mean time between faults, and their mean duration. Both are exponentially distributed.
@@ -55,15 +75,11 @@ class Nemesis {
 
  private:
   void Strike();
-  runtime::Task<void> UndoLater(std::string key);
-  void Undo(const std::string& key);
-  void HealAll();
 
   simulated::Universe& universe_;
   NemesisOptions options_;
   runtime::Random random_;
-  // The undo functions of the active faults, keyed by kind and victim.
-  std::map<std::string, std::function<void()>> at_work_;
+  ActiveFaults faults_{&universe_, &random_};
 };
 
 }  // namespace simulation

@@ -283,6 +283,7 @@ runtime::Task<void> TrueTime::PollOnce() {
   const IntervalClockCounters before = clock_.counters();
   const ClockMoment begin = ReadClocks();
   clock_.Observe(begin);
+  world_->experiments().Probe("truetime.wait.reading");
   absl::StatusOr<Reading> reading =
       co_await runtime::WithTimeout(options_.read_timeout, source_->Read());
   const ClockMoment end = ReadClocks();

@@ -138,7 +138,8 @@ nlohmann::json ToJson(const simulation::Scenario& scenario,
                          {"events", result.events},
                          {"simulated_ns", result.simulated.count()},
                          {"hash", absl::StrFormat("%016x", result.hash)},
-                         {"ok", !result.failure.has_value()},
+                         {"ok", result.ok()},
+                         {"missed_probes", result.missed_probes},
                          {"probes", result.probes}};
   if (result.failure.has_value()) {
     json["failed_seed"] = result.failure->seed;
@@ -254,17 +255,21 @@ class SimCommand final : public Command {
     };
     const simulation::CampaignResult result = simulation::RunCampaign(scenario, options);
     if (flags_.json) {
-      std::printf("%s\n", ToJson(scenario, result).dump().c_str());
-      return !result.failure.has_value();
+      const auto replace = nlohmann::json::error_handler_t::replace;  // Keys need not be UTF-8.
+      std::printf("%s\n", ToJson(scenario, result).dump(-1, ' ', false, replace).c_str());
+      return result.ok();
     }
     absl::PrintF("%s%-16s seeds %d-%d  %s  %s events, %s simulated  hash %016x\n", live ? "\r" : "",
                  scenario.name, plan.seeds.first, plan.seeds.first + result.seeds - 1,
-                 result.failure  ? "FAILED"
+                 !result.ok()    ? "FAILED"
                  : Interrupted() ? "stopped"
                                  : "ok",
                  FormatCount(result.events), runtime::FormatDuration(result.simulated),
                  result.hash);
     if (result.failure.has_value()) PrintFailure(scenario, plan, *result.failure, flags_.verbose);
+    for (const std::string& probe : result.missed_probes) {
+      absl::PrintF("  no seed reached the required probe %s\n", probe);
+    }
     if (!result.failure.has_value() && !plan.without.empty()) {
       absl::PrintF("  These seeds did not need the rule. Try: isochron sim --show %s\n",
                    *plan.without.begin());
@@ -274,7 +279,7 @@ class SimCommand final : public Command {
         absl::PrintF("  %-40s %s\n", probe, FormatCount(count));
       }
     }
-    return !result.failure.has_value();
+    return result.ok();
   }
 
   int Trace(const SimPlan& plan) {

@@ -83,6 +83,7 @@ void Scheduler::RunReady() {
       count == 1 ? 0 : static_cast<size_t>(random_.Uniform(0, static_cast<int64_t>(count) - 1));
   SimulatedExecutor* const executor = ready_[drawn];
   recorder_.Fold(Happened::kRan, executor->id());
+  active_node_ = executor->node();
   executor->RunNext();
 }
 
@@ -97,6 +98,7 @@ void Scheduler::HappenDue(MonotonicTime when) {
       count == 1 ? 0 : static_cast<size_t>(random_.Uniform(0, static_cast<int64_t>(count) - 1));
   if (drawn == due_.size()) return HappenOnItsWay();
   recorder_.Fold(Happened::kTimer, due_[drawn]->id());
+  active_node_ = due_[drawn]->node();
   due_[drawn]->FireDue();
 }
 
@@ -105,6 +107,7 @@ void Scheduler::HappenOnItsWay() {
   OnItsWay happening = std::move(on_its_way_.back());
   on_its_way_.pop_back();
   recorder_.Fold(Happened::kArrived, happening.tie);
+  active_node_ = NodeId();
   SimulatedExecutor::DoOutside(std::move(happening.event));
 }
 

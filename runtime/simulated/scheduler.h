@@ -39,6 +39,8 @@ class Scheduler {
   uint64_t events() const { return events_; }
   // How many events have happened since time last moved.
   uint64_t events_at_this_moment() const { return events_at_this_moment_; }
+  // The node whose loop runs the current event, or ran the last one. 0 for any other event.
+  NodeId active_node() const { return active_node_; }
 
  private:
   friend class SimulatedExecutor;
@@ -64,6 +66,7 @@ class Scheduler {
 
   runtime::Random random_;
   Recorder& recorder_;
+  NodeId active_node_;
   uint64_t events_ = 0;
   uint64_t events_at_this_moment_ = 0;
   std::vector<SimulatedExecutor*> executors_;  // All executors, in creation order.

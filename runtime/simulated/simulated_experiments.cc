@@ -27,6 +27,9 @@ bool SimulatedExperiments::Buggify(absl::string_view site) {
   return true;
 }
 
-void SimulatedExperiments::Probe(absl::string_view path) { ++probes_[std::string(path)]; }
+void SimulatedExperiments::Probe(absl::string_view path) {
+  ++probes_[std::string(path)];
+  if (listener_) listener_(path);
+}
 
 }  // namespace simulated

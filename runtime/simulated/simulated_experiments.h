@@ -7,9 +7,11 @@
 #define RUNTIME_SIMULATED_SIMULATED_EXPERIMENTS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "runtime/experiments.h"
 #include "runtime/random.h"
@@ -28,6 +30,9 @@ class SimulatedExperiments final : public runtime::Experiments {
 
   // How often each path was reached.
   const std::map<std::string, uint64_t>& probes() const { return probes_; }
+  // `listener` is called inside every Probe(). Null removes it.
+  using ProbeListener = std::function<void(absl::string_view path)>;
+  void SetProbeListener(ProbeListener listener) { listener_ = std::move(listener); }
   // Enables or disables all Buggify sites, for example for the fault-free phase of a run.
   void SetBuggify(bool enabled) { buggify_ = enabled; }
 
@@ -38,6 +43,7 @@ class SimulatedExperiments final : public runtime::Experiments {
   bool buggify_;
   runtime::Random random_;
   std::map<std::string, uint64_t> probes_;
+  ProbeListener listener_;
 };
 
 }  // namespace simulated

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "txn/gateway/first_error.h"
@@ -102,6 +103,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   if (commits_at > commit_by_) {
     co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");
   }
+  core_.world().experiments().Probe("txn.wait.read_only_commit");
   CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
   Spend(TimelineStep::Kind::kCommitWait);
   CO_RETURN_IF_ERROR(co_await ConfirmLocks(commits_at, deadline));
@@ -221,6 +223,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(GroupId coordinator, proto::Co
   const bool held_locks = request.has_ballot();
   if (commit_by_ != Timestamp::Max()) request.set_commit_by(commit_by_.nanoseconds());
   request.set_timed(timeline_.has_value());
+  core_.world().experiments().Probe("txn.wait.commit_reply");
   const absl::StatusOr<proto::CommitReply> reply = co_await core_.caller().Call(
       kCommit, coordinator, std::move(request), deadline, GroupCaller::Repeat::kOnce);
   SpendOnCommit(coordinator, reply.ok() ? reply->times() : proto::CommitTimes());

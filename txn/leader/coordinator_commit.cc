@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/format.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
@@ -75,6 +76,7 @@ Task<absl::Status> Coordinator::AwaitReports(CommitmentPtr commit, std::vector<G
 }
 
 Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
+  if (!commit->readers.empty()) context_.world.experiments().Probe("txn.wait.guards");
   CO_RETURN_IF_ERROR(co_await AwaitReports(commit, commit->readers));
   if (commit->refused) co_return Refuse(Refusal::Kind::kAborted, *commit->refused);
   if (commit->HaveReported(commit->readers)) co_return absl::OkStatus();
@@ -129,6 +131,7 @@ Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, Commitme
 Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, CommitmentPtr commit,
                                                        Timestamp at_least, txn::Commit command) {
   commit->decided = true;
+  context_.world.experiments().Probe("txn.wait.commit_entry");
   participant_.outcomes().FlushWithNextEntry();
   const absl::StatusOr<paxos::Proposed> proposed = co_await group->Propose(
       EncodeCommand(std::move(command)), at_least, paxos::Until::kApplied,
@@ -169,6 +172,7 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
     }
     co_return commit->Answer(GiveUp(*commit, prepared));
   }
+  context_.world.experiments().Probe("txn.wait.reports");
   absl::Status known = co_await AwaitReports(commit, commit->writers);
   if (known.ok()) known = co_await AskForVotes(commit);
   const Outcome outcome =
@@ -218,6 +222,7 @@ Task<void> Coordinator::Acknowledge(CommitmentPtr commit, Timestamp committed) {
   const MonotonicTime decided = Now();
   context_.truetime.Stamped(committed);
   if (commit_waits_) {
+    context_.world.experiments().Probe("txn.wait.commit_wait");
     const absl::Status passed = co_await context_.truetime.WaitUntilAfter(committed);
     if (!passed.ok()) {
       co_return commit->Answer(Refuse(Refusal::Kind::kUnknown, passed.message()));
@@ -291,6 +296,7 @@ Task<absl::Status> Coordinator::AskForVotes(CommitmentPtr commit) {
 Task<absl::Status> Coordinator::AskForVote(CommitmentPtr commit, GroupId participant) {
   proto::VoteRequest request;
   wire::Encode(commit->attempt.id, request.mutable_id());
+  context_.world.experiments().Probe("txn.wait.vote");
   const absl::StatusOr<proto::VoteReply> vote = co_await context_.caller.Call(
       kVote, participant, std::move(request), Now() + 2 * context_.options.calls.attempt_max);
   const std::optional<Refusal> refusal = RefusalOf(vote.status());
@@ -320,6 +326,7 @@ Task<absl::StatusOr<Outcome>> Coordinator::LogAbort(GroupPtr group, TransactionI
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
   switch (result.kind) {
     case CommandResult::Kind::kTooOld:
+      context_.world.experiments().Probe("txn.outcome_forgotten");
       co_return Refuse(Refusal::Kind::kTooOld,
                        "it began so long ago that its outcome is not known any more");
     case CommandResult::Kind::kPrepared:

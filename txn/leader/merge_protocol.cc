@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -110,6 +111,7 @@ Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, Transaction
                          .right_generation = order.right_generation,
                          .offered_at = Timestamp(offer.timestamp()),
                          .offered_in = storage::Slot(offer.slot())};
+  context_.world.experiments().Probe("txn.wait.merge_entry");
   // Later writes here must get timestamps above all reads that the right shard served.
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
                       co_await group->Propose(EncodeCommand(merge), merge.offered_at));
@@ -168,6 +170,7 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
   wire::Encode(shard.range, reply.mutable_range());
   reply.set_timestamp(offered->timestamp.nanoseconds());
   reply.set_slot(offered->slot.value());
+  context_.world.experiments().Probe("txn.wait.offer_copies");
   group->AnnounceChosen();
   const MonotonicTime end = In(kCopiesMax);
   while (!AllHave(group->replica(), offered->slot)) {

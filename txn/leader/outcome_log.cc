@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 
 namespace txn {
@@ -53,6 +54,7 @@ OutcomeLog::BatchPtr OutcomeLog::Join(const GroupPtr& group, std::optional<paxos
 }
 
 Task<void> OutcomeLog::Run(GroupPtr group, BatchPtr batch) {
+  context_.world.experiments().Probe("txn.wait.outcome_entry");
   batch->status = co_await WaitForNextEntry();
   if (gathering_ == batch) gathering_.reset();
   if (batch->status.ok()) batch->status = co_await Propose(std::move(group), batch);

@@ -204,11 +204,13 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
       })) {
     outcomes_.Hurry();
   }
+  context_.world.experiments().Probe("txn.wait.locks");
   const uint64_t changes = key_changes_;
   CO_ASSIGN_OR_RETURN(const Duration waited,
                       co_await locks_.Acquire(ballot, attempt.id, attempt.age, std::move(locks),
                                               wait_max, waits_for, on_conflict));
   if (changes != key_changes_) {
+    context_.world.experiments().Probe("txn.keys_moved_during_lock_wait");
     co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
   }
   co_return waited;
@@ -275,6 +277,7 @@ Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId 
     if (recent) co_return RowsFound{.cells = *std::move(recent)};
   }
   CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead(ranges));
+  context_.world.experiments().Probe("txn.wait.locked_rows");
   co_return co_await ReadRows(&context_.world.blocking(), std::move(read), std::move(wanted));
 }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/call_parts.h"
@@ -218,6 +219,7 @@ Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot b
                                                         paxos::ProposalTimes* times) {
   CO_RETURN_IF_ERROR(group->CheckSpace());
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
+  context_.world.experiments().Probe("txn.wait.prepare_entry");
   outcomes_.FlushWithNextEntry();
   CO_ASSIGN_OR_RETURN(
       const paxos::Proposed proposed,

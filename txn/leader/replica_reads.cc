@@ -7,6 +7,7 @@
 #include "paxos/group.h"
 #include "paxos/host.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "truetime/truetime.h"
@@ -134,6 +135,10 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     CO_ASSIGN_OR_RETURN(at, ChooseNewest(group, ranges));
   } else if (read.at == ReplicaRead::At::kAtLeast) {
     at = std::max(at, SafeTime(group, ranges));
+  }
+  world_.experiments().Probe("txn.wait.safe_time");
+  if (MachineOf(group).prepared().offers_keys()) {
+    world_.experiments().Probe("txn.snapshot_meets_merge_offer");
   }
   co_await WaitUntilSafe(&truetime_, group, ranges, at, read.wait_max);
   if (IsInstalling(group, ranges) && SafeTime(group, ranges) < at) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "txn/shard/wire.h"
 
@@ -80,6 +81,7 @@ runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot
                          .child = order.child,
                          .floor = participant_.GuardedIn({order.at, before.range.end}),
                          .locks = std::move(locks)};
+  context_.world.experiments().Probe("txn.wait.split_entry");
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
                       co_await group->Propose(EncodeCommand(split), runtime::Timestamp::Min(),
                                               paxos::Until::kApplied, ballot));

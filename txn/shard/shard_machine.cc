@@ -220,6 +220,7 @@ void ShardMachine::Show(const BecamePrepared& change) {
 }
 
 void ShardMachine::Show(const Parted& change) {
+  world_.experiments().Probe("txn.split_while_prepared");
   prepared_.Remove(change.rest->id);
   prepared_.Add(change.rest);
 }
