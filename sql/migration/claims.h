@@ -30,6 +30,9 @@ runtime::Task<absl::Status> GiveUpClaim(txn::Gateway* gateway, uint64_t claim);
 // Returns false if the claim has expired or was given up.
 runtime::Task<absl::StatusOr<bool>> IsClaimed(txn::Gateway* gateway, truetime::TrueTime* truetime,
                                               uint64_t claim);
+// Deletes the records that crashed nodes have left. Such a claim can still be renewed.
+runtime::Task<absl::Status> DeleteExpiredClaims(txn::Gateway* gateway,
+                                                truetime::TrueTime* truetime);
 
 }  // namespace sql
 

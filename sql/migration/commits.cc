@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
@@ -36,8 +37,12 @@ Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body
     absl::Status status = co_await body(transaction.get());
     // An error of the body's own would only happen again.
     if (!status.ok() && !transaction->lost()) co_return status;
-    if (status.ok()) status = (co_await transaction->Commit()).status();
+    if (status.ok()) {
+      gateway->experiments().Probe("sql.wait.build_step");
+      status = (co_await transaction->Commit()).status();
+    }
     if (absl::IsUnknown(status)) {
+      gateway->experiments().Probe("sql.build_step_unknown");
       status = (co_await ConcludeCommit(gateway, transaction.get(), status)).status();
     }
     // The client's own transaction has certainly not committed.

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <vector>
 
+#include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
+#include "sql/migration/claims.h"
 #include "sql/rows/row_codec.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -24,6 +26,8 @@ namespace {
 constexpr Duration kPauseMin = 1s;
 constexpr Duration kPauseMax = 60s;
 constexpr int kFailuresMax = 100;
+// All workers share this claim. Other claims are odd.
+constexpr uint64_t kRemovalClaim = 2;
 
 Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<txn::Key>* keys) {
   for (const txn::Key& key : *keys) CO_RETURN_IF_ERROR(transaction->Delete(key));
@@ -72,11 +76,27 @@ void RemovalWorker::Wake() {
   scope_.Spawn(Run());
 }
 
+Task<absl::Status> RemovalWorker::TakeOver() {
+  CO_ASSIGN_OR_RETURN(const bool claimed, co_await IsClaimed(&gateway_, &truetime_, kRemovalClaim));
+  if (!claimed) Wake();
+  co_return absl::OkStatus();
+}
+
+Task<void> RemovalWorker::KeepClaim() {
+  while ((co_await runtime::SleepFor(kClaimLength / 5)).ok()) {
+    (co_await RenewClaim(&gateway_, &truetime_, kRemovalClaim)).IgnoreError();
+  }
+}
+
 Task<void> RemovalWorker::Run() {
   Duration pause = kPauseMin;
   for (int failures = 0; again_ && failures < kFailuresMax;) {
     again_ = false;
-    if ((co_await RemoveAll()).ok()) continue;
+    runtime::TaskScope claiming(runtime::Executor::Current());
+    claiming.Spawn(KeepClaim());
+    const absl::Status removed = co_await RemoveAll();
+    co_await claiming.Close();
+    if (removed.ok()) continue;
     again_ = true;
     ++failures;
     if (!(co_await runtime::SleepFor(pause)).ok()) break;
@@ -89,6 +109,7 @@ Task<absl::Status> RemovalWorker::RemoveAll() {
   CO_ASSIGN_OR_RETURN(const std::vector<RemovedIndex> removals, co_await ReadRemovals(&gateway_));
   for (const RemovedIndex& removed : removals) {
     CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(removed.from));
+    gateway_.experiments().Probe("sql.wait.removal");
     CO_RETURN_IF_ERROR(co_await RemoveEntries(&gateway_, removed));
     CO_RETURN_IF_ERROR(co_await FinishRemoval(&gateway_, removed));
   }

@@ -1,6 +1,7 @@
 // RemovalWorker: deletes the entries of dropped indexes in the background.
 //
-// It is idle until Wake() is called. Several nodes may safely do the same work.
+// It is idle until Wake() is called. Several nodes may safely do the same work. To make that rare,
+// a worker holds a claim (claims.h) during long removals.
 // Concurrency: one loop.
 #ifndef SQL_MIGRATION_REMOVAL_WORKER_H_
 #define SQL_MIGRATION_REMOVAL_WORKER_H_
@@ -26,10 +27,13 @@ class RemovalWorker {
 
   // Makes the worker check for unfinished removals.
   void Wake();
+  // Calls Wake(), unless a worker on any node is known to be running.
+  runtime::Task<absl::Status> TakeOver();
   runtime::Task<void> Close() { return scope_.Close(); }
 
  private:
   runtime::Task<void> Run();
+  runtime::Task<void> KeepClaim();
   runtime::Task<absl::Status> RemoveAll();
 
   txn::Gateway& gateway_;

@@ -15,6 +15,7 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kServicePause = std::chrono::seconds(1);
+constexpr runtime::Duration kServiceSweepInterval = 2 * kClaimLength;
 
 Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
 
@@ -38,10 +39,7 @@ SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, 
       shards_(shards),
       table_ids_(gateway),
       removals_(gateway, &catalogs->truetime()),
-      scope_(runtime::Executor::Current()) {
-  removals_.Wake();
-  scope_.Spawn(SuperviseAll());
-}
+      scope_(runtime::Executor::Current()) {}
 
 std::shared_ptr<runtime::Event> SchemaService::Hold(uint64_t claim) {
   auto released = std::make_shared<runtime::Event>();
@@ -69,15 +67,23 @@ Task<void> SchemaService::RunSupervision(uint64_t claim) {
   co_await Revoke(claim);
 }
 
-Task<void> SchemaService::SuperviseAll() {
-  absl::StatusOr<CatalogLease> lease = co_await catalogs_.Newest();
-  while (!lease.ok()) {  // The initial shards may not exist yet.
-    if (!(co_await runtime::SleepFor(kServicePause)).ok()) co_return;
-    lease = co_await catalogs_.Newest();
+void SchemaService::StartSweeping() { scope_.Spawn(SweepForever()); }
+
+Task<void> SchemaService::SweepForever() {
+  for (;;) {
+    // The first sweeps fail if the initial shards do not exist yet.
+    const bool swept = (co_await Sweep()).ok();
+    if (!(co_await runtime::SleepFor(swept ? kServiceSweepInterval : kServicePause)).ok()) break;
   }
-  for (const auto& table : lease->catalog->tables()) {
+}
+
+Task<absl::Status> SchemaService::Sweep() {
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
+  for (const auto& table : lease.catalog->tables()) {
     if (table->build_claim != 0) Supervise(table->build_claim);
   }
+  CO_RETURN_IF_ERROR(co_await removals_.TakeOver());
+  co_return co_await DeleteExpiredClaims(&gateway_, &catalogs_.truetime());
 }
 
 Task<void> SchemaService::Revoke(uint64_t claim) {

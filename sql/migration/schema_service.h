@@ -39,13 +39,16 @@ class SchemaService {
   std::shared_ptr<runtime::Event> Hold(uint64_t claim);
   // Watches another transaction's claim, and revokes it if it expires.
   void Supervise(uint64_t claim);
+  // Looks for abandoned builds and removals periodically. One service per node is enough.
+  void StartSweeping();
 
   runtime::Task<void> Close();
 
  private:
   runtime::Task<void> RunHold(uint64_t claim, std::shared_ptr<runtime::Event> released);
   runtime::Task<void> RunSupervision(uint64_t claim);
-  runtime::Task<void> SuperviseAll();
+  runtime::Task<void> SweepForever();
+  runtime::Task<absl::Status> Sweep();
   // Retries until it succeeds or the service closes.
   runtime::Task<void> Revoke(uint64_t claim);
   runtime::Task<absl::Status> ClearFromTables(uint64_t claim);

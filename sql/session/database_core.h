@@ -51,8 +51,10 @@ class Database::Core {
             "isochron_sql_internal_errors_total",
             "Statements that ended with an internal error (XX000)", {})) {
     own_part_.sizes = &sizes_;
-    if (options.primary == nullptr) temporary_schemas_.StartSweeping();
-    if (options.primary == nullptr) own_coordination_.emplace(world, truetime, gateway);
+    if (options.primary != nullptr) return;
+    schema_.StartSweeping();
+    temporary_schemas_.StartSweeping();
+    own_coordination_.emplace(world, truetime, gateway);
   }
 
   runtime::World& world() { return world_; }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/coordination/held_locks.h"
@@ -249,6 +250,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
   if (transaction_ == nullptr) co_return std::nullopt;
   absl::Status prepared = co_await PrepareCommit(format);
   if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
+  if (migration_ != nullptr) schema_.gateway().experiments().Probe("sql.wait.schema_commit");
   // Cancelling the commit would leave its outcome unknown. It has its own deadline.
   absl::StatusOr<Timestamp> committed = co_await runtime::Shielded(transaction_->Commit());
   while (absl::IsAborted(committed.status())) {
@@ -256,6 +258,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
     committed = co_await CommitAgain();
   }
   if (absl::IsUnknown(committed.status())) {
+    if (migration_ != nullptr) schema_.gateway().experiments().Probe("sql.schema_commit_unknown");
     committed = co_await runtime::Shielded(
         ConcludeCommit(&schema_.gateway(), transaction_.get(), committed.status()));
   }

@@ -64,6 +64,8 @@ Task<absl::StatusOr<Outcome>> Gateway::Conclude(TransactionId id, storage::Group
   co_return outcome;
 }
 
+runtime::Experiments& Gateway::experiments() { return core_->world().experiments(); }
+
 const GatewayOptions& Gateway::options() const { return core_->options(); }
 const ShardMap& Gateway::map() const { return core_->map(); }
 

@@ -31,6 +31,7 @@
 #include "txn/kernel/outcomes.h"
 
 namespace runtime {
+class Experiments;
 class ScratchSpace;
 class World;
 }  // namespace runtime
@@ -105,6 +106,7 @@ class Gateway {
   runtime::Task<absl::StatusOr<Outcome>> Conclude(TransactionId id, storage::GroupId coordinator);
 
   const GatewayOptions& options() const;
+  runtime::Experiments& experiments();
   // This node's possibly stale map of keys to shards.
   const ShardMap& map() const;
 
