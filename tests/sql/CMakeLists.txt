@@ -3,6 +3,8 @@ target_link_libraries(
   sql_no_internal_errors
   PRIVATE isochron_compile isochron_warnings sql_types GTest::gtest)
 
+add_subdirectory(properties)
+
 foreach(folder types syntax catalog rows expression plan exec migration roles session wire)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
