@@ -44,6 +44,7 @@ enum class SystemRows : uint8_t {
   kAdvisoryLocks = 10,   // The holders of advisory locks.
   kAdvisoryLeases = 11,  // The leases that keep advisory locks alive.
   kCatalogChanges = 12,  // The objects that each catalog version changed.
+  kNotifications = 13,   // The recent messages of NOTIFY.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.

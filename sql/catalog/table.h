@@ -78,6 +78,8 @@ struct Index {
   // has `constraint` set and `unique` unset.
   Deferral deferral = Deferral::kNotDeferrable;
   uint32_t oid = 0;  // Read it through oids.h.
+  // A GIN index has one entry for each term of a value (sql/rows/inverted_codec.h).
+  bool inverted = false;
 
   bool partial() const { return !predicate_text.empty(); }
   bool deferrable() const { return deferral != Deferral::kNotDeferrable; }

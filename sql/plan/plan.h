@@ -62,6 +62,12 @@ struct KeySpan {
   std::vector<size_t> arrays = {};
   std::optional<Bound> low = {};
   std::optional<Bound> high = {};
+  // An inverted index has one span: the rows for which "column operator prefix[0]" may hold.
+  struct Search {
+    size_t column = 0;  // A position in Index::columns.
+    std::string operator_name;
+  };
+  std::optional<Search> search = {};
 };
 
 // The lock mode of a read in a read-write transaction (TX-LOCKS).

@@ -81,6 +81,13 @@ struct StatementDescription {
 };
 using StatementDescriptionPtr = std::shared_ptr<const StatementDescription>;
 
+// A message of NOTIFY, as a listening session receives it.
+struct ChannelMessage {
+  int32_t sender = 0;  // A process id.
+  std::string channel;
+  std::string payload;
+};
+
 class Session {
  public:
   Session(Database* database, SessionOptions options);
@@ -139,6 +146,11 @@ class Session {
   std::vector<std::pair<std::string, std::string>> TakeParameterStatus();
   // Returns the notices raised since the last call.
   std::vector<ErrorReport> TakeNotices();
+  // Returns the notifications that have arrived, but none inside a transaction block. An error
+  // means that some were lost, and must end the connection.
+  absl::StatusOr<std::vector<ChannelMessage>> TakeNotifications();
+  // `wake` is called on the session's loop when TakeNotifications() may have something new.
+  void OnNotification(std::function<void()> wake);
 
  private:
   class Core;

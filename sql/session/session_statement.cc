@@ -93,7 +93,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Explain&) { return Explain(bound, sink); },
           [&](const syntax::Discard& discard) { return Discard(&discard, sink); },
           [&](const syntax::Do& block) { return Do(&block, sink); },
-          [&](const syntax::Unlisten&) { return sink->Complete("UNLISTEN"); },
+          [&](const syntax::ChannelCommand&) { return sink->Complete("UNLISTEN"); },
           [&](const syntax::LockTable& lock) { return LockTables(&lock, sink); },
           [&](const syntax::SetConstraints& set) { return SetConstraints(&set, sink); },
           [&](const syntax::Comment&) { return Comment(bound, sink); },

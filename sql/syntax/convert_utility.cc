@@ -128,7 +128,7 @@ absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::strin
     case PG_QUERY__NODE__NODE_DO_STMT:
       return ToDo(*node.do_stmt, conversion);
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
-      return Unlisten{};
+      return ChannelCommand{};
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
       return ToSetConstraints(*node.constraints_set_stmt, conversion);
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:

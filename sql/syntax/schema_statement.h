@@ -306,6 +306,7 @@ struct CreateIndex {
   std::vector<std::string> include = {};
   std::string predicate_text = {};
   bool unique = false;
+  bool inverted = false;  // USING gin.
   bool if_not_exists = false;
   std::vector<StorageParameter> storage = {};
   int position = -1;
@@ -314,6 +315,7 @@ struct CreateIndex {
 struct Drop {
   using Kind = ObjectKind;
   Kind kind = Kind::kTable;
+  bool force = false;  // DROP DATABASE ... WITH (FORCE).
   std::vector<Name> names;
   bool if_exists = false;
   bool cascade = false;

@@ -215,6 +215,7 @@ struct TransactionControl {
   // The modes given with BEGIN. Every isolation level is accepted and runs as serializable.
   std::optional<std::string> isolation = {};
   std::optional<bool> read_only = {};
+  std::optional<bool> deferrable = {};
   bool chain = false;
 };
 
@@ -228,6 +229,7 @@ struct Set {
   // The modes of SET [SESSION CHARACTERISTICS AS] TRANSACTION, as in TransactionControl.
   std::optional<std::string> isolation = {};
   std::optional<bool> read_only = {};
+  std::optional<bool> deferrable = {};
 };
 struct Show {
   std::string name;  // In lower case. SHOW ALL has the name "all".
@@ -251,11 +253,15 @@ struct DeclareCursor {
   std::string name;
   std::unique_ptr<Statement> query;  // Always holds a Select.
   bool hold = false;
+  bool scroll = false;
 };
 struct Fetch {
+  // kRows returns each row that it passes. The others return only the row that they arrive at.
+  enum class Kind : uint8_t { kRows, kAbsolute, kRelative };
   std::string cursor;
-  int64_t count = 1;  // INT64_MAX for FETCH ALL.
+  int64_t count = 1;  // Negative to go backward. ALL is INT64_MAX or its negation.
   bool move = false;
+  Kind kind = Kind::kRows;
 };
 struct CloseCursor {
   std::string name;  // Empty for CLOSE ALL.
@@ -277,8 +283,12 @@ struct Discard {
   std::string tag;  // The command tag: "DISCARD PLANS".
 };
 
-// LISTEN is refused, so there is never a channel to leave.
-struct Unlisten {};
+struct ChannelCommand {
+  enum class Kind : uint8_t { kUnlisten, kListen, kNotify };
+  Kind kind = Kind::kUnlisten;
+  std::string channel = {};  // Empty for UNLISTEN *.
+  std::string payload = {};
+};
 
 struct Do {
   std::string body;  // In PL/pgSQL (do_block.h).
@@ -353,7 +363,7 @@ struct Maintenance {
 struct Statement {
   using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
                             Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
-                            CloseCursor, Explain, Discard, Unlisten, LockTable, SetConstraints,
+                            CloseCursor, Explain, Discard, ChannelCommand, LockTable, SetConstraints,
                             Comment, Maintenance, ChangeRole, DropRole, Do>;
 
   Node node;
