@@ -44,24 +44,35 @@ def timed(server: Server, statement: str, data: str = "") -> tuple[float, str]:
     return float(timing.split()[0]) / 1000, result
 
 
-def report_large(servers: Sequence[Server], rows: int) -> list[dict[str, str | float]]:
-    print(f"seconds for one run over {rows:,} rows")
+def print_heading(title: str, servers: Sequence[Server]) -> None:
+    print(title)
     print(f"{'':16}" + "".join(f"{server.name:>14}" for server in servers))
+
+
+def compare(
+    servers: Sequence[Server], name: str, statement: str, data: str = ""
+) -> dict[str, str | float]:
+    """Runs the statement on each server, and prints and returns the seconds."""
+    seconds, results = {}, set()
+    for server in servers:
+        seconds[server.name], result = timed(server, statement, data)
+        results.add(result)
+        if "SELECT" not in statement:
+            # The server's background work must not slow the next measurement.
+            time.sleep(min(seconds[server.name], 10))
+    assert len(results) == 1, f"the servers disagree about {statement}"
+    times = list(seconds.values())
+    ratio = f"{times[0] / times[1]:9.1f}x" if len(times) > 1 else ""
+    print(f"{name:16}" + "".join(f"{value:14.3f}" for value in times) + ratio, flush=True)
+    return {"statement": name, **seconds}
+
+
+def report_large(servers: Sequence[Server], rows: int) -> list[dict[str, str | float]]:
+    print_heading(f"seconds for one run over {rows:,} rows", servers)
     data = "".join(f"{i}\t{i * 7919 % rows}\t{i % 1000}\trow {i}\n" for i in range(rows))
     for server in servers:
         timed(server, SETUP)
-    figures: list[dict[str, str | float]] = []
-    for name, statement in WORK.items():
-        seconds, results = {}, set()
-        for server in servers:
-            seconds[server.name], result = timed(server, statement, data if name == "COPY" else "")
-            results.add(result)
-            if not statement.startswith("SELECT"):
-                # The server's background work must not slow the next measurement.
-                time.sleep(min(seconds[server.name], 10))
-        assert len(results) == 1, f"the servers disagree about {statement}"
-        times = list(seconds.values())
-        ratio = f"{times[0] / times[1]:9.1f}x" if len(times) > 1 else ""
-        print(f"{name:16}" + "".join(f"{value:14.3f}" for value in times) + ratio, flush=True)
-        figures.append({"statement": name, **seconds})
-    return figures
+    return [
+        compare(servers, name, statement, data if name == "COPY" else "")
+        for name, statement in WORK.items()
+    ]

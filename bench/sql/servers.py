@@ -51,7 +51,8 @@ class PostgreSql:
         os.chmod(folder, 0o711)
         os.mkdir(self._folder)
         shutil.chown(self._folder, "postgres")
-        self._run("initdb", "-A", "trust", "-U", "postgres", "-D", self._data("primary"))
+        # Isochron compares text bytewise, as this locale does.
+        self._run("initdb", "-Atrust", "-Upostgres", "--locale=C", "-EUTF8", self._data("primary"))
         self.port = free_port()
         self._servers = [self._start("primary", self.port)]
         for number in range(standbys):

@@ -1,13 +1,15 @@
 """Compares the CPU time per statement with PostgreSQL's, in alternating runs on one machine.
 
-Usage: sql_bench.py ISOCHRON [--only NAME,...] [--clients N] [--rounds N] [--rows N] [--json FILE]
+Usage: sql_bench.py ISOCHRON [--only NAME,...] [--clients N] [--rounds N] [--rows N] [--scale N]
+                    [--json FILE]
 
 pgbench sends prepared statements. The figure is the CPU time of the server's processes per
 transaction, as the kernel reports it, so other load on the machine affects it less than it would
 affect throughput. PostgreSQL is a single server that syncs each commit. It is left out unless its
 Debian package (postgresql) is installed and the benchmark runs as root.
 
-The part `large` instead measures the elapsed time of statements over a table of --rows rows.
+The part `large` instead measures the elapsed time of statements over a table of --rows rows, and
+the part `tpch` that of the 22 queries of TPC-H at --scale.
 """
 
 import argparse
@@ -21,9 +23,11 @@ import tempfile
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from large_tables import report_large  # noqa: E402
 from servers import Isochron, PostgreSql, Server, pgbench  # noqa: E402
+from tpch import report_tpch  # noqa: E402
 
 ROWS = 100_000  # pgbench's accounts at scale 1.
 SCALE = 4
+PARTS = ["large", "tpch"]
 # Name: (a pgbench script or pgbench's arguments, transactions per round).
 STATEMENTS: dict[str, tuple[str | list[str], int]] = {
     "select": (["-S"], 40_000),
@@ -75,13 +79,14 @@ def measure(server: Server, work: str | list[str], transactions: int, clients: i
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
     parser.add_argument("isochron")
-    parser.add_argument("--only", default=",".join([*STATEMENTS, "large"]), help="%(default)s")
+    parser.add_argument("--only", default=",".join([*STATEMENTS, *PARTS]), help="%(default)s")
     parser.add_argument("--clients", type=int, default=16)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--rows", type=int, default=1_000_000)
+    parser.add_argument("--scale", type=float, default=0.1)
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
-    names = [name for name in flags.only.split(",") if name != "large"]
+    names = [name for name in flags.only.split(",") if name not in PARTS]
     for name in names:
         if name not in STATEMENTS:
             parser.error(f"there is no statement '{name}'; there are: {parser.get_default('only')}")
@@ -102,6 +107,8 @@ def main() -> None:
             figures = report(servers, names, flags) if names else []
             if "large" in flags.only.split(","):
                 figures += report_large(servers[1:], flags.rows)
+            if "tpch" in flags.only.split(","):
+                figures += report_tpch(servers[1:], flags.scale)
         finally:
             for server in reversed(servers):
                 server.end()
