@@ -132,6 +132,7 @@ std::shared_ptr<Group> Host::Core::FindGroup(storage::GroupId group) const {
 
 std::vector<std::shared_ptr<Group>> Host::Core::groups() const {
   std::vector<std::shared_ptr<Group>> all;
+  all.reserve(groups_.size());
   for (const auto& [id, group] : groups_) all.push_back(group);
   return all;
 }

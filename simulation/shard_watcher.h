@@ -1,4 +1,4 @@
-// ShardWatcher: checks the invariants of splits, merges and moves on all nodes after every event.
+// ShardWatcher: checks the invariants of splits, merges and moves after every event.
 //
 // SH-COVER: no two leaders may write the same key at the same time. All replicas agree on a shard's
 // range in each generation, and a split's new shard gets exactly the keys that the old one gives
@@ -29,6 +29,15 @@ class ShardWatcher {
  private:
   using Groups = std::vector<std::shared_ptr<paxos::Group>>;
   using Replica = std::pair<storage::GroupId, paxos::ReplicaId>;
+  // What the invariants depend on in one replica.
+  struct Sight {
+    storage::GroupId group;
+    uint64_t generation;
+    bool writes;  // Its participant accepts writes, provided that the lease holds.
+    bool splits;  // It has closed some keys for a split.
+
+    friend bool operator==(const Sight&, const Sight&) = default;
+  };
   struct Here {
     std::pair<uint64_t, uint64_t> host;  // The node's incarnation and its count of opened hosts.
     std::set<Replica> replicas;
@@ -39,8 +48,10 @@ class ShardWatcher {
     const paxos::Group* replica;
   };
 
+  static Sight Look(TransactionNode* node, paxos::Group* group);
   void Watch();
-  void WatchNode(TransactionNode* node);
+  void CheckCover();
+  void CheckRanges(TransactionNode* node, std::vector<Writer>* writers);
   void WatchReplicas(TransactionNode* node, const Groups& groups);
 
   simulated::Universe& universe_;
@@ -48,7 +59,8 @@ class ShardWatcher {
   std::map<std::pair<storage::GroupId, uint64_t>, storage::KeyRange> ranges_;
   std::map<runtime::NodeId, Here> here_;
   std::set<Replica> gone_;
-  std::vector<Writer> writers_;  // Rebuilt after each event.
+  std::map<runtime::NodeId, std::vector<Sight>> sights_;
+  bool overlap_ = false;  // Two writers overlap, and only an expired lease keeps them apart.
 };
 
 }  // namespace simulation
