@@ -92,10 +92,15 @@ bool ShardMaster::AtWork() const {
 Task<void> ShardMaster::Work() {
   runtime::Duration pause = options_.look_again;
   runtime::Duration looked(0);
+  bool active = false;
+  int terms = 0;
   while ((co_await Rest(pause, looked)).ok()) {
     pause = options_.look_again;
     const MonotonicTime began = Now();
-    if (!AtWork()) {
+    const bool was_active = std::exchange(active, AtWork());
+    if (active && !was_active && ++terms > 1)
+      world_.experiments().Probe("shardmaster.role_regained");
+    if (!active) {
       under_way_.clear();
       loads_ = {};
     } else if (!co_await LookAfterAll()) {
@@ -400,6 +405,7 @@ void ShardMaster::JudgeNodes(Picture* picture) const {
     const Health& health = found->second;
     if (health.detector.silence(Now()) >= replace_after_ ||
         IsSuperseded(node.node, *picture, directory_.known())) {
+      world_.experiments().Probe("shardmaster.node_given_up");
       node.standing = Picture::Standing::kGone;
     } else if (health.heard && health.detector.Phi(Now()) < kSilentPhi) {
       node.standing = Picture::Standing::kAlive;

@@ -52,6 +52,10 @@ add_floor(
     story/stage.cc
     story/plays.cc
     steering.cc
+    steered/aimed_harms.cc
+    steered/lease_watcher.cc
+    steered/server_moments.cc
+    steered/transaction_moments.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/exec sql/session
-         server workload
+         sql/catalog server workload
   PACKAGES leveldb::leveldb)

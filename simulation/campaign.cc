@@ -42,8 +42,8 @@ CampaignResult RunCampaign(const Scenario& scenario, const CampaignOptions& opti
     if (stop || campaign.failure.has_value() || seed == options.last_seed) break;
   }
   if (!campaign.failure && campaign.seeds >= kSeedsToReachProbes && options.without.empty()) {
-    for (const char* const probe : scenario.required_probes) {
-      if (!campaign.probes.contains(probe)) campaign.missed_probes.emplace_back(probe);
+    for (const std::string& probe : scenario.required_probes) {
+      if (!campaign.probes.contains(probe)) campaign.missed_probes.push_back(probe);
     }
   }
   return campaign;

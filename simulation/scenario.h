@@ -27,7 +27,7 @@ struct Scenario {
   const char* summary;  // A one-line description for users.
   void (*run)(simulated::Universe* universe);
   // The probes that a campaign must reach, or the scenario has not tested what it is for.
-  std::vector<const char*> required_probes = {};
+  std::vector<std::string> required_probes = {};
 };
 
 // All scenarios, ordered from the lowest layer to the highest.

@@ -3,6 +3,7 @@
 #define SIMULATION_SCENARIO_LIST_H_
 
 #include "runtime/simulated/universe.h"
+#include "simulation/scenario.h"
 
 namespace simulation {
 
@@ -35,6 +36,14 @@ void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
+
+// The scenarios of steered/, with their required probes.
+Scenario ReshapeScenario();
+Scenario ReshapeFaultsScenario();
+Scenario ForgetScenario();
+Scenario ClocksScenario();
+Scenario SqlClocksScenario();
+Scenario SqlMasterScenario();
 
 }  // namespace simulation
 

@@ -52,6 +52,10 @@ const std::vector<Scenario>& Scenarios() {
        RunHandOverScenario},
       {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",
        RunTransactionLiarScenario},
+      ReshapeScenario(),
+      ReshapeFaultsScenario(),
+      ForgetScenario(),
+      ClocksScenario(),
       {"sql-broken-link", "single links stay cut: every node still writes and reads all shards",
        RunBrokenLinkScenario},
       {"sql-bank", "SQL transfers on complete nodes: totals are exact, no transfer runs twice",
@@ -69,6 +73,8 @@ const std::vector<Scenario>& Scenarios() {
        RunSqlSchemaScenario},
       {"sql-migrate", "transactions change the schema under writes: all or nothing, no write lost",
        RunSqlMigrateScenario},
+      SqlClocksScenario(),
+      SqlMasterScenario(),
   };
   return *scenarios;
 }

@@ -44,6 +44,8 @@ class ServerCluster {
   ServerCluster& operator=(const ServerCluster&) = delete;
 
   int nodes() const { return static_cast<int>(founding_.plan.nodes.size()); }
+  // The drawn settings, which a scenario may change before Open().
+  server::NodeOptions& node_options() { return node_options_; }
   // Waits until every node is serving.
   void Open();
   // Starts client work on the universe's loop. If it fails, UNAVAILABLE counts as a liveness

@@ -48,7 +48,7 @@ Task<void> ShardOperator::Run() {
     const std::vector<Group> led = Led();
     if (led.empty() || !truth_.open) continue;
     if (!truth_.calm) {
-      co_await Stir(Drawn(&universe_.random(), led));
+      if (!options_.steered) co_await Stir(Drawn(&universe_.random(), led));
       continue;
     }
     for (const Group& group : led) co_await Repair(group);
@@ -65,19 +65,28 @@ std::vector<Group> ShardOperator::Led() const {
 }
 
 Task<void> ShardOperator::Stir(Group group) {
-  Random& random = universe_.random();
-  const int64_t drawn = random.Uniform(0, 12);
-  if (drawn == 12) {
-    (co_await SplitAgain()).IgnoreError();
-  } else if (drawn < 4) {
-    (co_await Split(group)).IgnoreError();
-  } else if (drawn < 7) {
-    (co_await Merge(group)).IgnoreError();
-  } else if (drawn < 9) {
-    (co_await runtime::WithTimeout(kChangeMax, Move(group))).IgnoreError();
-  } else {
-    const paxos::Member successor = Drawn(&random, group->replica().configuration().members());
-    (co_await runtime::WithTimeout(1s, group->Abdicate(successor.replica))).IgnoreError();
+  using enum Change;
+  const int64_t drawn = universe_.random().Uniform(0, 12);
+  if (drawn == 12) co_return (co_await SplitAgain()).IgnoreError();
+  co_await Make(drawn < 4 ? kSplit : drawn < 7 ? kMerge : drawn < 9 ? kMove : kHandOver, group);
+}
+
+void ShardOperator::Begin(Change change, Group group) {
+  node_.Spawn(Make(change, std::move(group)));
+}
+
+Task<void> ShardOperator::Make(Change change, Group group) {
+  switch (change) {
+    case Change::kSplit:
+      co_return (co_await Split(group)).IgnoreError();
+    case Change::kMerge:
+      co_return (co_await Merge(group)).IgnoreError();
+    case Change::kMove:
+      co_return (co_await runtime::WithTimeout(kChangeMax, Move(group))).IgnoreError();
+    case Change::kHandOver:
+      const paxos::Member next =
+          Drawn(&universe_.random(), group->replica().configuration().members());
+      co_return (co_await runtime::WithTimeout(1s, group->Abdicate(next.replica))).IgnoreError();
   }
 }
 
@@ -96,7 +105,17 @@ Task<absl::Status> ShardOperator::Split(Group group) {
                               .at = Drawn(&universe_.random(), keys),
                               .child = truth_.last_group};
   last_split_.emplace(group->id(), order);
-  co_return co_await node_.shards().Split(group->id(), order);
+  CO_RETURN_IF_ERROR(co_await node_.shards().Split(group->id(), order));
+  universe_.experiments().Probe("simulation.shard_split");
+  KeysMoved(order.at);
+  co_return absl::OkStatus();
+}
+
+void ShardOperator::KeysMoved(const storage::Key& from) {
+  if (!options_.steered) return;
+  const NodeId id = Drawn(&universe_.random(), options_.nodes);
+  TransactionNode* const writer = FindTransactionNode(universe_.node(id));
+  if (writer != nullptr) writer->Spawn(writer->WriteFrom(from));
 }
 
 Task<absl::Status> ShardOperator::SplitAgain() {
@@ -114,9 +133,13 @@ Task<absl::Status> ShardOperator::Merge(Group left) {
     const txn::ShardDescriptor neighbour = other->descriptor();
     if (shard.range.empty() || neighbour.range.empty()) continue;
     if (neighbour.range.start != shard.range.end) continue;
-    co_return co_await node_.shards().Merge(left->id(), {.generation = shard.generation,
-                                                         .right = right->id(),
-                                                         .right_generation = neighbour.generation});
+    const txn::MergeOrder order{.generation = shard.generation,
+                                .right = right->id(),
+                                .right_generation = neighbour.generation};
+    CO_RETURN_IF_ERROR(co_await node_.shards().Merge(left->id(), order));
+    universe_.experiments().Probe("simulation.shards_merged");
+    KeysMoved(neighbour.range.start);
+    break;
   }
   co_return absl::OkStatus();
 }
@@ -144,7 +167,9 @@ Task<absl::Status> ShardOperator::Move(Group group) {
   }
   if (!free.empty()) CO_RETURN_IF_ERROR(co_await Add(group, Drawn(&universe_.random(), free)));
   if (group->replica().configuration().voters() <= 3) co_return absl::OkStatus();
-  co_return co_await group->Remove(Drawn(&universe_.random(), before).replica);
+  CO_RETURN_IF_ERROR(co_await group->Remove(Drawn(&universe_.random(), before).replica));
+  universe_.experiments().Probe("simulation.replica_moved");
+  co_return absl::OkStatus();
 }
 
 bool ShardOperator::IsNowhere(GroupId group, const paxos::Member& member) const {

@@ -24,6 +24,8 @@ struct ShardOperatorOptions {
   std::vector<runtime::NodeId> nodes;  // The nodes that may have replicas.
   size_t shards_max = 10;
   runtime::Duration rest{std::chrono::milliseconds(500)};
+  // If set, shards change only through Begin(), and a client writes to the moved keys at once.
+  bool steered = false;
 };
 
 class ShardOperator {
@@ -36,7 +38,14 @@ class ShardOperator {
   // Runs until the node stops.
   runtime::Task<void> Run();
 
+  enum class Change : uint8_t { kSplit, kMerge, kMove, kHandOver };
+  // Starts a change of a shard that this node leads. kMerge takes in the right neighbour.
+  void Begin(Change change, std::shared_ptr<paxos::Group> group);
+  std::vector<std::shared_ptr<paxos::Group>> Led() const;
+
  private:
+  runtime::Task<void> Make(Change change, std::shared_ptr<paxos::Group> group);
+  void KeysMoved(const storage::Key& from);
   runtime::Task<void> Stir(std::shared_ptr<paxos::Group> group);
   runtime::Task<void> Repair(std::shared_ptr<paxos::Group> group);
   runtime::Task<absl::Status> Split(std::shared_ptr<paxos::Group> group);
@@ -47,7 +56,6 @@ class ShardOperator {
   runtime::Task<absl::Status> Add(std::shared_ptr<paxos::Group> group, runtime::NodeId node);
   // Repeats the last split order, however stale, to test SH-FENCE.
   runtime::Task<absl::Status> SplitAgain();
-  std::vector<std::shared_ptr<paxos::Group>> Led() const;
   // Whether the member's node is healthy but has no replica of the group.
   bool IsNowhere(storage::GroupId group, const paxos::Member& member) const;
 

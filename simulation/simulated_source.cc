@@ -27,6 +27,7 @@ runtime::Task<absl::StatusOr<truetime::Reading>> SimulatedSource::Read() {
   reading.before = truetime::ReadBase(world_->clocks(), base());
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(OneWay(world_)));
   CO_ASSIGN_OR_RETURN(const simulated::ReferenceReading answer, world_->time_daemon().Read());
+  world_->experiments().Probe("simulation.wait.time_reply");
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(OneWay(world_)));
   reading.after = truetime::ReadBase(world_->clocks(), base());
   if (answer.leap == simulated::LeapStatus::kNotSynchronised) {

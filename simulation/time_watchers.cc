@@ -46,8 +46,7 @@ void TimeWatchers::Watch() {
 void TimeWatchers::WatchNode(simulated::NodeWorld& node) {
   truetime::TrueTime* const truetime = find_(node);
   // A suspended machine reads no clock. After it wakes, its oscillator lags until the next reading
-  // (see the limits in truetime.h). TrueTime detects that itself, so that period is not checked
-  // here.
+  // (see the limits in truetime.h). In that period, it need only know that it is unsafe.
   if (truetime == nullptr || node.clock().suspended()) return;
   Seen& seen = seen_[node.node()];
   const Interval now = truetime->Now();
@@ -73,7 +72,7 @@ void TimeWatchers::WatchNode(simulated::NodeWorld& node) {
   const bool behind_since_wake =
       seen.raw_at_wake != runtime::MonotonicTime::Min() &&
       (!reading.has_value() || reading->before.nanoseconds() < seen.raw_at_wake.nanoseconds());
-  if (!now.Contains(truth) && !seen.excused && !behind_since_wake) {
+  if (!now.Contains(truth) && !seen.excused && (!behind_since_wake || truetime->TimeSafe())) {
     universe_.Fail(absl::StrCat("TT-CONTAINS: node ", node.node().value(), " is at ",
                                 Show(now, truth), ", state ",
                                 truetime::ClockStateName(truetime->state())));
@@ -82,7 +81,7 @@ void TimeWatchers::WatchNode(simulated::NodeWorld& node) {
 
 void TimeWatchers::WatchWidth(const simulated::NodeWorld& node, const truetime::TrueTime& truetime,
                               Seen* seen) {
-  if (!truetime.TimeSafe() || seen->excused) {
+  if (!truetime.TimeSafe() || seen->excused || truetime.injection().epsilon) {
     seen->trusted_width.reset();
     return;
   }

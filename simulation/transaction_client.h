@@ -12,6 +12,7 @@ namespace simulation {
 struct TransactionClientOptions {
   // The mean pause between operations; exponentially distributed.
   runtime::Duration rest{std::chrono::milliseconds(60)};
+  workload::ClientTiming timing = {};
 };
 
 class TransactionClient {

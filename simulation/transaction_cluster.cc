@@ -76,15 +76,17 @@ Task<absl::Status> WriteAll(std::vector<txn::Key> keys, txn::Transaction* transa
 }  // namespace
 
 TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOptions options)
-    : universe_(*universe), options_(options), truth_(universe, options.clocks_lie) {
+    : universe_(*universe), options_(std::move(options)), truth_(universe, options_.clocks_lie) {
   const int nodes = universe_.random().Chance(0.7) ? 3 : 5;
   const auto groups = static_cast<int>(universe_.random().Uniform(2, 4));
   for (int i = 1; i <= nodes; ++i) nodes_.emplace_back(static_cast<uint32_t>(i));
   DrawOptions();
+  if (options_.adjust) options_.adjust(&node_options_);
   AddGroups(groups);
   truth_.workload = workload::MakeWorkload(options_.workload, &truth_.journal, groups);
   AddNodes();
   if (options_.sizes != TransactionClusterOptions::Sizes::kDefault) DrawDistances();
+  if (options_.distance) frame_.SetDistance(*options_.distance);
   if (options_.reshapes) watcher_.emplace(&universe_);
 }
 
@@ -278,15 +280,19 @@ std::string TransactionCluster::PendingWork() const {
 
 Task<void> TransactionCluster::Conclude(TransactionNode* node) {
   for (const workload::TransactionJournal::Doubt& doubt : truth_.journal.doubts()) {
+    const auto may_be_forgotten = [&] {
+      return doubt.id.begun + node_options_.shards.machine.outcome_retention <
+             universe_.true_time();
+    };
     absl::StatusOr<txn::Outcome> outcome =
         co_await node->gateway().Conclude(doubt.id, doubt.coordinator);
-    while (MayComeLater(outcome.status())) {
+    while (MayComeLater(outcome.status()) && !may_be_forgotten()) {
       if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
       outcome = co_await node->gateway().Conclude(doubt.id, doubt.coordinator);
     }
     if (outcome.ok()) {
       truth_.journal.Concluded(doubt, *outcome);
-    } else {
+    } else if (!may_be_forgotten()) {
       universe_.Fail(absl::StrCat("TX-ONCE: nobody knows what came of a transaction: ",
                                   outcome.status().ToString()));
     }

@@ -34,6 +34,9 @@ struct TransactionClusterOptions {
     kDefault,       // All are as in production.
   };
   Sizes sizes = Sizes::kDrawn;
+  // These override the drawn settings.
+  std::optional<runtime::Duration> distance = {};
+  std::function<void(TransactionNodeOptions*)> adjust = {};
 };
 
 class TransactionCluster {

@@ -25,6 +25,7 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
                                  TransactionTruth* truth, TransactionNodeOptions options)
     : HostNode(universe, world, world, &truth->beginning, options.of_host),
       truth_(*truth),
+      timing_(options.client.timing),
       map_(truth->shards),
       directory_(options.reshaping ? std::optional<cluster::ShardDirectory>(
                                          std::in_place, world, "simulated",
@@ -91,11 +92,21 @@ workload::WorkloadClient TransactionNode::NewClient() {
   return {.gateway = &gateway_,
           .random = &world().random(),
           .journal = &truth_.journal,
-          .process = truth_.journal.NewProcess()};
+          .process = truth_.journal.NewProcess(),
+          .timing = timing_};
+}
+
+runtime::Task<void> TransactionNode::WriteFrom(storage::Key key) {
+  if (truth_.quiet) co_return;
+  workload::WorkloadClient client = NewClient();
+  ++extra_clients_;
+  co_await truth_.workload->WriteFrom(&client, std::move(key));
+  --extra_clients_;
 }
 
 size_t TransactionNode::busy() const {
-  return static_cast<size_t>(std::count_if(clients_.begin(), clients_.end(),
+  return extra_clients_ +
+         static_cast<size_t>(std::count_if(clients_.begin(), clients_.end(),
                                            [](const auto& client) { return client->busy(); }));
 }
 

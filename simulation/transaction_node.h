@@ -44,6 +44,10 @@ class TransactionNode final : public HostNode {
   const cluster::Directory& known() const { return directory_->known(); }
   // Creates an extra client for the scenario's own checks. Use it on the node's loop.
   workload::WorkloadClient NewClient();
+  // Available only with `reshaping`.
+  ShardOperator& shard_operator() { return *operator_; }
+  // Has an extra client write at once to the keys from `key` on.
+  runtime::Task<void> WriteFrom(storage::Key key);
   // The number of clients with an operation in progress.
   size_t busy() const;
   // Returns null if the group has no replica on this node.
@@ -65,6 +69,8 @@ class TransactionNode final : public HostNode {
   runtime::Task<void> TellAll();
 
   TransactionTruth& truth_;
+  const workload::ClientTiming timing_;
+  size_t extra_clients_ = 0;
   txn::StaticShardMap map_;
   std::optional<cluster::ShardDirectory> directory_;  // Replaces `map_` if shards can change.
   txn::ShardServer shards_;

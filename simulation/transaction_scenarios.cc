@@ -35,7 +35,7 @@ constexpr runtime::Duration kChaos = 20s;
 
 void Run(simulated::Universe* universe, TransactionClusterOptions options,
          std::vector<Harm> harms) {
-  TransactionCluster cluster(universe, options);
+  TransactionCluster cluster(universe, std::move(options));
   cluster.Open();
   cluster.Chaos(std::move(harms), kChaos);
   cluster.Settle();
@@ -46,7 +46,7 @@ void Run(simulated::Universe* universe, TransactionClusterOptions options,
 
 void RunReshaped(simulated::Universe* universe, TransactionClusterOptions options) {
   options.reshapes = true;
-  Run(universe, options,
+  Run(universe, std::move(options),
       AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
              DiskHarms(universe), LeadHarms(universe)}));
 }

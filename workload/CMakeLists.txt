@@ -24,5 +24,7 @@ add_floor(
     references.cc
     rewrites.cc
     sql_migrations.cc
+    ranges.cc
+    sql_editions.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings)

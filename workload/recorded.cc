@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "runtime/executor.h"
+#include "runtime/format.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
@@ -15,8 +18,6 @@ using runtime::operator""s;
 
 constexpr int kAttemptsMax = 6;
 constexpr Duration kPauseBetweenAttempts = 10ms;
-// A client's long pause. In some runs it exceeds the timeout of an idle transaction's locks.
-constexpr Duration kLongThought = 3s;
 
 // Returns true if a commit that returned `status` may still have taken effect.
 bool MayHaveCommitted(const absl::Status& status) {
@@ -47,7 +48,7 @@ RecordedTransaction::RecordedTransaction(WorkloadClient* client, std::optional<t
 runtime::Task<void> RecordedTransaction::Think() {
   if (!client_.random->Chance(0.1)) co_return;
   const Duration thought =
-      client_.random->Chance(0.05) ? kLongThought : client_.random->Exponential(20ms);
+      client_.random->Chance(0.05) ? client_.timing.long_pause : client_.random->Exponential(20ms);
   (co_await runtime::SleepFor(thought)).IgnoreError();
 }
 
@@ -131,16 +132,30 @@ runtime::Task<absl::StatusOr<runtime::Timestamp>> RunRecorded(WorkloadClient* cl
 
 RecordedSnapshot::RecordedSnapshot(WorkloadClient* client, txn::ReadBound bound)
     : journal_(*client->journal),
+      read_max_(client->timing.read_max),
       bound_(bound),
       reads_(client->gateway->BeginReadOnly(bound)),
       entry_(client->journal->Begin(client->process)) {}
 
 runtime::Task<absl::StatusOr<txn::Values>> RecordedSnapshot::Get(std::vector<Key> keys) {
-  co_return co_await reads_->Get(std::move(keys));
+  const runtime::MonotonicTime begin = runtime::Now();
+  absl::StatusOr<txn::Values> values = co_await reads_->Get(std::move(keys));
+  CheckPrompt(begin, values.status());
+  co_return values;
 }
 
 runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedSnapshot::Scan(txn::ScanQuery query) {
-  co_return co_await reads_->Scan(std::move(query));
+  const runtime::MonotonicTime begin = runtime::Now();
+  absl::StatusOr<txn::ScanPage> page = co_await reads_->Scan(std::move(query));
+  CheckPrompt(begin, page.status());
+  co_return page;
+}
+
+void RecordedSnapshot::CheckPrompt(runtime::MonotonicTime begin, const absl::Status& result) {
+  const Duration took = runtime::Now() - begin;
+  if (!read_max_ || (result.ok() && took <= *read_max_)) return;
+  journal_.Wrong(absl::StrCat("LIVENESS: without any fault, a snapshot read took ",
+                              runtime::FormatDuration(took), ": ", result.ToString()));
 }
 
 void RecordedSnapshot::End() {

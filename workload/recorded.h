@@ -82,7 +82,11 @@ class RecordedSnapshot {
   runtime::Timestamp timestamp() const { return *reads_->timestamp(); }
 
  private:
+  // Enforces ClientTiming::read_max on a read that has just ended.
+  void CheckPrompt(runtime::MonotonicTime begin, const absl::Status& result);
+
   TransactionJournal& journal_;
+  const std::optional<runtime::Duration> read_max_;
   const txn::ReadBound bound_;
   const std::unique_ptr<txn::ReadOnly> reads_;
   const TransactionJournal::EntryId entry_;

@@ -6,6 +6,7 @@
 #include "workload/external_chains.h"
 #include "workload/holders.h"
 #include "workload/phantoms.h"
+#include "workload/ranges.h"
 #include "workload/references.h"
 #include "workload/registers.h"
 #include "workload/rewrites.h"
@@ -24,6 +25,7 @@ std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
   if (name == "external") return std::make_unique<ExternalWorkload>(journal, shards);
   if (name == "reference") return std::make_unique<ReferenceWorkload>(journal, shards);
   if (name == "hand-over") return std::make_unique<HolderWorkload>(journal, shards);
+  if (name == "range") return std::make_unique<RangeWorkload>(journal, shards);
   if (name == "large") return std::make_unique<RewriteWorkload>(journal, shards, 100);
   if (name == "huge") return std::make_unique<RewriteWorkload>(journal, shards, 100'000);
   CHECK(false) << "no workload " << std::string(name);

@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -27,12 +28,20 @@
 
 namespace workload {
 
+struct ClientTiming {
+  // A rare pause within a transaction. It may exceed the timeout of an idle transaction's locks.
+  runtime::Duration long_pause = std::chrono::seconds(3);
+  // If set, a snapshot read that fails or takes longer is a violation.
+  std::optional<runtime::Duration> read_max = {};
+};
+
 // A client that runs one transaction at a time. The objects that it points to must outlive it.
 struct WorkloadClient {
   txn::Gateway* gateway = nullptr;
   runtime::Random* random = nullptr;
   TransactionJournal* journal = nullptr;
   int64_t process = 0;
+  ClientTiming timing = {};
 };
 
 class TransactionWorkload {
@@ -44,6 +53,8 @@ class TransactionWorkload {
   // Writes the initial data. Safe to retry until it succeeds.
   virtual runtime::Task<absl::Status> Prepare(WorkloadClient* client) = 0;
   virtual runtime::Task<void> Act(WorkloadClient* client) = 0;
+  // Writes at or just above `key`, where a shard boundary has just changed. Optional.
+  virtual runtime::Task<void> WriteFrom(WorkloadClient*, Key /*key*/) { co_return; }
   // Reads all of the workload's data. An error means only that the read failed this time.
   virtual runtime::Task<absl::Status> ReadAll(WorkloadClient* client) = 0;
   // Returns true if the clients lock whole ranges, and so block each other.

@@ -222,6 +222,7 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   if (lock_timeout_.has_value()) {
     CO_RETURN_IF_ERROR(co_await LockWritesWithin(*lock_timeout_, transaction_.get()));
   }
+  if (!catalog_.changes().empty()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
   CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
   co_return LimitCommit(lease);
 }

@@ -25,6 +25,8 @@ namespace {
 
 using runtime::Now;
 
+constexpr runtime::Duration kNearDeadline = std::chrono::milliseconds(50);  // Only for a probe.
+
 Outcome OutcomeOf(const CommandResult& result) {
   return result.kind == CommandResult::Kind::kCommitted ? Outcome::Committed(result.timestamp)
                                                         : Outcome::Aborted(result.why);
@@ -93,6 +95,11 @@ absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& comm
     const Commitment::Report& report = commit.reports.at(reader);
     limits.at_least = std::max(limits.at_least, report.timestamp);
     limits.valid_through = std::min(limits.valid_through, report.guarded_until);
+  }
+  if (limits.at_least + kNearDeadline > commit.commit_by) {
+    const bool past = limits.at_least > commit.commit_by;
+    context_.world.experiments().Probe(past ? "txn.commit_past_deadline"
+                                            : "txn.commit_near_deadline");
   }
   // TX-READ-GUARD. The replicas check again, because the entry may get a later timestamp.
   if (limits.at_least <= limits.valid_through) return limits;

@@ -1,0 +1,186 @@
+// Scenarios reshape, reshape-faults, forget and clocks: short runs of transactions, in which every
+// fault is steered to a wait. They end with the checks of all transaction scenarios.
+#include <utility>
+#include <vector>
+
+#include "simulation/drawn_options.h"
+#include "simulation/paxos_harms.h"
+#include "simulation/scenario_list.h"
+#include "simulation/steered/aimed_harms.h"
+#include "simulation/steered/lease_watcher.h"
+#include "simulation/steered/node_parts.h"
+#include "simulation/steering.h"
+#include "simulation/time_watchers.h"
+#include "simulation/transaction_cluster.h"
+
+namespace simulation {
+
+namespace {
+
+using runtime::Duration;
+using runtime::operator""ms;
+using runtime::operator""s;
+using runtime::operator""us;
+using simulated::Universe;
+
+// Below every timeout of the default settings, so a read that waits one out is a violation.
+constexpr Duration kPromptRead = 900ms;
+
+// The points at which a transaction, a split or a merge waits in a run without faults.
+std::vector<const char*> TransactionWaits() {
+  return {"txn.wait.locks",
+          "txn.wait.locked_rows",
+          "txn.wait.commit_reply",
+          "txn.wait.guards",
+          "txn.wait.commit_entry",
+          "txn.wait.prepare_entry",
+          "txn.wait.reports",
+          "txn.wait.commit_wait",
+          "txn.wait.outcome_entry",
+          "txn.wait.read_only_commit",
+          "txn.wait.safe_time",
+          "txn.wait.split_entry",
+          "txn.wait.offer_copies",
+          "txn.wait.merge_entry",
+          "workload.wait.between_reads"};
+}
+
+// Returns `probes`, and a strike at each wait.
+std::vector<std::string> AndEveryWait(std::vector<std::string> probes) {
+  for (const char* const wait : TransactionWaits())
+    probes.push_back(std::string("steered.") + wait);
+  return probes;
+}
+
+// Busy clients, and no shard changes but the steered ones.
+void MakeDense(TransactionNodeOptions* node) {
+  node->clients = node->of_host.nodes.size() > 3 ? 1 : 2;
+  node->client.rest = 20ms;
+  node->client.timing.long_pause = 200ms;
+  if (!node->reshaping) return;
+  node->reshaping->steered = true;
+  node->reshaping->shards_max = 20;
+  node->reshaping->rest = 200ms;
+}
+
+// Shortens the timeouts, so that a few seconds hold many failovers.
+void MakeQuick(TransactionNodeOptions* node) {
+  MakeDense(node);
+  paxos::ReplicaOptions& replica = node->of_host.host.replica;
+  replica.lease = 600ms;
+  replica.renew_every = replica.stall_max = replica.candidacy_max = 150ms;
+  node->of_host.truetime.poll_period = 100ms;
+  node->gateway.attempt_max = node->shards.calls.attempt_max = 300ms;
+  node->gateway.call_max = 2s;
+  node->gateway.keep_alive_every = 200ms;
+  node->shards.participant.silence_max = 1s;
+  node->shards.participant.inquire_after = node->shards.coordinator.reports_max = 200ms;
+}
+
+TransactionClusterOptions DenseCluster(Universe* universe, bool reshapes,
+                                       std::function<void(TransactionNodeOptions*)> adjust) {
+  return {.workload = universe->random().Chance(0.85) ? "range" : "phantom",
+          .reshapes = reshapes,
+          .sizes = TransactionClusterOptions::Sizes::kDefault,
+          .distance = OneOf<Duration>(&universe->random(), {200us, 1ms, 3ms}),
+          .adjust = std::move(adjust)};
+}
+
+std::vector<Harm> Outages(Universe* universe) {
+  return Only({"crash", "pause", "mute", "deaf", "break-connections", "stalled-disk"},
+              AllOf({ProcessHarms(universe), NetworkHarms(universe), DiskHarms(universe)}));
+}
+
+void RunSteered(Universe* universe, TransactionCluster* cluster, Duration length,
+                std::vector<Aim> aims) {
+  cluster->Open();
+  Steering steering(universe, std::move(aims));
+  universe->RunFor(length);
+  steering.Stop();
+  cluster->Settle();
+  cluster->DemandLife();
+  cluster->DemandRest();
+  cluster->Judge();
+}
+
+void RunReshape(Universe* universe) {
+  const auto adjust = [](TransactionNodeOptions* node) {
+    MakeDense(node);
+    node->client.timing.read_max = kPromptRead;
+  };
+  TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/true, adjust));
+  // A wide interval stretches commit wait, so that a whole change fits into it.
+  RunSteered(universe, &cluster, 3s,
+             {{TransactionWaits(), ReshapingHarms(universe), /*every=*/700ms, /*lasts=*/1ms},
+              {{"txn.wait.locks"}, {WideInterval(universe)}, /*every=*/1s, /*lasts=*/200ms}});
+}
+
+void RunReshapeFaults(Universe* universe) {
+  TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/true, MakeQuick));
+  std::vector<const char*> waits = TransactionWaits();
+  waits.push_back("txn.wait.vote");
+  RunSteered(universe, &cluster, 4s,
+             {{waits, ReshapingHarms(universe), /*every=*/1s, /*lasts=*/1ms},
+              {waits, Outages(universe), /*every=*/10s, /*lasts=*/200ms}});
+}
+
+void RunForget(Universe* universe) {
+  const auto adjust = [universe](TransactionNodeOptions* node) {
+    MakeQuick(node);
+    node->shards.machine.outcome_retention = OneOf<Duration>(&universe->random(), {250ms, 600ms});
+  };
+  TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/true, adjust));
+  const std::vector<const char*> waits = {"txn.wait.commit_reply", "txn.wait.prepare_entry",
+                                          "txn.wait.commit_wait", "txn.wait.outcome_entry"};
+  RunSteered(universe, &cluster, 4s,
+             {{waits, ReshapingHarms(universe), /*every=*/1s, /*lasts=*/1ms},
+              {waits, Outages(universe), /*every=*/3s, /*lasts=*/500ms}});
+}
+
+void RunClocks(Universe* universe) {
+  TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/false, MakeQuick));
+  TimeWatchers clocks(universe, FindTrueTime);
+  LeaseWatcher leases(universe);
+  for (const auto& [id, node] : universe->nodes()) NewErrorBound(universe).inflict(node.get());
+  const std::vector<Harm> changes = AllOf({{WideInterval(universe), NewErrorBound(universe)},
+                                           Only({"hand-over"}, LeadHarms(universe))});
+  const std::vector<const char*> polls = {"truetime.wait.reading", "simulation.wait.time_reply"};
+  const std::vector<const char*> commits = {"txn.wait.guards", "txn.wait.commit_reply"};
+  RunSteered(universe, &cluster, 5s,
+             {{TransactionWaits(), changes, /*every=*/3s, /*lasts=*/200ms},
+              {polls, {ShortSuspension(universe)}, /*every=*/1500ms},
+              {commits, {PauseToEndOfLease(universe)}, /*every=*/3s},
+              {commits, Outages(universe), /*every=*/8s}});
+}
+
+}  // namespace
+
+Scenario ReshapeScenario() {
+  return {"reshape", "shards change at every wait of a transaction: reads stay right and prompt",
+          RunReshape,
+          AndEveryWait({"txn.split_while_prepared", "txn.snapshot_meets_merge_offer",
+                        "txn.keys_moved_during_lock_wait", "workload.split_between_reads",
+                        "simulation.shards_merged"})};
+}
+
+Scenario ReshapeFaultsScenario() {
+  return {"reshape-faults", "shards change and nodes fail at every wait of a transaction",
+          RunReshapeFaults, AndEveryWait({"steered.txn.wait.vote", "txn.split_while_prepared"})};
+}
+
+Scenario ForgetScenario() {
+  return {"forget",
+          "outages outlast the outcomes that shards keep: no commit is lost or denied",
+          RunForget,
+          {"txn.outcome_forgotten"}};
+}
+
+Scenario ClocksScenario() {
+  return {"clocks",
+          "uncertainty jumps and machines are suspended while leases are held",
+          RunClocks,
+          {"simulation.uncertainty_shrinks_under_vote", "simulation.commit_at_end_of_lease",
+           "steered.truetime.wait.reading", "steered.simulation.wait.time_reply"}};
+}
+
+}  // namespace simulation
