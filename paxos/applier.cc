@@ -344,9 +344,10 @@ runtime::Task<absl::Status> Applier::Write(storage::ApplyBatch batch, AppliedSta
   // The batch is invalid if the store was reopened after it was built.
   if (!restored_) co_return NoStore();
   const size_t versions = batch.versions();
+  const Timestamp newest = batch.newest();
   CO_RETURN_IF_ERROR(co_await home_.store()->Write(std::move(batch)));
   state_ = std::move(state);
-  listener_.WroteVersions(versions, state_.timestamp);
+  listener_.WroteVersions(versions, newest);
   if (with_checkpoint) {
     checkpoint_ = state_.slot;
     bytes_since_checkpoint_ = 0;

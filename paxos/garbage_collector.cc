@@ -49,7 +49,7 @@ GarbageCollector::GarbageCollector(GroupHome* home, storage::GroupId group)
 void GarbageCollector::Wrote(size_t versions, Timestamp timestamp) {
   if (versions == 0) return;
   if (!writes_.empty() && timestamp - writes_.back().first < coarseness_) {
-    writes_.back().last = timestamp;
+    writes_.back().last = std::max(writes_.back().last, timestamp);
     writes_.back().versions += versions;
     return;
   }
@@ -57,7 +57,8 @@ void GarbageCollector::Wrote(size_t versions, Timestamp timestamp) {
     std::deque<Writes> coarser;
     for (size_t i = 0; i < writes_.size(); i += 2) {
       const Writes& next = writes_[i + 1];
-      coarser.push_back({writes_[i].first, next.last, writes_[i].versions + next.versions});
+      coarser.push_back({writes_[i].first, std::max(writes_[i].last, next.last),
+                         writes_[i].versions + next.versions});
     }
     writes_ = std::move(coarser);
     coarseness_ *= 2;
@@ -99,22 +100,23 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
   }
   const Running running(this);
   const bool knew_all = std::exchange(knows_all_, true);
-  // Treat the unknown earlier writes as one large bucket at the newest timestamp.
-  if (!knew_all) writes_ = {{newest, newest, ~uint32_t{0}}};
-  const absl::StatusOr<uint64_t> entries = co_await CollectFrom(horizon, std::move(range));
-  if (!entries.ok()) {
+  if (!knew_all) writes_.clear();
+  const absl::StatusOr<storage::WorkStep> pass = co_await CollectFrom(horizon, std::move(range));
+  if (!pass.ok()) {
     knows_all_ = false;
-    co_return entries.status();
+    co_return pass.status();
   }
-  entries_ = *entries;
+  // Treat the unknown earlier writes as one large write at the newest version's timestamp.
+  if (!knew_all && pass->newest > horizon) Wrote(~uint32_t{0}, pass->newest);
+  entries_ = pass->examined;
   passed_at_ = runtime::Executor::Current().Now();
   while (!writes_.empty() && writes_.front().last <= horizon) writes_.pop_front();
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<uint64_t>> GarbageCollector::CollectFrom(Timestamp horizon,
-                                                             storage::KeyRange range) {
-  uint64_t entries = 0;
+Task<absl::StatusOr<storage::WorkStep>> GarbageCollector::CollectFrom(Timestamp horizon,
+                                                                      storage::KeyRange range) {
+  storage::WorkStep pass;
   std::optional<std::string> resume = "";
   while (resume) {
     storage::Store* const store = home_.store();
@@ -122,10 +124,11 @@ Task<absl::StatusOr<uint64_t>> GarbageCollector::CollectFrom(Timestamp horizon,
     CO_ASSIGN_OR_RETURN(storage::WorkStep step,
                         co_await store->CollectGarbage(group_, range, horizon, *std::move(resume)));
     home_.instruments().collected.Add(static_cast<double>(step.deleted));
-    entries += step.examined;
+    pass.examined += step.examined;
+    pass.newest = std::max(pass.newest, step.newest);
     resume = std::move(step.resume);
   }
-  co_return entries;
+  co_return pass;
 }
 
 Task<absl::Status> GarbageCollector::Stop() {

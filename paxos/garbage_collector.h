@@ -26,6 +26,7 @@
 #include "runtime/task.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
+#include "storage/work_step.h"
 
 namespace paxos {
 
@@ -34,7 +35,7 @@ class GarbageCollector {
   // `home` must outlive the collector.
   GarbageCollector(GroupHome* home, storage::GroupId group);
 
-  // Records newly written row versions. `timestamp` is that of the newest, and never decreases.
+  // Records newly written row versions. `timestamp` is that of the newest.
   void Wrote(size_t versions, Timestamp timestamp);
 
   // Deletes the versions in `range` that no read at or above `horizon` needs. `newest` is the last
@@ -61,8 +62,9 @@ class GarbageCollector {
 
   // Whether to postpone the scan: the range is new here, large, and has not grown much.
   bool Settles(const storage::KeyRange& range);
-  // Runs one pass and returns the number of entries examined.
-  runtime::Task<absl::StatusOr<uint64_t>> CollectFrom(Timestamp horizon, storage::KeyRange range);
+  // Runs one pass and returns the sum of its steps.
+  runtime::Task<absl::StatusOr<storage::WorkStep>> CollectFrom(Timestamp horizon,
+                                                               storage::KeyRange range);
 
   GroupHome& home_;
   const storage::GroupId group_;

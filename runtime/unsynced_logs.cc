@@ -63,6 +63,7 @@ leveldb::Status UnsyncedLogs::NewWritableFile(const std::string& path,
   Forget();
   logs_.push_back(std::make_shared<Log>(*number, std::unique_ptr<leveldb::WritableFile>(ours)));
   *file = new LogFile(this, logs_.back().get(), std::move(theirs));
+  ++created_;
   return status;
 }
 

@@ -55,6 +55,8 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
   Backlog Take();
   // Writes and syncs the backlog, which makes all writes before its Take() durable. Blocks.
   leveldb::Status Write(Backlog backlog);
+  // The number of logs so far. Any thread may call it, to learn that another has created a log.
+  uint64_t created() const { return created_; }
 
   leveldb::Status NewWritableFile(const std::string& path, leveldb::WritableFile** file) override;
   leveldb::Status RemoveFile(const std::string& path) override;
@@ -74,6 +76,7 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
   std::deque<std::shared_ptr<Log>> logs_;  // Sorted by number. LevelDB appends to the last log.
   // LevelDB removes logs in order, and no longer needs those up to this number.
   std::atomic<uint64_t> removed_through_{0};
+  std::atomic<uint64_t> created_{0};
   std::atomic<bool> failed_{false};
 };
 

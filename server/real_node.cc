@@ -84,6 +84,10 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(absl::StrCat("--sql-loops must be from 1 to ", kSqlLoopsMax,
                                                    " (0: one per core), not ", options.sql_loops));
   }
+  if (options.keep_versions < 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--keep-versions must be at least 1 second, not ", options.keep_versions));
+  }
   if (options.copy_rate < 0) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--copy-rate limits copying at 1 MB/s or more (0: no limit), not at ", options.copy_rate));
@@ -291,6 +295,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
+  options.host.store.compact_period = std::chrono::seconds(2);
+  options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.gateway.scratch = &node->scratch_;
   options.front.console = node->options_.console;
   options.front.database.workspace = &node->workspace_;

@@ -80,6 +80,8 @@ struct RealNodeOptions {
   int replicas = 3;
   // The rate limit for incoming shard copies in MB/s, or 0 for no limit.
   int copy_rate = 60;
+  // How long overwritten and deleted rows stay readable, in seconds.
+  int keep_versions = 3600;
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
   // Polled during long waits. Returns true to stop the node.

@@ -36,5 +36,7 @@ add_floor(
     salvage.cc
     table_walk.cc
     bloom_filter.cc
+    store_compaction.cc
+    manifest_twins.cc
   FLOORS runtime
   PACKAGES absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

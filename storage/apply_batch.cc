@@ -1,5 +1,7 @@
 #include "storage/apply_batch.h"
 
+#include <algorithm>
+
 #include "runtime/check.h"
 #include "storage/coding.h"
 #include "storage/stored_key.h"
@@ -51,6 +53,7 @@ void ApplyBatch::PutVersion(absl::string_view key, runtime::Timestamp timestamp,
   Seal(stored_key_, &sealed_);
   changes_->Put(stored_key_, sealed_);
   ++versions_;
+  newest_ = std::max(newest_, timestamp);
 }
 
 void ApplyBatch::PutStored(absl::string_view stored_key, absl::string_view value) {
@@ -79,6 +82,8 @@ void ApplyBatch::Append(const ApplyBatch& other) {
   CHECK_EQ(epoch_, other.epoch_);
   changes_->Append(*other.changes_);
   versions_ += other.versions_;
+  newest_ = std::max(newest_, other.newest_);
+  dead_.insert(dead_.end(), other.dead_.begin(), other.dead_.end());
 }
 
 }  // namespace storage

@@ -20,6 +20,8 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "runtime/strong_id.h"
@@ -55,12 +57,19 @@ class ApplyBatch {
   // Sets the horizon of a group that inherits rows, whose older versions may have been collected.
   void SetHorizon(GroupId group, runtime::Timestamp horizon);
 
+  // Tells the store that a range of stored keys is mostly deleted after this batch, so that it can
+  // free the disk space.
+  void MarkDead(KeyRange stored) { dead_.push_back(std::move(stored)); }
+  std::vector<KeyRange> TakeDead() { return std::exchange(dead_, {}); }
+
   // Appends the changes of `other`, which must have the same epoch.
   void Append(const ApplyBatch& other);
 
   StoreEpoch epoch() const { return epoch_; }
   // The number of row versions, including tombstones.
   size_t versions() const { return versions_; }
+  // The highest timestamp of those versions.
+  runtime::Timestamp newest() const { return newest_; }
   // The batch's size in memory and in LevelDB's log.
   size_t bytes() const { return changes_->ApproximateSize(); }
   // Internal to storage/: the underlying LevelDB batch, and a raw write that adds the checksum.
@@ -75,6 +84,8 @@ class ApplyBatch {
   // Held by pointer, because moving a WriteBatch copies it, and a snapshot's batch has a megabyte.
   std::unique_ptr<leveldb::WriteBatch> changes_ = std::make_unique<leveldb::WriteBatch>();
   size_t versions_ = 0;
+  runtime::Timestamp newest_ = runtime::Timestamp::Min();
+  std::vector<KeyRange> dead_;
   // Scratch buffers, reused to avoid allocations.
   std::string stored_key_;
   std::string sealed_;

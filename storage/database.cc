@@ -223,6 +223,20 @@ bool Database::HasRoomFor(size_t bytes) const {
   return in_memory - cached + bytes < 2 * options_.write_buffer_bytes;
 }
 
+uint64_t Database::TableBytes(const KeyRange& stored) const {
+  const leveldb::Range range(stored.start, stored.end);
+  uint64_t bytes = 0;
+  leveldb_->GetApproximateSizes(&range, 1, &bytes);
+  return bytes;
+}
+
+void Database::Compact(const KeyRange& stored) {
+  if (!Readable().ok()) return;
+  chain_.EndLink();
+  const leveldb::Range range(stored.start, stored.end);
+  leveldb_->CompactRange(&range.start, &range.limit);
+}
+
 absl::StatusOr<std::optional<std::string>> Database::ReadRecord(const leveldb::Snapshot* snapshot,
                                                                 const std::string& stored_key) {
   std::string sealed;

@@ -22,6 +22,7 @@
 #include "storage/apply_batch.h"
 #include "storage/damage.h"
 #include "storage/ids.h"
+#include "storage/manifest_twins.h"
 #include "storage/stored_key.h"
 #include "storage/view.h"
 #include "storage/write_chain.h"
@@ -65,6 +66,13 @@ class Database {
   // Whether the memtables have room for `bytes` more. If not, Write() may block for a flush or
   // compaction, which takes 0.1 s or more.
   bool HasRoomFor(size_t bytes) const;
+
+  // The size of the range of stored keys in LevelDB's tables, including deleted entries.
+  uint64_t TableBytes(const KeyRange& stored) const;
+  // Rewrites those tables without the deleted entries. It first starts a new memtable, and counts as
+  // a Write() until memtables() has grown or the call has returned. The next write reports errors.
+  void Compact(const KeyRange& stored);
+  uint64_t memtables() const { return leveldb_files_.created(); }
 
   // Returns a view of the current state. kAllowed permits it even during a snapshot install.
   enum class Installing { kRefused, kAllowed };
@@ -110,7 +118,8 @@ class Database {
 
   const std::unique_ptr<leveldb::Env> overlay_;  // Null unless in_memory().
   leveldb::Env& files_;
-  runtime::UnsyncedLogs leveldb_files_{&files_};
+  ManifestTwins twinned_files_{&files_};
+  runtime::UnsyncedLogs leveldb_files_{&twinned_files_};
   const DatabaseOptions options_;
   std::unique_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::DB> leveldb_;

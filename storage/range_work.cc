@@ -14,6 +14,11 @@
 namespace storage {
 namespace {
 
+// A step over wide rows ends early, after this number of bytes.
+constexpr size_t kBytesPerStep = 16 << 20;
+// A range is worth compacting if one in this number of its bytes was deleted.
+constexpr size_t kDeadShare = 4;
+
 absl::string_view KeyOf(const leveldb::Iterator& it) { return {it.key().data(), it.key().size()}; }
 
 // Collects the garbage of one key after the other.
@@ -28,6 +33,9 @@ class GarbageWalk {
     while (it_.Valid() && KeyOf(it_) < end_ && !work_.step.resume.has_value()) {
       RETURN_IF_ERROR(CollectKey());
     }
+    if (deleted_pieces_ || kDeadShare * deleted_bytes_ > examined_bytes_) {
+      work_.batch.MarkDead({start, work_.step.resume.value_or(end_)});
+    }
     return absl::OkStatus();
   }
 
@@ -40,6 +48,7 @@ class GarbageWalk {
       it_.Seek(StoredPieces(prefix).end);
       return absl::OkStatus();
     }
+    work_.step.newest = std::max(work_.step.newest, first.timestamp);
     // A step that ends within this key resumes at the horizon, and may examine some versions again.
     ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix));
     const std::string at_horizon = DataKey(key, horizon_);
@@ -47,10 +56,11 @@ class GarbageWalk {
     std::optional<std::string> deletion;
     bool seen = false;  // Whether the version visible at the horizon was found.
     for (; it_.Valid() && absl::StartsWith(KeyOf(it_), prefix); it_.Next()) {
-      if (++work_.step.examined > kEntriesPerStep) {
+      if (++work_.step.examined > kEntriesPerStep || examined_bytes_ > kBytesPerStep) {
         work_.step.resume = at_horizon;
         return absl::OkStatus();
       }
+      examined_bytes_ += it_.key().size() + it_.value().size();
       if (KeyOf(it_) < at_horizon) continue;  // Keep versions newer than the horizon.
       if (seen) {
         RETURN_IF_ERROR(DeleteVersion());
@@ -69,10 +79,12 @@ class GarbageWalk {
   absl::Status DeleteVersion() {
     Delete(KeyOf(it_));
     const absl::string_view sealed(it_.value().data(), it_.value().size());
+    deleted_bytes_ += sealed.size();
     if (sealed.empty() || sealed[0] != static_cast<char>(VersionKind::kRowInPieces)) {
       return absl::OkStatus();
     }
     ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(KeyOf(it_), sealed));
+    deleted_pieces_ = true;
     for (uint32_t i = 0; i < ReadFixed32(version.row.data()); ++i) Delete(PieceKey(KeyOf(it_), i));
     return absl::OkStatus();
   }
@@ -80,12 +92,16 @@ class GarbageWalk {
   void Delete(absl::string_view stored_key) {
     work_.batch.changes().Delete({stored_key.data(), stored_key.size()});
     ++work_.step.deleted;
+    deleted_bytes_ += stored_key.size();
   }
 
   leveldb::Iterator& it_;
   const std::string end_;
   const runtime::Timestamp horizon_;
   RangeWork& work_;
+  size_t examined_bytes_ = 0;
+  size_t deleted_bytes_ = 0;
+  bool deleted_pieces_ = false;
 };
 
 }  // namespace
@@ -104,17 +120,22 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
 absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std::string& resume,
                      RangeWork* work) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  size_t bytes = 0;
   for (const KeyRange& range : stored) {
-    if (range.empty()) continue;
-    for (it->Seek(std::max(resume, range.start)); it->Valid() && KeyOf(*it) < range.end;
-         it->Next()) {
-      if (++work->step.examined > kEntriesPerStep) {
+    const KeyRange rest{std::max(resume, range.start), range.end};
+    if (rest.empty() || work->step.resume) continue;
+    const size_t bytes_before = bytes;
+    for (it->Seek(rest.start); it->Valid() && KeyOf(*it) < rest.end; it->Next()) {
+      if (++work->step.examined > kEntriesPerStep || bytes > kBytesPerStep) {
         work->step.resume = it->key().ToString();
-        return view->IteratorStatus();
+        break;
       }
       work->batch.changes().Delete(it->key());
       ++work->step.deleted;
+      bytes += it->key().size() + it->value().size();
     }
+    if (bytes > bytes_before)
+      work->batch.MarkDead({rest.start, work->step.resume.value_or(rest.end)});
   }
   return view->IteratorStatus();
 }

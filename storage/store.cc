@@ -139,6 +139,7 @@ Task<absl::StatusOr<std::unique_ptr<Store>>> Store::Open(runtime::World* world,
   store->status_ = absl::OkStatus();
   store->scope_.Spawn(store->RunWrites());
   store->scope_.Spawn(store->RunSyncs());
+  if (store->options_.compact_period > Duration(0)) store->scope_.Spawn(store->RunCompactions());
   co_return store;
 }
 
@@ -255,6 +256,8 @@ Task<void> Store::RunWrites() {
       pause = std::min(2 * pause, options_.retry_pause_max);
       co_await Reopen();
       if (state_ == StoreState::kOpen && database_->in_memory()) pause = options_.retry_pause_min;
+    } else if (to_compact_) {
+      co_await BeginCompaction();
     } else if (queue_.empty()) {
       queued_.Reset();
       if (!(co_await queued_.Wait()).ok()) co_return;
@@ -274,6 +277,7 @@ Task<void> Store::WriteQueued() {
     std::shared_ptr<PendingWrite> next = std::move(queue_.front());
     queue_.pop_front();
     bytes += next->batch.bytes();
+    NoteDead(next->batch.TakeDead());
     batches.push_back(std::move(next->batch));
     (next->durability == Durability::kSynced ? to_sync : written).push_back(std::move(next));
   } while (!queue_.empty() && bytes + queue_.front()->batch.bytes() <= options_.write_bytes_max);
@@ -400,11 +404,7 @@ Task<absl::StatusOr<std::vector<StoredGroup>>> Store::Groups() {
 
 absl::StatusOr<uint64_t> Store::ApproximateBytes(const KeyRange& range) {
   ASSIGN_OR_RETURN(const std::shared_ptr<Database> opened, database());
-  const KeyRange stored = StoredData(range);
-  const leveldb::Range asked(stored.start, stored.end);
-  uint64_t bytes = 0;
-  opened->leveldb().GetApproximateSizes(&asked, 1, &bytes);
-  return bytes;
+  return opened->TableBytes(StoredData(range));
 }
 
 // ---- Long work, by steps.

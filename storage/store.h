@@ -72,6 +72,9 @@ struct StoreOptions {
   // The initial and maximum delay between attempts to reopen after a disk failure.
   runtime::Duration retry_pause_min = runtime::Duration(100'000'000);
   runtime::Duration retry_pause_max = runtime::Duration(5'000'000'000);
+  // The interval at which mostly deleted ranges are compacted; 0 leaves that to LevelDB. It must be
+  // 0 in the simulated world, because such a compaction waits for another thread.
+  runtime::Duration compact_period{0};
   // Called on the store's loop when state() has changed.
   std::function<void()> state_changed = {};
 };
@@ -174,6 +177,15 @@ class Store {
   runtime::Task<absl::StatusOr<WorkStep>> FinishStep(absl::StatusOr<RangeWork> work,
                                                      bool must_write);
 
+  // --- Freeing disk space: store_compaction.cc ---
+
+  void NoteDead(std::vector<KeyRange> stored);
+  runtime::Task<void> RunCompactions();
+  runtime::Task<absl::Status> CompactDead();
+  // Runs in the writer task, and returns when writes may continue.
+  runtime::Task<void> BeginCompaction();
+  runtime::Task<void> Compact(std::shared_ptr<Database> opened, KeyRange stored);
+
   runtime::World& world_;
   const StoreOptions options_;
   std::shared_ptr<Link> link_;
@@ -189,7 +201,11 @@ class Store {
   runtime::Event to_sync_;
   bool syncing_ = false;
   Medium medium_ = Medium::kDisk;
-  size_t unsynced_bytes_ = 0;  // An estimate of the bytes written since the last sync.
+  size_t unsynced_bytes_ = 0;           // An estimate of the bytes written since the last sync.
+  std::vector<KeyRange> dead_;          // Ranges of stored keys that are mostly deleted.
+  size_t dead_memory_ = 0;              // The bytes that dead_ takes.
+  std::optional<KeyRange> to_compact_;  // A request to the writer task.
+  runtime::Event compacted_;
   runtime::TaskScope scope_;
 };
 

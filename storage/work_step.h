@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "runtime/time.h"
+
 namespace storage {
 
 struct WorkStep {
@@ -13,6 +15,8 @@ struct WorkStep {
   std::optional<std::string> resume;
   uint64_t examined = 0;  // The number of entries examined.
   uint64_t deleted = 0;
+  // The highest timestamp among the versions that garbage collection examined.
+  runtime::Timestamp newest = runtime::Timestamp::Min();
 };
 
 }  // namespace storage

@@ -46,6 +46,8 @@ class WriteChain {
 
   // Adds the link's record to `batch`. If that batch is not written, the chain must not be reused.
   void Append(leveldb::WriteBatch* batch);
+  // Makes the next batch start a link. Call it when a memtable is flushed before it is full.
+  void EndLink() { begun_ = false; }
 
   uint64_t last_batch() const { return link_.last; }
 

@@ -81,6 +81,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--replicas", &options_.replicas, "Number of replicas of each shard");
   add("--copy-rate", &options_.copy_rate,
       "Limit on copying shards to this node, in MB/s; 0: no limit");
+  add("--keep-versions", &options_.keep_versions,
+      "Seconds for which old row versions stay readable; no snapshot can last longer");
   add("--sql-loops", &options_.sql_loops,
       "Number of event loops for SQL sessions; 0: one per core");
   add("--sql-memory", &options_.sql_memory,

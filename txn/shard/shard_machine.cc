@@ -56,10 +56,14 @@ std::optional<Trim> ShardMachine::TrimDue() const {
   if (store_ == nullptr) return std::nullopt;
   const Outcomes& outcomes = state_.outcomes();
   const Timestamp mark = outcomes.marks().forgotten_before;
-  const Timestamp due = truetime_.Now().earliest - options_.outcome_retention;
+  const Timestamp now = truetime_.Now().earliest;
+  const Timestamp due = now - options_.outcome_retention;
   const bool nothing_new = outcomes.marks().newest.begun <= mark;
   if (!nothing_new && due - mark >= options_.outcome_retention / kTrimSteps) return Trim{due};
   if (!outcomes.swept()) return Trim{mark};
+  // Only a log entry moves the horizon. An idle shard needs one more to collect its last garbage.
+  const Timestamp expires = last_commit_ + options_.version_retention;
+  if (applied_ < expires && expires < now && last_commit_ != Timestamp::Min()) return Trim{mark};
   return std::nullopt;
 }
 

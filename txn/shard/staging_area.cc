@@ -45,7 +45,8 @@ absl::StatusOr<std::optional<std::string>> StagingArea::Take(const TransactionId
     summaries_.erase(id);
     return std::nullopt;
   }
-  summary.next = NumberOfPartKey(part->key) + 1;
+  const uint64_t first = std::exchange(summary.next, NumberOfPartKey(part->key) + 1);
+  emptied_.push_back({PartKey(id, first), PartKey(id, summary.next)});
   taken_.push_back(std::move(part->key));
   return std::move(part->value);
 }
@@ -65,6 +66,7 @@ absl::StatusOr<std::optional<storage::StateEntry>> StagingArea::FindFrom(
 void StagingArea::Checkpoint(GroupId group, storage::ApplyBatch* batch) const {
   for (const auto& [key, part] : added_) batch->PutState(group, key, part);
   for (const Key& key : taken_) batch->DeleteState(group, key);
+  for (const KeyRange& keys : emptied_) batch->MarkDead(storage::StoredState(group, keys));
   for (const TransactionId& id : changed_) {
     const auto summary = summaries_.find(id);
     if (summary == summaries_.end()) {
@@ -83,6 +85,7 @@ void StagingArea::Written() {
   changed_.clear();
   added_.clear();
   taken_.clear();
+  emptied_.clear();
 }
 
 uint64_t StagingArea::PartsOf(const TransactionId& id) const {

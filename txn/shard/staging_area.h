@@ -62,6 +62,7 @@ class StagingArea {
   // The changes since the checkpoint. Parts are listed by their state keys.
   std::set<TransactionId> changed_;
   std::map<Key, std::string> added_;
+  std::vector<KeyRange> emptied_;  // The keys of taken_, and the gaps before them.
   std::vector<Key> taken_;
 };
 
