@@ -77,9 +77,8 @@ void PartCutter::Acknowledged(const Part& part) {
   ++staged.parts;
   const std::vector<PartRecord> records = *DecodePart(part.bytes);
   for (const PartRecord& record : records) {
-    KeyRange key = PointRange(Key(record.key));
-    if (record.kind == PartRecord::Kind::kDeletion) staged.deleted.Add(key);
-    staged.written.Add(std::move(key));
+    if (record.kind == PartRecord::Kind::kDeletion) staged.deleted.AddKey(record.key);
+    staged.written.AddKey(record.key);
   }
 }
 

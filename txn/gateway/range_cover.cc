@@ -5,6 +5,24 @@
 
 namespace txn {
 
+namespace {
+
+ptrdiff_t CommonPrefix(absl::string_view a, absl::string_view b) {
+  return std::ranges::mismatch(a, b).in1 - a.begin();
+}
+
+}  // namespace
+
+void RangeCover::AddKey(absl::string_view key) {
+  Key* const end = ranges_.empty() ? nullptr : &ranges_.back().end;
+  if (end == nullptr || end->empty() || key < *end || CommonPrefix(*end, key) < joined_prefix_) {
+    return Add(PointRange(Key(key)));
+  }
+  bytes_ -= end->size();
+  end->assign(key.data(), key.size()).push_back('\0');
+  bytes_ += end->size();
+}
+
 void RangeCover::Add(KeyRange range) {
   bytes_ += LockBytes(range);
   ranges_.push_back(std::move(range));
@@ -39,11 +57,11 @@ void RangeCover::JoinClosest() {
   std::vector<std::pair<ptrdiff_t, size_t>> gaps;  // The common prefix, and the range before it.
   gaps.reserve(ranges_.size());
   for (size_t i = 0; i + 1 < ranges_.size(); ++i) {
-    const Key& end = ranges_[i].end;
-    gaps.emplace_back(std::ranges::mismatch(end, ranges_[i + 1].start).in1 - end.begin(), i);
+    gaps.emplace_back(CommonPrefix(ranges_[i].end, ranges_[i + 1].start), i);
   }
   const auto middle = gaps.begin() + std::ssize(gaps) / 2;
   std::ranges::nth_element(gaps, middle);
+  joined_prefix_ = std::min(joined_prefix_, middle->first);
   for (auto gap = middle; gap != gaps.end(); ++gap) {
     ranges_[gap->second].end = ranges_[gap->second + 1].start;
   }

@@ -6,8 +6,11 @@
 #ifndef TXN_GATEWAY_RANGE_COVER_H_
 #define TXN_GATEWAY_RANGE_COVER_H_
 
+#include <cstddef>
+#include <limits>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {
@@ -22,6 +25,8 @@ class RangeCover {
   explicit RangeCover(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   void Add(KeyRange range);
+  // Adds a single key. It is cheap for ascending keys that lie as close as some joined before.
+  void AddKey(absl::string_view key);
   // Returns sorted, disjoint ranges within the size, or else a single range. They reach no further
   // than the lowest and the highest key added.
   const std::vector<KeyRange>& Ranges();
@@ -33,6 +38,8 @@ class RangeCover {
 
   size_t bytes_max_;
   size_t bytes_ = 0;
+  // The common prefix of the widest gap that was closed.
+  ptrdiff_t joined_prefix_ = std::numeric_limits<ptrdiff_t>::max();
   std::vector<KeyRange> ranges_;
 };
 

@@ -18,8 +18,10 @@ size_t WriteBuffer::Cost(const Before& before) {
 }
 
 absl::Status WriteBuffer::Set(Key key, Value value) {
-  const auto found = writes_.find(key);
-  const bool is_new = found == writes_.end();
+  // Bulk writes often come in key order, and then need no search.
+  const bool is_last = writes_.empty() || writes_.rbegin()->first < key;
+  const auto found = is_last ? writes_.end() : writes_.lower_bound(key);
+  const bool is_new = found == writes_.end() || found->first != key;
   const size_t layer = savepoints_.size();
   std::optional<Before> before;
   if (layer > 0 && (is_new || found->second.layer < layer)) {
@@ -36,7 +38,7 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
   saved_ = false;
   if (before) undo_.push_back(*std::move(before));
   if (is_new) {
-    writes_.emplace(std::move(key), Written{std::move(value), layer});
+    writes_.emplace_hint(found, std::move(key), Written{std::move(value), layer});
   } else {
     found->second = {std::move(value), layer};
   }

@@ -14,6 +14,14 @@ namespace sql {
 
 using runtime::Task;
 
+namespace {
+
+// A range lock also blocks writers of the keys in between. So it is used only after this number of
+// keys, which is about when their locks would be escalated anyway (TX-ESCALATE).
+constexpr size_t kKeysBeforeRanges = 20'000;
+
+}  // namespace
+
 TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
     : table_(*rules->table), rules_(*rules), context_(*context), locked_(context->writes) {
@@ -89,6 +97,10 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
     }
     return absl::OkStatus();
   }));
+  const bool can_scan = context_.held_writes == nullptr;
+  if (changes.size() > 1 && pass == Pass::kBoth && can_scan) {
+    for (Part& part : parts_) CO_RETURN_IF_ERROR(co_await CheckAsRange(&part, &entries));
+  }
   std::vector<txn::Key> keys;
   for (Entry& entry : entries) {
     if (pass == Pass::kAdditions) entry.removed.reset();
@@ -109,6 +121,31 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
     if (!entry.added) continue;
     CO_RETURN_IF_ERROR(
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableWriter::CheckAsRange(Part* part, std::vector<Entry>* entries) {
+  std::vector<Entry*> checked;
+  for (Entry& entry : *entries) {
+    if (entry.part != part || !entry.is_checked) continue;
+    if (!checked.empty() && entry.added->key <= checked.back()->added->key) {
+      part->ascending = 0;
+      co_return absl::OkStatus();
+    }
+    checked.push_back(&entry);
+  }
+  part->ascending += checked.size();
+  if (checked.empty() || part->ascending < kKeysBeforeRanges) co_return absl::OkStatus();
+  const txn::ScanQuery query{
+      .range = {checked.front()->added->key, storage::KeyAfter(checked.back()->added->key)},
+      .rows_max = 1};
+  CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
+                      co_await context_.writes->Scan(query, RowLock::kExclusive));
+  if (page.rows.empty() && !page.rest) {
+    for (Entry* const entry : checked) entry->is_checked = false;
+  } else {
+    part->ascending = 0;
   }
   co_return absl::OkStatus();
 }

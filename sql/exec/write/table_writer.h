@@ -3,6 +3,7 @@
 //
 // Before any write, the affected keys of unique indexes are read in one call with exclusive locks.
 // A transaction reads its own writes, so the check also sees rows from earlier calls.
+// A large load in key order instead locks the range of each batch, and checks that it is empty.
 // Foreign keys and deferrable constraints are left to the statement's ConstraintQueue.
 #ifndef SQL_EXEC_WRITE_TABLE_WRITER_H_
 #define SQL_EXEC_WRITE_TABLE_WRITER_H_
@@ -67,6 +68,7 @@ class TableWriter {
     IndexRows rows;
     bool primary = false;
     bool touched = false;  // An update may change this index's entries.
+    size_t ascending = 0;  // The number of recent checked keys that came in ascending order.
   };
   // The effect of one change on one index.
   struct Entry {
@@ -82,6 +84,8 @@ class TableWriter {
   static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
   absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
 
+  // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
+  runtime::Task<absl::Status> CheckAsRange(Part* part, std::vector<Entry>* entries);
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(const std::vector<Entry>& entries);
 
