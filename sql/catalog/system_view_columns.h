@@ -235,6 +235,11 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
     {12190, "pg_catalog", "pg_stat_progress_copy",
      "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, "
      "bytes_total int8, tuples_processed int8, tuples_excluded int8"},
+    {12191, "pg_catalog", "pg_stat_progress_create_index",
+     "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, phase text, "
+     "lockers_total int8, lockers_done int8, current_locker_pid int8, blocks_total int8, "
+     "blocks_done int8, tuples_total int8, tuples_done int8, partitions_total int8, "
+     "partitions_done int8"},
     {12013, "information_schema", "schemata",
      "catalog_name name, schema_name name, schema_owner name, default_character_set_catalog "
      "name, default_character_set_schema name, default_character_set_name name, sql_path text"},

@@ -7,7 +7,10 @@
 #include "sql/catalog/catalog_rows.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
+#include "sql/migration/sorted_entries.h"
+#include "sql/migration/table_pages.h"
 #include "txn/gateway/first_error.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -15,10 +18,15 @@ using runtime::Task;
 
 namespace {
 
-// The size of a step. It is small enough for one log entry.
-constexpr size_t kStepEntries = 2000;
-constexpr size_t kStepBytes = 512 << 10;
-constexpr size_t kParallelSteps = 4;
+// The number of entries that one page of rows yields.
+constexpr size_t kPageEntries = 4000;
+// The size of a step that commits with one log entry.
+constexpr size_t kSmallStepBytes = 256 << 10;
+constexpr size_t kParallelSteps = 2;
+
+size_t BufferBytes(const RowJob::Entry& entry) {
+  return txn::WriteBuffer::kWriteOverhead + entry.stored.key.size() + entry.stored.value.size();
+}
 
 }  // namespace
 
@@ -30,31 +38,71 @@ Build::Build(txn::Gateway* gateway, uint64_t claim, std::unique_ptr<RowJob> job,
 
 Task<absl::Status> Build::Copy() {
   snapshot_ = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  std::optional<txn::KeyRange> rest = job_->range();
-  std::vector<RowJob::Entries> steps;
-  // The next steps are read while the previous ones are written.
-  while (rest || !steps.empty()) {
+  IndexProgress& progress = *job_->context().progress;
+  SortedEntries sorted(job_.get());
+  progress.Enter(IndexProgress::Phase::kScanning, 0);
+  CO_RETURN_IF_ERROR(co_await Scan(&sorted));
+  progress.Enter(IndexProgress::Phase::kSorting, 0);
+  CO_RETURN_IF_ERROR(sorted.Finish());
+  progress.Enter(IndexProgress::Phase::kLoading, static_cast<int64_t>(sorted.remaining()));
+  co_return co_await Load(&sorted);
+}
+
+Task<absl::Status> Build::Scan(SortedEntries* sorted) {
+  const size_t indexes = std::clamp<size_t>(job_->outputs().size(), 1, kPageEntries);
+  txn::ScanQuery query{.range = job_->range(), .rows_max = kPageEntries / indexes};
+  query.bytes_max /= indexes;
+  TablePages table(snapshot_.get(), gateway_.map(), std::move(query));
+  // The next pages are read while the previous ones are processed.
+  for (std::vector<txn::ScanPage> pages; !table.done() || !pages.empty();) {
     std::vector<Task<absl::Status>> tasks;
-    for (RowJob::Entries& entries : std::exchange(steps, {})) {
-      tasks.push_back(Write({}, std::move(entries)));
-    }
-    tasks.push_back(ReadSteps(&rest, &steps));
+    if (!table.done()) tasks.push_back(table.Read(&pages));
+    tasks.push_back(Derive(std::exchange(pages, {}), sorted));
     CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Build::ReadSteps(std::optional<txn::KeyRange>* rest,
-                                    std::vector<RowJob::Entries>* steps) {
+Task<absl::Status> Build::Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted) {
   SnapshotRows source(snapshot_.get());
-  const size_t indexes = std::clamp<size_t>(job_->outputs().size(), 1, kStepEntries);
-  while (*rest && steps->size() < kParallelSteps) {
-    const txn::ScanQuery query{
-        .range = **rest, .rows_max = kStepEntries / indexes, .bytes_max = kStepBytes / indexes};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot_->Scan(query));
-    *rest = std::move(page.rest);
+  for (txn::ScanPage& page : pages) {
+    job_->context().progress->done += std::ssize(page.rows);
     CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await job_->Add(&source, std::move(page.rows)));
-    steps->push_back(std::move(entries));
+    CO_RETURN_IF_ERROR(sorted->Add(std::move(entries)));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Build::Load(SortedEntries* sorted) {
+  // The next steps are cut while the previous ones are written.
+  for (std::vector<RowJob::Entries> steps; sorted->remaining() > 0 || !steps.empty();) {
+    std::vector<Task<absl::Status>> tasks;
+    int64_t count = 0;
+    for (RowJob::Entries& entries : std::exchange(steps, {})) {
+      count += std::ssize(entries);
+      tasks.push_back(Write({}, std::move(entries)));
+    }
+    tasks.push_back(CutSteps(sorted, &steps));
+    CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
+    job_->context().progress->done += count;
+  }
+  co_return absl::OkStatus();
+}
+
+// A step that exceeds the write buffer is staged (TX-STAGE). The shards then do nothing for each key
+// but store it. Too few entries for that go in small steps, which hold up other commits only briefly.
+Task<absl::Status> Build::CutSteps(SortedEntries* sorted, std::vector<RowJob::Entries>* steps) {
+  const txn::GatewayOptions& options = gateway_.options();
+  while (sorted->remaining() > 0 && steps->size() < kParallelSteps) {
+    const bool staged =
+        options.scratch != nullptr &&
+        sorted->remaining() * txn::WriteBuffer::kWriteOverhead > options.write_bytes_max;
+    const size_t step_bytes = staged ? options.write_bytes_max : kSmallStepBytes;
+    RowJob::Entries& step = steps->emplace_back();
+    for (size_t bytes = 0; bytes <= step_bytes && sorted->remaining() > 0;) {
+      CO_ASSIGN_OR_RETURN(step.emplace_back(), sorted->Take());
+      bytes += BufferBytes(step.back());
+    }
   }
   co_return absl::OkStatus();
 }

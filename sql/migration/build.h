@@ -18,6 +18,8 @@
 
 namespace sql {
 
+class SortedEntries;
+
 class Build {
  public:
   // The job's inputs must have `claim`. `roots` are the tables in whose change logs they appear.
@@ -27,15 +29,18 @@ class Build {
   const RowJob& job() const { return *job_; }
   const std::set<TableId>& roots() const { return roots_; }
 
-  // Runs the job on a snapshot of the present.
+  // Runs the job on a snapshot of the present. It sorts the entries before it writes them, so
+  // that each step covers one narrow range of keys, and uniqueness needs no reads.
   runtime::Task<absl::Status> Copy();
   // Moves to a later snapshot, whose change logs must have all rows that were written in between.
   runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later);
 
  private:
-  // Reads the next pages of `*rest`, and derives the entries of one step from each.
-  runtime::Task<absl::Status> ReadSteps(std::optional<txn::KeyRange>* rest,
-                                        std::vector<RowJob::Entries>* steps);
+  runtime::Task<absl::Status> Scan(SortedEntries* sorted);
+  runtime::Task<absl::Status> Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted);
+  runtime::Task<absl::Status> Load(SortedEntries* sorted);
+  // Takes the entries of the next few steps.
+  runtime::Task<absl::Status> CutSteps(SortedEntries* sorted, std::vector<RowJob::Entries>* steps);
   // One step: a transaction that deletes some keys and stores some entries.
   runtime::Task<absl::Status> Write(std::vector<txn::Key> deleted, RowJob::Entries added);
   runtime::Task<absl::Status> TryWrite(const std::vector<txn::Key>* deleted,

@@ -21,6 +21,7 @@ class ForeignKeyJob final : public RowJob {
         rows_(*context.after, table_),
         referenced_rows_(*context.after, referenced_) {}
 
+  const RowJobContext& context() const override { return context_; }
   std::vector<const Table*> inputs() const override { return {&table_, &referenced_}; }
   txn::KeyRange range() const override { return rows_.range(); }
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "absl/cleanup/cleanup.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/table_shards.h"
@@ -43,6 +45,14 @@ void AddAffected(const Catalog& before, const Table* old, const Table* table,
 
 bool Rewrites(const RowJob& job) {
   return std::ranges::count(job.outputs(), job.inputs().front()->primary().id) > 0;
+}
+
+IndexProgress InitialProgress(const RowJob& job) {
+  const Table& table = *job.inputs().front();
+  const std::vector<IndexId> indexes = job.outputs();
+  if (indexes.empty()) return {};
+  return {.table = OidOf(table),
+          .index = indexes.size() == 1 ? OidOf(table, *table.FindIndex(indexes.front())) : 0};
 }
 
 // Adds the tables as they are in `catalog`, so that they get new revisions.
@@ -172,6 +182,8 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
 
 Task<absl::Status> Migration::RunJob(std::unique_ptr<RowJob> job, const RowJobContext* context,
                                      size_t online_rows) {
+  *context->progress = InitialProgress(*job);
+  const absl::Cleanup ended = [progress = context->progress] { *progress = {}; };
   CO_ASSIGN_OR_RETURN(const bool online, co_await SuitsOnlineBuild(job.get(), online_rows));
   if (!online) co_return co_await RunInTransaction(job.get());
   const bool rewrites = Rewrites(*job);
@@ -201,10 +213,13 @@ Task<absl::StatusOr<bool>> Migration::SuitsOnlineBuild(const RowJob* job, size_t
 }
 
 Task<absl::Status> Migration::RunInTransaction(RowJob* job) {
+  IndexProgress& progress = *job->context().progress;
+  progress.Enter(IndexProgress::Phase::kScanning, 0);
   for (std::optional<txn::KeyRange> rest = job->range(); rest;) {
     const txn::ScanQuery query{.range = *rest};
     CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await rows_.Scan(query, RowLock::kShared));
     rest = std::move(page.rest);
+    progress.done += std::ssize(page.rows);
     CO_ASSIGN_OR_RETURN(const RowJob::Entries entries,
                         co_await job->Add(&rows_, std::move(page.rows)));
     CO_RETURN_IF_ERROR(co_await job->Store(&rows_, &entries));

@@ -5,8 +5,13 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
+
+absl::Status RowJob::Duplicate(const Entry&) const {
+  return InternalError("a duplicated entry belongs to no unique index");
+}
 
 TableRows::TableRows(const Catalog& catalog, const Table& table)
     : codec_(catalog, table, table.primary()),

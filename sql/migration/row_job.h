@@ -15,6 +15,8 @@
 #include "runtime/task.h"
 #include "sql/define/edit_schema.h"
 #include "sql/exec/execute.h"
+#include "sql/exec/spill/memory_budget.h"
+#include "sql/migration/index_progress.h"
 #include "sql/rows/row_codec.h"
 
 namespace sql {
@@ -25,12 +27,15 @@ struct RowJobContext {
   std::shared_ptr<const Catalog> after;
   const SessionFacts* session = nullptr;
   SystemViews* views = nullptr;
+  MemoryLimits memory = {};
+  IndexProgress* progress = nullptr;
 };
 
 class RowJob {
  public:
   virtual ~RowJob() = default;
 
+  virtual const RowJobContext& context() const = 0;
   // The table whose rows are scanned, in its new definition, and any other table that is read.
   virtual std::vector<const Table*> inputs() const = 0;
   // The range to scan. Add() and Retract() ignore the rows of other tables.
@@ -42,11 +47,9 @@ class RowJob {
 
   struct Entry {
     StoredRow stored;
-    // The index, if no other entry in it may have the same values.
-    const Index* unique_in = nullptr;
-    // For a deferrable constraint, the entries with these values. Otherwise a duplicate has this
-    // key.
-    std::optional<txn::KeyRange> equals = {};
+    // No other entry may start with this number of bytes of the key; 0 if there is no such rule. It
+    // is the whole key, except for a deferrable constraint.
+    size_t unique_bytes = 0;
   };
   using Entries = std::vector<Entry>;
 
@@ -55,6 +58,8 @@ class RowJob {
                                                      std::vector<txn::ScannedRow> rows) = 0;
   // Writes entries. Fails with 23505 if one has a duplicate.
   virtual runtime::Task<absl::Status> Store(RowAccess* target, const Entries* entries) const = 0;
+  // Returns that error for an entry with `unique_bytes`.
+  virtual absl::Status Duplicate(const Entry& entry) const;
   // Takes old versions of input rows that have changed in `source`, and returns the keys to delete.
   virtual runtime::Task<absl::StatusOr<std::vector<txn::Key>>> Retract(
       RowAccess* source, std::vector<txn::ScannedRow> rows) = 0;

@@ -14,6 +14,7 @@
 #include "sql/plan/definition_binder.h"
 #include "sql/types/internal_error.h"
 #include "storage/coding.h"
+#include "storage/key_encoding.h"
 
 namespace sql {
 
@@ -35,6 +36,7 @@ class TableJob final : public RowJob {
   absl::Status BindConstraints(const RowWork& work);
   absl::Status BindIndexes(const RowWork& work);
 
+  const RowJobContext& context() const override { return context_; }
   std::vector<const Table*> inputs() const override { return {&table_}; }
   txn::KeyRange range() const override { return rows_.range(); }
   std::vector<IndexId> outputs() const override;
@@ -45,6 +47,7 @@ class TableJob final : public RowJob {
 
   Task<absl::StatusOr<Entries>> Add(RowAccess* source, std::vector<txn::ScannedRow> rows) override;
   Task<absl::Status> Store(RowAccess* target, const Entries* entries) const override;
+  absl::Status Duplicate(const Entry& entry) const override;
   Task<absl::StatusOr<std::vector<txn::Key>>> Retract(RowAccess* source,
                                                       std::vector<txn::ScannedRow> rows) override;
 
@@ -69,7 +72,6 @@ class TableJob final : public RowJob {
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
                                                          std::vector<txn::ScannedRow> rows) const;
   ErrorReport Violation(const char* sqlstate, std::string message) const;
-  absl::Status Duplicate(const Entry& entry) const;
 
   const RowJobContext context_;
   const bool rewrite_;
@@ -150,6 +152,7 @@ std::vector<IndexId> TableJob::outputs() const {
 
 Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn::ScannedRow> rows) {
   Entries entries;
+  entries.reserve(rows.size() * outputs_.size());
   for (const txn::ScannedRow& stored : rows) {
     CO_ASSIGN_OR_RETURN(std::optional<Row> row, rows_.Decode(stored));
     if (!row) continue;
@@ -208,8 +211,8 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* ent
     Row values;
     for (const IndexColumn& key : index->columns) values.push_back((*row)[key.column]);
     if (std::ranges::any_of(values, &Datum::is_null)) continue;
-    entry.unique_in = index;
-    if (!index->unique) entry.equals = codec.WithPrefix(values);
+    entry.unique_bytes =
+        index->unique ? entry.stored.key.size() : codec.WithPrefix(values).start.size();
   }
   if (!ledger_.empty()) entries->push_back({.stored = {ledger_ + source, std::move(listed)}});
   return absl::OkStatus();
@@ -222,7 +225,7 @@ Task<absl::Status> TableJob::Store(RowAccess* target, const Entries* entries) co
   std::vector<txn::Key> keys;
   std::set<absl::string_view> seen;
   for (const Entry& entry : *entries) {
-    if (entry.unique_in == nullptr || entry.equals) continue;
+    if (entry.unique_bytes < entry.stored.key.size()) continue;
     if (!seen.insert(entry.stored.key).second) co_return Duplicate(entry);
     unique.push_back(&entry);
     keys.push_back(entry.stored.key);
@@ -235,8 +238,10 @@ Task<absl::Status> TableJob::Store(RowAccess* target, const Entries* entries) co
     }
   }
   for (const Entry& entry : *entries) {
-    if (entry.equals) {
-      const txn::ScanQuery query{.range = *entry.equals, .rows_max = 1};
+    if (entry.unique_bytes > 0 && entry.unique_bytes < entry.stored.key.size()) {
+      const txn::ScanQuery query{
+          .range = storage::PrefixRange(entry.stored.key.substr(0, entry.unique_bytes)),
+          .rows_max = 1};
       CO_ASSIGN_OR_RETURN(const txn::ScanPage equals,
                           co_await target->Scan(query, RowLock::kExclusive));
       if (!equals.rows.empty()) co_return Duplicate(entry);
@@ -280,8 +285,11 @@ ErrorReport TableJob::Violation(const char* sqlstate, std::string message) const
 }
 
 absl::Status TableJob::Duplicate(const Entry& entry) const {
-  const Index& index = *entry.unique_in;
-  const IndexCodec codec(*context_.after, table_, index);
+  const auto output = std::ranges::find_if(
+      outputs_, [&entry](const Output& one) { return one.codec.All().Contains(entry.stored.key); });
+  if (output == outputs_.end()) return RowJob::Duplicate(entry);
+  const Index& index = *output->index;
+  const IndexCodec& codec = output->codec;
   std::vector<std::string> names;
   std::vector<std::string> values;
   for (const IndexColumn& key : index.columns) {

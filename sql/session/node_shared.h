@@ -19,6 +19,7 @@
 #include "runtime/time.h"
 #include "runtime/world.h"
 #include "sql/expression/row_ids.h"
+#include "sql/migration/index_progress.h"
 #include "txn/kernel/transaction_id.h"
 
 namespace sql {
@@ -47,6 +48,7 @@ struct SessionRecord {
   std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
   std::string database = {};
   CopyProgress copy = {};
+  IndexProgress index = {};
   // Call these only on the session's loop, and never through a copy of the record.
   std::function<void()> cancel = {};
   std::function<void()> terminate = {};

@@ -103,8 +103,12 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   if (step.changes.empty() && step.affected.empty() && !step.edit.placement) co_return tag;
 
   Migration& migration = transaction->migration();
-  RowJobContext context{
-      .before = VisibleCatalog(), .after = nullptr, .session = this, .views = &views_};
+  RowJobContext context{.before = VisibleCatalog(),
+                        .after = nullptr,
+                        .session = this,
+                        .views = &views_,
+                        .memory = Environment().memory,
+                        .progress = &record_.index};
   migration.Apply(step);
   catalog_ = migration.catalog().current();
   context.after = VisibleCatalog();

@@ -159,6 +159,37 @@ std::vector<Row> ReadCopyProgress(const Table& view, const std::vector<SessionRe
   return rows.Take();
 }
 
+const char* PhaseName(IndexProgress::Phase phase) {
+  switch (phase) {
+    case IndexProgress::Phase::kInitializing:
+      break;
+    case IndexProgress::Phase::kScanning:
+      return "building index: scanning table";
+    case IndexProgress::Phase::kSorting:
+      return "building index: sorting live tuples";
+    case IndexProgress::Phase::kLoading:
+      return "building index: loading tuples in tree";
+  }
+  return "initializing";
+}
+
+std::vector<Row> ReadIndexProgress(const Table& view, const std::vector<SessionRecord>& sessions) {
+  ViewRows rows(view);
+  for (const SessionRecord& session : sessions) {
+    const IndexProgress& progress = session.index;
+    if (progress.table == 0) continue;
+    rows.Add({{"pid", Number(session.process_id)},
+              {"datname", Datum(session.database)},
+              {"relid", Number(progress.table)},
+              {"index_relid", Number(progress.index)},
+              {"command", Datum("CREATE INDEX")},
+              {"phase", Datum(PhaseName(progress.phase))},
+              {"tuples_total", Datum(progress.total)},
+              {"tuples_done", Datum(progress.done)}});
+  }
+  return rows.Take();
+}
+
 }  // namespace
 
 // Builds pg_stat_activity, which monitoring tools read.
@@ -223,6 +254,8 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Tabl
     co_return Activity(*view, co_await database_.shared().Sessions());
   if (view->name == "pg_stat_progress_copy")
     co_return ReadCopyProgress(*view, co_await database_.shared().Sessions());
+  if (view->name == "pg_stat_progress_create_index")
+    co_return ReadIndexProgress(*view, co_await database_.shared().Sessions());
   if (view->name == "pg_settings") co_return ReadPgSettings(*view, settings_, *session);
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);
