@@ -24,8 +24,15 @@ inline uint32_t ReadFixed32(const char* from) {
   return value;
 }
 
-void AppendVarint(uint64_t value, std::string* out);
-void AppendBytes(absl::string_view bytes, std::string* out);
+inline void AppendVarint(uint64_t value, std::string* out) {
+  for (; value >= 0x80; value >>= 7) out->push_back(static_cast<char>(value | 0x80));
+  out->push_back(static_cast<char>(value));
+}
+
+inline void AppendBytes(absl::string_view bytes, std::string* out) {
+  AppendVarint(bytes.size(), out);
+  out->append(bytes.data(), bytes.size());
+}
 
 // Reads values from the front of `bytes`, without copying. After an error all reads return empty or
 // zero, so callers check the status once, at the end.
@@ -51,6 +58,44 @@ class Decoder {
   absl::string_view rest_;
   bool failed_ = false;
 };
+
+// Scans call these for each column of each row.
+
+inline absl::string_view Decoder::TakeRaw(size_t size) {
+  if (failed_ || rest_.size() < size) {
+    failed_ = true;
+    rest_ = {};
+    return {};
+  }
+  const absl::string_view taken = rest_.substr(0, size);
+  rest_.remove_prefix(size);
+  return taken;
+}
+
+inline uint8_t Decoder::TakeByte() {
+  const absl::string_view byte = TakeRaw(1);
+  return byte.empty() ? 0 : static_cast<uint8_t>(byte[0]);
+}
+
+inline uint64_t Decoder::TakeVarint() {
+  uint64_t value = 0;
+  for (int shift = 0; shift < 64; shift += 7) {
+    const uint8_t byte = TakeByte();
+    const uint64_t bits = byte & 0x7f;
+    // Accept only the shortest encoding: no trailing zero byte, and at most 64 bits.
+    if ((byte == 0 && shift > 0) || bits << shift >> shift != bits) break;
+    value |= bits << shift;
+    if (byte < 0x80) return failed_ ? 0 : value;
+  }
+  failed_ = true;
+  rest_ = {};
+  return 0;
+}
+
+inline absl::string_view Decoder::TakeBytes() {
+  const uint64_t size = TakeVarint();
+  return TakeRaw(static_cast<size_t>(size));
+}
 
 }  // namespace storage
 

@@ -1,10 +1,14 @@
 #include "storage/range_scan.h"
 
+#include <leveldb/iterator.h>
+
+#include <string>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "storage/database.h"
 #include "storage/stored_key.h"
 
 namespace storage {
@@ -14,20 +18,75 @@ namespace {
 constexpr int kStepsBeforeSeek = 8;
 constexpr size_t kTimestampBytes = 8;
 // Scanning this number of rows takes about half a millisecond.
-constexpr int kRowsAtAStretch = 256;
+constexpr int kRowsAtAStretch = 2048;
 
-}  // namespace
+// A faster KeyOfDataPrefix() for the prefixes of versions. It reuses one buffer.
+class DataKeyDecoder {
+ public:
+  // The result is valid until the next call.
+  absl::StatusOr<absl::string_view> Decode(absl::string_view prefix) {
+    if (buffer_.size() < prefix.size()) buffer_.resize(prefix.size());
+    char* const key = buffer_.data();
+    size_t size = 0;
+    // A tag precedes the escaped key, and the terminator 00 01 follows it. 00 FF stands for 00.
+    const size_t end = prefix.size() - 2;
+    size_t next = 1;
+    bool valid = prefix[end] == '\0' && prefix[end + 1] == '\1';
+    while (next < end) {
+      const char byte = prefix[next++];
+      key[size++] = byte;
+      if (byte == '\0') valid &= prefix[next++] == '\xff';
+    }
+    if (!valid) return absl::DataLossError("the store holds a key of no known form");
+    return absl::string_view(key, size);
+  }
 
-RangeScan::RangeScan(leveldb::Iterator* iterator, const ScanRequest& request)
-    : it_(*iterator), request_(request), stored_(StoredData(request.range)) {}
+ private:
+  std::string buffer_;
+};
+
+// One scan over a LevelDB iterator, whose status the caller must check afterwards.
+class RangeScan {
+ public:
+  RangeScan(leveldb::Iterator* iterator, const ScanRequest& request, RowVisitor visit)
+      : it_(*iterator), request_(request), visit_(visit), stored_(StoredData(request.range)) {}
+  // A row in pieces is returned without its value.
+  absl::StatusOr<ScanResult> Run();
+
+ private:
+  absl::Status RunForward();
+  absl::Status RunReverse();
+  // Processes one key, starting at its oldest version, and leaves the iterator before that key.
+  absl::Status TakeKeyInReverse();
+  absl::Status Take(absl::string_view stored_key, absl::string_view sealed);
+  void StopAfter(absl::string_view key);
+  // Whether the iterator is at a version of the current key, prefix_.
+  bool AtPrefix() const;
+  // Seek targets: the current key's newest visible version, and the end of its versions.
+  std::string SeekOfTimestamp() const;
+  std::string EndOfVersions() const;
+  absl::string_view StoredKey() const { return BytesOf(it_.key()); }
+  absl::string_view StoredValue() const { return BytesOf(it_.value()); }
+  static absl::string_view BytesOf(leveldb::Slice slice) { return {slice.data(), slice.size()}; }
+
+  leveldb::Iterator& it_;
+  const ScanRequest& request_;
+  const RowVisitor visit_;
+  const KeyRange stored_;
+  std::string prefix_;  // The stored prefix of the current key.
+  DataKeyDecoder keys_;
+  ScanResult result_;
+  size_t rows_ = 0;
+  size_t bytes_ = 0;
+  int taken_ = 0;
+  bool stopped_ = false;
+};
 
 absl::StatusOr<ScanResult> RangeScan::Run() {
   if (request_.range.empty()) return std::move(result_);
   RETURN_IF_ERROR(request_.order == ScanOrder::kForward ? RunForward() : RunReverse());
   return std::move(result_);
 }
-
-absl::string_view RangeScan::StoredKey() const { return {it_.key().data(), it_.key().size()}; }
 
 bool RangeScan::AtPrefix() const {
   return it_.Valid() && StoredKey().size() == prefix_.size() + kTimestampBytes &&
@@ -45,31 +104,30 @@ std::string RangeScan::EndOfVersions() const {
 }
 
 absl::Status RangeScan::RunForward() {
-  it_.Seek(stored_.start);
-  while (it_.Valid() && StoredKey() < stored_.end && !stopped_) {
-    ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(StoredKey()));
-    prefix_.assign(parts.prefix.data(), parts.prefix.size());
-    if (IsPiecePrefix(prefix_)) {
-      it_.Seek(StoredPieces(prefix_).end);
-      continue;
-    }
-    // Advance to the newest visible version.
-    for (int step = 0; AtPrefix() && SplitDataKey(StoredKey())->timestamp > request_.at; ++step) {
-      if (step < kStepsBeforeSeek) {
-        it_.Next();
-      } else {
-        it_.Seek(SeekOfTimestamp());
+  bool found = false;  // The current key's newest visible version was taken.
+  int skipped = 0;
+  for (it_.Seek(stored_.start); !stopped_ && it_.Valid();) {
+    const absl::string_view stored_key = StoredKey();
+    if (stored_key >= stored_.end) break;
+    ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(stored_key));
+    if (parts.prefix != prefix_) {
+      if (IsPiecePrefix(parts.prefix)) {
+        it_.Seek(StoredPieces(parts.prefix).end);
+        continue;
       }
+      prefix_.assign(parts.prefix.data(), parts.prefix.size());
+      found = false;
+      skipped = 0;
     }
-    if (!AtPrefix()) continue;
-    RETURN_IF_ERROR(Take(StoredKey(), {it_.value().data(), it_.value().size()}));
-    // Skip the key's older versions.
-    for (int step = 0; AtPrefix(); ++step) {
-      if (step < kStepsBeforeSeek) {
-        it_.Next();
-      } else {
-        it_.Seek(EndOfVersions());
-      }
+    if (!found && parts.timestamp <= request_.at) {
+      RETURN_IF_ERROR(Take(stored_key, StoredValue()));
+      found = true;
+      skipped = 0;
+    }
+    if (skipped++ < kStepsBeforeSeek) {
+      it_.Next();
+    } else {
+      it_.Seek(found ? EndOfVersions() : SeekOfTimestamp());
     }
   }
   return absl::OkStatus();
@@ -102,8 +160,7 @@ absl::Status RangeScan::TakeKeyInReverse() {
   for (; AtPrefix() && SplitDataKey(StoredKey())->timestamp <= request_.at; ++steps) {
     if (steps == kStepsBeforeSeek) {
       it_.Seek(SeekOfTimestamp());
-      RETURN_IF_ERROR(AtPrefix() ? Take(StoredKey(), {it_.value().data(), it_.value().size()})
-                                 : absl::OkStatus());
+      RETURN_IF_ERROR(AtPrefix() ? Take(StoredKey(), StoredValue()) : absl::OkStatus());
       key.clear();
       break;
     }
@@ -125,21 +182,54 @@ absl::Status RangeScan::Take(absl::string_view stored_key, absl::string_view sea
   ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(stored_key, sealed));
   if (version.kind == VersionKind::kDeletion) return absl::OkStatus();
   ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(stored_key));
-  ASSIGN_OR_RETURN(Key key, KeyOfDataPrefix(parts.prefix));
+  ASSIGN_OR_RETURN(const absl::string_view key, keys_.Decode(parts.prefix));
   bytes_ += key.size() + version.row.size();
-  ends_in_pieces_ = version.kind == VersionKind::kRowInPieces;
-  if (ends_in_pieces_ || result_.rows.size() + 1 >= request_.rows_max ||
-      bytes_ >= request_.bytes_max) {
-    stopped_ = true;
-    KeyRange rest = request_.order == ScanOrder::kForward
-                        ? KeyRange{KeyAfter(key), request_.range.end}
-                        : KeyRange{request_.range.start, key};
-    // A reverse scan ends at the empty key: as the end of `rest`, it would mean infinity.
-    const bool is_first = request_.order == ScanOrder::kReverse && key.empty();
-    if (!rest.empty() && !is_first) result_.rest = std::move(rest);
+  if (version.kind == VersionKind::kRowInPieces) {
+    result_.rows.push_back({Key(key), parts.timestamp, ""});
+    StopAfter(key);
+  } else if (!visit_(key, parts.timestamp, version.row) || ++rows_ >= request_.rows_max ||
+             bytes_ >= request_.bytes_max) {
+    StopAfter(key);
   }
-  result_.rows.push_back({std::move(key), parts.timestamp, std::string(version.row)});
   return absl::OkStatus();
+}
+
+void RangeScan::StopAfter(absl::string_view key) {
+  stopped_ = true;
+  KeyRange rest = request_.order == ScanOrder::kForward
+                      ? KeyRange{KeyAfter(key), request_.range.end}
+                      : KeyRange{request_.range.start, Key(key)};
+  // A reverse scan ends at the empty key: as the end of `rest`, it would mean infinity.
+  const bool is_first = request_.order == ScanOrder::kReverse && key.empty();
+  if (!rest.empty() && !is_first) result_.rest = std::move(rest);
+}
+
+// Checks the part of the requested range that `result` answers for.
+absl::Status CheckScanned(const Damage& damage, const ScanRequest& request,
+                          const ScanResult& result) {
+  if (damage.empty()) return absl::OkStatus();
+  KeyRange scanned = request.range;
+  if (result.rest && request.order == ScanOrder::kForward) scanned.end = result.rest->start;
+  if (result.rest && request.order == ScanOrder::kReverse) scanned.start = result.rest->end;
+  return CheckRows(damage, scanned);
+}
+
+}  // namespace
+
+absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit) {
+  RETURN_IF_ERROR(view->CheckHorizon(request.at));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kFill));
+  absl::StatusOr<ScanResult> scanned = RangeScan(it, request, visit).Run();
+  // Check this first: an unreadable block is the likely cause of any other error.
+  RETURN_IF_ERROR(view->IteratorStatus());
+  ASSIGN_OR_RETURN(ScanResult result, view->database().Judge(std::move(scanned)));
+  RETURN_IF_ERROR(CheckScanned(view->database().recorded_damage(), request, result));
+  for (Row& row : result.rows) {
+    ASSIGN_OR_RETURN(std::optional<Cell> cell, view->Get(row.key, request.at));
+    if (!cell) return view->database().Judge(absl::DataLossError("a scanned row is missing"));
+    row.value = std::move(cell->value);
+  }
+  return result;
 }
 
 }  // namespace storage

@@ -21,16 +21,6 @@ absl::Status CheckRow(const Damage& damage, absl::string_view key) {
   return damage.empty() ? absl::OkStatus() : CheckRows(damage, {Key(key), KeyAfter(key)});
 }
 
-// Checks the part of the requested range that `result` answers for.
-absl::Status CheckScanned(const Damage& damage, const ScanRequest& request,
-                          const ScanResult& result) {
-  if (damage.empty()) return absl::OkStatus();
-  KeyRange scanned = request.range;
-  if (result.rest && request.order == ScanOrder::kForward) scanned.end = result.rest->start;
-  if (result.rest && request.order == ScanOrder::kReverse) scanned.start = result.rest->end;
-  return CheckRows(damage, scanned);
-}
-
 }  // namespace
 
 View::View(std::shared_ptr<Database> database, const leveldb::Snapshot* snapshot, GroupId group)
@@ -135,18 +125,15 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
 }
 
 absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
-  RETURN_IF_ERROR(CheckHorizon(request.at));
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
-  RangeScan scan(it, request);
-  absl::StatusOr<ScanResult> result = scan.Run();
-  // Check this first: an unreadable block is the likely cause of any other error.
-  RETURN_IF_ERROR(IteratorStatus());
-  if (result.ok()) RETURN_IF_ERROR(CheckScanned(database_->recorded_damage(), request, *result));
-  if (result.ok() && scan.ends_in_pieces()) {
-    Row& last = result->rows.back();
-    RETURN_IF_ERROR(JoinPieces(last.key, last.timestamp, &last.value));
-  }
-  return database_->Judge(std::move(result));
+  std::vector<Row> rows;
+  const auto keep = [&rows](absl::string_view key, runtime::Timestamp at, absl::string_view value) {
+    rows.push_back({Key(key), at, std::string(value)});
+    return true;
+  };
+  ASSIGN_OR_RETURN(ScanResult result, VisitRows(this, request, keep));
+  for (Row& large : result.rows) rows.push_back(std::move(large));
+  result.rows = std::move(rows);
+  return result;
 }
 
 absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Timestamp since,
