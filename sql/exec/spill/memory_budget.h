@@ -38,6 +38,7 @@ class MemoryBudget {
   absl::Status Take(size_t bytes);
   void Give(size_t bytes);
   size_t taken() const { return taken_; }
+  const MemoryLimits& limits() const { return limits_; }
 
   // Whether a step that holds `bytes` must move on to the temporary file.
   bool ShouldSpill(size_t bytes) const;

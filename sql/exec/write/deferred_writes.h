@@ -6,11 +6,10 @@
 // the statement's earlier writes.
 //
 // Owner:  the statement's top cursor.
-// Bounds: the writes count against the statement's memory.
+// Bounds: writes beyond work_mem go to temporary files.
 #ifndef SQL_EXEC_WRITE_DEFERRED_WRITES_H_
 #define SQL_EXEC_WRITE_DEFERRED_WRITES_H_
 
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,13 +18,14 @@
 #include "absl/status/statusor.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/row_access.h"
+#include "txn/gateway/write_buffer.h"
+#include "txn/gateway/write_spiller.h"
 
 namespace sql {
 
 class DeferredWrites final : public RowAccess {
  public:
-  explicit DeferredWrites(const ExecutionContext* context)
-      : rows_(*context->rows), memory_(context) {}
+  explicit DeferredWrites(const ExecutionContext* context);
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   // Always fails with XX000, because writers read single keys only.
@@ -33,15 +33,17 @@ class DeferredWrites final : public RowAccess {
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
-  bool Holds(const txn::Key& key) const { return writes_.contains(key); }
-  // Passes all writes on to the transaction.
+  absl::StatusOr<bool> Holds(const txn::Key& key) const;
+  // Passes all writes on to the transaction. Later calls must not use this object.
   absl::Status Flush();
 
  private:
   absl::Status Hold(txn::Key key, std::optional<std::string> value);
 
   RowAccess& rows_;
-  std::map<txn::Key, std::optional<std::string>> writes_;  // A deletion is nullopt.
+  const size_t bytes_max_;
+  txn::WriteBuffer writes_;
+  txn::WriteSpiller spiller_;
   MemoryHold memory_;
 };
 

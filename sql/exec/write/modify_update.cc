@@ -21,10 +21,13 @@ using runtime::Task;
 namespace {
 
 // Drops the rows that another part of the statement has changed, so each row changes only once.
-void SkipWritten(const TableWriter& writer, const ExecutionContext& context, Batch* rows) {
-  if (context.held_writes == nullptr) return;
-  std::erase_if(*rows,
-                [&](const Row& row) { return context.held_writes->Holds(writer.KeyOf(row)); });
+absl::Status SkipWritten(const TableWriter& writer, const ExecutionContext& context, Batch* rows) {
+  if (context.held_writes == nullptr) return absl::OkStatus();
+  for (Row& row : std::exchange(*rows, {})) {
+    ASSIGN_OR_RETURN(const bool written, context.held_writes->Holds(writer.KeyOf(row)));
+    if (!written) rows->push_back(std::move(row));
+  }
+  return absl::OkStatus();
 }
 
 // Writes all rows at the first call, and then returns them for RETURNING.
@@ -55,7 +58,7 @@ class ChangeCursor : public Cursor {
   bool has_more() const { return next_found_ < found_.size(); }
   absl::StatusOr<Batch> TakeFound() {
     ASSIGN_OR_RETURN(Batch rows, found_.TakeBatch(&next_found_));
-    SkipWritten(writer_, context_, &rows);
+    RETURN_IF_ERROR(SkipWritten(writer_, context_, &rows));
     return rows;
   }
   absl::Status Report(Batch written) {
