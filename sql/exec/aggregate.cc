@@ -1,4 +1,5 @@
 // GROUP BY and aggregates.
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -18,6 +19,14 @@ namespace {
 
 std::unique_ptr<Groups> NewGroups(const AggregatePlan& plan, const ExecutionContext& context) {
   return std::make_unique<Groups>(&plan.groups, &plan.aggregates, &context);
+}
+
+// Other aggregates, such as string_agg() and sums of floats, show the order of a sorted subquery.
+bool TakesAnyOrder(const AggregateCallPlan& call) {
+  const auto& name = call.aggregate->name;
+  if (name == "count" || name == "min" || name == "max") return true;
+  return (name == "sum" || name == "avg") &&
+         RepresentationOf(call.arguments.front()->type) != Datum::Kind::kReal;
 }
 
 // For input that is sorted by the grouping keys. A group is complete when the next one begins, so
@@ -70,7 +79,10 @@ class HashAggregateCursor final : public Cursor {
       : plan_(*plan),
         sums_(std::move(sums)),
         input_(sums_ == nullptr ? OpenPlan(*plan->input, context) : nullptr),
-        context_(*context) {}
+        context_(*context) {
+    if (input_ != nullptr && std::ranges::all_of(plan->aggregates, TakesAnyOrder))
+      input_->IgnoreOrder();
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (groups_ == nullptr) CO_RETURN_IF_ERROR(co_await ReadInput());
@@ -91,7 +103,7 @@ class HashAggregateCursor final : public Cursor {
       auto next = sums_ != nullptr ? sums_->Next() : input_->Next();
       CO_ASSIGN_OR_RETURN(Batch batch, co_await std::move(next));
       for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return Add(&row, 0); }));
-      ended = sums_ != nullptr ? sums_->ended() : batch.empty();
+      ended = batch.empty();
     }
     co_return Guarded([&] { return EndPass(0); });
   }

@@ -36,6 +36,9 @@ class MeasuredCursor final : public Cursor {
     co_return batch;
   }
   void Expect(size_t rows) override { step_->Expect(rows); }
+  void ExpectMatches(const JoinFilter& filter) override { step_->ExpectMatches(filter); }
+  void ExpectTop(const TopRows& top) override { step_->ExpectTop(top); }
+  void IgnoreOrder() override { step_->IgnoreOrder(); }
 
  private:
   const CursorPtr step_;

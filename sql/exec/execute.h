@@ -33,6 +33,8 @@ class ConstraintQueue;
 class DeferredWrites;
 class KeptRows;
 class RowStore;
+struct JoinFilter;  // Defined in scan_hints.h.
+struct TopRows;
 
 class Cursor {
  public:
@@ -41,6 +43,12 @@ class Cursor {
   // Hints how many rows the caller will need, to limit read-ahead. Call it before the first Next().
   // The caller may still fetch more rows.
   virtual void Expect(size_t /*rows*/) {}
+  // These name the only rows that the caller will use, so that a scan can drop the others at the
+  // shards. The cursor may still return them. Call these before the first Next().
+  virtual void ExpectMatches(const JoinFilter& /*filter*/) {}
+  virtual void ExpectTop(const TopRows& /*top*/) {}
+  // Allows the cursor to return its rows in any order. Call it before the first Next().
+  virtual void IgnoreOrder() {}
 };
 
 // Supplies the rows of system views. The session implements it, and it outlives the statement.

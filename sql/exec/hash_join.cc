@@ -6,6 +6,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/partitioned_join.h"
+#include "sql/exec/scan_hints.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -75,6 +76,18 @@ class NullKeyFilter {
   Row right_key_;
 };
 
+// Tells one input of a join which values of its key columns the other input has.
+void SendFilters(const KeyTable& keys, const std::vector<ExpressionPtr>& own_keys, Cursor* input) {
+  for (size_t i = 0; i < own_keys.size(); ++i) {
+    const auto* const column = As<ColumnRef>(own_keys[i]);
+    if (column == nullptr) continue;
+    std::optional<JoinFilter> filter = JoinFilter::Make(column->slot, keys.types()[i], keys.size());
+    if (!filter) continue;
+    for (size_t key = 0; key < keys.size(); ++key) filter->Add(keys.key(key)[i]);
+    input->ExpectMatches(*filter);
+  }
+}
+
 class HashJoinCursor final : public Cursor {
  public:
   HashJoinCursor(HashJoinRules rules, ExecutionContext* context)
@@ -91,6 +104,36 @@ class HashJoinCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     if (!std::exchange(begun_, true)) CO_RETURN_IF_ERROR(co_await Build());
     if (output_ != nullptr) co_return Guarded([&] { return output_->TakeBatch(width_); });
+    for (;;) {
+      if (table_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { return NextPartition(); }));
+      if (table_ == nullptr) co_return Batch();
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await NextOfTable());
+      if (!batch.empty() || partitioned_ == nullptr) co_return batch;
+      table_.reset();
+    }
+  }
+  void Expect(size_t /*rows*/) override { may_end_early_ = true; }
+  // Dropping a row must not leave a row of the other side unmatched, or free it for another match.
+  void ExpectMatches(const JoinFilter& filter) override {
+    const JoinKind kind = rules_.plan.kind;
+    const size_t left_width = rules_.plan.left->output.size();
+    if (kind == JoinKind::kRight || kind == JoinKind::kFull || rules_.matches_once) return;
+    if (filter.slot < left_width) {
+      left_->ExpectMatches(filter);
+    } else if (kind == JoinKind::kInner) {
+      JoinFilter shifted = filter;
+      shifted.slot -= left_width;
+      right_->ExpectMatches(shifted);
+    }
+  }
+  void IgnoreOrder() override {
+    keeps_order_ = false;
+    left_->IgnoreOrder();
+    right_->IgnoreOrder();
+  }
+
+ private:
+  Task<absl::StatusOr<Batch>> NextOfTable() {
     Batch batch;
     while (!meter_.IsFull(batch) && !left_ended_) {
       if (table_->in_row() || next_left_ < left_rows_.size()) {
@@ -103,8 +146,8 @@ class HashJoinCursor final : public Cursor {
     co_return batch;
   }
 
- private:
   Task<absl::Status> Build() {
+    if (ShouldFilterRight()) CO_RETURN_IF_ERROR(co_await FilterRight());
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
       if (batch.empty()) break;
@@ -112,8 +155,52 @@ class HashJoinCursor final : public Cursor {
     }
     if (partitioned_ != nullptr) co_return co_await JoinOnDisk();
     const JoinKind kind = rules_.plan.kind;
-    left_ended_ = table_->rows().empty() && (kind == JoinKind::kInner || kind == JoinKind::kSemi);
+    if (kind != JoinKind::kInner && kind != JoinKind::kSemi) co_return absl::OkStatus();
+    left_ended_ = table_->rows().empty();
+    if (stored_left_ != nullptr) co_return absl::OkStatus();
+    co_return Guarded([&] { SendFilters(table_->keys(), rules_.plan.left_keys, left_.get()); });
+  }
+
+  // The join's kind or order can force the larger input to be the right side.
+  bool ShouldFilterRight() const {
+    const HashJoinPlan& plan = rules_.plan;
+    if (may_end_early_ || plan.right->rows < 8 * kBatchRows ||
+        !std::holds_alternative<ScanPlan>(plan.right->node)) {
+      return false;
+    }
+    if (plan.kind == JoinKind::kLeft || plan.kind == JoinKind::kAnti) return true;
+    return (plan.kind == JoinKind::kInner || plan.kind == JoinKind::kSemi) &&
+           plan.left->rows < plan.right->rows;
+  }
+
+  // Reads the left side ahead. If it turns out to be small, its keys filter the right side.
+  Task<absl::Status> FilterRight() {
+    stored_left_ = std::make_unique<RowStore>(context_.memory);
+    KeyTable keys(TypesOf(rules_.plan.left_keys), &context_);
+    while (stored_left_->size() < JoinFilter::kValuesMax && !stored_left_->spilled()) {
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await left_->Next());
+      if (batch.empty()) {
+        left_.reset();
+        co_return Guarded([&] { SendFilters(keys, rules_.plan.right_keys, right_.get()); });
+      }
+      for (Row& row : batch) {
+        Row key;
+        CO_RETURN_IF_ERROR(EvaluateAll(rules_.plan.left_keys, &context_, &row, &key));
+        CO_RETURN_IF_ERROR(Guarded([&] { return keys.Add(&key).status(); }));
+        CO_RETURN_IF_ERROR(stored_left_->Add(std::move(row)));
+      }
+    }
     co_return absl::OkStatus();
+  }
+
+  // Leaves `table_` null after the last partition.
+  absl::Status NextPartition() {
+    ASSIGN_OR_RETURN(PartitionedJoin::Pair pair, partitioned_->NextPair());
+    table_ = std::move(pair.right);
+    stored_left_ = std::move(pair.left);
+    next_stored_ = 0;
+    left_ended_ = false;
+    return absl::OkStatus();
   }
 
   absl::Status AddRight(Row row) {
@@ -128,7 +215,13 @@ class HashJoinCursor final : public Cursor {
   }
 
   Task<absl::Status> FetchLeft() {
-    CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
+    left_rows_.clear();
+    if (stored_left_ != nullptr && next_stored_ < stored_left_->size()) {
+      CO_ASSIGN_OR_RETURN(left_rows_, stored_left_->TakeBatch(&next_stored_));
+    } else if (left_ != nullptr) {
+      CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
+      if (left_rows_.empty()) left_.reset();
+    }
     next_left_ = 0;
     left_ended_ = left_rows_.empty();
     if (null_keys_ == nullptr) co_return absl::OkStatus();
@@ -144,10 +237,12 @@ class HashJoinCursor final : public Cursor {
     for (int64_t number = 0; !left_ended_;) {
       CO_RETURN_IF_ERROR(co_await FetchLeft());
       for (Row& row : left_rows_) {
-        row.emplace_back(number++);
+        if (keeps_order_) row.emplace_back(number++);
         CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->AddLeft(std::move(row)); }));
       }
     }
+    null_keys_.reset();
+    if (!keeps_order_) co_return absl::OkStatus();
     output_ = std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}},
                                           context_.memory);
     CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->Run(output_.get()); }));
@@ -155,15 +250,20 @@ class HashJoinCursor final : public Cursor {
   }
 
   const HashJoinRules rules_;
-  const CursorPtr left_;
+  CursorPtr left_;  // Null after its end.
   const CursorPtr right_;
   const ExecutionContext& context_;
   std::unique_ptr<JoinTable> table_;
   const size_t width_;
   std::unique_ptr<NullKeyFilter> null_keys_;
-  // These two replace `table_` when it is full.
+  // This replaces `table_` when that is full. To keep the order, all output then goes through
+  // `output_`. Otherwise, each pair of partitions in turn is in `table_` and `stored_left_`.
   std::unique_ptr<PartitionedJoin> partitioned_;
+  bool keeps_order_ = true;
   std::unique_ptr<RowSorter> output_;
+  bool may_end_early_ = false;
+  RowStorePtr stored_left_;  // Rows that precede the rest of `left_`.
+  size_t next_stored_ = 0;
   bool begun_ = false;
   BatchMeter meter_;
   Batch left_rows_;

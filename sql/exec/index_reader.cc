@@ -18,7 +18,14 @@ namespace {
 
 // The target size of one reply from the store. Large rows are fetched in smaller batches.
 constexpr size_t kFetchBytes = 1 << 20;
-constexpr size_t kFirstFetchRows = 256;
+// The first read of values that may be large, and the growth of later reads.
+constexpr size_t kFirstFetchKeys = 32;
+constexpr size_t kFetchGrowth = 8;
+
+bool MayBeLarge(const Column& column) {
+  const Datum::Kind kind = RepresentationOf(column.type);
+  return kind == Datum::Kind::kText || kind == Datum::Kind::kArray || kind == Datum::Kind::kRecord;
+}
 
 void AddSlots(const Expression& expression, std::vector<size_t>* slots) {
   if (const auto* const column = std::get_if<ColumnRef>(&expression.node)) {
@@ -37,13 +44,33 @@ bool CanFilterEntries(const ScanPlan& plan, const IndexCodec& codec) {
 
 }  // namespace
 
+IndexReader::FetchSize::FetchSize(const Table& table, const Index& index) {
+  const bool has_values = index.id == table.primary().id || !index.include.empty();
+  if (has_values && std::ranges::any_of(table.columns, MayBeLarge)) keys_ = kFirstFetchKeys;
+}
+
+size_t IndexReader::FetchSize::Learn(const txn::Values& values) {
+  size_t bytes = 0;
+  size_t found = 0;
+  for (const std::optional<std::string>& value : values) {
+    if (!value) continue;
+    bytes += value->size();
+    ++found;
+  }
+  // Missing rows say nothing about the size of the others.
+  const size_t fitting = bytes == 0 ? 2 * keys_ : kFetchBytes * found / bytes;
+  keys_ = std::clamp<size_t>(fitting, 1, std::min(kFetchGrowth * keys_, kBatchRows));
+  return bytes;
+}
+
 IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
     : plan_(*plan),
       context_(*context),
       codec_(*context->catalog, *plan->table, *plan->index),
       spans_(plan, &codec_),
       covers_(codec_.Covers(plan->columns)),
-      fetch_rows_(kFirstFetchRows) {
+      entry_fetch_(*plan->table, *plan->index),
+      row_fetch_(*plan->table, plan->table->primary()) {
   if (plan_.filter_at_shards) filter_at_shards_ = ScanProgram::Make(plan_, *context);
   if (covers_) {
     filters_entries_ = plan_.filter != nullptr;
@@ -56,7 +83,13 @@ IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> keys) {
   Found found;
   std::vector<txn::Key> row_keys;
+  if (const size_t count = entry_fetch_.keys(); keys.size() > count) {
+    std::move(keys.begin() + static_cast<ptrdiff_t>(count), keys.end(),
+              std::back_inserter(unread_keys_));
+    keys.resize(count);
+  }
   CO_ASSIGN_OR_RETURN(txn::Values values, co_await context_.rows->Get(keys, plan_.lock));
+  entry_fetch_.Learn(values);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!values[i]) continue;
     CO_RETURN_IF_ERROR(Add(std::move(keys[i]), *std::move(values[i]), &found, &row_keys));
@@ -89,6 +122,7 @@ Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRa
 }
 
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {
+  if (unfollowed_rows_.empty()) co_return co_await Get(std::exchange(unread_keys_, {}));
   Found found{.keys = std::exchange(unfollowed_entries_, {}), .rows = {}};
   CO_RETURN_IF_ERROR(co_await Follow(std::exchange(unfollowed_rows_, {}), &found));
   co_return found;
@@ -117,17 +151,16 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
   size_t kept = 0;
   size_t begin = 0;
   for (size_t fetched = 0; begin < row_keys.size() && fetched < kBatchBytes;) {
-    const size_t end = std::min(row_keys.size(), begin + fetch_rows_);
+    const size_t end = std::min(row_keys.size(), begin + row_fetch_.keys());
     std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
                                row_keys.begin() + static_cast<ptrdiff_t>(end));
     CO_ASSIGN_OR_RETURN(const txn::Values values,
                         co_await context_.rows->Get(std::move(keys), plan_.lock));
-    size_t bytes = 0;
+    fetched += row_fetch_.Learn(values);
     for (size_t i = begin; i < end; ++i) {
       const std::optional<std::string>& value = values[i - begin];
       std::optional<Row> row;
       if (value) {
-        bytes += value->size();
         CO_ASSIGN_OR_RETURN(row, rows_codec_->Decode(row_keys[i], *value, plan_.columns));
       }
       // Without locks, the row may have changed since its entry was read.
@@ -145,10 +178,7 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
       if (kept != i) found->keys[kept] = std::move(found->keys[i]);
       ++kept;
     }
-    const size_t mean = std::max<size_t>(1, bytes / (end - begin));
-    fetch_rows_ = std::clamp<size_t>(kFetchBytes / mean, 1, kBatchRows);
     begin = end;
-    fetched += bytes;
   }
   const auto followed = static_cast<ptrdiff_t>(begin);
   unfollowed_entries_.assign(found->keys.begin() + followed, found->keys.end());

@@ -27,6 +27,8 @@ class IndexReader {
   IndexReader& operator=(const IndexReader&) = delete;
 
   const KeySpans& spans() const { return spans_; }
+  // Whether the index has all the columns that the scan needs.
+  bool covers() const { return covers_; }
 
   // Rows that pass the filter, each with its key in the index.
   struct Found {
@@ -44,12 +46,24 @@ class IndexReader {
   runtime::Task<absl::StatusOr<Page>> Scan(std::vector<txn::KeyRange> ranges, bool backward,
                                            size_t rows_max);
 
-  // Small entries can lead to large rows, so Get() and Scan() stop following them at about
-  // kBatchBytes. More() gives the next part. All parts must be taken before another read begins.
-  bool has_more() const { return !unfollowed_rows_.empty(); }
+  // Keys and small entries can lead to large rows, so Get() and Scan() stop at about kBatchBytes.
+  // More() gives the next part. All parts must be taken before another read begins.
+  bool has_more() const { return !unfollowed_rows_.empty() || !unread_keys_.empty(); }
   runtime::Task<absl::StatusOr<Found>> More();
 
  private:
+  // Chooses how many keys to read at once, from the sizes of the values so far.
+  class FetchSize {
+   public:
+    FetchSize(const Table& table, const Index& index);
+    size_t keys() const { return keys_; }
+    // Returns the size of `values`.
+    size_t Learn(const txn::Values& values);
+
+   private:
+    size_t keys_ = kBatchRows;
+  };
+
   // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
   // to `row_keys`.
   absl::Status Add(txn::Key key, std::string value, Found* found,
@@ -64,7 +78,9 @@ class IndexReader {
   const bool covers_;
   std::optional<IndexCodec> rows_codec_;  // Set only if the index is not covering.
   bool filters_entries_ = false;          // The index has all columns that the filter uses.
-  size_t fetch_rows_;
+  FetchSize entry_fetch_;
+  FetchSize row_fetch_;
+  std::vector<txn::Key> unread_keys_;  // The keys that Get() has left for More().
   // Keys of the entries that More() has yet to follow, and of their rows.
   std::vector<txn::Key> unfollowed_entries_;
   std::vector<txn::Key> unfollowed_rows_;

@@ -35,6 +35,7 @@ class JoinTable {
   bool IsFull(int level) const { return keys_.IsFull(level, 2 * rows_.bytes()); }
   size_t width() const { return joined_.width(); }
   RowStore& rows() { return rows_; }
+  const KeyTable& keys() const { return keys_; }
 
   // Starts to join a left row. Continue() appends its output until the row is done or the batch is
   // full.

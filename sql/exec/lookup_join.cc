@@ -2,14 +2,14 @@
 // keys are read in one call, and adjacent ranges are merged into one scan.
 #include <algorithm>
 #include <iterator>
-#include <numeric>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/index_reader.h"
 #include "sql/exec/joined_rows.h"
-#include "sql/exec/memory_hold.h"
+#include "sql/exec/scan_hints.h"
 #include "sql/exec/spill/batch_meter.h"
+#include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -20,59 +20,74 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kScansAtOnce = 32;
+constexpr size_t kScansWhileSpilling = 4;  // Each may return a megabyte.
 
-// The right rows found for a group of left rows, sorted by index key.
+// The right rows found for a group of left rows. They can spill, so their keys are not kept.
+// Instead, the bounds of all lookups divide the keys into numbered segments.
 class FoundRows {
  public:
-  explicit FoundRows(const ExecutionContext* context) : memory_(context) {}
+  // The rows at positions [begin, end), which are in key order and belong to one segment.
+  struct Run {
+    size_t segment = 0;
+    size_t begin = 0;
+    size_t end = 0;
+  };
 
+  explicit FoundRows(const ExecutionContext* context) : rows_(context->memory) {}
+
+  // Drops all rows. The bytes of `bounds` must stay valid until the next call.
+  void Reset(std::vector<absl::string_view> bounds) {
+    bounds_ = std::move(bounds);
+    std::ranges::sort(bounds_);
+    runs_.clear();
+    rows_.Clear();
+    reader_.Reset();
+  }
+  // The rows of each segment must be added in key order.
   absl::Status Add(IndexReader::Found found) {
     for (size_t i = 0; i < found.rows.size(); ++i) {
-      RETURN_IF_ERROR(memory_.Take(BytesOf(found.rows[i]) + found.keys[i].size()));
-      keys_.push_back(std::move(found.keys[i]));
-      rows_.push_back(std::move(found.rows[i]));
+      const size_t segment = SegmentOf(found.keys[i]);
+      if (runs_.empty() || runs_.back().segment != segment) runs_.push_back({segment, size()});
+      RETURN_IF_ERROR(rows_.Add(std::move(found.rows[i])));
+      runs_.back().end = size();
     }
     return absl::OkStatus();
   }
   // Call after the last Add().
   void Sort() {
-    if (std::is_sorted(keys_.begin(), keys_.end())) return;
-    std::vector<size_t> places(keys_.size());
-    std::iota(places.begin(), places.end(), 0);
-    std::sort(places.begin(), places.end(),
-              [&](size_t a, size_t b) { return keys_[a] < keys_[b]; });
-    std::vector<txn::Key> keys;
-    std::vector<Row> rows;
-    for (const size_t place : places) {
-      keys.push_back(std::move(keys_[place]));
-      rows.push_back(std::move(rows_[place]));
-    }
-    keys_ = std::move(keys);
-    rows_ = std::move(rows);
-  }
-  void Clear() {
-    keys_.clear();
-    rows_.clear();
-    memory_.GiveAll();
+    std::ranges::sort(runs_, {}, [](const Run& run) { return std::pair(run.segment, run.begin); });
   }
 
   size_t size() const { return rows_.size(); }
-  const Row& row(size_t i) const { return rows_[i]; }
-  // The first row at or after `key`.
-  size_t LowerBound(const txn::Key& key) const {
-    return static_cast<size_t>(std::lower_bound(keys_.begin(), keys_.end(), key) - keys_.begin());
+  bool spilled() const { return rows_.spilled(); }
+  // The result is valid until the next call.
+  absl::StatusOr<const Row*> At(size_t position) { return reader_.Get(position); }
+  // Returns the rows of a range whose ends are among the bounds.
+  absl::Span<const Run> RunsIn(const txn::KeyRange& range) const {
+    const size_t first = FirstRunFrom(range.start);
+    const size_t end = range.end.empty() ? runs_.size() : FirstRunFrom(range.end);
+    return absl::MakeConstSpan(runs_).subspan(first, std::max(first, end) - first);
   }
 
  private:
-  std::vector<txn::Key> keys_;
-  std::vector<Row> rows_;
-  MemoryHold memory_;
+  size_t SegmentOf(absl::string_view key) const {
+    return std::ranges::upper_bound(bounds_, key) - bounds_.begin();
+  }
+  size_t FirstRunFrom(absl::string_view bound) const {
+    return std::ranges::lower_bound(runs_, SegmentOf(bound), {}, &Run::segment) - runs_.begin();
+  }
+
+  std::vector<absl::string_view> bounds_;
+  std::vector<Run> runs_;
+  RowStore rows_;
+  RowStore::Reader reader_{&rows_};
 };
 
 class LookupJoinCursor final : public Cursor {
  public:
   LookupJoinCursor(const LookupJoinPlan* plan, ExecutionContext* context)
       : left_(OpenPlan(*plan->left, context)),
+        left_width_(plan->left->output.size()),
         context_(*context),
         reader_(&plan->right, context),
         found_(context),
@@ -93,23 +108,28 @@ class LookupJoinCursor final : public Cursor {
     co_return batch;
   }
   void Expect(size_t rows) override { left_->Expect(rows); }
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (filter.slot < left_width_) left_->ExpectMatches(filter);
+  }
 
  private:
-  // A key range of one left row, and its matches: positions [begin, end) in FoundRows.
+  // A key range of one left row, and the matches that remain to be joined.
   struct Lookup {
     size_t left = 0;
     txn::KeyRange range;
-    size_t begin = 0;
-    size_t end = 0;
+    absl::Span<const FoundRows::Run> runs = {};
+    size_t joined = 0;  // The number of rows of the first run that are done.
   };
 
   Task<absl::Status> NextGroup();
+  void ResetFound();
   Task<absl::Status> LookUpPoints();
   Task<absl::Status> LookUpRanges();
   Task<absl::Status> AddRemaining();
   absl::Status Join(Batch* batch);
 
   const CursorPtr left_;
+  const size_t left_width_;
   const ExecutionContext& context_;
   IndexReader reader_;
   FoundRows found_;
@@ -135,16 +155,28 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
   group_end_ = std::min(left_rows_.size(), next_left_ + group_rows_);
   lookups_.clear();
   next_lookup_ = 0;
-  found_.Clear();
+  found_.Reset({});
   if (next_left_ == group_end_) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await (reader_.spans().are_points() ? LookUpPoints() : LookUpRanges()));
+  found_.Sort();
+  for (Lookup& lookup : lookups_) lookup.runs = found_.RunsIn(lookup.range);
   // Adapt the group size so that a group's matches fill only a few batches.
-  if (found_.size() > 8 * kBatchRows) {
+  if (found_.size() > 8 * kBatchRows || found_.spilled()) {
     group_rows_ = std::max<size_t>(1, group_rows_ / 8);
   } else if (found_.size() < kBatchRows) {
     group_rows_ = std::min(kBatchRows, 2 * group_rows_);
   }
   co_return absl::OkStatus();
+}
+
+void LookupJoinCursor::ResetFound() {
+  std::vector<absl::string_view> bounds;
+  bounds.reserve(2 * lookups_.size());
+  for (const Lookup& lookup : lookups_) {
+    bounds.emplace_back(lookup.range.start);
+    bounds.emplace_back(lookup.range.end);
+  }
+  found_.Reset(std::move(bounds));
 }
 
 Task<absl::Status> LookupJoinCursor::LookUpPoints() {
@@ -159,6 +191,7 @@ Task<absl::Status> LookupJoinCursor::LookUpPoints() {
       lookups_.push_back({.left = left, .range = {keys[i], storage::KeyAfter(keys[i])}});
     }
   }
+  ResetFound();
   std::sort(keys.begin(), keys.end());
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   if (keys.empty()) co_return absl::OkStatus();
@@ -180,11 +213,14 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges() {
       lookups_.push_back({.left = left, .range = std::move(range)});
     }
   }
+  ResetFound();
   Unite(&all);
   // Use the ranges as a stack, onto which their unread parts are pushed back.
   std::reverse(all.begin(), all.end());
   while (!all.empty()) {
-    const auto first = all.end() - static_cast<ptrdiff_t>(std::min(all.size(), kScansAtOnce));
+    const auto first =
+        all.end() - static_cast<ptrdiff_t>(std::min(
+                        all.size(), found_.spilled() ? kScansWhileSpilling : kScansAtOnce));
     std::vector<txn::KeyRange> some(std::make_move_iterator(first),
                                     std::make_move_iterator(all.end()));
     all.erase(first, all.end());
@@ -194,7 +230,6 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges() {
     CO_RETURN_IF_ERROR(found_.Add(std::move(page.found)));
     if (reader_.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining());
   }
-  found_.Sort();
   co_return absl::OkStatus();
 }
 
@@ -214,13 +249,14 @@ absl::Status LookupJoinCursor::Join(Batch* batch) {
   for (; next_lookup_ < lookups_.size() && lookups_[next_lookup_].left == next_left_;
        ++next_lookup_) {
     Lookup& lookup = lookups_[next_lookup_];
-    if (lookup.end == 0) {
-      lookup.begin = found_.LowerBound(lookup.range.start);
-      lookup.end = lookup.range.end.empty() ? found_.size() : found_.LowerBound(lookup.range.end);
-    }
-    for (; lookup.begin < lookup.end && !joined_.decided(); ++lookup.begin) {
+    while (!lookup.runs.empty() && !joined_.decided()) {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
-      RETURN_IF_ERROR(joined_.Show(found_.row(lookup.begin), batch).status());
+      const FoundRows::Run& run = lookup.runs.front();
+      ASSIGN_OR_RETURN(const Row* const right, found_.At(run.begin + lookup.joined++));
+      RETURN_IF_ERROR(joined_.Show(*right, batch).status());
+      if (run.begin + lookup.joined < run.end) continue;
+      lookup.runs.remove_prefix(1);
+      lookup.joined = 0;
     }
   }
   in_row_ = false;

@@ -71,35 +71,44 @@ absl::Status PartitionedJoin::AddLeft(Row row) {
 }
 
 absl::Status PartitionedJoin::Run(RowSorter* output) {
-  RETURN_IF_ERROR(left_.Flush());
-  RETURN_IF_ERROR(right_.Flush());
-  for (size_t part = 0; part < Partitions::kCount; ++part) {
-    const RowStorePtr left = left_.Take(part);
-    const RowStorePtr right = right_.Take(part);
-    RETURN_IF_ERROR(JoinPair(left.get(), right.get(), output));
+  for (;;) {
+    ASSIGN_OR_RETURN(const Pair pair, NextPair());
+    if (pair.right == nullptr) return absl::OkStatus();
+    RETURN_IF_ERROR(ProbeAll(pair.left.get(), pair.right.get(), output));
   }
-  return absl::OkStatus();
 }
 
-absl::Status PartitionedJoin::JoinPair(RowStore* left, RowStore* right, RowSorter* output) const {
+absl::StatusOr<PartitionedJoin::Pair> PartitionedJoin::NextPair() {
+  if (finer_ != nullptr) {
+    ASSIGN_OR_RETURN(Pair pair, finer_->NextPair());
+    if (pair.right != nullptr) return pair;
+    finer_.reset();
+  }
+  if (next_part_ == Partitions::kCount) return Pair();
+  if (next_part_ == 0) {
+    RETURN_IF_ERROR(left_.Flush());
+    RETURN_IF_ERROR(right_.Flush());
+  }
+  RowStorePtr left = left_.Take(next_part_);
+  const RowStorePtr right = right_.Take(next_part_++);
   auto table = std::make_unique<JoinTable>(&rules_, &context_);
   size_t loaded = 0;
   for (; loaded < right->size() && !table->IsFull(level_ + 1); ++loaded) {
     ASSIGN_OR_RETURN(Row row, right->Take(loaded));
     RETURN_IF_ERROR(table->Add(std::move(row)));
   }
-  if (loaded == right->size()) return ProbeAll(left, table.get(), output);
+  if (loaded == right->size()) return Pair{std::move(left), std::move(table)};
 
-  PartitionedJoin finer(&rules_, &context_, level_ + 1);
-  RETURN_IF_ERROR(finer.AddRight(&table->rows(), 0));
+  finer_ = std::make_unique<PartitionedJoin>(&rules_, &context_, level_ + 1);
+  RETURN_IF_ERROR(finer_->AddRight(&table->rows(), 0));
   table.reset();
-  RETURN_IF_ERROR(finer.AddRight(right, loaded));
+  RETURN_IF_ERROR(finer_->AddRight(right.get(), loaded));
   for (size_t i = 0; i < left->size(); ++i) {
     ASSIGN_OR_RETURN(Row row, left->Take(i));
-    RETURN_IF_ERROR(finer.AddLeft(std::move(row)));
+    RETURN_IF_ERROR(finer_->AddLeft(std::move(row)));
   }
   left->Clear();
-  return finer.Run(output);
+  return finer_->NextPair();
 }
 
 }  // namespace sql

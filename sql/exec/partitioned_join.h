@@ -7,6 +7,7 @@
 #define SQL_EXEC_PARTITIONED_JOIN_H_
 
 #include <cstddef>
+#include <memory>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,9 +31,15 @@ class PartitionedJoin {
   // Adds the joined rows to `output` as runs, each with its number as the last column.
   absl::Status Run(RowSorter* output);
 
- private:
-  absl::Status JoinPair(RowStore* left, RowStore* right, RowSorter* output) const;
+  // A caller that needs no order does not number the left rows, and probes each pair itself instead
+  // of calling Run(). After the last pair, both members are null.
+  struct Pair {
+    RowStorePtr left;
+    std::unique_ptr<JoinTable> right;
+  };
+  absl::StatusOr<Pair> NextPair();
 
+ private:
   const HashJoinRules& rules_;
   const ExecutionContext& context_;
   const int level_;
@@ -40,6 +47,8 @@ class PartitionedJoin {
   Partitions left_;
   Partitions right_;
   Row key_;
+  size_t next_part_ = 0;
+  std::unique_ptr<PartitionedJoin> finer_;  // Divides a partition that was too large.
 };
 
 }  // namespace sql

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/types/error.h"
 #include "txn/gateway/first_error.h"
 
@@ -67,7 +68,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> RowAccess::ScanEach(
   std::vector<txn::ScanPage> pages;
   for (txn::ScanQuery& query : queries) {
     CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
-    if (program != nullptr) page.rows = program->Run(std::move(page.rows));
+    if (program != nullptr) page.rows = program->Run(page.rows);
     pages.push_back(std::move(page));
   }
   co_return pages;
@@ -96,6 +97,17 @@ Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, 
   if (lock == RowLock::kNone) return transaction_.PeekScan(std::move(query));
   if (IsNoWait(lock)) return ScanAtOnce(&transaction_, std::move(query), ModeOf(lock));
   return transaction_.Scan(std::move(query), ModeOf(lock));
+}
+
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
+    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  // Fetching a small page costs less than the round trips of running the program at the shard.
+  const bool large = std::ranges::any_of(
+      queries, [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; });
+  if (program == nullptr || !large || lock == RowLock::kNone || IsNoWait(lock)) {
+    return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
+  }
+  return transaction_.ScanWith(std::move(queries), ModeOf(lock), std::move(program));
 }
 
 Task<absl::StatusOr<std::vector<bool>>> TransactionRows::LockExistence(std::vector<txn::Key> keys) {

@@ -26,7 +26,7 @@ class RowAccess {
                                                          RowLock lock) = 0;
   virtual runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) = 0;
   // Returns one page per query, in order. If `program` is set, the pages hold its output instead of
-  // the rows. A snapshot runs the queries concurrently and the program at the shards.
+  // the rows. Where that pays, the queries run concurrently and the program at the shards.
   virtual runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program);
   // Splits the ranges at the known shard boundaries.
@@ -54,6 +54,8 @@ class TransactionRows final : public RowAccess {
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
+  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
+      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
   runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
       std::vector<txn::Key> keys) override;
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,

@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/index_reader.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/long_scan.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -16,7 +17,7 @@ using runtime::Task;
 namespace {
 
 // Reads an index page by page. The first page is no larger than the limit and later pages grow,
-// which avoids reading and locking unneeded rows.
+// which avoids reading and locking unneeded rows. After a full page, a long scan takes over.
 class ScanCursor final : public Cursor {
  public:
   ScanCursor(const ScanPlan* plan, ExecutionContext* context)
@@ -33,11 +34,19 @@ class ScanCursor final : public Cursor {
     co_return Batch();
   }
   void Expect(size_t rows) override { page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows); }
+  // Under a limit, dropping a row would bring another one in.
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (plan_.limit == nullptr) hints_.joins.push_back(filter);
+  }
+  void ExpectTop(const TopRows& top) override {
+    if (plan_.limit == nullptr) hints_.top = top;
+  }
 
  private:
   absl::Status Begin();
   Task<absl::StatusOr<Batch>> Read() {
     if (reader_.has_more()) return RestOfRead();
+    if (is_long_) return NextOfLongScan();
     return points_.empty() ? NextPage() : NextPoints();
   }
   Task<absl::StatusOr<Batch>> RestOfRead() {
@@ -46,6 +55,8 @@ class ScanCursor final : public Cursor {
   }
   Task<absl::StatusOr<Batch>> NextPoints();
   Task<absl::StatusOr<Batch>> NextPage();
+  Task<absl::StatusOr<Batch>> NextOfLongScan();
+  bool MayReadAhead() const;
 
   const ScanPlan& plan_;
   ExecutionContext& context_;
@@ -57,6 +68,9 @@ class ScanCursor final : public Cursor {
   std::vector<txn::KeyRange> ranges_;
   size_t next_ = 0;
   size_t page_rows_ = kBatchRows;
+  ScanHints hints_;
+  bool is_long_ = false;
+  CursorPtr long_scan_;
 };
 
 absl::Status ScanCursor::Begin() {
@@ -85,7 +99,6 @@ absl::Status ScanCursor::Begin() {
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPoints() {
-  // Fetch up to a whole batch of keys in one call: the snapshot may allow only a single read.
   const size_t end = std::min(points_.size(), next_ + kBatchRows);
   std::vector<txn::Key> keys(
       std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_)),
@@ -100,6 +113,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
   range.push_back(std::move(ranges_[next_]));
   CO_ASSIGN_OR_RETURN(IndexReader::Page page,
                       co_await reader_.Scan(std::move(range), plan_.backward, page_rows_));
+  is_long_ = page_rows_ == kBatchRows && !page.rest.empty() && MayReadAhead();
   page_rows_ = std::min(4 * page_rows_, kBatchRows);
   if (page.rest.empty()) {
     ++next_;
@@ -107,6 +121,25 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
     ranges_[next_] = std::move(page.rest.front());
   }
   co_return std::move(page.found.rows);
+}
+
+bool ScanCursor::MayReadAhead() const {
+  const bool ends_soon = plan_.filter == nullptr && left_ < 8 * kBatchRows;
+  return reader_.covers() && !ends_soon &&
+         (plan_.lock == RowLock::kShared || plan_.lock == RowLock::kExclusive);
+}
+
+Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
+  if (long_scan_ == nullptr) {
+    CO_RETURN_IF_ERROR(Guarded([&] {
+      long_scan_ =
+          OpenLongScan(plan_, {ranges_.begin() + static_cast<ptrdiff_t>(next_), ranges_.end()},
+                       std::move(hints_), &context_);
+    }));
+  }
+  CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());
+  if (batch.empty()) next_ = ranges_.size();
+  co_return batch;
 }
 
 }  // namespace

@@ -8,16 +8,13 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/exec/program_coding.h"
+#include "sql/exec/scan_passes.h"
 #include "sql/exec/step.h"
 #include "sql/plan/attribute.h"
-#include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
-
-// The memory limit for aggregating one page.
-constexpr size_t kMemoryMax = 64 << 20;
 
 absl::Status Garbage() { return absl::DataLossError("invalid scan program"); }
 
@@ -66,24 +63,11 @@ class Fixer {
   bool portable_ = true;
 };
 
-// --- Aggregation results: a group's keys and partial states, or an error ---
-
-std::string WriteSums(const Row& row) {
-  std::string value(1, '\1');
-  storage::AppendVarint(row.size(), &value);
-  for (const Datum& datum : row) AppendDatum(datum, &value);
-  return value;
-}
-
-std::string WriteError(const absl::Status& error) {
-  const ErrorReport report = ReportOf(error);
-  std::string value(1, '\0');
-  for (const std::string* text :
-       {&report.sqlstate, &report.message, &report.detail, &report.hint}) {
-    storage::AppendBytes(*text, &value);
-  }
-  storage::AppendFixed32(static_cast<uint32_t>(report.position), &value);
-  return value;
+bool AlwaysHolds(const ExpressionPtr& filter) {
+  if (filter == nullptr) return true;
+  const auto* const constant = As<Constant>(filter);
+  return constant != nullptr && constant->value.kind() == Datum::Kind::kBoolean &&
+         constant->value.boolean();
 }
 
 // --- Lists ---
@@ -126,24 +110,44 @@ absl::StatusOr<const Aggregate*> FindAggregate(absl::string_view name,
 }  // namespace
 
 ScanProgram::ScanProgram(Parts parts)
-    : parts_(std::move(parts)), codec_(*parts_.catalog, *parts_.table, *parts_.index) {}
+    : parts_(std::move(parts)),
+      codec_(*parts_.catalog, *parts_.table, *parts_.index),
+      decoder_(&codec_, parts_.columns) {}
 
 txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContext& context) {
   Fixer fix(&context);
   Parts parts{.catalog = nullptr, .filter = fix(scan.filter)};
   if (!fix.portable()) return nullptr;
-  // Decode only the columns that the filter uses.
-  AttributesOf(*parts.filter).ForEach([&](size_t slot) { parts.columns.push_back(slot); });
-  parts.filter = Rewrite(parts.filter, [&](const ExpressionPtr& part) -> ExpressionPtr {
+  return MakeFilter(scan, *context.catalog, std::move(parts));
+}
+
+ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hints,
+                                              const ExecutionContext& context) {
+  Fixer fix(&context);
+  ExpressionPtr filter = fix(scan.filter);
+  if (filter == nullptr || !fix.portable()) filter = MakeConstant(kBooleanType, Datum(true));
+  if (!fix.portable()) hints.top.reset();
+  Parts parts{.catalog = nullptr, .filter = std::move(filter), .hints = std::move(hints)};
+  return {MakeFilter(scan, *context.catalog, std::move(parts)), fix.portable()};
+}
+
+txn::RowProgramPtr ScanProgram::MakeFilter(const ScanPlan& scan, const Catalog& catalog,
+                                           Parts parts) {
+  // Decode only the columns that the filter and the hints use.
+  const auto renumbered = [&](size_t slot) {
+    const auto place = std::ranges::find(parts.columns, scan.columns[slot]) - parts.columns.begin();
+    if (place == std::ssize(parts.columns)) parts.columns.push_back(scan.columns[slot]);
+    return static_cast<size_t>(place);
+  };
+  parts.filter = Fold(Rewrite(parts.filter, [&](const ExpressionPtr& part) -> ExpressionPtr {
     const auto* const column = As<ColumnRef>(part);
     if (column == nullptr) return nullptr;
-    const auto place = std::lower_bound(parts.columns.begin(), parts.columns.end(), column->slot);
-    return MakeColumnRef(part->type, static_cast<size_t>(place - parts.columns.begin()),
-                         column->name);
-  });
-  parts.filter = Fold(parts.filter);
-  for (size_t& column : parts.columns) column = scan.columns[column];
-  parts.catalog = CatalogOf(*context.catalog, scan.table);
+    return MakeColumnRef(part->type, renumbered(column->slot), column->name);
+  }));
+  if (parts.hints) {
+    for (size_t* const slot : parts.hints->Slots()) *slot = renumbered(*slot);
+  }
+  parts.catalog = CatalogOf(catalog, scan.table);
   parts.table = scan.table;
   parts.index = scan.index;
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
@@ -170,68 +174,11 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionC
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
 }
 
-std::vector<txn::ScannedRow> ScanProgram::Run(std::vector<txn::ScannedRow> rows) const {
-  if (!parts_.sums) {
-    std::erase_if(rows, [this](const txn::ScannedRow& stored) {
-      const absl::StatusOr<std::optional<Row>> row =
-          codec_.Decode(stored.key, stored.value, parts_.columns);
-      if (!row.ok() || !*row) return row.ok();
-      const absl::StatusOr<bool> holds = Holds(*parts_.filter, {.row = &**row});
-      return holds.ok() && !*holds;
-    });
-    return rows;
-  }
-  MemoryBudget memory(kMemoryMax);
-  const ExecutionContext context{.memory = &memory};
-  Groups groups(&parts_.by, &parts_.calls, &context);
-  std::vector<Row> sums;
-  const absl::Status added = Guarded([&]() -> absl::Status {
-    RETURN_IF_ERROR(AddAll(rows, &groups));
-    sums = groups.Save();
-    return absl::OkStatus();
-  });
-  rows.clear();
-  if (!added.ok()) {
-    rows.push_back({.key = {}, .value = WriteError(added)});
-    return rows;
-  }
-  for (const Row& row : sums) rows.push_back({.key = {}, .value = WriteSums(row)});
-  return rows;
-}
-
-absl::Status ScanProgram::AddAll(const std::vector<txn::ScannedRow>& rows, Groups* groups) const {
-  for (const txn::ScannedRow& stored : rows) {
-    ASSIGN_OR_RETURN(const std::optional<Row> row,
-                     codec_.Decode(stored.key, stored.value, parts_.columns));
-    if (!row) continue;
-    if (parts_.filter != nullptr) {
-      ASSIGN_OR_RETURN(const bool holds, Holds(*parts_.filter, {.row = &*row}));
-      if (!holds) continue;
-    }
-    RETURN_IF_ERROR(groups->Add(*row).status());
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<Row> ScanProgram::ReadSums(absl::string_view value) {
-  storage::Decoder in(value);
-  if (in.TakeByte() == 0) {
-    ErrorReport report;
-    for (std::string* text : {&report.sqlstate, &report.message, &report.detail, &report.hint}) {
-      *text = std::string(in.TakeBytes());
-    }
-    report.position = static_cast<int>(in.TakeFixed32());
-    if (in.failed()) return Garbage();
-    return SqlError(std::move(report));
-  }
-  const uint64_t count = in.TakeVarint();
-  Row row;
-  for (uint64_t i = 0; i < count; ++i) {
-    ASSIGN_OR_RETURN(Datum datum, TakeDatum(&in));
-    row.push_back(std::move(datum));
-  }
-  if (in.failed()) return Garbage();
-  return row;
+ScanPassPtr ScanProgram::Begin() const {
+  const Expression* const filter = AlwaysHolds(parts_.filter) ? nullptr : parts_.filter.get();
+  if (parts_.sums) return BeginSumming(&decoder_, filter, &parts_.by, &parts_.calls);
+  if (parts_.hints) return BeginPacking(&decoder_, filter, &*parts_.hints);
+  return BeginFiltering(&decoder_, filter);
 }
 
 // --- Serialization ---
@@ -248,7 +195,10 @@ std::string ScanProgram::ToBytes() const {
   for (const size_t column : parts_.columns) storage::AppendVarint(column, &out);
   Append(ListOf(parts_.filter), &out);
   out.push_back(parts_.sums ? 1 : 0);
-  Append(parts_.by, &out);
+  // Hints take the place of the grouping keys, where a release without hints ignores them.
+  Append(parts_.hints ? ListOf(MakeConstant({TypeId::kBytea}, Datum(parts_.hints->ToBytes())))
+                      : parts_.by,
+         &out);
   storage::AppendVarint(parts_.calls.size(), &out);
   for (const AggregateCallPlan& call : parts_.calls) {
     storage::AppendBytes(call.aggregate->name, &out);
@@ -279,6 +229,11 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
   RETURN_IF_ERROR(Take(&in, &parts.filter));
   parts.sums = in.TakeByte() != 0;
   RETURN_IF_ERROR(Take(&in, &parts.by));
+  if (!parts.sums && !parts.by.empty()) {
+    const auto* const hints = As<Constant>(parts.by.front());
+    if (hints == nullptr || hints->value.kind() != Datum::Kind::kText) return Garbage();
+    ASSIGN_OR_RETURN(parts.hints, ScanHints::Read(hints->value.text(), parts.columns.size()));
+  }
   for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
     const absl::string_view name = in.TakeBytes();
     std::vector<Type> arguments;

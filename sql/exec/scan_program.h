@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "sql/catalog/catalog.h"
 #include "sql/exec/execute.h"
-#include "sql/exec/groups.h"
+#include "sql/exec/scan_hints.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
 #include "txn/calls/row_program.h"
@@ -28,14 +29,19 @@ class ScanProgram final : public txn::RowProgram {
   // null if an expression depends on more than the row.
   static txn::RowProgramPtr Make(const ScanPlan& scan, const ExecutionContext& context);
   static txn::RowProgramPtr Make(const AggregatePlan& sums, const ExecutionContext& context);
+  // Builds a program whose output is packed (scan_passes.h). Nodes of releases without packs ignore
+  // the hints and return plain rows.
+  struct Packing {
+    txn::RowProgramPtr program;
+    bool has_filter = false;  // False if the scan's filter cannot run at the shards.
+  };
+  static Packing MakePacking(const ScanPlan& scan, ScanHints hints,
+                             const ExecutionContext& context);
   // Decodes the output of ToBytes(). Used as ShardServerOptions::programs.
   static absl::StatusOr<txn::RowProgramPtr> Read(absl::string_view bytes);
 
-  std::vector<txn::ScannedRow> Run(std::vector<txn::ScannedRow> rows) const override;
+  std::unique_ptr<Pass> Begin() const override;
   std::string ToBytes() const override;
-
-  // Decodes an aggregation's result row from Run() into the input of Groups::Merge().
-  static absl::StatusOr<Row> ReadSums(absl::string_view value);
 
  private:
   struct Parts {
@@ -47,14 +53,17 @@ class ScanProgram final : public txn::RowProgram {
     bool sums = false;
     std::vector<ExpressionPtr> by = {};
     std::vector<AggregateCallPlan> calls = {};
+    std::optional<ScanHints> hints = {};  // Set if the output is packed.
   };
   explicit ScanProgram(Parts parts);
 
   static absl::StatusOr<Parts> ReadParts(absl::string_view bytes);
-  absl::Status AddAll(const std::vector<txn::ScannedRow>& rows, Groups* groups) const;
+  // Completes `parts`, whose filter and hints refer to the columns of `scan`.
+  static txn::RowProgramPtr MakeFilter(const ScanPlan& scan, const Catalog& catalog, Parts parts);
 
   const Parts parts_;
   const IndexCodec codec_;
+  const RowDecoder decoder_;
 };
 
 }  // namespace sql

@@ -1,25 +1,15 @@
 #include "sql/exec/shard_sums.h"
 
-#include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/scan_passes.h"
 #include "sql/exec/scan_program.h"
 #include "sql/exec/step.h"
 
 namespace sql {
 
 using runtime::Task;
-
-namespace {
-
-constexpr size_t kScansAtOnce = 8;
-// Pages can be large, because their rows do not cross the network.
-constexpr size_t kPageRows = 16 * kBatchRows;
-constexpr size_t kPageBytes = 4 << 20;
-
-}  // namespace
 
 std::unique_ptr<ShardSums> ShardSums::Make(const AggregatePlan* plan, ExecutionContext* context) {
   txn::RowProgramPtr program = ScanProgram::Make(*plan, *context);
@@ -36,28 +26,19 @@ ShardSums::ShardSums(const ScanPlan* scan, txn::RowProgramPtr program, Execution
       spans_(scan, &codec_) {}
 
 Task<absl::StatusOr<std::vector<Row>>> ShardSums::Next() {
-  if (!begun_) {
-    CO_RETURN_IF_ERROR(spans_.AddRanges(On(&context_, nullptr), &ranges_));
-    Unite(&ranges_);
-    ranges_ = context_.rows->CutAtShards(std::move(ranges_));
-    begun_ = true;
+  if (!pages_) {
+    std::vector<txn::KeyRange> ranges;
+    CO_RETURN_IF_ERROR(spans_.AddRanges(On(&context_, nullptr), &ranges));
+    Unite(&ranges);
+    pages_.emplace(context_.rows, std::move(ranges),
+                   ParallelScan::Options{
+                       .program = program_, .lock = scan_.lock, .first_page_rows = kBatchRows});
   }
-  const auto first = ranges_.end() - static_cast<ptrdiff_t>(std::min(ranges_.size(), kScansAtOnce));
-  std::vector<txn::ScanQuery> queries;
-  for (auto range = first; range != ranges_.end(); ++range) {
-    queries.push_back({.range = std::move(*range), .rows_max = kPageRows, .bytes_max = kPageBytes});
-  }
-  ranges_.erase(first, ranges_.end());
+  CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await pages_->Next());
   std::vector<Row> sums;
-  if (queries.empty()) co_return sums;
-  CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                      co_await context_.rows->ScanEach(std::move(queries), scan_.lock, program_));
-  for (txn::ScanPage& page : pages) {
-    if (page.rest) ranges_.push_back(*std::move(page.rest));
-    for (const txn::ScannedRow& row : page.rows) {
-      CO_ASSIGN_OR_RETURN(Row one, ScanProgram::ReadSums(row.value));
-      sums.push_back(std::move(one));
-    }
+  sums.reserve(page.size());
+  for (const txn::ScannedRow& row : page) {
+    CO_ASSIGN_OR_RETURN(sums.emplace_back(), ReadSums(row.value));
   }
   co_return sums;
 }

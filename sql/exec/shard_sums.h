@@ -3,12 +3,14 @@
 #define SQL_EXEC_SHARD_SUMS_H_
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/key_spans.h"
+#include "sql/exec/parallel_scan.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
 #include "txn/calls/row_program.h"
@@ -20,9 +22,8 @@ class ShardSums {
   // Returns null if the aggregation cannot be pushed down. Both arguments must outlive the result.
   static std::unique_ptr<ShardSums> Make(const AggregatePlan* plan, ExecutionContext* context);
 
-  // Returns rows for Groups::Merge(). An empty result does not imply ended().
+  // Returns rows for Groups::Merge(), or none at the end.
   runtime::Task<absl::StatusOr<std::vector<Row>>> Next();
-  bool ended() const { return begun_ && ranges_.empty(); }
 
  private:
   ShardSums(const ScanPlan* scan, txn::RowProgramPtr program, ExecutionContext* context);
@@ -32,8 +33,7 @@ class ShardSums {
   ExecutionContext& context_;
   const IndexCodec codec_;
   const KeySpans spans_;
-  bool begun_ = false;
-  std::vector<txn::KeyRange> ranges_;  // The ranges still to read.
+  std::optional<ParallelScan> pages_;
 };
 
 }  // namespace sql

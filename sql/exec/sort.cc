@@ -1,8 +1,10 @@
 // ORDER BY. With a limit of n rows, at most about 2n rows stay in memory.
+#include <algorithm>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/row_order.h"
+#include "sql/exec/scan_hints.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -46,6 +48,12 @@ Task<absl::Status> SortCursor::ReadAll() {
   CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
   if (limit == 0u) co_return absl::OkStatus();
   if (limit) sorter_.set_limit(*limit);
+  const auto is_column = [](const SortKey& key) {
+    return As<ColumnRef>(key.expression) != nullptr;
+  };
+  if (limit && *limit <= kBatchRows && std::ranges::all_of(plan_.keys, is_column)) {
+    input_->ExpectTop({.order = order_.columns(), .count = *limit});
+  }
   for (;;) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
     if (batch.empty()) break;

@@ -201,6 +201,7 @@ absl::Status IndexCodec::DecodeValue(absl::string_view value, absl::Span<const s
     if (i == slots.size()) break;
     if (table_.columns[i].id != *id || slots[i] == kNone) continue;
     ASSIGN_OR_RETURN((*row)[slots[i]], reader.Take(table_.columns[i].type));
+    if (i + 1 == slots.size() && slots.size() < table_.columns.size()) break;
   }
   return reader.status();
 }
@@ -219,6 +220,39 @@ absl::StatusOr<Key> IndexCodec::RowKey(absl::string_view key, absl::string_view 
   ASSIGN_OR_RETURN(const std::optional<Row> row, Decode(key, value, wanted));
   CHECK(row) << "nothing is interleaved in a secondary index";
   return rows_->MakeKey(row->size(), [&row](size_t i) -> const Datum& { return (*row)[i]; });
+}
+
+// --- RowDecoder ---
+
+RowDecoder::RowDecoder(const IndexCodec* codec, const std::vector<size_t>& wanted)
+    : codec_(*codec), slots_(codec->table_.columns.size(), kNone), defaults_(wanted.size()) {
+  const std::vector<Column>& columns = codec_.table_.columns;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    slots_[wanted[i]] = i;
+    columns_used_ = std::max(columns_used_, wanted[i] + 1);
+    if (codec_.held_[wanted[i]]) defaults_[i] = columns[wanted[i]].missing;
+  }
+  // Integers have a fixed size, and the keys of interleaved rows are longer than their parent's.
+  const auto is_unwanted_integer = [&](const IndexCodec::KeyColumn& key) {
+    return slots_[key.column] == kNone &&
+           RepresentationOf(columns[key.column].type) == Datum::Kind::kInteger;
+  };
+  if (codec_.marks_.empty() && std::ranges::all_of(codec_.key_, is_unwanted_integer)) {
+    plain_key_bytes_ = codec_.KeyOf(Row(columns.size(), Datum(int64_t{0}))).size();
+  }
+}
+
+absl::StatusOr<bool> RowDecoder::Decode(absl::string_view key, absl::string_view value,
+                                        Row* row) const {
+  *row = defaults_;
+  if (key.size() != plain_key_bytes_) {
+    ASSIGN_OR_RETURN(const bool own, codec_.DecodeKey(key, slots_, row));
+    if (!own) return false;
+  }
+  if (columns_used_ > 0) {
+    RETURN_IF_ERROR(codec_.DecodeValue(value, {slots_.data(), columns_used_}, row));
+  }
+  return true;
 }
 
 }  // namespace sql

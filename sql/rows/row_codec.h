@@ -81,6 +81,8 @@ class IndexCodec {
                             const std::optional<Bound>& high) const;
 
  private:
+  friend class RowDecoder;
+
   struct KeyColumn {
     size_t column = 0;
     SortOrder order;
@@ -115,6 +117,26 @@ class IndexCodec {
   std::vector<bool> held_;
   // For a secondary index, the codec of the primary index that it points to.
   std::shared_ptr<const IndexCodec> rows_;
+};
+
+// Decodes the same columns of many entries. It is faster than IndexCodec::Decode(), because it
+// skips the keys and values that hold none of these columns.
+class RowDecoder {
+ public:
+  // `codec` must outlive the decoder. `wanted` is as for IndexCodec::Decode().
+  RowDecoder(const IndexCodec* codec, const std::vector<size_t>& wanted);
+
+  // Overwrites `row`. Returns false if the key belongs to another table.
+  absl::StatusOr<bool> Decode(absl::string_view key, absl::string_view value, Row* row) const;
+
+ private:
+  const IndexCodec& codec_;
+  // For each table column, its position in the row, if it is wanted.
+  std::vector<size_t> slots_;
+  size_t columns_used_ = 0;  // Table columns from this position on are not wanted.
+  Row defaults_;             // The values of columns that an entry does not mention.
+  // A key of this size belongs to the index and need not be decoded. 0 if there is no such size.
+  size_t plain_key_bytes_ = 0;
 };
 
 }  // namespace sql

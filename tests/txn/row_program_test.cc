@@ -27,15 +27,26 @@ class KeepValue final : public RowProgram {
     return std::make_shared<const KeepValue>(std::string(bytes));
   }
 
-  std::vector<ScannedRow> Run(std::vector<ScannedRow> rows) const override {
-    const size_t count = rows.size();
-    std::erase_if(rows, [this](const ScannedRow& row) { return row.value != value_; });
-    rows.push_back({"", absl::StrCat("of ", count)});
-    return rows;
-  }
+  std::unique_ptr<Pass> Begin() const override { return std::make_unique<Keeper>(value_); }
   std::string ToBytes() const override { return value_; }
 
  private:
+  struct Keeper final : Pass {
+    explicit Keeper(std::string value) : wanted(std::move(value)) {}
+    void Add(absl::string_view key, absl::string_view value) override {
+      ++count;
+      if (value == wanted) rows.push_back({Key(key), wanted});
+    }
+    std::vector<ScannedRow> Finish() override {
+      rows.push_back({"", absl::StrCat("of ", count)});
+      return rows;
+    }
+
+    std::string wanted;
+    std::vector<ScannedRow> rows;
+    size_t count = 0;
+  };
+
   const std::string value_;
 };
 

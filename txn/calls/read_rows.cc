@@ -1,11 +1,12 @@
 #include "txn/calls/read_rows.h"
 
-#include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "runtime/executor.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "storage/range_scan.h"
 
 namespace txn {
 namespace {
@@ -16,33 +17,37 @@ constexpr size_t kFewRows = 16;
 // A program ends its page early after this time. An expensive one would otherwise outlast the
 // call's timeout, and keep its thread from other scans.
 constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
-constexpr size_t kSampleRows = 3;
+// The clock is read after 1, 2, 4, ... rows, and at least once in this number of rows.
+constexpr size_t kRowsPerLook = 64;
 
-// Runs the program on a sample to learn its cost, and then on as many rows as fit into its slice.
-void RunProgram(const RowsWanted& wanted, runtime::Executor* clock, storage::ScanResult* scanned) {
-  std::vector<storage::Row> input = std::exchange(scanned->rows, {});
-  const runtime::MonotonicTime began = clock->Now();
-  size_t done = 0;
-  size_t affordable = kSampleRows;
-  do {
-    std::vector<ScannedRow> rows(std::min(affordable, input.size()) - done);
-    for (ScannedRow& row : rows) {
-      row = {std::move(input[done].key), std::move(input[done].value)};
-      ++done;
-    }
-    for (ScannedRow& row : wanted.program->Run(std::move(rows))) {
-      scanned->rows.push_back({std::move(row.key), {}, std::move(row.value)});
-    }
-    if (done == input.size()) return;
-    const runtime::Duration spent = std::max(clock->Now() - began, runtime::Duration(1));
-    affordable = done * static_cast<size_t>(kProgramSlice / spent);
-  } while (done < affordable);
-  scanned->rest = wanted.scan->range;
-  if (wanted.scan->backward) {
-    scanned->rest->end = storage::KeyAfter(input[done].key);
-  } else {
-    scanned->rest->start = std::move(input[done].key);
+absl::StatusOr<storage::ScanResult> RunProgram(const RowProgram& program, storage::View* view,
+                                               const storage::ScanRequest& request,
+                                               runtime::Executor* clock) {
+  const std::unique_ptr<RowProgram::Pass> pass = program.Begin();
+  const runtime::MonotonicTime end = clock->Now() + kProgramSlice;
+  size_t rows = 0;
+  const auto add = [&](absl::string_view key, Timestamp, absl::string_view value) {
+    pass->Add(key, value);
+    ++rows;
+    const bool look = rows < kRowsPerLook ? std::has_single_bit(rows) : rows % kRowsPerLook == 0;
+    return !look || (clock->Now() < end && !runtime::Interrupted());
+  };
+  ASSIGN_OR_RETURN(storage::ScanResult result, storage::VisitRows(view, request, add));
+  for (const storage::Row& large : std::exchange(result.rows, {}))
+    pass->Add(large.key, large.value);
+  for (ScannedRow& row : pass->Finish()) {
+    result.rows.push_back({std::move(row.key), {}, std::move(row.value)});
   }
+  RETURN_IF_ERROR(runtime::CheckInterrupt());  // The program may have stopped early.
+  return result;
+}
+
+absl::StatusOr<storage::ScanResult> ScanNow(ShardRead* read, const ScanQuery& query,
+                                            const RowProgram* program, runtime::Executor* clock) {
+  const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
+  if (program == nullptr) return read->Scan(query.range, {order, query.rows_max, query.bytes_max});
+  return RunProgram(*program, &read->view(),
+                    {query.range, read->at(), order, query.rows_max, query.bytes_max}, clock);
 }
 
 absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted,
@@ -52,16 +57,7 @@ absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted,
     ASSIGN_OR_RETURN(found.cells, read->Get(wanted.get));
   }
   if (wanted.scan) {
-    ASSIGN_OR_RETURN(found.scanned,
-                     read->Scan(wanted.scan->range,
-                                {.order = wanted.scan->backward ? storage::ScanOrder::kReverse
-                                                                : storage::ScanOrder::kForward,
-                                 .rows_max = wanted.scan->rows_max,
-                                 .bytes_max = wanted.scan->bytes_max}));
-    if (wanted.program != nullptr) {
-      RunProgram(wanted, clock, &found.scanned);
-      RETURN_IF_ERROR(runtime::CheckInterrupt());  // The program may have stopped early.
-    }
+    ASSIGN_OR_RETURN(found.scanned, ScanNow(read, *wanted.scan, wanted.program.get(), clock));
   }
   return found;
 }

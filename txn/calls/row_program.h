@@ -20,11 +20,27 @@ namespace txn {
 
 class RowProgram {
  public:
+  // One run over consecutive rows, on one thread. The program must outlive it.
+  class Pass {
+   public:
+    virtual ~Pass() = default;
+    // The bytes are valid only during the call.
+    virtual void Add(absl::string_view key, absl::string_view value) = 0;
+    // Returns the output, in which errors are encoded too.
+    virtual std::vector<ScannedRow> Finish() = 0;
+  };
+
   virtual ~RowProgram() = default;
 
-  // Transforms a batch of consecutive rows. Errors are encoded in the returned rows.
-  virtual std::vector<ScannedRow> Run(std::vector<ScannedRow> rows) const = 0;
+  virtual std::unique_ptr<Pass> Begin() const = 0;
   virtual std::string ToBytes() const = 0;
+
+  // Makes one pass over rows that were already fetched.
+  std::vector<ScannedRow> Run(const std::vector<ScannedRow>& rows) const {
+    const std::unique_ptr<Pass> pass = Begin();
+    for (const ScannedRow& row : rows) pass->Add(row.key, row.value);
+    return pass->Finish();
+  }
 };
 using RowProgramPtr = std::shared_ptr<const RowProgram>;
 

@@ -44,6 +44,9 @@ class ReadWrite final : public Transaction {
 
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) override;
+  runtime::Task<absl::StatusOr<std::vector<ScanPage>>> ScanWith(std::vector<ScanQuery> queries,
+                                                                LockMode mode,
+                                                                RowProgramPtr program) override;
   runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
                                                            LockMode mode) override;

@@ -29,6 +29,10 @@ namespace {
 
 using runtime::Now;
 
+// A page of a program takes much longer than other reads. Hedging it as early would run most pages
+// on several replicas.
+constexpr int kProgramPatience = 10;
+
 // Whether the leader is installing a large commit. Reads wait for that as long as it takes.
 bool MeetsInstall(const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
@@ -180,6 +184,8 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candidates candidates,
                                                         MonotonicTime deadline) {
   runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  const Duration patience =
+      options_.hedge_after * (read.wanted.program != nullptr ? kProgramPatience : 1);
   Race race{.read = std::move(read)};
   runtime::TaskScope scope(Executor::Current(), cancel);
   size_t next = 0;
@@ -193,7 +199,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
     if (race.running == 0) break;
     race.changed.Reset();
     const absl::Status waited =
-        more ? co_await runtime::WithTimeout(options_.hedge_after, WaitFor(&race.changed))
+        more ? co_await runtime::WithTimeout(patience, WaitFor(&race.changed))
              : co_await race.changed.Wait();
     if (more && absl::IsDeadlineExceeded(waited) && !race.won) {
       ++race.running;
@@ -251,7 +257,9 @@ void ReplicaCaller::Learn(const ReplicaRead& read, NodeId node, MonotonicTime as
   const MonotonicTime now = Now();
   const std::optional<Refusal> refusal = RefusalOf(rows.status());
   if (!rows.ok() && !refusal) return nearest_.Silent(node, now);
-  if (read.wait_max == Duration(0) || rows.ok()) nearest_.Answered(node, now - asked, now);
+  // The time that a program has run says nothing about the distance.
+  if (rows.ok() ? read.wanted.program == nullptr : read.wait_max == Duration(0))
+    nearest_.Answered(node, now - asked, now);
   leaders_.Learn(read.group, rows.ok() ? rows->leader : refusal->leader);
   Timestamp safe = Timestamp::Min();
   if (rows.ok()) safe = rows->safe_time;

@@ -30,6 +30,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
+#include "txn/calls/row_program.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/rows.h"
 #include "txn/kernel/transaction_id.h"
@@ -58,6 +59,11 @@ class Transaction {
   virtual runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) = 0;
   // Returns one page of a range. Locks all keys from the scan's start up to `rest`, including gaps.
   virtual runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) = 0;
+  // Like Scan() for each query, but the pages hold the output of `program` for the rows of at most
+  // one shard. Where the transaction has not written, the program runs at the shards, for all
+  // queries at once. This takes up to three round trips, so it pays only for large pages.
+  virtual runtime::Task<absl::StatusOr<std::vector<ScanPage>>> ScanWith(
+      std::vector<ScanQuery> queries, LockMode mode, RowProgramPtr program) = 0;
 
   // Returns which keys exist, and keeps the answer true. Others may still update an existing row.
   virtual runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) = 0;
