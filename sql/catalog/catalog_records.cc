@@ -105,6 +105,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   }
   for (const size_t column : index.include) out->add_include(table.columns[column].id.value());
   out->set_constraint(index.constraint);
+  out->set_inverted(index.inverted);
   out->set_predicate_text(index.predicate_text);
   out->set_deferral(static_cast<uint32_t>(index.deferral));
   out->set_oid(index.oid);
@@ -265,7 +266,8 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .columns = {},
               .constraint = in.constraint(),
               .predicate_text = in.predicate_text(),
-              .oid = in.oid()};
+              .oid = in.oid(),
+              .inverted = in.inverted()};
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));

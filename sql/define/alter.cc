@@ -10,6 +10,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
+#include "sql/define/storage_hints.h"
 #include "sql/define/texts.h"
 
 namespace sql::define {
@@ -84,7 +85,13 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
   for (const Check& check : table->checks) {
     RETURN_IF_ERROR(StoreExpression(editor, check.text, table, kBooleanType).status());
   }
-  for (Index& index : table->indexes) RETURN_IF_ERROR(DefinePredicate(editor, *table, &index));
+  for (Index& index : table->indexes) {
+    RETURN_IF_ERROR(DefinePredicate(editor, *table, &index));
+    if (!index.inverted) continue;
+    for (const IndexColumn& key : index.columns) {
+      RETURN_IF_ERROR(CheckInvertedClass(key.operator_class, table->columns[key.column].type));
+    }
+  }
   for (const Table* other : editor.DatabaseObjects()) {
     for (const ForeignKey& key : other->foreign_keys) {
       if (other != table && key.referenced_table != table->id) continue;

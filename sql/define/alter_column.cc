@@ -155,7 +155,7 @@ absl::Status AdaptToType(size_t position, Table* table, Editor* editor) {
     for (const IndexColumn& key : index.columns) {
       if (key.column != position) continue;
       RETURN_IF_ERROR(CheckKeyType(column.type));
-      if (key.operator_class.empty()) continue;
+      if (index.inverted || key.operator_class.empty()) continue;
       RETURN_IF_ERROR(CheckOperatorClass(key.operator_class, column.type));
     }
   }

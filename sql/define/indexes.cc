@@ -115,6 +115,10 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::strin
   return table->columns.size() - 1;
 }
 
+absl::Status NotForGin(absl::string_view feature) {
+  return Error(sqlstate::kFeatureNotSupported, "access method \"gin\" does not support ", feature);
+}
+
 absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& written, Table* table,
                             Index* index) {
   ASSIGN_OR_RETURN(const size_t column,
@@ -123,7 +127,11 @@ absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& wri
                        : AddIndexExpression(editor, written.expression_text, table));
   const Type& type = table->columns[column].type;
   if (written.collated) RETURN_IF_ERROR(CheckCollatable(type));
-  if (!written.operator_class.empty()) {
+  if (index->inverted) {
+    if (written.descending) return NotForGin("ASC/DESC options");
+    if (written.nulls_first.has_value()) return NotForGin("NULLS FIRST/LAST options");
+    RETURN_IF_ERROR(CheckInvertedClass(written.operator_class, type));
+  } else if (!written.operator_class.empty()) {
     RETURN_IF_ERROR(CheckOperatorClass(written.operator_class, type));
   }
   if (HasKeyColumn(*index, column)) return absl::OkStatus();  // A repetition changes no order.
@@ -286,13 +294,19 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   }
   const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
-  RETURN_IF_ERROR(CheckIndexHints(written.storage));
+  if (written.inverted && written.unique) return NotForGin("unique indexes");
+  if (written.inverted && !written.include.empty()) return NotForGin("included columns");
+  RETURN_IF_ERROR(CheckIndexHints(written.storage, written.inverted));
   for (const syntax::StorageParameter& hint : written.storage) {
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }
 
   Table* const table = editor->Edit(found.table->id);
-  Index index{.id = {}, .name = written.name, .unique = written.unique, .columns = {}};
+  Index index{.id = {},
+              .name = written.name,
+              .unique = written.unique,
+              .columns = {},
+              .inverted = written.inverted};
   for (const syntax::ColumnOrder& column : written.columns) {
     RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
   }

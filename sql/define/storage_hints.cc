@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -61,6 +62,11 @@ constexpr Hint kIndexHints[] = {
     {"fillfactor", HintKind::kInteger, 10, 100},
     {"deduplicate_items", HintKind::kBoolean},
     {"vacuum_cleanup_index_scale_factor", HintKind::kReal, 0, 1e10},
+};
+
+constexpr Hint kInvertedIndexHints[] = {
+    {"fastupdate", HintKind::kBoolean},
+    {"gin_pending_list_limit", HintKind::kInteger, 64},
 };
 
 const Hint* FindHint(absl::Span<const Hint> hints, absl::string_view name) {
@@ -128,9 +134,12 @@ absl::Status CheckTableHint(const syntax::StorageParameter& parameter) {
   return CheckHint(hint, parameter);
 }
 
-absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters) {
+absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters,
+                             bool inverted) {
   for (const syntax::StorageParameter& parameter : parameters) {
-    RETURN_IF_ERROR(CheckHint(FindHint(kIndexHints, parameter.name), parameter));
+    const Hint* const hint = inverted ? FindHint(kInvertedIndexHints, parameter.name)
+                                      : FindHint(kIndexHints, parameter.name);
+    RETURN_IF_ERROR(CheckHint(hint, parameter));
   }
   return absl::OkStatus();
 }
@@ -146,6 +155,25 @@ absl::Status CheckOperatorClass(absl::string_view name, const Type& type) {
   return SqlError(sqlstate::kDatatypeMismatch,
                   absl::StrCat("operator class \"", name, "\" does not accept data type ",
                                TypeName(PlainTypeOf(type))));
+}
+
+absl::Status CheckInvertedClass(absl::string_view name, const Type& type) {
+  const Type base = BaseTypeOf(type);
+  if (name.empty()) {
+    if (base.array || base == kJsonbType) return absl::OkStatus();
+    return SqlError(sqlstate::kUndefinedObject,
+                    absl::StrCat("data type ", TypeName(type),
+                                 R"( has no default operator class for access method "gin")"));
+  }
+  if (name != "array_ops" && name != "jsonb_ops" && name != "jsonb_path_ops") {
+    return SqlError(
+        sqlstate::kUndefinedObject,
+        absl::StrCat("operator class \"", name, R"(" does not exist for access method "gin")"));
+  }
+  if (name == "array_ops" ? base.array : base == kJsonbType) return absl::OkStatus();
+  return SqlError(
+      sqlstate::kDatatypeMismatch,
+      absl::StrCat("operator class \"", name, "\" does not accept data type ", TypeName(type)));
 }
 
 absl::Status CheckCollatable(const Type& type) {

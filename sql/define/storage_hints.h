@@ -14,10 +14,13 @@ namespace sql {
 
 // Fails with 22023 if the parameter is unknown or its value is invalid.
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter);
-absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters);
+absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters,
+                             bool inverted = false);
 
 // Fails with 42704 for an unknown operator class, and with 42804 if it is for another type.
 absl::Status CheckOperatorClass(absl::string_view name, const Type& type);
+// The same for an inverted index. An empty `name` means the type's default class.
+absl::Status CheckInvertedClass(absl::string_view name, const Type& type);
 // Fails with 42804 if the type does not support COLLATE.
 absl::Status CheckCollatable(const Type& type);
 

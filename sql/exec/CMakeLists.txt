@@ -12,6 +12,7 @@ add_floor(
           write/modify_insert.cc write/modify_update.cc write/on_conflict.cc
           write/pending_checks.cc write/table_writer.cc
           long_scan.cc parallel_scan.cc scan_hints.cc scan_passes.cc
+          inverted_scan.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map
            absl::flat_hash_set)

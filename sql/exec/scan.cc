@@ -5,6 +5,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/index_reader.h"
+#include "sql/exec/inverted_scan.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/long_scan.h"
 #include "sql/exec/step.h"
@@ -145,6 +146,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
 }  // namespace
 
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
+  if (node.index->inverted) return OpenInvertedScan(node, context);
   return std::make_unique<ScanCursor>(&node, context);
 }
 

@@ -193,7 +193,8 @@ std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& 
       "CREATE ", index.unique || index.constraint ? "UNIQUE " : "", "INDEX ",
       QuoteIdentifier(index.name), " ON ",
       pretty ? ShownName(catalog, CatalogObject{.table = &table}) : NameWithSchema(table),
-      " USING btree (", absl::StrJoin(parts, ", "), ")", IncludeClause(table, index),
+      index.inverted ? " USING gin (" : " USING btree (", absl::StrJoin(parts, ", "), ")",
+      IncludeClause(table, index),
       index.partial() ? " WHERE " + ConditionText(catalog, index.predicate_text, pretty) : "");
 }
 

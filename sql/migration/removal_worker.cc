@@ -64,7 +64,8 @@ Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed) {
   const Catalog catalog(0, removed.tables);
   const Table& table = *catalog.FindTable(removed.table);
   const IndexCodec codec(catalog, table, *table.FindIndex(removed.index));
-  co_return co_await RemoveRange(gateway, codec.All(), table.interleave_in ? &codec : nullptr);
+  const bool shares_range = table.interleave_in && removed.index == table.primary().id;
+  co_return co_await RemoveRange(gateway, codec.All(), shares_range ? &codec : nullptr);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/row_job.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/rows/inverted_codec.h"
 #include "sql/types/internal_error.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
@@ -205,6 +206,15 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* ent
   for (const auto& [index, index_rows, codec] : outputs_) {
     ASSIGN_OR_RETURN(const bool included, index_rows.Complete(row));
     if (!included) continue;
+    if (index->inverted) {
+      // A rewrite moves the row to its first output, the new primary index.
+      const txn::Key row_key = rewrite_ ? outputs_.front().codec.KeyOf(*row) : source;
+      for (txn::Key& key : InvertedCodec(table_, *index).KeysOf(*row, row_key)) {
+        if (!ledger_.empty()) storage::AppendBytes(key, &listed);
+        entries->push_back({.stored = {std::move(key), ""}});
+      }
+      continue;
+    }
     Entry& entry = entries->emplace_back(Entry{.stored = codec.Encode(*row)});
     if (!ledger_.empty()) storage::AppendBytes(entry.stored.key, &listed);
     if (!index->unique && !index->deferrable()) continue;

@@ -122,7 +122,12 @@ class PathChooser {
     for (size_t i = 0; i < request.conditions.size(); ++i) {
       AddKeyTests(request.table, request.conditions[i], i, &tests_);
       read_.AddAll(AttributesOf(*request.conditions[i]));
-      selectivity_ *= SelectivityOf(request.conditions[i]);
+      const auto searches = [&](const Index& index) {
+        return index.inverted && InvertedSpanFor(request.table, index, request.conditions[i]);
+      };
+      selectivity_ *= std::ranges::any_of(request.table.table->indexes, searches)
+                          ? kEqualSelectivity
+                          : SelectivityOf(request.conditions[i]);
     }
     read_.AddAll(request.wanted);
   }
@@ -131,9 +136,9 @@ class PathChooser {
     std::optional<AccessPath> best;
     for (const Index& index : request_.table.table->indexes) {
       if (index.partial() && !HasAllRows(index)) continue;
-      AddExpressionTests(index);
-      AccessPath path = PathOf(index);
-      if (!best.has_value() || path.cost < best->cost) best = std::move(path);
+      if (!index.inverted) AddExpressionTests(index);
+      std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
+      if (path && (!best || path->cost < best->cost)) best = std::move(path);
     }
     return *std::move(best);
   }
@@ -163,6 +168,29 @@ class PathChooser {
         if (condition != request_.conditions[i]) AddKeyTests(table, condition, i, &tests_);
       }
     }
+  }
+
+  // Searches for the first condition that the index can answer. All conditions stay in the filter.
+  std::optional<AccessPath> InvertedPathOf(const Index& index) const {
+    if (request_.for_lookup_join) return std::nullopt;
+    for (const ExpressionPtr& condition : request_.conditions) {
+      std::optional<KeySpan> span = InvertedSpanFor(request_.table, index, condition);
+      if (!span) continue;
+      AccessPath path{.index = &index,
+                      .spans = {*std::move(span)},
+                      .filter = request_.conditions,
+                      .covering = false};
+      path.entries = std::max(1.0, request_.table.rows * kEqualSelectivity);
+      path.rows = std::clamp(request_.table.rows * selectivity_, 1.0, path.entries);
+      path.cost = kLookupCost * (1 + path.entries);
+      if (!request_.order.empty()) {
+        path.cost += kKeepCost * path.rows;
+      } else if (request_.rows_wanted < path.rows) {
+        path.cost *= request_.rows_wanted / path.rows;
+      }
+      return path;
+    }
+    return std::nullopt;
   }
 
   AccessPath PathOf(const Index& index) {

@@ -26,6 +26,7 @@ struct AccessRequest {
   // The preferred order, and how many of the first rows the caller needs.
   std::vector<OrderColumn> order = {};
   double rows_wanted = std::numeric_limits<double>::infinity();
+  bool for_lookup_join = false;  // A lookup join cannot search an inverted index.
 };
 
 struct AccessPath {

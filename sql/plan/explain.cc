@@ -38,6 +38,10 @@ std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
     const Column& column = scan.table->columns[scan.index->columns[place].column];
     return column.is_index_expression() ? column.generated_text : column.name;
   };
+  if (span.search) {
+    return absl::StrCat(name(span.search->column), " ", span.search->operator_name, " ",
+                        ToText(*span.prefix.front()));
+  }
   for (size_t i = 0; i < span.prefix.size(); ++i) {
     const bool array = std::find(span.arrays.begin(), span.arrays.end(), i) != span.arrays.end();
     const std::string value = ToText(*span.prefix[i]);

@@ -357,8 +357,10 @@ JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Rig
   const bool possible = kind == JoinKind::kInner || kind == JoinKind::kLeft ||
                         kind == JoinKind::kSemi || kind == JoinKind::kAnti;
   if (right.scan == nullptr || !possible || conditions.empty()) return way;
-  AccessRequest request{
-      .table = right.scan->table, .conditions = right.conditions, .wanted = wanted};
+  AccessRequest request{.table = right.scan->table,
+                        .conditions = right.conditions,
+                        .wanted = wanted,
+                        .for_lookup_join = true};
   AttributeSet others;
   for (const ExpressionPtr& condition : conditions) {
     AddAttributes(*condition, &others);

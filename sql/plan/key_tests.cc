@@ -1,8 +1,12 @@
 #include "sql/plan/key_tests.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
+
+#include "sql/plan/implication.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -98,7 +102,53 @@ void AddMembershipTest(const TableColumns& table, const ExpressionPtr& operand,
   tests->push_back({.column = *column, .values = values, .condition = number});
 }
 
+// Whether the operator belongs to the operator class of a column of an inverted index.
+bool CanSearch(const Table& table, const IndexColumn& column, absl::string_view operator_name) {
+  if (operator_name == "@>") return true;
+  if (BaseTypeOf(table.columns[column.column].type).array) {
+    return operator_name == "<@" || operator_name == "&&" || operator_name == "=";
+  }
+  return column.operator_class != "jsonb_path_ops" &&
+         (operator_name == "?" || operator_name == "?|" || operator_name == "?&");
+}
+
+// Whether `operand` is the table's column, or the index expression that this column stands for.
+bool IsIndexedValue(const TableColumns& table, const Index& index, size_t column,
+                    const ExpressionPtr& operand) {
+  if (ColumnOf(table, operand) == column) return true;
+  return table.rules != nullptr &&
+         std::ranges::any_of(table.rules->Of(index).expressions, [&](const ComputedColumn& key) {
+           return key.column == column &&
+                  AlikeButForType(*operand, *OnAttributes(key.value, table.first));
+         });
+}
+
+// Returns the operator of an inverted index that holds with its operands swapped, or "".
+std::string CommutatorOf(const std::string& name) {
+  if (name == "@>") return "<@";
+  if (name == "<@") return "@>";
+  return name == "&&" || name == "=" ? name : "";
+}
+
 }  // namespace
+
+std::optional<KeySpan> InvertedSpanFor(const TableColumns& table, const Index& index,
+                                       const ExpressionPtr& condition) {
+  const Call* const call = As<Call>(condition);
+  if (call == nullptr || call->arguments.size() != 2) return std::nullopt;
+  for (const size_t side : {0, 1}) {
+    const std::string name = side == 0 ? call->function->name : CommutatorOf(call->function->name);
+    const ExpressionPtr& value = call->arguments[1 - side];
+    for (size_t i = 0; i < index.columns.size(); ++i) {
+      if (CanSearch(*table.table, index.columns[i], name) &&
+          IsIndexedValue(table, index, index.columns[i].column, call->arguments[side]) &&
+          IsKnown(table, value)) {
+        return KeySpan{.prefix = {value}, .search = KeySpan::Search{i, name}};
+      }
+    }
+  }
+  return std::nullopt;
+}
 
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests) {

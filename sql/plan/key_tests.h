@@ -3,12 +3,14 @@
 #define SQL_PLAN_KEY_TESTS_H_
 
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "sql/catalog/table.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/plan.h"
 #include "sql/plan/table_rules.h"
 
 namespace sql {
@@ -40,6 +42,10 @@ struct TableColumns {
 // Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests);
+
+// Returns the span in which an inverted index has the rows for `condition`, if it can answer it.
+std::optional<KeySpan> InvertedSpanFor(const TableColumns& table, const Index& index,
+                                       const ExpressionPtr& condition);
 
 // Returns the comparison that holds with its operands swapped.
 Comparison Mirrored(Comparison comparison);

@@ -56,7 +56,8 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
     plan.spans.push_back({.prefix = Lower(span.prefix, outer),
                           .arrays = span.arrays,
                           .low = lower(span.low),
-                          .high = lower(span.high)});
+                          .high = lower(span.high),
+                          .search = span.search});
   }
   if (!path.filter.empty()) plan.filter = MakeAnd(Lower(path.filter, layout));
   return plan;

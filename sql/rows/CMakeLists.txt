@@ -7,5 +7,6 @@ add_floor(
     row_codec.cc
     row_family.cc
     nested_key.cc
+          inverted_codec.cc
   FLOORS storage sql/types sql/catalog
   PACKAGES absl::status absl::statusor absl::strings)

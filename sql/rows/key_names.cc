@@ -84,6 +84,7 @@ KeyParts Read(const Catalog& catalog, absl::string_view key) {
     if (index == nullptr) break;
     const bool is_row = index == &table->primary();
     parts.owner = is_row ? table->name : absl::StrCat("index ", index->name);
+    if (index->inverted) break;  // Its terms are hashes.
     if (!TakeValues(*table, *index, first, &key, &parts) || !is_row || key.empty()) break;
     first = index->columns.size();
     table = catalog.FindTable(TableOf(key));

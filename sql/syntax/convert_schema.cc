@@ -108,7 +108,9 @@ absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& written,
                     .unique = written.unique != 0,
                     .if_not_exists = written.if_not_exists != 0,
                     .position = conversion->At(written.relation->location)};
-  if (const absl::string_view method = written.access_method; method != "btree") {
+  const absl::string_view method = written.access_method;
+  index.inverted = method == "gin";
+  if (method != "btree" && !index.inverted) {
     return NotSupported(absl::StrCat("the index method ", method), index.position);
   }
   ASSIGN_OR_RETURN(index.predicate_text, ToExpressionText(written.where_clause, conversion));

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
+#include "sql/rows/inverted_codec.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -71,6 +72,10 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
   Row after_place;
   ASSIGN_OR_RETURN(const Row* const before, part.rows.Completed(change.before, &before_place));
   ASSIGN_OR_RETURN(const Row* const after, part.rows.Completed(change.after, &after_place));
+  if (part.index->inverted) {
+    AddInvertedEntries(part, change, {before, after}, entries);
+    return absl::OkStatus();
+  }
   if (after != nullptr) {
     entry.added = part.codec.Encode(*after);
     entry.is_checked = IsUniqueIn(part, *after);
@@ -84,6 +89,23 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
   }
   entries->push_back(std::move(entry));
   return absl::OkStatus();
+}
+
+void TableWriter::AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
+                                     std::vector<Entry>* entries) const {
+  const InvertedCodec codec(table_, *part.index);
+  const auto keys_of = [&](const Row* row) {
+    return row != nullptr ? codec.KeysOf(*row, KeyOf(*row)) : std::vector<txn::Key>();
+  };
+  const std::vector<txn::Key> before = keys_of(rows.before), after = keys_of(rows.after);
+  for (const txn::Key& key : before) {
+    if (std::ranges::binary_search(after, key)) continue;
+    entries->push_back({.part = &part, .change = &change, .removed = key});
+  }
+  for (const txn::Key& key : after) {
+    if (std::ranges::binary_search(before, key)) continue;
+    entries->push_back({.part = &part, .change = &change, .added = StoredRow{key, ""}});
+  }
 }
 
 Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {

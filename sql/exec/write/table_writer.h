@@ -83,6 +83,9 @@ class TableWriter {
   static bool IsUniqueIn(const Part& part, const Row& row);
   static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
   absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
+  // `rows` are the rows of `change` with the index's expressions, or null where it has no entries.
+  void AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
+                          std::vector<Entry>* entries) const;
 
   // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
   runtime::Task<absl::Status> CheckAsRange(Part* part, std::vector<Entry>* entries);
