@@ -16,6 +16,24 @@ struct SystemViewColumns {
   absl::string_view columns;
 };
 
+// The columns that several views share.
+inline constexpr absl::string_view kTableStatisticsColumns =
+    "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, "
+    "idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8, "
+    "n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, n_ins_since_vacuum int8, "
+    "last_vacuum timestamptz, last_autovacuum timestamptz, last_analyze timestamptz, "
+    "last_autoanalyze timestamptz, vacuum_count int8, autovacuum_count int8, analyze_count int8, "
+    "autoanalyze_count int8";
+inline constexpr absl::string_view kIndexStatisticsColumns =
+    "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, idx_scan int8, "
+    "idx_tup_read int8, idx_tup_fetch int8";
+inline constexpr absl::string_view kIndexReadColumns =
+    "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, idx_blks_read "
+    "int8, idx_blks_hit int8";
+inline constexpr absl::string_view kTablePrivilegeColumns =
+    "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+    "privilege_type text, is_grantable text, with_hierarchy text";
+
 inline constexpr SystemViewColumns kSystemViewColumns[] = {
     {1247, "pg_catalog", "pg_type",
      "oid oid, typname name, typnamespace oid, typowner oid, typlen int2, typbyval bool, "
@@ -376,6 +394,18 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
      "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
      "tidx_blks_read int8, tidx_blks_hit int8"},
+    {12052, "pg_catalog", "pg_statio_all_indexes", kIndexReadColumns},
+    {12053, "pg_catalog", "pg_statio_user_indexes", kIndexReadColumns},
+    {12054, "pg_catalog", "pg_stat_all_tables", kTableStatisticsColumns},
+    {12055, "pg_catalog", "pg_stat_user_tables", kTableStatisticsColumns},
+    {12056, "pg_catalog", "pg_stat_all_indexes", kIndexStatisticsColumns},
+    {12057, "pg_catalog", "pg_stat_user_indexes", kIndexStatisticsColumns},
+    {12058, "pg_catalog", "pg_stat_user_functions",
+     "funcid oid, schemaname name, funcname name, calls int8, total_time float8, self_time float8"},
+    {12059, "pg_catalog", "pg_timezone_names",
+     "name text, abbrev text, utc_offset interval, is_dst bool"},
+    {12060, "information_schema", "table_privileges", kTablePrivilegeColumns},
+    {12061, "information_schema", "role_table_grants", kTablePrivilegeColumns},
     {15001, "isochron", "nodes",
      "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8"},
@@ -402,7 +432,7 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "interval, coordinator int8, query text"},
     {15008, "isochron", "sessions",
      "node int8, session int4, user_name text, application_name text, client_address text, "
-     "state text, since timestamptz, query text, transaction text"},
+     "state text, since timestamptz, query text, transaction text, database text"},
     {15009, "isochron", "settings", "name text, setting text, description text"},
     {15011, "isochron", "placements",
      "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "

@@ -36,6 +36,7 @@ std::string EncodeAdvisoryQueue(const AdvisoryQueue& queue) {
     storage::AppendFixed32(static_cast<uint32_t>(request.process_id), &bytes);
     storage::AppendVarint(request.shared ? 1 : 0, &bytes);
     storage::AppendVarint(request.granted ? 1 : 0, &bytes);
+    storage::AppendFixed32(request.node, &bytes);
   }
   return bytes;
 }
@@ -49,7 +50,8 @@ absl::StatusOr<AdvisoryQueue> DecodeAdvisoryQueue(absl::string_view bytes) {
                      .number = record.TakeVarint(),
                      .process_id = static_cast<int32_t>(record.TakeFixed32()),
                      .shared = record.TakeVarint() != 0,
-                     .granted = record.TakeVarint() != 0});
+                     .granted = record.TakeVarint() != 0,
+                     .node = record.TakeFixed32()});
   }
   RETURN_IF_ERROR(record.Finish("the queue of an advisory lock"));
   return queue;
@@ -68,21 +70,34 @@ AdvisoryQueue BlockersOf(const AdvisoryRequest& request, const AdvisoryQueue& qu
   return blockers;
 }
 
-bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues) {
-  std::map<std::pair<uint64_t, int32_t>, AdvisoryQueue> waits_for;  // By session.
+bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues,
+                    RowLockWaits row_waits) {
+  // A restarted node reuses process ids, so only the requests under its newest lease count.
+  std::map<uint32_t, AdvisoryRequest> newest;
+  for (const auto& [key, queue] : queues) {
+    for (const AdvisoryRequest& each : queue) newest[each.node] = std::max(newest[each.node], each);
+  }
+  const auto is_live = [&](const AdvisoryRequest& each) {
+    return each.lease == newest[each.node].lease;
+  };
+  const auto session_of = [](const AdvisoryRequest& each) {
+    return NodeAndProcess(each.node, each.process_id);
+  };
+  RowLockWaits waits_for = std::move(row_waits);
   for (const auto& [key, queue] : queues) {
     for (const AdvisoryRequest& waiter : queue) {
-      if (waiter.granted || waiter > request) continue;
-      waits_for[{waiter.lease, waiter.process_id}] = BlockersOf(waiter, queue);
+      if (waiter.granted || waiter > request || !is_live(waiter)) continue;
+      for (const AdvisoryRequest& blocker : BlockersOf(waiter, queue)) {
+        if (is_live(blocker)) waits_for.emplace(session_of(waiter), session_of(blocker));
+      }
     }
   }
-  for (AdvisoryQueue reached = {request}; !reached.empty();) {
-    const auto edges = waits_for.extract({reached.back().lease, reached.back().process_id});
+  for (std::vector<NodeAndProcess> reached = {session_of(request)}; !reached.empty();) {
+    const NodeAndProcess waiter = reached.back();
     reached.pop_back();
-    if (edges.empty()) continue;
-    for (const AdvisoryRequest& blocker : edges.mapped()) {
-      if (blocker.SameSession(request)) return true;
-      reached.push_back(blocker);
+    while (const auto edge = waits_for.extract(waiter)) {
+      if (edge.mapped() == session_of(request)) return true;
+      reached.push_back(edge.mapped());
     }
   }
   return false;

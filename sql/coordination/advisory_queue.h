@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -31,6 +32,7 @@ struct AdvisoryRequest {
   int32_t process_id = 0;
   bool shared = false;
   bool granted = false;
+  uint32_t node = 0;
 
   bool Is(const AdvisoryRequest& other) const {
     return lease == other.lease && number == other.number;
@@ -53,9 +55,14 @@ absl::StatusOr<AdvisoryQueue> DecodeAdvisoryQueue(absl::string_view bytes);
 // waiters. A session that already holds the lock in the other mode goes before the waiters.
 AdvisoryQueue BlockersOf(const AdvisoryRequest& request, const AdvisoryQueue& queue);
 
+// Maps each session that waits for a row lock to the sessions that it waits for.
+using NodeAndProcess = std::pair<int64_t, int64_t>;
+using RowLockWaits = std::multimap<NodeAndProcess, NodeAndProcess>;
+
 // Whether `request` is the latest request in a cycle of waiting sessions. Each cycle has exactly
 // one such request, so only one session has to give up.
-bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues);
+bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues,
+                    RowLockWaits row_waits = {});
 
 }  // namespace sql
 

@@ -1,4 +1,4 @@
-// Coordination: a node's sequences and advisory locks, which the sessions of all its loops share.
+// Coordination: a node's sequences, advisory locks and notifications, which all its sessions share.
 //
 // Place:       one per node, created and closed on the gateway's loop. The constructor's arguments
 //              must outlive it, and all sessions must end before Close().
@@ -7,6 +7,7 @@
 
 #include "runtime/task.h"
 #include "sql/coordination/advisory_locks.h"
+#include "sql/coordination/notification_log.h"
 #include "sql/coordination/sequences.h"
 
 namespace sql {
@@ -14,19 +15,24 @@ namespace sql {
 class Coordination {
  public:
   Coordination(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway)
-      : sequences_(world, truetime, gateway), advisory_locks_(world, truetime, gateway) {}
+      : sequences_(world, truetime, gateway),
+        advisory_locks_(world, truetime, gateway),
+        notifications_(gateway) {}
 
   runtime::Task<void> Close() {
     co_await sequences_.Close();
     co_await advisory_locks_.Close();
+    co_await notifications_.Close();
   }
 
   Sequences& sequences() { return sequences_; }
   AdvisoryLocks& advisory_locks() { return advisory_locks_; }
+  NotificationLog& notifications() { return notifications_; }
 
  private:
   Sequences sequences_;
   AdvisoryLocks advisory_locks_;
+  NotificationLog notifications_;
 };
 
 }  // namespace sql

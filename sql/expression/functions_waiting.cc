@@ -1,5 +1,5 @@
-// The signatures of the functions on sequences, advisory locks and sizes. They read or write stored
-// rows, so the session runs them (sql/session/waiting_calls.h).
+// The signatures of the functions on sequences, advisory locks, large objects and sizes. They read
+// or write stored rows, so the session runs them (sql/session/waiting_calls.h).
 #include "absl/strings/str_cat.h"
 #include "sql/expression/registry.h"
 #include "sql/types/error.h"
@@ -41,6 +41,26 @@ constexpr FunctionEntry kWaitingFunctions[] = {
     {"pg_advisory_unlock_shared(int8) bool", NeedsSession, kWaits},
     {"pg_advisory_unlock_shared(int4, int4) bool", NeedsSession, kWaits},
     {"pg_advisory_unlock_all() void", NeedsSession, kWaits},
+
+    {"pg_notify(text, text) void", NeedsSession, kWaits | kTakesNulls},
+
+    {"lo_creat(int4) oid", NeedsSession, kWaits},
+    {"lo_create(oid) oid", NeedsSession, kWaits},
+    {"lo_from_bytea(oid, bytea) oid", NeedsSession, kWaits},
+    {"lo_get(oid) bytea", NeedsSession, kWaits},
+    {"lo_get(oid, int8, int4) bytea", NeedsSession, kWaits},
+    {"lo_put(oid, int8, bytea) void", NeedsSession, kWaits},
+    {"lo_unlink(oid) int4", NeedsSession, kWaits},
+    {"lo_open(oid, int4) int4", NeedsSession, kWaits},
+    {"lo_close(int4) int4", NeedsSession, kWaits},
+    {"loread(int4, int4) bytea", NeedsSession, kWaits},
+    {"lowrite(int4, bytea) int4", NeedsSession, kWaits},
+    {"lo_lseek(int4, int4, int4) int4", NeedsSession, kWaits},
+    {"lo_lseek64(int4, int8, int4) int8", NeedsSession, kWaits},
+    {"lo_tell(int4) int4", NeedsSession, kWaits},
+    {"lo_tell64(int4) int8", NeedsSession, kWaits},
+    {"lo_truncate(int4, int4) int4", NeedsSession, kWaits},
+    {"lo_truncate64(int4, int8) int4", NeedsSession, kWaits},
 
     {"pg_cancel_backend(int4) bool", NeedsSession, kWaits},
     {"pg_terminate_backend(int4) bool", NeedsSession, kWaits},

@@ -232,7 +232,9 @@ absl::Status Migration::RecordRemovals(const SchemaStep& step) {
     const Table* const old = step.before->FindTable(id);
     if (old == nullptr) continue;
     std::vector<IndexId> gone;
-    if (old->sequence && object == nullptr) gone.push_back(kNoIndex);
+    // A sequence has its counter under its id, and a database its large objects.
+    const bool has_keys = old->sequence || old->kind == Table::Kind::kDatabase;
+    if (has_keys && object == nullptr) gone.push_back(kNoIndex);
     for (const Index& index : old->indexes) {
       if (object == nullptr || object->FindIndex(index.id) == nullptr) gone.push_back(index.id);
     }

@@ -61,7 +61,8 @@ Task<std::vector<Row>> Database::Core::ReadSessions() {
                     Datum(session.user), Datum(session.application_name),
                     text(session.client_address), Datum(session.state),
                     Datum(ToTimestamptz(session.since)), Datum(session.query),
-                    session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum()});
+                    session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum(),
+                    Datum(session.database)});
   }
   co_return rows;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/session/large_object_calls.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -31,7 +32,8 @@ bool BoundStatement::IsQuery() const {
 
 bool BoundStatement::IsPlainRead() const {
   const auto* const select = std::get_if<syntax::Select>(&statement->node);
-  return select != nullptr && select->locking == syntax::Select::Locking::kNone;
+  return select != nullptr && select->locking == syntax::Select::Locking::kNone &&
+         std::ranges::none_of(statement->functions, WritesLargeObjects);
 }
 
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,

@@ -36,7 +36,7 @@ struct BoundStatement {
   BoundStatement Within(const syntax::Statement& inner) const;
   // Whether the statement is SELECT, INSERT, UPDATE or DELETE.
   bool IsQuery() const;
-  // Whether the statement is a SELECT without a locking clause.
+  // Whether the statement is a SELECT that locks no rows and writes no large object.
   bool IsPlainRead() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
   // happened to the schema since. Where no such plan exists, this fails.
@@ -73,11 +73,13 @@ struct Portal {
   int64_t created_at = 0;  // The creation time, as a timestamptz.
   uint64_t savepoint = 0;  // TransactionBlock::last_savepoint() at creation.
   bool hold = false;       // The cursor was declared WITH HOLD.
+  bool scroll = false;     // The cursor was declared SCROLL. `read` keeps all of its rows.
   bool committed = false;  // The cursor has outlived its transaction.
 
   State state = State::kNew;
   std::unique_ptr<QueryRun> run = {};
   RowQueue read = {};
+  int64_t position = 0;             // Rows count from 1. It may be just before or just after them.
   std::optional<Row> current = {};  // The row that FETCH 0 returns.
   std::string tag = {};             // The command tag of INSERT, UPDATE and DELETE.
   // The transaction's writes when the portal was made. Null until the transaction writes again.

@@ -33,6 +33,7 @@ absl::Status QueryRun::Open(std::unique_ptr<Cursor> source) {
 }
 
 runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
+  started_ = true;
   if (compute_time_ != nullptr && *compute_time_) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor((*compute_time_)()));
   }

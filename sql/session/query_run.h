@@ -41,6 +41,10 @@ class QueryRun {
   // Enables row counts and timing for each step. Call before Open().
   void Measure();
 
+  // Limits how far the plan reads and locks ahead. It has no effect after the first Next().
+  void Expect(size_t rows) {
+    if (!started_) cursor_->Expect(rows);
+  }
   // Returns an empty batch at the end.
   runtime::Task<absl::StatusOr<Batch>> Next();
 
@@ -64,6 +68,7 @@ class QueryRun {
   ExecutionContext context_;
   std::vector<StepFigures> figures_;
   std::unique_ptr<Cursor> cursor_;
+  bool started_ = false;
 };
 
 }  // namespace sql

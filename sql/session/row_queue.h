@@ -33,6 +33,13 @@ class RowQueue {
     return batch;
   }
 
+  // A scrollable cursor uses these two, and never Take().
+  size_t size() const { return empty() ? 0 : state_->rows.size(); }
+  absl::StatusOr<Row> CopyOf(size_t index) {
+    ASSIGN_OR_RETURN(const Row* const row, state_->reader.Get(index));
+    return *row;
+  }
+
   bool empty() const { return state_ == nullptr; }
   void clear() { state_.reset(); }
 
@@ -41,6 +48,7 @@ class RowQueue {
     explicit State(const MemoryLimits& limits) : memory(limits) {}
     MemoryBudget memory;
     RowStore rows{&memory};
+    RowStore::Reader reader{&rows};
     size_t next = 0;
   };
 

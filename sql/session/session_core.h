@@ -54,6 +54,8 @@ class Session::Core final : public SessionFacts {
   Timeout idle_limit() const;
   std::vector<std::pair<std::string, std::string>> TakeParameterStatus();
   std::vector<ErrorReport> TakeNotices();
+  absl::StatusOr<std::vector<ChannelMessage>> TakeNotifications();
+  void OnNotification(std::function<void()> wake) { channels_.OnMessage(std::move(wake)); }
 
   // --- Defined in session_portal.cc ---
   runtime::Task<absl::Status> Prepare(std::string name, std::string text, std::vector<Type> types);
@@ -124,6 +126,10 @@ class Session::Core final : public SessionFacts {
   absl::Status SetTransaction(const syntax::Set& set);
   runtime::Task<absl::Status> Show(const syntax::Show* show, ResultSink* sink);
   absl::StatusOr<StatementDescription> DescribeShow(const std::string& name) const;
+  runtime::Task<absl::Status> RunChannelCommand(const syntax::ChannelCommand* command,
+                                                ResultSink* sink);
+  runtime::Task<absl::Status> AddChannelCommand(const syntax::ChannelCommand* command,
+                                                SqlTransaction* transaction);
   absl::Status DiscardAll();
   void Warn(absl::string_view sqlstate, absl::string_view message);
   absl::Status RequireBlock(absl::string_view what) const;
@@ -243,6 +249,13 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> Fetch(const syntax::Fetch* fetch, ResultSink* sink);
   absl::Status CloseCursor(const std::string& name);
 
+  // --- Defined in session_scroll.cc ---
+  // These move a forward-only and a scrollable cursor. The sink and result are as for GiveRows().
+  runtime::Task<absl::StatusOr<uint64_t>> Advance(Portal* cursor, const syntax::Fetch* fetch,
+                                                  ResultSink* sink);
+  runtime::Task<absl::StatusOr<uint64_t>> Scroll(Portal* cursor, const syntax::Fetch* fetch,
+                                                 ResultSink* sink);
+
   // --- Defined in session_copy.cc ---
   struct Loading;
   runtime::Task<absl::Status> Copy(const BoundStatement* bound, ResultSink* sink);
@@ -270,6 +283,9 @@ class Session::Core final : public SessionFacts {
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
   // so it eventually wins under wound-wait.
   std::optional<txn::Age> lost_age_;
+  runtime::Duration lock_waited_{};  // See SqlTransactionOptions.
+  SessionChannels channels_{&database_.coordination().notifications(),
+                            database_.world().node().value(), scope_.database()};
   TransactionBlock block_{&database_, &settings_, &record_};
   absl::Status opened_;
 
@@ -282,7 +298,7 @@ class Session::Core final : public SessionFacts {
     bool lasting = false;  // The request has committed something, or may have.
   };
   Progress progress_;
-  WaitingCalls calls_{&database_, &settings_, &block_, &notices_};
+  WaitingCalls calls_{&database_, &settings_, &block_, &channels_, &notices_};
   SessionViews views_;
 
   // The catalog of the current or most recent statement.

@@ -1,5 +1,4 @@
 // PREPARE, EXECUTE, DECLARE and FETCH: the SQL commands for prepared statements and portals.
-#include <limits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -121,6 +120,7 @@ Task<absl::Status> Session::Core::DeclareCursor(const BoundStatement* bound, Res
   };
   CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/false, sink));
   cursor.hold = declare.hold;
+  cursor.scroll = declare.scroll;
   cursor.committed = !block_.open();
   cursor.state = Portal::State::kOpen;
   portals_[declare.name] = std::move(cursor);
@@ -144,21 +144,10 @@ Task<absl::Status> Session::Core::Fetch(const syntax::Fetch* fetch, ResultSink* 
   if (!columns.has_value() || !cursor->bound.IsQuery()) {
     co_return NotSupported("FETCH or MOVE on a portal that is not a query with rows");
   }
-  const bool all = fetch->count == std::numeric_limits<int64_t>::max();
-  uint64_t given = 0;
-  if (fetch->count > 0) {
-    CO_ASSIGN_OR_RETURN(given,
-                        co_await GiveRows(cursor, all ? 0 : static_cast<uint64_t>(fetch->count),
-                                          fetch->move ? nullptr : sink));
-  } else {
-    std::vector<Row> rows;
-    if (cursor->current.has_value()) rows.push_back(*cursor->current);
-    given = rows.size();
-    if (!fetch->move) {
-      CO_RETURN_IF_ERROR(co_await sink->Columns(*columns));
-      CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
-    }
-  }
+  ResultSink* const rows = fetch->move ? nullptr : sink;
+  CO_ASSIGN_OR_RETURN(
+      const uint64_t given,
+      co_await (cursor->scroll ? Scroll(cursor, fetch, rows) : Advance(cursor, fetch, rows)));
   co_return co_await sink->Complete(absl::StrCat(fetch->move ? "MOVE " : "FETCH ", given));
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/session/first_value.h"
 #include "sql/session/session_core.h"
 #include "sql/syntax/do_block.h"
 #include "sql/types/error.h"
@@ -13,33 +14,6 @@ using runtime::Task;
 using syntax::DoStep;
 
 namespace {
-
-// Keeps the first value of a result, and discards the rest.
-class FirstValue final : public ResultSink {
- public:
-  // Returns nullopt if the statement has no result set, and null if the set is empty.
-  const std::optional<Datum>& value() const { return value_; }
-
-  Task<absl::Status> Columns(std::vector<OutputColumn>) override {
-    value_.emplace();
-    co_return absl::OkStatus();
-  }
-  Task<absl::Status> Rows(std::vector<Row> rows) override {
-    if (!rows.empty() && !rows.front().empty()) value_ = rows.front().front();
-    co_return absl::OkStatus();
-  }
-  Task<absl::Status> Complete(std::string) override { co_return absl::OkStatus(); }
-  Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return NoCopy(); }
-  Task<absl::StatusOr<std::optional<std::string>>> CopyData() override { co_return NoCopy(); }
-  Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return NoCopy(); }
-  Task<absl::Status> PutCopyData(std::string) override { co_return NoCopy(); }
-  Task<absl::Status> EndCopyOut() override { co_return NoCopy(); }
-
- private:
-  static absl::Status NoCopy() { return NotSupported("COPY in a DO block"); }
-
-  std::optional<Datum> value_;
-};
 
 const DoStep* HandlerFor(const DoStep& block, const absl::Status& error) {
   const std::string state = ReportOf(error).sqlstate;

@@ -43,6 +43,7 @@ Task<absl::Status> Session::Core::ReadAll(Portal* portal, SqlTransaction* transa
 
 Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t rows_max,
                                                        ResultSink* sink) {
+  const bool was_at_end = portal->state == Portal::State::kAtEnd;
   // After an error below, the portal stays closed.
   if (std::exchange(portal->state, Portal::State::kClosed) == Portal::State::kNew) {
     if (!block_.open()) block_.Open(/*is_explicit=*/false, DefaultOptions());
@@ -53,6 +54,8 @@ Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t 
   }
   if (sink != nullptr)
     CO_RETURN_IF_ERROR(co_await sink->Columns(*portal->bound.described->columns));
+  if (portal->run != nullptr && rows_max > 0 && rows_max < kBatchRows)
+    portal->run->Expect(rows_max);
   uint64_t given = 0;
   while (rows_max == 0 || given < rows_max) {
     if (portal->read.empty() && portal->run != nullptr) {
@@ -61,11 +64,13 @@ Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t 
     if (portal->read.empty()) {
       portal->state = Portal::State::kAtEnd;
       portal->current.reset();
+      if (!was_at_end) ++portal->position;
       co_return given;
     }
     CO_ASSIGN_OR_RETURN(Batch rows,
                         portal->read.Take(rows_max == 0 ? kBatchRows : rows_max - given));
     given += rows.size();
+    portal->position += std::ssize(rows);
     if (given == rows_max) portal->current = rows.back();
     if (sink != nullptr) CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
   }

@@ -5,6 +5,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/session/session_core.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -57,6 +58,9 @@ Task<absl::StatusOr<std::shared_ptr<PreparedStatement>>> Session::Core::MakePrep
   if (bound.parsed != nullptr) {
     CO_ASSIGN_OR_RETURN(description, co_await Describe(&bound));
     if (bound.IsQuery()) statement->checked_with = VisibleCatalog();
+    // CREATE TABLE AS binds its query again when it runs, and must not infer other types then.
+    if (std::holds_alternative<syntax::SchemaChange>(bound.statement->node))
+      bound.types = description.parameters;
   }
   bound.described = std::make_shared<const StatementDescription>(std::move(description));
   bound.nested = false;
@@ -116,6 +120,15 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::Describe(const BoundSt
   }
   if (const auto* const declare = std::get_if<syntax::DeclareCursor>(&node)) {
     const BoundStatement inner = bound->Within(*declare->query);
+    CO_ASSIGN_OR_RETURN(description, co_await DescribeQuery(&inner));
+    description.columns.reset();
+    co_return description;
+  }
+  const auto* const create = syntax::CommandAs<syntax::CreateTableAs>(*bound->statement);
+  if (create != nullptr && !create->materialized_view && bound->statement->parameters > 0) {
+    CO_ASSIGN_OR_RETURN(const auto parsed, database_.statements().Parse(create->query.text));
+    BoundStatement inner = BoundStatement::Of(parsed->front());
+    inner.types = bound->types;
     CO_ASSIGN_OR_RETURN(description, co_await DescribeQuery(&inner));
     description.columns.reset();
     co_return description;

@@ -7,6 +7,7 @@
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
@@ -68,7 +69,8 @@ SqlTransactionOptions Session::Core::ReadOptions() const {
 SqlTransactionOptions Session::Core::WriteOptions() {
   return {.lost_age = &lost_age_,
           .timeline = explaining_ || settings_.effects().keep_timeline ? &timeline_ : nullptr,
-          .advisory_locks = &calls_.locks()};
+          .advisory_locks = &calls_.locks(),
+          .lock_waited = &lock_waited_};
 }
 
 SqlTransactionOptions Session::Core::DefaultOptions() {
@@ -112,7 +114,9 @@ Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options
     HeldResults held(sink, options.read_only ? 0 : kHeldBytesMax);
     options.shown_id = &record_.transaction;
     SqlTransaction transaction(&database_.schema(), options);
+    calls_.set_lone_transaction(&transaction);
     absl::Status status = co_await work(&transaction, &held);
+    calls_.set_lone_transaction(nullptr);
     status = co_await (status.ok() ? Commit(&transaction) : transaction.Reconsider(status));
     if (status.ok()) {
       settings_.Commit();
@@ -182,6 +186,12 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
   }
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  // DROP DATABASE ... WITH (FORCE) leaves the sessions of other nodes to find out here.
+  if (scope_.database().value() >= kFirstTableId &&
+      catalog_->FindTable(scope_.database()) == nullptr && !ReadOptions().at) {
+    record_.terminate();
+    co_return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
+  }
   CO_ASSIGN_OR_RETURN(PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
   for (const TableId relation : plan->relations) transaction->Use(relation);
   if (plan->writes && transaction->read_only()) co_return ReadOnlyViolation(NameOf(plan->kind));
@@ -190,7 +200,11 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
       std::ranges::any_of(plan->view_functions, NeedsRolesOrComments)) {
     CO_RETURN_IF_ERROR(co_await views_.LoadRolesAndComments(this));
   }
-  if (plan->single_read && !block_.open()) transaction->ExpectOneRead();
+  if (plan->single_read && !block_.open() &&
+      std::ranges::none_of(query->statement->functions, UsesLargeObjects) &&
+      std::ranges::none_of(plan->view_functions, UsesLargeObjects)) {
+    transaction->ExpectOneRead();
+  }
   auto run =
       std::make_unique<QueryRun>(std::move(plan), transaction, Environment(), query->parameters);
   if (measure) run->Measure();

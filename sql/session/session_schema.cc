@@ -10,8 +10,10 @@
 #include "sql/define/named_objects.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/roles/roles.h"
+#include "sql/session/cluster_sessions.h"
 #include "sql/session/session_core.h"
 #include "sql/syntax/parse.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -76,6 +78,22 @@ Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* tra
   co_return absl::OkStatus();
 }
 
+// A database cannot be dropped or renamed under its sessions.
+Task<absl::Status> VacateDatabases(const SchemaStep* step, const syntax::Statement* statement,
+                                   Database::Core* database, const SessionFacts* session) {
+  const auto* const drop = syntax::CommandAs<syntax::Drop>(*statement);
+  for (const auto& change : step->changes) {
+    const Table* const old = step->before->FindTable(change.first);
+    if (old == nullptr || old->kind != Table::Kind::kDatabase) continue;
+    if (drop != nullptr && drop->force) {
+      co_await TerminateSessionsIn(old->name, database);
+    } else if (change.second == nullptr || change.second->name != old->name) {
+      CO_RETURN_IF_ERROR(co_await AwaitNoSessionsIn(old->name, database, session));
+    }
+  }
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 Task<absl::Status> Session::Core::RunSchemaChange(const BoundStatement* bound,
@@ -96,6 +114,7 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
+  CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, bound->statement, &database_, this));
   for (const std::string& role : step.edit.required_roles) {
     CO_RETURN_IF_ERROR(co_await RequireRole(role, this, transaction));
   }

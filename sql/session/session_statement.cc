@@ -43,6 +43,15 @@ absl::StatusOr<bool> IsOn(const SettingDefinition& setting,
   return value == "on";
 }
 
+// DEFERRABLE asks for a read-only transaction that cannot be aborted, which every snapshot is.
+absl::Status SetDeferrable(std::optional<bool> deferrable, bool as_default, Settings* settings) {
+  if (!deferrable) return absl::OkStatus();
+  const std::vector<std::string> value = {*deferrable ? "on" : "off"};
+  if (as_default)
+    RETURN_IF_ERROR(settings->Set("default_transaction_deferrable", value, /*local=*/false));
+  return settings->Set("transaction_deferrable", value, /*local=*/!as_default);
+}
+
 }  // namespace
 
 absl::Status Session::Core::CheckAccepted(const syntax::Statement& statement) const {
@@ -62,9 +71,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
   };
   co_return co_await std::visit(
       Overloaded{
-          [&](const syntax::Select& select) {
-            return query(select.locking != syntax::Select::Locking::kNone);
-          },
+          [&](const syntax::Select&) { return query(!bound->IsPlainRead()); },
           [&](const syntax::Insert&) { return query(true); },
           [&](const syntax::Update&) { return query(true); },
           [&](const syntax::Delete&) { return query(true); },
@@ -93,7 +100,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Explain&) { return Explain(bound, sink); },
           [&](const syntax::Discard& discard) { return Discard(&discard, sink); },
           [&](const syntax::Do& block) { return Do(&block, sink); },
-          [&](const syntax::ChannelCommand&) { return sink->Complete("UNLISTEN"); },
+          [&](const syntax::ChannelCommand& command) { return RunChannelCommand(&command, sink); },
           [&](const syntax::LockTable& lock) { return LockTables(&lock, sink); },
           [&](const syntax::SetConstraints& set) { return SetConstraints(&set, sink); },
           [&](const syntax::Comment&) { return Comment(bound, sink); },
@@ -122,6 +129,7 @@ Task<absl::Status> Session::Core::ControlTransaction(const Control* control, Res
   switch (control->kind) {
     case Control::Kind::kBegin:
       status = Begin(*control);
+      status.Update(SetDeferrable(control->deferrable, /*as_default=*/false, &settings_));
       tag = control->start ? "START TRANSACTION" : "BEGIN";
       break;
     case Control::Kind::kCommit:
@@ -219,6 +227,32 @@ absl::Status Session::Core::RollBackTo(const std::string& savepoint) {
   return absl::OkStatus();
 }
 
+// --- LISTEN and NOTIFY ---
+
+Task<absl::Status> Session::Core::RunChannelCommand(const syntax::ChannelCommand* command,
+                                                    ResultSink* sink) {
+  using Kind = syntax::ChannelCommand::Kind;
+  // Connection pools send UNLISTEN after each use, so it must be cheap when there is nothing to do.
+  const bool has_channels =
+      channels_.listening() || (block_.open() && !block_.transaction()->channel_commands().empty());
+  if (command->kind != Kind::kUnlisten || has_channels) {
+    const Work work = [this, command](SqlTransaction* transaction, ResultSink*) {
+      return AddChannelCommand(command, transaction);
+    };
+    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
+  }
+  if (command->kind == Kind::kNotify) co_return co_await sink->Complete("NOTIFY");
+  co_return co_await sink->Complete(command->kind == Kind::kListen ? "LISTEN" : "UNLISTEN");
+}
+
+Task<absl::Status> Session::Core::AddChannelCommand(const syntax::ChannelCommand* command,
+                                                    SqlTransaction* transaction) {
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  CO_RETURN_IF_ERROR(co_await transaction->FixSnapshot());
+  transaction->Begin();
+  co_return transaction->channel_commands().Add(&channels_, process_id(), *command);
+}
+
 // --- Settings ---
 
 absl::Status Session::Core::Set(const syntax::Set& set) {
@@ -268,6 +302,7 @@ absl::Status Session::Core::SetConfig(const std::string& name,
 
 absl::Status Session::Core::SetTransaction(const syntax::Set& set) {
   if (set.name == "session characteristics") {
+    RETURN_IF_ERROR(SetDeferrable(set.deferrable, /*as_default=*/true, &settings_));
     if (!set.read_only.has_value()) return absl::OkStatus();
     return settings_.Set("default_transaction_read_only", {{*set.read_only ? "on" : "off"}}, false);
   }
@@ -275,6 +310,7 @@ absl::Status Session::Core::SetTransaction(const syntax::Set& set) {
     Warn(sqlstate::kNoActiveTransaction, "SET TRANSACTION can only be used in transaction blocks");
     return absl::OkStatus();
   }
+  RETURN_IF_ERROR(SetDeferrable(set.deferrable, /*as_default=*/false, &settings_));
   if (!set.read_only.has_value()) return absl::OkStatus();
   return block_.SetMode(*set.read_only ? ReadOptions() : WriteOptions());
 }
@@ -338,6 +374,7 @@ absl::Status Session::Core::DiscardAll() {
   }
   portals_.clear();
   statements_.clear();
+  channels_.UnlistenAll();
   calls_.ForgetSequences();
   calls_.locks().UnlockAll();
   settings_.ResetAll();

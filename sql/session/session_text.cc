@@ -176,6 +176,7 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
                      {.after = settings_.effects().statement_timeout,
                       .sqlstate = sqlstate::kQueryCancelled,
                       .message = "canceling statement due to statement timeout"});
+  lock_waited_ = {};
   runtime::CancelScope* const outer = std::exchange(running_, &scope);
   absl::Status status = co_await runtime::Under(&scope, std::move(statement));
   running_ = outer;
@@ -251,6 +252,11 @@ std::vector<ErrorReport> Session::Core::TakeNotices() {
     return !(IsWarning(notice.sqlstate) ? effects.send_warnings : effects.send_notices);
   });
   return std::exchange(notices_, {});
+}
+
+absl::StatusOr<std::vector<ChannelMessage>> Session::Core::TakeNotifications() {
+  if (block_.open()) return std::vector<ChannelMessage>();
+  return channels_.Take();
 }
 
 TransactionState Session::Core::state() const {
@@ -341,5 +347,10 @@ std::vector<std::pair<std::string, std::string>> Session::TakeParameterStatus() 
 }
 
 std::vector<ErrorReport> Session::TakeNotices() { return core_->TakeNotices(); }
+
+absl::StatusOr<std::vector<ChannelMessage>> Session::TakeNotifications() {
+  return core_->TakeNotifications();
+}
+void Session::OnNotification(std::function<void()> wake) { core_->OnNotification(std::move(wake)); }
 
 }  // namespace sql

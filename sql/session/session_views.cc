@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/oids.h"
+#include "sql/rows/row_codec.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/setting_table.h"
 #include "sql/session/transaction_block.h"
@@ -76,6 +77,7 @@ std::vector<Row> ReadPgCursors(const Table& view, const Portals& portals) {
     rows.Add({{"name", Text(name)},
               {"statement", Text(portal.statement->text)},
               {"is_holdable", Datum(portal.hold)},
+              {"is_scrollable", Datum(portal.scroll)},
               {"creation_time", Datum(portal.created_at)}});
   }
   return rows.Take();
@@ -128,6 +130,34 @@ Task<absl::StatusOr<std::vector<Row>>> ReadPgLocks(const Table* view, AdvisoryLo
     }
   }
   co_return rows.Take();
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ReadLargeObjects(const Table* view, RowAccess* transaction,
+                                                        const SessionFacts* session) {
+  if (transaction == nullptr) co_return NotSupported(view->name + " in this place");
+  CO_ASSIGN_OR_RETURN(const std::vector<int64_t> oids,
+                      co_await LargeObject::List(transaction, session->catalog().scope().database));
+  ViewRows rows(*view);
+  for (const int64_t oid : oids) rows.Add({{"oid", Number(oid)}, {"lomowner", Number(kOwnerOid)}});
+  co_return rows.Take();
+}
+
+// Reads pg_stat_user_tables, with the shards' estimates as n_live_tup.
+Task<absl::StatusOr<std::vector<Row>>> ReadTableStatistics(const Table* view, RowCounter* counter,
+                                                           const SessionFacts* session) {
+  std::vector<Row> rows = ReadSystemCatalog(*view, *session);
+  if (counter == nullptr || rows.empty()) co_return rows;
+  std::vector<txn::KeyRange> ranges;
+  for (const Row& row : rows) {
+    const Table& table =
+        *session->catalog().FindTable(TableId(static_cast<uint64_t>(row[0].integer())));
+    ranges.push_back(IndexCodec(session->catalog(), table, table.primary()).All());
+  }
+  CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> counts,
+                      co_await counter->Count(std::move(ranges)));
+  const size_t live = *view->FindColumn("n_live_tup");
+  for (size_t i = 0; i < rows.size(); ++i) rows[i][live] = Number(static_cast<int64_t>(counts[i]));
+  co_return rows;
 }
 
 // Whether the view may name a role other than the session's own.
@@ -260,6 +290,10 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Tabl
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);
   if (view->name == "pg_cursors") co_return ReadPgCursors(*view, portals_);
+  if (view->name == "pg_largeobject_metadata")
+    co_return co_await ReadLargeObjects(view, calls_.transaction(), session);
+  if (view->FindColumn("n_live_tup"))
+    co_return co_await ReadTableStatistics(view, database_.options().row_counter, session);
   if (view->name == "pg_locks") {
     co_return co_await ReadPgLocks(view, &database_.coordination().advisory_locks());
   }

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
 #include "runtime/experiments.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/coordination/held_locks.h"
@@ -24,18 +25,21 @@ using runtime::Timestamp;
 
 namespace {
 
-Timeout LockTimeout(std::optional<runtime::Duration> after) {
-  return {.after = after,
-          .sqlstate = sqlstate::kLockNotAvailable,
-          .message = "canceling statement due to lock timeout"};
-}
-
-// Takes the locks that the commit would otherwise wait for, when it can no longer be cancelled.
-Task<absl::Status> LockWritesWithin(runtime::Duration timeout, txn::Transaction* transaction) {
-  CO_RETURN_IF_ERROR(co_await transaction->Flush());
-  TimeoutScope scope(co_await runtime::CurrentCancelScope(), LockTimeout(timeout));
-  const absl::Status locked = co_await runtime::Under(&scope, transaction->LockWrites());
-  co_return !locked.ok() && scope.cancelled() ? scope.reason() : locked;
+// Runs a task that may wait for locks. `waited` is SqlTransactionOptions::lock_waited.
+template <typename Result>
+Task<Result> WithLockTimeout(std::optional<runtime::Duration> timeout, runtime::Duration* waited,
+                             Task<Result> task) {
+  if (timeout && waited != nullptr) *timeout -= std::min(*timeout, *waited);
+  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
+                     {.after = timeout,
+                      .sqlstate = sqlstate::kLockNotAvailable,
+                      .message = "canceling statement due to lock timeout"});
+  const runtime::MonotonicTime began = runtime::Now();
+  Result result = co_await runtime::Under(&scope, std::move(task));
+  if (result.ok()) co_return result;
+  if (scope.cancelled()) co_return scope.reason();
+  if (waited != nullptr) *waited += runtime::Now() - began;
+  co_return result;
 }
 
 }  // namespace
@@ -199,6 +203,7 @@ std::shared_ptr<const txn::WriteBuffer> SqlTransaction::CopyWrites() const {
 }
 
 void SqlTransaction::ReadWith(const txn::WriteBuffer* writes) {
+  visible_writes_ = writes;
   if (transaction_ != nullptr) transaction_->ReadWith(writes);
 }
 
@@ -211,6 +216,32 @@ Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
   co_return absl::OkStatus();
 }
 
+// --- Large objects and notifications ---
+
+Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(std::string name, Row arguments,
+                                                              const SessionFacts* session) {
+  if (read_only() && WritesLargeObjects(name)) co_return ReadOnlyViolation(name + "()");
+  // The call sees all writes so far, even in a cursor that hides the later ones from its scans.
+  const txn::WriteBuffer* const visible = visible_writes_;
+  ReadWith(nullptr);
+  absl::StatusOr<Datum> result =
+      co_await large_objects_.Call(std::move(name), std::move(arguments), session);
+  ReadWith(visible);
+  co_return result;
+}
+
+Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelCommands() {
+  if (channel_commands_.notifies()) {
+    SqlTransaction writer(&schema_, {});
+    writer.channel_commands_ = std::move(channel_commands_);
+    writer.Begin();
+    co_return co_await writer.Commit(/*format=*/nullptr);
+  }
+  CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(nullptr));
+  co_await channel_commands_.AfterCommit();
+  co_return std::nullopt;
+}
+
 // --- The end ---
 
 Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
@@ -220,7 +251,13 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   }
   if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
   if (lock_timeout_.has_value()) {
-    CO_RETURN_IF_ERROR(co_await LockWritesWithin(*lock_timeout_, transaction_.get()));
+    // Take the locks that the commit would otherwise wait for, when it can no longer be cancelled.
+    CO_RETURN_IF_ERROR(co_await transaction_->Flush());
+    CO_RETURN_IF_ERROR(
+        co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->LockWrites()));
+  }
+  if (!channel_commands_.empty()) {
+    CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(transaction_.get()));
   }
   if (!catalog_.changes().empty()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
   CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
@@ -248,7 +285,10 @@ Task<absl::StatusOr<Timestamp>> SqlTransaction::CommitAgain() {
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const FormatOptions* format) {
-  if (transaction_ == nullptr) co_return std::nullopt;
+  if (transaction_ == nullptr) {
+    if (channel_commands_.empty()) co_return std::nullopt;
+    co_return co_await CommitChannelCommands();
+  }
   absl::Status prepared = co_await PrepareCommit(format);
   if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
   if (migration_ != nullptr) schema_.gateway().experiments().Probe("sql.wait.schema_commit");
@@ -266,6 +306,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
   if (migration_ != nullptr) migration_->AfterCommit();
   CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
   if (options_.timeline != nullptr) KeepTimeline();
+  if (!channel_commands_.empty()) co_await channel_commands_.AfterCommit();
   co_return *committed;
 }
 
@@ -277,7 +318,10 @@ void SqlTransaction::KeepTimeline() {
 }
 
 SqlTransaction::Savepoint SqlTransaction::Save() {
-  Savepoint savepoint{.definitions = catalog_.changes(), .checks = pending_checks_.Save()};
+  Savepoint savepoint{.definitions = catalog_.changes(),
+                      .checks = pending_checks_.Save(),
+                      .channel_commands = channel_commands_.Save(),
+                      .large_objects = large_objects_.Save()};
   if (transaction_ != nullptr) savepoint.writes = transaction_->Save();
   if (migration_ != nullptr) savepoint.migration = migration_->Save();
   return savepoint;
@@ -286,6 +330,8 @@ SqlTransaction::Savepoint SqlTransaction::Save() {
 void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
   catalog_.RollBackTo(savepoint.definitions);
   pending_checks_.RollBackTo(savepoint.checks);
+  channel_commands_.RollBackTo(savepoint.channel_commands);
+  large_objects_.RollBackTo(savepoint.large_objects);
   if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes.value_or(beginning_));
   if (migration_ != nullptr) migration_->RollBackTo(savepoint.migration);
 }
@@ -304,10 +350,7 @@ Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> rea
     CO_RETURN_IF_ERROR(co_await migration_->builds().Finish());
   }
   // The timeout covers the whole read, since lock waits are the part that can take long.
-  TimeoutScope scope(co_await runtime::CurrentCancelScope(), LockTimeout(lock_timeout_));
-  absl::StatusOr<T> result = co_await runtime::Under(&scope, std::move(read));
-  if (!result.ok() && scope.cancelled()) co_return scope.reason();
-  co_return result;
+  co_return co_await WithLockTimeout(lock_timeout_, options_.lock_waited, std::move(read));
 }
 
 Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {

@@ -23,6 +23,8 @@
 #include "sql/exec/row_access.h"
 #include "sql/exec/write/pending_checks.h"
 #include "sql/migration/migration.h"
+#include "sql/session/channels.h"
+#include "sql/session/large_object_calls.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/timeline.h"
 
@@ -43,6 +45,9 @@ struct SqlTransactionOptions {
   std::optional<txn::TransactionId>* shown_id = nullptr;
   // If not null, writes commit only while these advisory locks are held.
   const HeldLocks* advisory_locks = nullptr;
+  // If not null, the time that the statement's aborted attempts have waited for locks. It counts
+  // against lock_timeout, because a shard aborts every wait after GatewayOptions::call_max.
+  runtime::Duration* lock_waited = nullptr;
 };
 
 // Returns the error 25006 (read-only transaction) for a command such as "INSERT".
@@ -97,6 +102,12 @@ class SqlTransaction final : public RowAccess {
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
+  // --- Large objects and notifications ---
+
+  runtime::Task<absl::StatusOr<Datum>> CallOnLargeObject(std::string name, Row arguments,
+                                                         const SessionFacts* session);
+  ChannelCommands& channel_commands() { return channel_commands_; }
+
   // --- The end ---
 
   // Checks the deferred constraints, completes the schema changes and commits. Only the last part
@@ -111,6 +122,8 @@ class SqlTransaction final : public RowAccess {
     CatalogChanges definitions = {};
     Migration::State migration = {};
     PendingChecks::Mark checks = {};
+    size_t channel_commands = 0;
+    uint64_t large_objects = 0;
   };
   Savepoint Save();
   void RollBackTo(const Savepoint& savepoint);
@@ -145,6 +158,8 @@ class SqlTransaction final : public RowAccess {
   absl::Status LimitCommit(runtime::Timestamp schema_lease);
   // Commits a transaction that was reopened (TX-REOPEN).
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitAgain();
+  // Commits the LISTEN and NOTIFY of a read-only transaction.
+  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> CommitChannelCommands();
   void KeepTimeline();
   // Returns `status`. If it is ABORTED, the next attempt inherits this one's age.
   absl::Status NoteLoss(absl::Status status);
@@ -169,7 +184,10 @@ class SqlTransaction final : public RowAccess {
   txn::Transaction::Savepoint beginning_ = {};
   std::unique_ptr<Migration> migration_;
   PendingChecks pending_checks_;
+  const txn::WriteBuffer* visible_writes_ = nullptr;  // The argument of ReadWith().
 
+  ChannelCommands channel_commands_;
+  LargeObjectCalls large_objects_{this};
   std::unique_ptr<RowAccess> rows_;  // Wraps `transaction_` or `snapshot_`.
 };
 

@@ -74,6 +74,9 @@ Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit(
   // For a snapshot, this confirms that its table locks were held to the end.
   absl::StatusOr<std::optional<Timestamp>> committed =
       co_await (snapshot_locks_ ? snapshot_locks_ : transaction_)->Commit(format);
+  if (committed.ok() && snapshot_locks_ && !transaction_->channel_commands().empty()) {
+    committed = co_await transaction_->Commit(format);
+  }
   if (committed.ok()) {
     settings_.Commit();
   } else {

@@ -11,6 +11,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/coordination/coordination.h"
 #include "sql/expression/object_text.h"
+#include "sql/session/cluster_sessions.h"
 #include "sql/session/database_core.h"
 #include "sql/session/relation_sizes.h"
 #include "sql/session/timeout_scope.h"
@@ -87,10 +88,12 @@ Task<absl::StatusOr<Datum>> SignalBackend(NodeShared* node, SessionSignal signal
 }  // namespace
 
 WaitingCalls::WaitingCalls(Database::Core* database, const Settings* settings,
-                           const TransactionBlock* block, std::vector<ErrorReport>* notices)
+                           TransactionBlock* block, SessionChannels* channels,
+                           std::vector<ErrorReport>* notices)
     : database_(*database),
       settings_(*settings),
       block_(*block),
+      channels_(*channels),
       notices_(*notices),
       locks_(&database->coordination().advisory_locks()) {}
 
@@ -98,6 +101,8 @@ Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
                                                const SessionFacts* session) {
   if (absl::StrContains(name, "_advisory_"))
     return CallOnLock(std::move(name), std::move(arguments), session);
+  if (name == "pg_notify" || UsesLargeObjects(name))
+    return CallInTransaction(std::move(name), std::move(arguments), session);
   if (name.ends_with("_backend")) {
     const auto signal =
         name == "pg_cancel_backend" ? SessionSignal::kCancel : SessionSignal::kTerminate;
@@ -117,6 +122,26 @@ void WaitingCalls::BeginAttempt() {
 void WaitingCalls::UndoAttempt() {
   repeated_ = 0;
   locks_.UndoAttempt();
+}
+
+SqlTransaction* WaitingCalls::transaction() {
+  return block_.open() ? block_.transaction() : lone_transaction_;
+}
+
+Task<absl::StatusOr<Datum>> WaitingCalls::CallInTransaction(std::string name, Row arguments,
+                                                            const SessionFacts* session) {
+  SqlTransaction* const running = transaction();
+  if (running == nullptr) co_return NotSupported(name + "() in this place");
+  if (UsesLargeObjects(name)) {
+    co_return co_await running->CallOnLargeObject(std::move(name), std::move(arguments), session);
+  }
+  const auto text = [](const Datum& value) { return value.is_null() ? "" : value.text(); };
+  CO_RETURN_IF_ERROR(running->channel_commands().Add(
+      &channels_, session->process_id(),
+      {syntax::ChannelCommand::Kind::kNotify, text(arguments[0]), text(arguments[1])}));
+  if (block_.open()) CO_RETURN_IF_ERROR(co_await running->FixSnapshot());
+  running->Begin();
+  co_return Datum("");
 }
 
 // --- Sequences ---
@@ -203,8 +228,14 @@ Task<absl::StatusOr<Datum>> WaitingCalls::CallOnLock(std::string name, Row argum
                      {.after = wanted.wait ? settings_.effects().lock_timeout : std::nullopt,
                       .sqlstate = sqlstate::kLockNotAvailable,
                       .message = "canceling statement due to lock timeout"});
+  runtime::TaskScope watcher(runtime::Executor::Current());
+  const bool may_block_others =
+      !locks_.empty() || (transaction() != nullptr && transaction()->id());
+  if (wanted.wait && may_block_others)
+    watcher.Spawn(WatchForRowLockDeadlock(&database_, session, &scope));
   const absl::StatusOr<bool> granted =
       co_await runtime::Under(&scope, locks_.Lock(wanted, savepoint));
+  co_await watcher.Close();
   if (!granted.ok()) co_return scope.cancelled() ? scope.reason() : granted.status();
   co_return wanted.wait ? nothing : Datum(*granted);
 }

@@ -23,16 +23,18 @@
 
 namespace sql {
 
+class SessionChannels;
 class Settings;
+class SqlTransaction;
 class TransactionBlock;
 
 class WaitingCalls {
  public:
   // The arguments must outlive this object.
-  WaitingCalls(Database::Core* database, const Settings* settings, const TransactionBlock* block,
-               std::vector<ErrorReport>* notices);
+  WaitingCalls(Database::Core* database, const Settings* settings, TransactionBlock* block,
+               SessionChannels* channels, std::vector<ErrorReport>* notices);
 
-  // `name` has no schema, and no argument is null.
+  // `name` has no schema. Only pg_notify() has null arguments.
   runtime::Task<absl::StatusOr<Datum>> Call(std::string name, Row arguments,
                                             const SessionFacts* session);
   runtime::Task<absl::StatusOr<SequencePosition>> ReadSequence(const Table* sequence);
@@ -44,11 +46,17 @@ class WaitingCalls {
   void BeginAttempt();
   void UndoAttempt();
 
+  // The transaction of the running statement, or null. Outside a block, the session must set it.
+  SqlTransaction* transaction();
+  void set_lone_transaction(SqlTransaction* transaction) { lone_transaction_ = transaction; }
+
   HeldLocks& locks() { return locks_; }
   // Releases the advisory locks whose scope has ended. Call it before the client is answered.
   runtime::Task<void> ReleaseLocks();
 
  private:
+  runtime::Task<absl::StatusOr<Datum>> CallInTransaction(std::string name, Row arguments,
+                                                         const SessionFacts* session);
   runtime::Task<absl::StatusOr<Datum>> CallOnSequence(std::string name, Row arguments,
                                                       const SessionFacts* session);
   runtime::Task<absl::StatusOr<Datum>> NextValue(TableId id, SequenceRules rules);
@@ -58,7 +66,9 @@ class WaitingCalls {
 
   Database::Core& database_;
   const Settings& settings_;
-  const TransactionBlock& block_;
+  TransactionBlock& block_;
+  SqlTransaction* lone_transaction_ = nullptr;
+  SessionChannels& channels_;
   std::vector<ErrorReport>& notices_;
   std::map<TableId, Sequences::Drawn> drawn_;  // The results of currval().
   TableId last_sequence_;                      // The sequence of the latest nextval().

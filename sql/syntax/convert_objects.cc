@@ -114,6 +114,7 @@ absl::StatusOr<CreateDatabase> ToCreateDatabase(const PgQuery__CreatedbStmt& wri
 
 absl::StatusOr<Drop> ToDropDatabase(const PgQuery__DropdbStmt& written) {
   return Drop{.kind = ObjectKind::kDatabase,
+              .force = written.n_options > 0,  // The grammar has no other option.
               .names = {Name{written.dbname}},
               .if_exists = written.missing_ok != 0};
 }

@@ -13,10 +13,10 @@ namespace {
 // PostgreSQL's CURSOR_OPT_... flags.
 constexpr int32_t kCursorBinary = 0x1;
 constexpr int32_t kCursorScroll = 0x2;
+constexpr int32_t kCursorNoScroll = 0x4;
 constexpr int32_t kCursorHold = 0x20;
 
-// Reads the transaction modes of BEGIN and SET TRANSACTION (ISOLATION LEVEL, READ ONLY). DEFERRABLE
-// has no effect, because snapshots never wait for writers.
+// Reads the transaction modes of BEGIN and SET TRANSACTION.
 template <typename Statement>
 absl::Status ReadModes(PgNodes options, Statement* statement, Conversion* conversion) {
   for (const PgQuery__Node* node : options) {
@@ -25,6 +25,7 @@ absl::Status ReadModes(PgNodes options, Statement* statement, Conversion* conver
     ASSIGN_OR_RETURN(std::string value, OptionValue(option, conversion));
     if (name == "transaction_isolation") statement->isolation = std::move(value);
     if (name == "transaction_read_only") statement->read_only = value != "0" && value != "false";
+    if (name == "transaction_deferrable") statement->deferrable = value != "0" && value != "false";
   }
   return absl::OkStatus();
 }
@@ -128,21 +129,34 @@ absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& written, Conversion* c
 absl::StatusOr<DeclareCursor> ToDeclareCursor(const PgQuery__DeclareCursorStmt& written,
                                               absl::string_view text, Conversion* conversion) {
   if ((written.options & kCursorBinary) != 0) return NotSupported("a BINARY cursor", 0);
-  if ((written.options & kCursorScroll) != 0) return NotSupported("a SCROLL cursor", 0);
-  DeclareCursor declare{
-      .name = written.portalname, .query = {}, .hold = (written.options & kCursorHold) != 0};
+  if ((written.options & kCursorScroll) != 0 && (written.options & kCursorNoScroll) != 0) {
+    return SqlError("42P11", "cannot specify both SCROLL and NO SCROLL");
+  }
+  DeclareCursor declare{.name = written.portalname,
+                        .query = {},
+                        .hold = (written.options & kCursorHold) != 0,
+                        .scroll = (written.options & kCursorScroll) != 0};
   ASSIGN_OR_RETURN(std::unique_ptr<Select> select, ToSelect(written.query, "DECLARE", conversion));
   declare.query = MakeInner(std::move(*select), text, *conversion);
   return declare;
 }
 
 absl::StatusOr<Fetch> ToFetch(const PgQuery__FetchStmt& written) {
-  const bool forward =
-      written.direction == PG_QUERY__FETCH_DIRECTION__FETCH_FORWARD ||
-      (written.direction == PG_QUERY__FETCH_DIRECTION__FETCH_RELATIVE && written.how_many == 1);
-  if (!forward || written.how_many < 0) return NotSupported("FETCH other than forward", 0);
-  return Fetch{
-      .cursor = written.portalname, .count = written.how_many, .move = written.ismove != 0};
+  Fetch fetch{.cursor = written.portalname, .count = written.how_many, .move = written.ismove != 0};
+  switch (written.direction) {
+    case PG_QUERY__FETCH_DIRECTION__FETCH_BACKWARD:
+      fetch.count = -fetch.count;
+      break;
+    case PG_QUERY__FETCH_DIRECTION__FETCH_ABSOLUTE:
+      fetch.kind = Fetch::Kind::kAbsolute;
+      break;
+    case PG_QUERY__FETCH_DIRECTION__FETCH_RELATIVE:
+      fetch.kind = Fetch::Kind::kRelative;
+      break;
+    default:
+      break;
+  }
+  return fetch;
 }
 
 }  // namespace sql::syntax

@@ -1,4 +1,4 @@
-// COMMENT, LOCK, DISCARD, SET CONSTRAINTS and the maintenance commands.
+// COMMENT, LOCK, DISCARD, LISTEN, NOTIFY, SET CONSTRAINTS and the maintenance commands.
 #include <utility>
 #include <vector>
 
@@ -128,7 +128,12 @@ absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::strin
     case PG_QUERY__NODE__NODE_DO_STMT:
       return ToDo(*node.do_stmt, conversion);
     case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
-      return ChannelCommand{};
+      return ChannelCommand{ChannelCommand::Kind::kUnlisten, node.unlisten_stmt->conditionname};
+    case PG_QUERY__NODE__NODE_LISTEN_STMT:
+      return ChannelCommand{ChannelCommand::Kind::kListen, node.listen_stmt->conditionname};
+    case PG_QUERY__NODE__NODE_NOTIFY_STMT:
+      return ChannelCommand{ChannelCommand::Kind::kNotify, node.notify_stmt->conditionname,
+                            node.notify_stmt->payload};
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT:
       return ToSetConstraints(*node.constraints_set_stmt, conversion);
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:

@@ -71,6 +71,12 @@ absl::StatusOr<Array> Reshaped(Array array, ArrayShape shape) {
   return array;
 }
 
+Array AsVector(Array array) {
+  const auto length = static_cast<int32_t>(array.elements.size());
+  if (length > 0) array.shape = {{.length = length, .lower = 0}};
+  return array;
+}
+
 absl::StatusOr<Array> StackArrays(const std::vector<Datum>& arrays) {
   ArrayBuilder stacked;
   ArrayShape shape;

@@ -31,6 +31,8 @@ absl::Status CheckDimensionCount(size_t count);
 absl::StatusOr<size_t> ElementCountOf(const ArrayShape& shape);
 // Gives an array a shape that has as many elements as it does.
 absl::StatusOr<Array> Reshaped(Array array, ArrayShape shape);
+// Gives an array the shape of int2vector and oidvector: one dimension that starts at 0.
+Array AsVector(Array array);
 
 // Makes arrays of one shape the slices of an array with one more dimension, like array_agg(). Fails
 // with 2202E if they differ or are empty, and with 22004 if one is null.

@@ -217,7 +217,7 @@ absl::StatusOr<Array> ParseArray(const Type& type, absl::string_view text,
     ASSIGN_OR_RETURN(Datum value, FromText(element, part, options));
     RETURN_IF_ERROR(array.Add(std::move(value)));
   }
-  return array.Finish();
+  return AsVector(array.Finish());
 }
 
 }  // namespace sql

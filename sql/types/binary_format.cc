@@ -183,7 +183,7 @@ absl::StatusOr<Array> ReadArray(const Type& type, BinaryReader* in) {
   for (ArrayDimension& dimension : shape) {
     ASSIGN_OR_RETURN(dimension.length, in->Read<int32_t>());
     ASSIGN_OR_RETURN(const int32_t lower, in->Read<int32_t>());
-    if (!IsVector(type)) dimension.lower = lower;
+    dimension.lower = IsVector(type) ? 0 : lower;
   }
   ASSIGN_OR_RETURN(const size_t count, ElementCountOf(shape));
   ArrayBuilder array;

@@ -11,6 +11,7 @@ add_floor(
     comment_views.cc
     constraint_views.cc
     dependency_views.cc
+          statistics_views.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/expression sql/plan sql/exec
          sql/roles
   PACKAGES absl::span absl::strings)

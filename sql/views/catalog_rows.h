@@ -27,10 +27,11 @@ absl::Span<const CatalogView> TypeViews();        // pg_type, pg_proc and relate
 absl::Span<const CatalogView> ServerViews();      // Schemas, databases, tablespaces.
 absl::Span<const CatalogView> ConstraintViews();  // pg_constraint and its standard counterparts.
 absl::Span<const CatalogView> DependencyViews();  // pg_depend.
+absl::Span<const CatalogView> StatisticsViews();  // pg_stat_user_tables and its relatives.
 absl::Span<const CatalogView> InformationSchema();
 
 // PostgreSQL's OIDs of the access methods, as in pg_am.
-inline constexpr int64_t kHeap = 2, kBtree = 403;
+inline constexpr int64_t kHeap = 2, kBtree = 403, kGin = 2742;
 // The schema isochron is listed as a built-in extension, so that pg_dump leaves it out.
 inline constexpr uint32_t kIsochronExtension = 14'999;
 
@@ -76,6 +77,7 @@ inline bool ShowsDefault(const Column& column) {
 std::string InternalNameOf(const Type& type);
 // Returns pg_opclass.oid for an index column. An empty `name` means the type's default class.
 int64_t OperatorClassOf(const Type& type, const std::string& name);
+int64_t InvertedClassOf(const Type& type, const std::string& name);
 // Returns the value of pg_type.typstorage.
 const char* StorageOf(const Type& type);
 // Returns the value of pg_type.typcollation.

@@ -57,6 +57,24 @@ void FillSchemaTables(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
+// There is no GRANT, so the only privileges are those that an owner starts with.
+void FillTablePrivileges(const SessionFacts& session, ViewRows* rows) {
+  ForEachStandardTable(session, [&](const Table& table) {
+    const Datum owner = OwnerNameOf(session, table);
+    for (const absl::string_view privilege :
+         {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER"}) {
+      rows->Add({{"grantor", owner},
+                 {"grantee", owner},
+                 {"table_catalog", Text(session.database())},
+                 {"table_schema", Text(table.schema)},
+                 {"table_name", Text(table.name)},
+                 {"privilege_type", Text(privilege)},
+                 {"is_grantable", YesOrNo(true)},
+                 {"with_hierarchy", YesOrNo(privilege == "SELECT")}});
+    }
+  });
+}
+
 void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
   ForEachStandardTable(session, [&](const Table& table) {
     if (!IsView(table)) return;
@@ -293,6 +311,8 @@ absl::Span<const CatalogView> InformationSchema() {
   static constexpr CatalogView kViews[] = {
       {"information_schema", "schemata", FillSchemata},
       {"information_schema", "tables", FillSchemaTables},
+      {"information_schema", "table_privileges", FillTablePrivileges},
+      {"information_schema", "role_table_grants", FillTablePrivileges},
       {"information_schema", "views", FillSchemaViews},
       {"information_schema", "columns", FillColumns},
       {"information_schema", "element_types", FillElementTypes},

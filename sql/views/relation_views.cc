@@ -77,7 +77,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relname", Text(index.name)},
          {"relnamespace", SchemaOidOf(session, table)},
          {"relowner", OwnerOidOf(session, table)},
-         {"relam", Number(kBtree)},
+         {"relam", Number(index.inverted ? kGin : kBtree)},
          {"relfilenode", Number(OidOf(table, index))},
          {"relpersistence", Datum(table.temporary() ? "t" : "p")},
          {"relkind", Datum("i")},
@@ -174,7 +174,8 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
         expressions.push_back(ShownIndexColumn(session.catalog(), table, part.column));
       }
       collations.push_back(CollationOf(column.type));
-      classes.push_back(OperatorClassOf(column.type, part.operator_class));
+      classes.push_back(index.inverted ? InvertedClassOf(column.type, part.operator_class)
+                                       : OperatorClassOf(column.type, part.operator_class));
       options.push_back((part.order.descending ? kDescending : 0) +
                         (part.order.nulls_first ? kNullsFirst : 0));
     }
@@ -208,20 +209,6 @@ void FillTables(const SessionFacts& session, ViewRows* rows) {
                {"tableowner", OwnerNameOf(session, table)},
                {"hasindexes", Datum(table.kind == Table::Kind::kStored)},
                {"hastriggers", Datum(HasTriggers(session.catalog(), table))}});
-  });
-}
-
-// Isochron counts no block reads, so the counters are null. ORMs use this view to find a table's
-// OID.
-void FillTableReads(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
-    if (table.kind != Table::Kind::kStored) return;
-    rows->Add({{"relid", Number(OidOf(table))},
-               {"schemaname", Text(table.schema)},
-               {"relname", Text(table.name)}});
-    for (const std::string part : {"heap", "idx", "toast", "tidx"}) {
-      rows->Amend({{part + "_blks_read", Datum()}, {part + "_blks_hit", Datum()}});
-    }
   });
 }
 
@@ -300,8 +287,6 @@ absl::Span<const CatalogView> RelationViews() {
       {"pg_catalog", "pg_tables", FillTables},
       {"pg_catalog", "pg_views", FillViews},
       {"pg_catalog", "pg_indexes", FillIndexes},
-      {"pg_catalog", "pg_statio_all_tables", FillTableReads},
-      {"pg_catalog", "pg_statio_user_tables", FillTableReads},
   };
   return kViews;
 }

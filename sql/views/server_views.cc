@@ -1,10 +1,11 @@
-// The system views of schemas, databases, tablespaces and extensions.
+// The system views of schemas, databases, tablespaces, extensions and time zones.
 #include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/identifier.h"
+#include "sql/types/zone_list.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -83,6 +84,16 @@ void FillTablespace(const SessionFacts&, ViewRows* rows) {
              {"spcowner", Number(kOwnerOid)}});
 }
 
+void FillTimeZoneNames(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedZone& zone : ListZonesAt(session.transaction_start())) {
+    rows->Add(
+        {{"name", Text(zone.name)},
+         {"abbrev", Text(zone.abbreviation)},
+         {"utc_offset", Datum(Interval{.microseconds = zone.seconds_east * int64_t{1'000'000}})},
+         {"is_dst", Datum(zone.daylight_saving)}});
+  }
+}
+
 }  // namespace
 
 absl::Span<const CatalogView> ServerViews() {
@@ -92,6 +103,7 @@ absl::Span<const CatalogView> ServerViews() {
       {"pg_catalog", "pg_tablespace", FillTablespace},
       {"pg_catalog", "pg_extension", FillExtension},
       {"pg_catalog", "pg_available_extensions", FillAvailableExtensions},
+      {"pg_catalog", "pg_timezone_names", FillTimeZoneNames},
   };
   return kViews;
 }

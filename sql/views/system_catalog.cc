@@ -78,7 +78,7 @@ bool IsView(const Table& table) {
 std::vector<Row> ReadSystemCatalog(const Table& view, const SessionFacts& session) {
   ViewRows rows(view);
   for (const auto& views : {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(),
-                            DependencyViews(), InformationSchema()}) {
+                            DependencyViews(), StatisticsViews(), InformationSchema()}) {
     for (const CatalogView& known : views) {
       if (known.name == view.name && known.schema == view.schema) known.fill(session, &rows);
     }

@@ -91,6 +91,7 @@ constexpr NamedClass kNamedClasses[] = {{"text_pattern_ops", TypeId::kText},
                                         {"varchar_ops", TypeId::kText},
                                         {"bpchar_pattern_ops", TypeId::kBpchar}};
 constexpr int64_t kFirstDefaultClass = 10'000, kFirstNamedClass = 10'500;
+constexpr int64_t kGinArrayClass = 10'600, kGinJsonbClass = 10'601, kGinJsonbPathClass = 10'602;
 
 // Returns the type's alignment code for pg_type.typalign.
 const char* AlignmentOf(const Type& type) {
@@ -246,6 +247,15 @@ void FillOperatorClasses(const SessionFacts&, ViewRows* rows) {
   add("enum_ops", {TypeId::kEnum});
   add("array_ops", kUnknownType);
   for (const NamedClass& named : kNamedClasses) add(named.name, {named.type});
+  const auto add_inverted = [&](int64_t oid, const std::string& name, const Type& type) {
+    add(name, type);
+    rows->Amend({{"oid", Number(oid)},
+                 {"opcmethod", Number(kGin)},
+                 {"opcdefault", Datum(oid != kGinJsonbPathClass)}});
+  };
+  add_inverted(kGinArrayClass, "array_ops", kUnknownType);
+  add_inverted(kGinJsonbClass, "jsonb_ops", kJsonbType);
+  add_inverted(kGinJsonbPathClass, "jsonb_path_ops", kJsonbType);
 }
 
 // Returns the function's volatility code for pg_proc.provolatile.
@@ -349,6 +359,7 @@ void FillCollation(const SessionFacts&, ViewRows* rows) {
 void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
   rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
   rows->Add({{"oid", Number(kBtree)}, {"amname", Datum("btree")}, {"amtype", Datum("i")}});
+  rows->Add({{"oid", Number(kGin)}, {"amname", Datum("gin")}, {"amtype", Datum("i")}});
 }
 
 void FillLanguages(const SessionFacts&, ViewRows* rows) {
@@ -372,6 +383,11 @@ int64_t OperatorClassOf(const Type& type, const std::string& name) {
   if (type.array) return kFirstDefaultClass;
   return kFirstDefaultClass +
          static_cast<int64_t>(type.id == TypeId::kVarchar ? TypeId::kText : type.id);
+}
+
+int64_t InvertedClassOf(const Type& type, const std::string& name) {
+  if (type.array) return kGinArrayClass;
+  return name == "jsonb_path_ops" ? kGinJsonbPathClass : kGinJsonbClass;
 }
 
 int64_t CollationOf(const Type& type) {

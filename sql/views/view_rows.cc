@@ -2,6 +2,7 @@
 
 #include "runtime/check.h"
 #include "sql/catalog/oids.h"
+#include "sql/types/array_shape.h"
 
 namespace sql {
 namespace {
@@ -43,7 +44,8 @@ void ViewRows::Amend(std::initializer_list<Field> fields) {
   for (const Field& field : fields) {
     const auto found = positions_.find(field.column);
     CHECK(found != positions_.end()) << view_.name << " has no column " << field.column;
-    row[found->second] = field.value;
+    const bool is_vector = IsVector(view_.columns[found->second].type) && !field.value.is_null();
+    row[found->second] = is_vector ? Datum(AsVector(field.value.array())) : field.value;
   }
 }
 

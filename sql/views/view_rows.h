@@ -35,6 +35,7 @@ class ViewRows {
 
   // CHECKs that the view has these columns.
   void Add(std::initializer_list<Field> fields);
+  void AddNulls() { rows_.emplace_back(blank_.size()); }
   // Sets more columns of the row that was added last.
   void Amend(std::initializer_list<Field> fields);
   std::vector<Row> Take() { return std::move(rows_); }

@@ -12,5 +12,6 @@ add_floor(
     server.cc
     server_messages.cc
     startup.cc
-  FLOORS runtime sql/types sql/roles sql/session
+    function_call.cc
+  FLOORS runtime sql/types sql/expression sql/roles sql/session
   PACKAGES absl::status absl::statusor absl::strings OpenSSL::Crypto)

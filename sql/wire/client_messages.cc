@@ -73,12 +73,16 @@ class Fields {
   const char* problem_ = nullptr;
 };
 
+Format ReadFormat(Fields* fields) {
+  const uint16_t code = fields->Int16();
+  if (code > 1) fields->Refuse("unsupported format code");
+  return static_cast<Format>(code);
+}
+
 Formats ReadFormats(Fields* fields) {
   Formats formats;
   for (int left = fields->Int16(); left > 0 && fields->ok(); --left) {
-    const uint16_t code = fields->Int16();
-    if (code > 1) fields->Refuse("unsupported format code");
-    formats.push_back(static_cast<Format>(code));
+    formats.push_back(ReadFormat(fields));
   }
   return formats;
 }
@@ -134,6 +138,17 @@ absl::StatusOr<BindMessage> ReadBind(absl::string_view body) {
   bind.result_formats = ReadFormats(&fields);
   RETURN_IF_ERROR(fields.End());
   return bind;
+}
+
+absl::StatusOr<FunctionCallMessage> ReadFunctionCall(absl::string_view body) {
+  Fields fields(body);
+  FunctionCallMessage call{.function = fields.Int32(), .argument_formats = ReadFormats(&fields)};
+  for (int left = fields.Int16(); left > 0 && fields.ok(); --left) {
+    call.arguments.push_back(fields.Value());
+  }
+  call.result_format = ReadFormat(&fields);
+  RETURN_IF_ERROR(fields.End());
+  return call;
 }
 
 absl::StatusOr<ExecuteMessage> ReadExecute(absl::string_view body) {

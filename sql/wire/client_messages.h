@@ -62,6 +62,14 @@ struct BindMessage {
 };
 absl::StatusOr<BindMessage> ReadBind(absl::string_view body);
 
+struct FunctionCallMessage {
+  uint32_t function = 0;  // An OID of pg_proc.
+  Formats argument_formats = {};
+  std::vector<std::optional<absl::string_view>> arguments = {};
+  Format result_format = Format::kText;
+};
+absl::StatusOr<FunctionCallMessage> ReadFunctionCall(absl::string_view body);
+
 struct ExecuteMessage {
   absl::string_view portal;
   uint32_t rows_max = 0;  // 0 means no limit.

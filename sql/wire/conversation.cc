@@ -52,7 +52,11 @@ absl::Status CheckFormats(const Formats& formats, size_t columns) {
 
 Task<absl::Status> Conversation::Run() {
   watchers_.Spawn(AbortWhenClientLeaves());
+  session_.OnNotification([this] {
+    if (reading_ != nullptr && AtRest()) reading_->Cancel();
+  });
   const absl::Status end = co_await runtime::Under(&connection_, ServeRequests());
+  session_.OnNotification(nullptr);
   co_await watchers_.Close();
   // A terminated session must release its locks now, and a client within a request expects a reply.
   if (stopping_ && waiting_ && HasState(end, sqlstate::kAdminShutdown)) {
@@ -97,12 +101,28 @@ Task<absl::Status> Conversation::ServeRequests() {
 }
 
 Task<absl::StatusOr<ClientMessage>> Conversation::Listen() {
-  const Timeout limit = session_.idle_limit();
-  if (in_batch_ || !limit.after) co_return co_await runtime::Under(&listening_, channel_.Next());
-  TimeoutScope scope(&listening_, limit);
-  absl::StatusOr<ClientMessage> message = co_await runtime::Under(&scope, channel_.Next());
-  if (!message.ok() && scope.cancelled()) co_return scope.reason();
-  co_return message;
+  if (in_batch_) co_return co_await runtime::Under(&listening_, channel_.Next());
+  TimeoutScope idle(&listening_, session_.idle_limit());
+  while (true) {
+    CO_RETURN_IF_ERROR(TellNotifications());
+    if (channel_.out().size() > 0) {
+      CO_RETURN_IF_ERROR(co_await channel_.Flush());
+      CO_RETURN_IF_ERROR(idle.reason());
+      continue;  // More may have arrived during the write.
+    }
+    runtime::CancelScope reading(&idle);
+    reading_ = &reading;
+    absl::StatusOr<ClientMessage> message = co_await runtime::Under(&reading, channel_.Next());
+    reading_ = nullptr;
+    if (message.ok() || !reading.cancelled()) co_return message;
+    CO_RETURN_IF_ERROR(idle.reason());
+  }
+}
+
+absl::Status Conversation::TellNotifications() {
+  ASSIGN_OR_RETURN(const std::vector<ChannelMessage> messages, session_.TakeNotifications());
+  for (const ChannelMessage& message : messages) channel_.out().NotificationResponse(message);
+  return absl::OkStatus();
 }
 
 void Conversation::Stop() {
@@ -120,8 +140,7 @@ Task<absl::Status> Conversation::Handle(ClientMessage message) {
     case ClientMessageType::kQuery:
       co_return co_await Query(message);
     case ClientMessageType::kFunctionCall:
-      co_await Refuse(NotSupported("the function call of the protocol"), /*text=*/"");
-      co_return co_await Ready();
+      co_return co_await FunctionCall(message);
     case ClientMessageType::kFlush:
       co_return co_await channel_.Flush();
     case ClientMessageType::kBind:
@@ -187,6 +206,8 @@ Task<absl::Status> Conversation::Ready() {
   for (const auto& [name, value] : session_.TakeParameterStatus()) {
     channel_.out().ParameterStatus(name, value);
   }
+  // After a loss of notifications, the reply is completed, and Listen() ends the conversation.
+  TellNotifications().IgnoreError();
   channel_.out().ReadyForQuery(session_.state());
   in_batch_ = false;
   // Portals end with their transaction.

@@ -53,16 +53,22 @@ class Conversation {
   // Neither a transaction nor a batch is open, so ending here loses nothing.
   bool AtRest() const { return !in_batch_ && session_.state() == TransactionState::kIdle; }
 
-  // Waits for the next message, subject to the session's idle timeout.
+  // Waits for the next message, subject to the session's idle timeout. Sends the notifications
+  // that arrive meanwhile.
   runtime::Task<absl::StatusOr<ClientMessage>> Listen();
+  absl::Status TellNotifications();
   // An error returned by these methods ends the conversation.
   runtime::Task<absl::Status> Handle(ClientMessage message);
   runtime::Task<absl::Status> Query(ClientMessage message);
+  runtime::Task<absl::Status> FunctionCall(ClientMessage message);
   runtime::Task<absl::Status> Sync();
   // Sends ReadyForQuery, which ends the reply to a Query or Sync.
   runtime::Task<absl::Status> Ready();
   // Sends an error. `text` is the statement that the error's position refers to.
   runtime::Task<void> Refuse(absl::Status error, std::string text);
+
+  // Runs a FunctionCall with a statement and a portal of this name.
+  runtime::Task<absl::Status> CallAs(std::string name, ClientMessage message);
 
   // These handle the messages of a batch. An error goes to the client and ends only the batch.
   runtime::Task<absl::Status> HandleInBatch(ClientMessage message);
@@ -78,7 +84,8 @@ class Conversation {
   Session& session_;
   ResultMessages results_;
   runtime::CancelScope& connection_;
-  runtime::CancelScope listening_;  // Covers the wait for the next request.
+  runtime::CancelScope listening_;           // Covers the wait for the next request.
+  runtime::CancelScope* reading_ = nullptr;  // A part of that wait, which a notification ends.
   runtime::LatencyHistogram& request_times_;
 
   std::map<std::string, RowFormat> portals_;

@@ -122,6 +122,14 @@ void ServerMessages::ParameterStatus(absl::string_view name, absl::string_view v
   End();
 }
 
+void ServerMessages::NotificationResponse(const ChannelMessage& message) {
+  Begin('A');
+  Int32(static_cast<uint32_t>(message.sender));
+  Text(message.channel);
+  Text(message.payload);
+  End();
+}
+
 void ServerMessages::ReadyForQuery(TransactionState state) {
   Begin('Z');
   switch (state) {
@@ -213,6 +221,13 @@ void ServerMessages::DataRow(const std::vector<Type>& types, const Formats& form
     }
     Store(static_cast<uint32_t>(bytes_.size() - length_at - 4), &bytes_[length_at]);
   }
+  End();
+}
+
+void ServerMessages::FunctionCallResponse(const std::optional<std::string>& value) {
+  Begin('V');
+  Int32(value ? static_cast<uint32_t>(value->size()) : UINT32_MAX);
+  if (value) Bytes(*value);
   End();
 }
 

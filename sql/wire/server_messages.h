@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,7 @@ class ServerMessages {
   void BackendKeyData(int32_t process_id, int32_t secret_key);
 
   void ParameterStatus(absl::string_view name, absl::string_view value);
+  void NotificationResponse(const ChannelMessage& message);
   void ReadyForQuery(TransactionState state);
   // `text` is the statement that the report's position refers to. If empty, no position is sent.
   void Report(Severity severity, const ErrorReport& report, absl::string_view text);
@@ -65,6 +67,7 @@ class ServerMessages {
   void DataRow(const std::vector<Type>& types, const Formats& formats, const Row& row,
                const FormatOptions& options);
   void CommandComplete(absl::string_view tag);
+  void FunctionCallResponse(const std::optional<std::string>& value);
   void CopyInResponse(const ResultSink::CopyFormat& format);
   void CopyOutResponse(const ResultSink::CopyFormat& format);
   void CopyData(absl::string_view data);

@@ -82,6 +82,7 @@ EXEMPTIONS: List[Exemption] = [
         "cli/client/sql_client.cc", {"sleep"}, "shows progress while it waits for the server"
     ),
     Exemption("cli/commands/generate_command.cc", {"file"}, "writes the manual pages"),
+    Exemption("sql/types/zone_list.cc", {"environment", "file"}, "lists the tz database's zones"),
     Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
     Exemption("cli/client/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
     Exemption(

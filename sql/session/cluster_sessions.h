@@ -1,0 +1,29 @@
+// Checks that involve the sessions of all nodes. They read the views of schema isochron, so they
+// miss the sessions of a node that does not answer.
+#ifndef SQL_SESSION_CLUSTER_SESSIONS_H_
+#define SQL_SESSION_CLUSTER_SESSIONS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "runtime/cancel_scope.h"
+#include "runtime/task.h"
+#include "sql/expression/evaluate.h"
+#include "sql/session/database.h"
+
+namespace sql {
+
+// Runs until it is cancelled, while `session` waits for an advisory lock under `wait`. Cancels
+// `wait` with 40P01 if the session is in a cycle that includes a wait for a row lock.
+runtime::Task<void> WatchForRowLockDeadlock(Database::Core* database, const SessionFacts* session,
+                                            runtime::CancelScope* wait);
+
+// Waits up to five seconds for the sessions of a database to end, and then fails with 55006.
+runtime::Task<absl::Status> AwaitNoSessionsIn(std::string name, Database::Core* database,
+                                              const SessionFacts* session);
+// Terminates this node's sessions of a database.
+runtime::Task<void> TerminateSessionsIn(std::string name, Database::Core* database);
+
+}  // namespace sql
+
+#endif  // SQL_SESSION_CLUSTER_SESSIONS_H_

@@ -1,0 +1,24 @@
+// The list of all zones in the tz database, for pg_timezone_names.
+#ifndef SQL_TYPES_ZONE_LIST_H_
+#define SQL_TYPES_ZONE_LIST_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace sql {
+
+struct ListedZone {
+  std::string name;
+  std::string abbreviation;
+  int seconds_east = 0;
+  bool daylight_saving = false;
+};
+
+// Returns the zones as they are at one moment, sorted by name. The names come from the database's
+// file tzdata.zi, which the first call reads. Without that file, only UTC is listed.
+std::vector<ListedZone> ListZonesAt(int64_t timestamptz);
+
+}  // namespace sql
+
+#endif  // SQL_TYPES_ZONE_LIST_H_
