@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -199,7 +200,8 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
                                   .lease = lease_->id,
                                   .number = ++requests_made_,
                                   .process_id = wanted.process_id,
-                                  .shared = wanted.shared},
+                                  .shared = wanted.shared,
+                                  .node = world_.node().value()},
                       .lease = lease_};
   ++ticket.lease->tickets;
   const absl::StatusOr<bool> granted = co_await Obtain(&ticket, wanted.wait);
@@ -324,6 +326,7 @@ Task<void> AdvisoryLocks::KeepLease(std::shared_ptr<Lease> lease) {
     }
     if (!(co_await runtime::SleepFor(renewed.ok() ? kRenewEvery : kPollMax)).ok()) co_return;
   }
+  if (lease->revoked) world_.experiments().Probe("sql.advisory_lease_revoked");
   if (lease_ == lease) lease_ = nullptr;
   (co_await EndLease(lease->id)).IgnoreError();
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/event.h"
+#include "runtime/experiments.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -167,6 +168,7 @@ Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition po
   supply->idle.Set();
   CO_RETURN_IF_ERROR(changed);
   for (const auto& lease : leases) {
+    gateway_.experiments().Probe("sql.wait.sequence_blocks");
     CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(lease.second));
   }
   co_return absl::OkStatus();
@@ -213,6 +215,7 @@ Task<absl::Status> Sequences::Change(const SequenceRules* rules, Supply* supply,
     std::erase_if(counter->leases, [this](const auto& lease) {
       return lease.first == node_ || truetime_.After(lease.second);
     });
+    gateway_.experiments().Probe("sql.wait.sequence_commit");
     return edit(counter);
   };
   const absl::StatusOr<Timestamp> committed =
