@@ -56,6 +56,7 @@ add_floor(
     steered/lease_watcher.cc
     steered/server_moments.cc
     steered/transaction_moments.cc
+    leap_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/exec sql/session
          sql/catalog server workload
   PACKAGES leveldb::leveldb)

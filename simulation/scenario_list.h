@@ -9,6 +9,7 @@ namespace simulation {
 
 void RunTrueTimeScenario(simulated::Universe* universe);
 void RunTrueTimeLiarScenario(simulated::Universe* universe);
+void RunLeapScenario(simulated::Universe* universe);
 void RunRuntimeScenario(simulated::Universe* universe);
 void RunStorageScenario(simulated::Universe* universe);
 void RunLastCopyScenario(simulated::Universe* universe);

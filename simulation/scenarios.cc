@@ -15,6 +15,8 @@ const std::vector<Scenario>& Scenarios() {
       {"truetime-liar",
        "a minority of clocks exceed their error bounds and are detected in one round",
        RunTrueTimeLiarScenario},
+      {"truetime-leap", "a leap second: intervals contain the smeared time, and nodes stay usable",
+       RunLeapScenario},
       {"storage", "stored bits flip: the damage is harmless, or is detected and repaired",
        RunStorageScenario},
       {"last-copy", "damaged files of lone replicas: rows are read correctly or refused",
