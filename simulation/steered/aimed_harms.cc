@@ -72,7 +72,7 @@ Undo Reshape(Universe* universe, ShardOperator::Change change, const NodeWorld& 
 void InjectEpsilon(NodeWorld* node, std::optional<Duration> epsilon) {
   if (!node->running()) return;
   node->loop(0).Post([node, epsilon] {
-    if (truetime::TrueTime* const truetime = FindTrueTime(*node))
+    if (truetime::TrueTime* const truetime = TrueTimeOf(*node))
       truetime->Inject({.epsilon = epsilon});
   });
 }
@@ -105,7 +105,7 @@ Harm NewErrorBound(Universe* universe) {
 
 Harm ShortSuspension(Universe* universe) {
   return {"short-suspension", [universe](NodeWorld* node) -> Undo {
-            const truetime::TrueTime* const truetime = FindTrueTime(*node);
+            const truetime::TrueTime* const truetime = TrueTimeOf(*node);
             if (truetime == nullptr || !truetime->TimeSafe() || node->paused()) return nullptr;
             const Duration length = universe->random().Uniform(1us, truetime->Now().width());
             node->Suspend();
@@ -121,7 +121,7 @@ Harm PauseToEndOfLease(Universe* universe) {
               if (group->leading()) ends.push_back(group->lease_end());
             }
             if (ends.empty() || node->paused()) return nullptr;
-            const Duration left = std::ranges::min(ends) - FindTrueTime(*node)->Now().latest;
+            const Duration left = std::ranges::min(ends) - TrueTimeOf(*node)->Now().latest;
             const Duration length = left + universe->random().Uniform(-2ms, 500us);
             node->Pause();
             universe->scheduler().After(std::max(length, Duration(0)), [node] { node->Resume(); });

@@ -13,7 +13,7 @@ LeaseWatcher::LeaseWatcher(simulated::Universe* universe) : universe_(*universe)
 
 void LeaseWatcher::Watch() {
   simulated::NodeWorld* const node = universe_.FindNode(universe_.scheduler().active_node());
-  const truetime::TrueTime* const truetime = node == nullptr ? nullptr : FindTrueTime(*node);
+  const truetime::TrueTime* const truetime = node == nullptr ? nullptr : TrueTimeOf(*node);
   if (truetime == nullptr) return;
   const runtime::Duration epsilon = truetime->Now().epsilon();
   for (const std::shared_ptr<paxos::Group>& group : GroupsOf(*node)) {

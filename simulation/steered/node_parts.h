@@ -12,7 +12,7 @@
 namespace simulation {
 
 // Returns null while the node is down.
-inline truetime::TrueTime* FindTrueTime(const simulated::NodeWorld& node) {
+inline truetime::TrueTime* TrueTimeOf(const simulated::NodeWorld& node) {
   if (const ServerNode* const server = FindServerNode(node)) {
     return server->node() == nullptr ? nullptr : &server->node()->truetime();
   }

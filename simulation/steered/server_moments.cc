@@ -44,7 +44,7 @@ void RunSqlClocks(Universe* universe) {
   server::NodeOptions& options = cluster.node_options();
   options.truetime.poll_period = 100ms;
   options.shards.participant.outcome_delay_max = 100ms;
-  TimeWatchers clocks(universe, FindTrueTime);
+  TimeWatchers clocks(universe, TrueTimeOf);
   LeaseWatcher leases(universe);
   for (const auto& [id, node] : universe->nodes()) NewErrorBound(universe).inflict(node.get());
   SessionConnector connector(universe);

@@ -57,6 +57,8 @@ void MakeDense(TransactionNodeOptions* node) {
   node->clients = node->of_host.nodes.size() > 3 ? 1 : 2;
   node->client.rest = 20ms;
   node->client.timing.long_pause = 200ms;
+  // A hand-over or split waits for the read guards, which would fill most of a short run.
+  node->shards.participant.guard_length = 150ms;
   if (!node->reshaping) return;
   node->reshaping->steered = true;
   node->reshaping->shards_max = 20;
@@ -139,7 +141,7 @@ void RunForget(Universe* universe) {
 
 void RunClocks(Universe* universe) {
   TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/false, MakeQuick));
-  TimeWatchers clocks(universe, FindTrueTime);
+  TimeWatchers clocks(universe, TrueTimeOf);
   LeaseWatcher leases(universe);
   for (const auto& [id, node] : universe->nodes()) NewErrorBound(universe).inflict(node.get());
   const std::vector<Harm> changes = AllOf({{WideInterval(universe), NewErrorBound(universe)},
