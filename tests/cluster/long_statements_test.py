@@ -38,8 +38,9 @@ KINDS = {
     "recursion": "WITH RECURSIVE r AS (SELECT 1 UNION ALL SELECT * FROM r) SELECT count(*) FROM r",
     "sort": f"SELECT g FROM {SERIES} ORDER BY -g",
     "window": f"SELECT sum(g) OVER () FROM {SERIES}",
-    "regex": f"SELECT repeat('{NOISE}', 100) ~ ('(0|1)*1' || repeat('(0|1)', 900) || '2')",
-    "like": "SELECT repeat('a', 5000000) LIKE '%' || repeat('a_', 50000) || 'b%'",
+    # The step limit of a match grows with the text, and must not be reached before the timeout.
+    "regex": f"SELECT repeat('{NOISE}', 500) ~ ('(0|1)*1' || repeat('(0|1)', 900) || '2')",
+    "like": "SELECT repeat('a', 50000000) LIKE '%' || repeat('a_', 50000) || 'b%'",
     "numeric": f"SELECT max((1e60000 - g) * (1e60000 - 1)) FROM {SERIES}",
     "filter at the shard": "SELECT count(*) FROM t WHERE md5(repeat(i::text, 3000000)) = ''",
     "index": "CREATE INDEX ON t (md5(repeat(i::text, 3000000)))",
@@ -96,12 +97,12 @@ class LongStatements(NodeTest):
         self.expect_soon(what, time.monotonic() - began)
 
     def test_statement_timeout_ends_every_kind_of_work(self):
-        run(self.admin, "SET statement_timeout = 300")
+        run(self.admin, "SET statement_timeout = 200")
         for kind, text in KINDS.items():
             began = time.monotonic()
             result = self.pool.submit(run, self.admin, text)
             self.assertIn("statement timeout", str(result.exception(LIMIT)), kind)
-            self.expect_soon(f"timeout of {kind}", time.monotonic() - began - 0.3)
+            self.expect_soon(f"timeout of {kind}", time.monotonic() - began - 0.2)
         self.assertEqual(["1000"], self.node.sql("SELECT count(*) FROM t"))
 
     def test_cancel_request(self):
