@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from node_process import Node, start_cluster, until
 
@@ -60,6 +61,20 @@ class LongTransactions(unittest.TestCase):
             with self.assertRaisesRegex(RuntimeError, "lock timeout"):
                 self.sql("SET lock_timeout = 300; UPDATE t SET v = 'rival' WHERE id = 200")
         self.expect("COMMIT; SELECT v FROM t", "new", "new")
+
+    def test_commits_that_overlap_hand_overs_succeed(self):
+        self.sql("INSERT INTO t VALUES (1, ''), (2, 'x'), (200, ''), (201, 'x')")
+        self.sql("SELECT isochron.split_at('t', '100')")
+        append = "UPDATE t SET v = v || (SELECT v FROM t WHERE id = {0} + 1) WHERE id = {0}"
+        commits = 0
+        with ThreadPoolExecutor(1) as pool:
+            for node in 2, 3, 1:
+                moved = pool.submit(self.lead_from, node)
+                while not moved.done():
+                    self.expect(f"BEGIN; {append.format(1)}; {append.format(200)}; COMMIT")
+                    commits += 1
+                moved.result()
+        self.expect("SELECT length(v) FROM t WHERE id IN (1, 200)", str(commits), str(commits))
 
     def test_a_large_transaction_outlives_its_leader(self):
         self.sql("SELECT isochron.split_at('t', '5000')")
