@@ -33,16 +33,20 @@ Task<absl::Status> HolderWorkload::Hold(WorkloadClient* client, txn::Transaction
 
 Task<void> HolderWorkload::Act(WorkloadClient* client) {
   const std::unique_ptr<txn::Transaction> transaction = client->gateway->Begin();
-  const absl::Status held = co_await Hold(client, transaction.get());
-  if (absl::IsAborted(held)) {
-    journal().Wrong(absl::StrCat("TX-BEQUEST: a planned change aborted transaction ",
-                                 txn::ToText(transaction->id()), ": ", held.message()));
+  absl::Status ended = co_await Hold(client, transaction.get());
+  if (ended.ok()) ended = (co_await transaction->Commit()).status();
+  while (absl::IsAborted(ended)) {
+    if (!co_await transaction->Reopen()) break;
+    ended = (co_await transaction->Commit()).status();
   }
-  const bool committed = held.ok() && (co_await transaction->Commit()).ok();
-  ++(committed ? commits_ : failed_commits_);
+  if (absl::IsAborted(ended)) {
+    journal().Wrong(absl::StrCat("TX-BEQUEST: a planned change aborted transaction ",
+                                 txn::ToText(transaction->id()), ": ", ended.message()));
+  }
+  ++(ended.ok() ? commits_ : failed_commits_);
 }
 
-// Only a commit that overlaps with a change may fail.
+// A transaction may still run into a deadline while a shard has no leader.
 absl::Status HolderWorkload::Judge() {
   if (4 * failed_commits_ < commits_) return absl::OkStatus();
   return absl::InternalError(absl::StrCat(

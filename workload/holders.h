@@ -1,8 +1,8 @@
 // HolderWorkload: transactions that stay open for seconds while leaders hand over and shards split,
 // merge and move (TX-BEQUEST). Run it without faults.
 //
-// Each client has its own rows, so nothing may abort it before it commits, and no other transaction
-// may get one of its locks.
+// Each client has its own rows, so nothing may abort it, and no other transaction may get one of
+// its locks. A commit that overlaps with a change must succeed once it is reopened (TX-REOPEN).
 
 #ifndef WORKLOAD_HOLDERS_H_
 #define WORKLOAD_HOLDERS_H_

@@ -72,6 +72,8 @@ void Participant::HasEnded(const Ended& ended) {
   // TX-STAGE: the locks stay until all rows are installed.
   if (!locks_.ballot() || ended.installing != nullptr) return;
   Remember(ended.id, ended.outcome.committed ? "it committed" : ended.outcome.why);
+  // The gateway sends no release to a written group, and may never have heard of its children.
+  ReleaseHeirs(ended.id, ended.outcome.committed.value_or(Timestamp::Min()));
   open_.erase(ended.id);
   locks_.Release(ended.id);
 }

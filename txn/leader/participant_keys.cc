@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
@@ -44,6 +45,10 @@ template <typename Request, typename Reply>
 runtime::Task<void> TellHeir(const ShardContext* context, runtime::Method<Request, Reply> method,
                              GroupId heir, Request request) {
   const MonotonicTime deadline = runtime::Now() + context->options.calls.attempt_max;
+  // The child's location is unknown until this node has applied the split.
+  while (!context->caller.LeaderOf(heir) && runtime::Now() < deadline) {
+    if (!(co_await runtime::SleepFor(context->options.calls.backoff_max)).ok()) co_return;
+  }
   (co_await context->caller.Call(method, heir, std::move(request), deadline)).IgnoreError();
 }
 
