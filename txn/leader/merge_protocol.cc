@@ -90,8 +90,14 @@ Task<absl::Status> Shard::OfferAndMerge(GroupPtr group, MergeOrder order) {
   if (merged.ok()) co_return merged;
   // Logging the abort notifies the neighbour at once. Otherwise it would ask after a timeout.
   Abort abort{.id = id, .why = std::string(merged.message()), .participants = {order.right}};
-  (co_await group->Propose(EncodeCommand(std::move(abort)), Timestamp::Min()))
-      .status()
+  if ((co_await group->Propose(EncodeCommand(abort), Timestamp::Min())).ok()) co_return merged;
+  // This replica may have handed over, and its successor knows nothing of the offer.
+  proto::ConcludeRequest conclude;
+  wire::Encode(id, conclude.mutable_id());
+  conclude.set_give_up(std::move(abort.why));
+  conclude.add_participants(order.right.value());
+  const MonotonicTime deadline = In(context_.options.calls.attempt_max);
+  (co_await context_.caller.Call(kConclude, group->id(), std::move(conclude), deadline))
       .IgnoreError();
   co_return merged;
 }
