@@ -57,6 +57,7 @@ add_floor(
     steered/server_moments.cc
     steered/transaction_moments.cc
     leap_scenario.cc
-  FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/exec sql/session
-         sql/catalog server workload
+    schema_leftovers.cc
+  FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
+         sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb)

@@ -36,6 +36,7 @@ void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
 void RunSqlMigrateScenario(simulated::Universe* universe);
+void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 
 // The scenarios of steered/, with their required probes.

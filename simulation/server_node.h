@@ -43,6 +43,8 @@ class ServerNode final : public HostProgram {
 
   // Null unless the node is open.
   server::Node* node() const { return open_ ? node_.get() : nullptr; }
+  // Starts a task that may use node(), which must not be null. It is cancelled when that closes.
+  void SpawnWhileOpen(runtime::Task<void> task) { sessions_->Spawn(std::move(task)); }
   bool healthy() const override;
   // Starts a session at the server's end of `line`. Returns false if the node is not serving.
   bool Connect(std::shared_ptr<SessionLine> line);

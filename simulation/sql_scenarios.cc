@@ -21,9 +21,14 @@
 // and indexes agree, and no column is partly added (SC-VERSIONED).
 //
 // sql-migrate: transactions add and drop indexes, constraints, columns and tables during writes.
-// Each is visible whole or not at all, and no build misses a write (SC-BUILD, SC-CLAIM).
+// Each is visible whole or not at all, and no build misses a write (SC-BUILD, SC-CLAIM). Faults
+// are aimed at their commits, which become slow or end unknown. In the end nothing is left over.
+//
+// sql-coordinate: sequences yield no value twice, and an advisory lock has one holder, also when
+// its node is cut off for longer than its lease.
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
@@ -32,12 +37,16 @@
 #include "simulation/nemesis.h"
 #include "simulation/paxos_harms.h"
 #include "simulation/scenario_list.h"
+#include "simulation/schema_leftovers.h"
 #include "simulation/server_cluster.h"
 #include "simulation/session_connection.h"
+#include "simulation/steering.h"
+#include "sql/coordination/advisory_locks.h"
 #include "workload/checker/history_builder.h"
 #include "workload/checker/report.h"
 #include "workload/sql_appends.h"
 #include "workload/sql_bank.h"
+#include "workload/sql_coordination.h"
 #include "workload/sql_meddler.h"
 #include "workload/sql_migrations.h"
 #include "workload/sql_schema.h"
@@ -56,15 +65,30 @@ constexpr Duration kCalm = 3s;
 // Clients retry long enough to outlast the faults and the clocks' recovery.
 constexpr Duration kPatience = 150s;
 
-// Runs a workload, such as SqlBank or SqlSchema, through faults, healing and the final checks.
+std::vector<Harm> ToleratedHarms(Universe* universe) {
+  return AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
+                DiskHarms(universe), LeadHarms(universe)});
+}
+
+// Strikes at commits. Brief faults make them slow, and long ones leave their outcomes unknown.
+std::vector<Aim> AimsAtCommits(Universe* universe, const std::vector<const char*>& probes) {
+  const std::vector<Harm> harms = ToleratedHarms(universe);
+  return {{.probes = probes,
+           .harms = Only({"clog", "stalled-disk", "hand-over", "wide-bound"}, harms),
+           .every = 3s},
+          {.probes = probes,
+           .harms = Only({"deaf", "deaf", "mute", "crash", "pause"}, harms),
+           .every = 4s,
+           .lasts = 8s}};
+}
+
+// Takes a running workload, such as SqlBank or SqlSchema, through faults, healing and the final
+// checks.
 template <typename Workload>
 void Live(
     Universe* universe, ServerCluster* cluster, Workload* workload,
-    runtime::Task<absl::Status> work, const std::function<void()>& stop_others = [] {}) {
-  cluster->Begin(std::move(work));
-  cluster->Chaos(AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
-                        DiskHarms(universe), LeadHarms(universe)}),
-                 kChaos);
+    const std::function<void()>& stop_others = [] {}) {
+  cluster->Chaos(ToleratedHarms(universe), kChaos);
   cluster->Settle();
   universe->RunFor(kCalm);
   workload->Stop();
@@ -124,7 +148,8 @@ void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
         workload::SqlMeddlerOptions{.table = "bank_accounts", .nodes = cluster->nodes()});
     cluster->Begin(meddler->Work());
   }
-  Live(universe, cluster, &bank, bank.Work(3600s), [&meddler] {
+  cluster->Begin(bank.Work(3600s));
+  Live(universe, cluster, &bank, [&meddler] {
     if (meddler) meddler->Stop();
   });
   universe->Note(bank.figures().transfers);
@@ -217,7 +242,8 @@ void RunSqlAppendScenario(Universe* universe) {
   cluster.Open();
   cluster.Begin(appends.Open());
   cluster.DemandEnd("the table cannot be made although nothing has happened");
-  Live(universe, &cluster, &appends, appends.Work());
+  cluster.Begin(appends.Work());
+  Live(universe, &cluster, &appends);
   universe->Note(appends.committed());
   if (universe->violation().ok()) Judge(universe, &history);
 }
@@ -239,7 +265,8 @@ void RunSqlSchemaScenario(Universe* universe) {
     cluster.Begin(schema.Open());
     cluster.DemandEnd("the table cannot be made although nothing has happened");
   }
-  Live(universe, &cluster, &schema, OpenAndWork(&schema));
+  cluster.Begin(OpenAndWork(&schema));
+  Live(universe, &cluster, &schema);
   universe->Note(schema.figures().writes);
   universe->Note(schema.figures().changes);
 }
@@ -248,19 +275,62 @@ void RunSqlMigrateScenario(Universe* universe) {
   ServerCluster cluster(universe);
   SessionConnector connector(universe);
   Random& random = universe->random();
-  workload::SqlMigrations migrations(random.Fork(), &connector,
-                                     {.rows = OneOf<int>(&random, {4, 20}),
-                                      .writers = static_cast<int>(random.Uniform(2, 4)),
-                                      .auditors = 1,
-                                      .changers = static_cast<int>(random.Uniform(1, 2)),
-                                      .shards = static_cast<int>(random.Uniform(1, 2)),
-                                      .patience = kPatience});
+  using enum workload::SqlMigrations::Focus;
+  const auto focus = OneOf<workload::SqlMigrations::Focus>(
+      &random, {kIndexes, kForeignKey, kRewrites, kDependents});
+  workload::SqlMigrations migrations(
+      random.Fork(), &connector,
+      {.rows = OneOf<int>(&random, {4, 20}),
+       .writers = static_cast<int>(random.Uniform(2, 4)),
+       .auditors = 1,
+       .changers = focus == kDependents ? 3 : OneOf<int>(&random, {1, 2}),
+       .shards = static_cast<int>(random.Uniform(1, 2)),
+       .patience = kPatience},
+      focus);
   cluster.Open();
   cluster.Begin(migrations.Open());
   cluster.DemandEnd("the tables cannot be made although nothing has happened");
-  Live(universe, &cluster, &migrations, migrations.Work());
+  cluster.Begin(migrations.Work());
+  // Faults stall migrations, so most races between transactions happen before the first fault.
+  universe->RunFor(2 * kCalm);
+  Steering steering(universe, AimsAtCommits(universe, {"sql.wait.schema_commit",
+                                                       "sql.wait.build_step", "sql.wait.removal"}));
+  universe->RunFor(kChaos);
+  steering.Stop();
+  Live(universe, &cluster, &migrations);
+  DemandNoLeftovers(universe);
   universe->Note(migrations.figures().writes);
   universe->Note(migrations.figures().changes);
+}
+
+void RunSqlCoordinateScenario(Universe* universe) {
+  constexpr Duration kOutage = sql::AdvisoryLocks::kLease + 4s;
+  ServerCluster cluster(universe);
+  SessionConnector connector(universe);
+  Random& random = universe->random();
+  // The first holders wake up soon after the outage: before or after their node renews its lease.
+  const Duration long_hold = kCalm + kOutage + random.Uniform(-1s, 3s);
+  workload::SqlCoordination clients(
+      random.Fork(), &connector,
+      {.nodes = cluster.nodes(), .long_hold = long_hold, .patience = kPatience});
+  cluster.Open();
+  cluster.Begin(clients.Open());
+  cluster.DemandEnd("the sequences cannot be made although nothing has happened");
+  cluster.Begin(clients.Work());
+  universe->RunFor(kCalm);
+  const runtime::NodeId victim(static_cast<uint32_t>(random.Uniform(1, cluster.nodes())));
+  const char* const outage = OneOf<const char*>(&random, {"mute", "deaf", "pause"});
+  const auto heal =
+      Only({outage}, ToleratedHarms(universe)).front().inflict(&universe->node(victim));
+  universe->RunFor(kOutage);
+  if (heal != nullptr) heal();
+  universe->RunFor(kCalm);
+  Steering steering(universe, AimsAtCommits(universe, {"sql.wait.sequence_commit"}));
+  universe->RunFor(2 * kCalm);
+  steering.Stop();
+  Live(universe, &cluster, &clients);
+  universe->Note(clients.values_drawn());
+  universe->Note(clients.holds());
 }
 
 }  // namespace simulation

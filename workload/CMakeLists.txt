@@ -26,5 +26,6 @@ add_floor(
     sql_migrations.cc
     ranges.cc
     sql_editions.cc
+    sql_coordination.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings)

@@ -20,32 +20,46 @@ using runtime::operator""ms;
 
 namespace {
 
+using Focus = SqlMigrations::Focus;
+
+// Writers give pets to the owners 1 to kOwners. Owner 0 has one pet, which is never written. So
+// only the deletion of that owner can tell a new foreign key of the orphan.
 constexpr int kOwners = 3;
 
 // `name` is that of the relation, constraint or column that `add` creates.
 struct Feature {
+  Focus focus;
   const char* name;
   const char* add;
   const char* drop;
 };
 constexpr Feature kFeatures[] = {
-    {"f_by_owner", "CREATE INDEX f_by_owner ON pets (owner) INCLUDE (tag)",
+    {Focus::kIndexes, "f_by_owner", "CREATE INDEX f_by_owner ON pets (owner) INCLUDE (tag)",
      "DROP INDEX f_by_owner"},
-    {"f_unique", "CREATE UNIQUE INDEX f_unique ON pets (tag) INCLUDE (owner)",
+    {Focus::kIndexes, "f_unique", "CREATE UNIQUE INDEX f_unique ON pets (tag) INCLUDE (owner)",
      "DROP INDEX f_unique"},
-    {"f_partial", "CREATE INDEX f_partial ON pets ((tag % 2)) WHERE owner = 1",
+    {Focus::kIndexes, "f_partial", "CREATE INDEX f_partial ON pets ((tag % 2)) WHERE owner = 1",
      "DROP INDEX f_partial"},
-    {"f_reference",
+    {Focus::kForeignKey, "f_reference",
      "ALTER TABLE pets ADD CONSTRAINT f_reference FOREIGN KEY (owner) REFERENCES owners",
      "ALTER TABLE pets DROP CONSTRAINT f_reference"},
-    {"f_check", "ALTER TABLE pets ADD CONSTRAINT f_check CHECK (tag > 20)",
+    {Focus::kRewrites, "f_check", "ALTER TABLE pets ADD CONSTRAINT f_check CHECK (tag > 20)",
      "ALTER TABLE pets DROP CONSTRAINT f_check"},
-    {"f_token", "ALTER TABLE pets ADD f_token float8 DEFAULT random() UNIQUE",
+    {Focus::kRewrites, "f_token", "ALTER TABLE pets ADD f_token float8 DEFAULT random() UNIQUE",
      "ALTER TABLE pets DROP f_token"},
-    {"f_table",
+    {Focus::kRewrites, "f_table",
      "CREATE TABLE f_table AS SELECT * FROM owners; ALTER TABLE pets ALTER tag TYPE bigint",
      "DROP TABLE f_table; ALTER TABLE pets ALTER tag TYPE integer"},
+    {Focus::kDependents, "f_base", "CREATE TABLE f_base (id integer)", "DROP TABLE f_base"},
+    {Focus::kDependents, "f_view", "CREATE VIEW f_view AS TABLE f_base", "DROP VIEW f_view"},
 };
+
+const Feature& DrawFeature(runtime::Random* random, Focus focus) {
+  for (;;) {
+    const Feature& feature = kFeatures[random->Uniform(0, std::ssize(kFeatures) - 1)];
+    if (feature.focus == focus || random->Chance(0.1)) return feature;
+  }
+}
 
 // Two queries that must return the same rows in any snapshot.
 struct Invariant {
@@ -55,12 +69,12 @@ struct Invariant {
 };
 constexpr Invariant kInvariants[] = {
     {"half a migration is visible", "SELECT name FROM features",
-     "SELECT relname FROM pg_class WHERE left(relname, 2) = 'f_' AND relname <> 'f_table_pkey' "
+     "SELECT relname FROM pg_class WHERE left(relname, 2) = 'f_' AND right(relname, 4) <> 'pkey' "
      "UNION ALL SELECT conname FROM pg_constraint WHERE left(conname, 2) = 'f_' "
      "UNION SELECT attname FROM pg_attribute WHERE attname = 'f_token'"},
     {"a write is missing in the table", "SELECT * FROM mirror", "SELECT id, owner, tag FROM pets"},
     {"a write is missing in an index", "SELECT * FROM mirror",
-     "SELECT id, owner, tag FROM pets WHERE owner IN (1, 2, 3)"},
+     "SELECT id, owner, tag FROM pets WHERE owner IN (0, 1, 2, 3)"},
     {"a write is missing in a unique index", "SELECT * FROM mirror",
      "SELECT id, owner, tag FROM pets WHERE tag BETWEEN 1 AND 1000 ORDER BY tag"},
     {"a write is missing in a partial index",
@@ -70,6 +84,8 @@ constexpr Invariant kInvariants[] = {
      "SELECT name, id FROM features, mirror m WHERE (name = 'f_check' AND tag <= 20) "
      "OR (name = 'f_reference' AND owner NOT IN (SELECT id FROM owners)) "
      "OR (name = 'f_unique' AND tag IN (SELECT tag FROM mirror GROUP BY tag HAVING count(*) > 1))"},
+    {"a view has lost its table", "SELECT 1 WHERE false",
+     "SELECT name FROM features WHERE name = 'f_view' AND 'f_base' NOT IN (TABLE features)"},
 };
 
 std::multiset<std::string> LinesOf(const SqlResult& result) {
@@ -101,9 +117,10 @@ bool IsViolation(const absl::Status& error) {
   return sql::ReportOf(error).sqlstate.starts_with("23");
 }
 
-// Whether another migration, or an attempt with an unknown outcome, has done the same already.
-bool IsDoneAlready(const absl::Status& error) {
-  const std::set<std::string> states = {"42701", "42703", "42704", "42710", "42P01", "42P07"};
+// Whether an object is missing, exists already or has dependents, because of other migrations.
+bool IsInapplicable(const absl::Status& error) {
+  const std::set<std::string> states = {"2BP01", "42701", "42703", "42704",
+                                        "42710", "42P01", "42P07"};
   return states.contains(sql::ReportOf(error).sqlstate);
 }
 
@@ -112,10 +129,13 @@ bool IsDoneAlready(const absl::Status& error) {
 Task<absl::Status> SqlMigrations::Open() {
   const std::string text = absl::StrCat(
       "CREATE TABLE IF NOT EXISTS features (name text PRIMARY KEY);"
+      "CREATE TABLE IF NOT EXISTS attempts (id integer PRIMARY KEY);"
       "CREATE TABLE IF NOT EXISTS owners (id integer PRIMARY KEY);"
       "CREATE TABLE IF NOT EXISTS mirror (id integer PRIMARY KEY, owner integer, tag integer);"
       "CREATE TABLE IF NOT EXISTS pets (id integer PRIMARY KEY, owner integer, tag integer)",
-      options_.shards > 1 ? absl::StrCat(" WITH (split_at = '(", options_.rows / 2, ")')") : "");
+      options_.shards > 1 ? absl::StrCat(" WITH (split_at = '(", options_.rows / 2, ")')") : "",
+      ";INSERT INTO pets VALUES (0, 0, 1000) ON CONFLICT DO NOTHING"
+      ";INSERT INTO mirror VALUES (0, 0, 1000) ON CONFLICT DO NOTHING");
   PatientClient client(&connector_, options_.patience);
   co_return (co_await client.Run(text)).status();
 }
@@ -127,10 +147,10 @@ std::string SqlMigrations::DrawWrite() {
   std::string write;
   switch (random_.Uniform(0, 15)) {
     case 0:
-      return absl::StrCat("DELETE FROM owners WHERE id = ", owner);
+      return absl::StrCat("DELETE FROM owners WHERE id = ", random_.Chance(0.7) ? 0 : owner, ";");
     case 1:
     case 2:
-      return "INSERT INTO owners VALUES (1), (2), (3) ON CONFLICT DO NOTHING";
+      return "INSERT INTO owners VALUES (1), (2), (3) ON CONFLICT DO NOTHING;";
     case 3:
       write = absl::StrCat("DELETE FROM $table WHERE id = ", id, ";");
       break;
@@ -146,12 +166,18 @@ std::string SqlMigrations::DrawWrite() {
          absl::StrReplaceAll(write, {{"$table", "mirror"}});
 }
 
+// A pause before a commit lets other transactions begin and end in the meantime.
+std::string SqlMigrations::DrawPause(double chance) {
+  if (!random_.Chance(chance)) return "";
+  return absl::StrCat("SELECT pg_sleep(", random_.Uniform(10, 300), " / 1000.0);");
+}
+
 std::string SqlMigrations::DrawMigration(const SqlResult& recorded) {
   std::multiset<std::string> present = LinesOf(recorded);
-  std::string text = "BEGIN;";
-  if (random_.Chance(0.7)) text += "SET LOCAL isochron.online_build_rows = 0;";
-  for (int64_t steps = random_.Uniform(1, 2); steps > 0; --steps) {
-    const Feature& feature = kFeatures[random_.Uniform(0, std::ssize(kFeatures) - 1)];
+  std::string text;
+  if (random_.Chance(0.6)) text += "SET LOCAL isochron.online_build_rows = 0;";
+  for (int64_t steps = random_.Chance(0.3) ? 2 : 1; steps > 0; --steps) {
+    const Feature& feature = DrawFeature(&random_, focus_);
     std::string step =
         absl::StrCat(feature.drop, "; DELETE FROM features WHERE name = '", feature.name, "';");
     if (present.erase(feature.name) == 0) {
@@ -160,15 +186,41 @@ std::string SqlMigrations::DrawMigration(const SqlResult& recorded) {
     }
     if (random_.Chance(0.15)) absl::StrAppend(&text, "SAVEPOINT s;", step, "ROLLBACK TO s;");
     text += step;
-    if (random_.Chance(0.2)) absl::StrAppend(&text, DrawWrite(), ";");
+    if (random_.Chance(0.2)) text += DrawWrite();
   }
-  return text + (random_.Chance(0.85) ? "COMMIT" : "ROLLBACK");
+  return text + DrawPause(0.4);
+}
+
+Task<absl::Status> SqlMigrations::Migrate(PatientClient* client) {
+  CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> recorded,
+                      co_await client->Run("TABLE features"));
+  if (!LinesOf(recorded.back()).contains("f_reference")) {
+    CO_RETURN_IF_ERROR(
+        (co_await client->Run("INSERT INTO owners VALUES (0) ON CONFLICT DO NOTHING")).status());
+  }
+  const int attempt = ++attempts_;
+  const bool commits = random_.Chance(0.85);
+  const std::string text =
+      absl::StrCat("BEGIN;", DrawMigration(recorded.back()), "INSERT INTO attempts VALUES (",
+                   attempt, ");", commits ? "COMMIT" : "ROLLBACK");
+  const absl::Status done = (co_await client->RunOnce(text)).status();
+  if (done.ok()) {
+    committed_[attempt] = commits;
+    figures_.changes += commits ? 1 : 0;
+    // Later writes may repair what this migration has missed.
+    co_return co_await CheckInvariants(client);
+  }
+  if (IsBroken(done) || sql::ReportOf(done).sqlstate == "40003") co_return absl::OkStatus();
+  committed_[attempt] = false;
+  co_return IsPassing(done) || IsViolation(done) || IsInapplicable(done) ? absl::OkStatus() : done;
 }
 
 Task<void> SqlMigrations::RunWriter() {
   PatientClient client(&connector_, options_.patience);
   while (working() && (co_await runtime::SleepFor(random_.Exponential(20ms))).ok()) {
-    const absl::Status written = (co_await client.Run(DrawWrite())).status();
+    std::string text = DrawWrite();
+    text += DrawPause(0.1);
+    const absl::Status written = (co_await client.Run(text)).status();
     if (written.ok()) {
       ++figures_.writes;
     } else if (!IsViolation(written)) {
@@ -180,14 +232,8 @@ Task<void> SqlMigrations::RunWriter() {
 Task<void> SqlMigrations::RunMigrator() {
   PatientClient client(&connector_, options_.patience);
   // After the longer pauses, the writers have a schema lease.
-  while (working() && (co_await runtime::SleepFor(random_.Chance(0.3) ? 1500ms : 100ms)).ok()) {
-    auto result = co_await client.Run("SELECT name FROM features");
-    if (result.ok()) result = co_await client.Run(DrawMigration(result->front()));
-    if (result.ok()) {
-      ++figures_.changes;
-    } else if (!IsViolation(result.status()) && !IsDoneAlready(result.status())) {
-      failure_.Update(result.status());
-    }
+  while (working() && (co_await runtime::SleepFor(random_.Chance(0.15) ? 1500ms : 20ms)).ok()) {
+    failure_.Update(co_await Migrate(&client));
   }
 }
 
@@ -212,6 +258,13 @@ Task<absl::Status> SqlMigrations::Close() {
   PatientClient client(&connector_, options_.patience);
   CO_RETURN_IF_ERROR(
       (co_await client.Run("ALTER TABLE pets ADD IF NOT EXISTS last text")).status());
+  CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> results, co_await client.Run("TABLE attempts"));
+  const std::multiset<std::string> applied = LinesOf(results.front());
+  for (const auto& [attempt, committed] : committed_) {
+    if (applied.contains(absl::StrCat(attempt)) == committed) continue;
+    co_return absl::DataLossError(absl::StrCat("a client was told the wrong outcome: migration ",
+                                               attempt, committed ? " is lost" : " has committed"));
+  }
   co_return co_await CheckInvariants(&client);
 }
 

@@ -7,12 +7,16 @@
 //
 // - The catalog has exactly the recorded features.
 // - The table equals its mirror, by a scan and through each index.
-// - All rows satisfy the constraints that exist.
+// - All rows satisfy the constraints that exist, and no view has lost its table.
+//
+// At the end, each migration must have the outcome that its client was told.
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_MIGRATIONS_H_
 #define WORKLOAD_SQL_MIGRATIONS_H_
 
+#include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/status/status.h"
@@ -25,8 +29,12 @@ namespace workload {
 
 class SqlMigrations {
  public:
-  SqlMigrations(runtime::Random random, SqlConnector* connector, SqlSchemaOptions options)
-      : random_(random), connector_(*connector), options_(options) {}
+  // Most migrations of a run concern one kind of feature, so that its rare races happen.
+  enum class Focus : uint8_t { kIndexes, kForeignKey, kRewrites, kDependents };
+
+  SqlMigrations(runtime::Random random, SqlConnector* connector, SqlSchemaOptions options,
+                Focus focus)
+      : random_(random), connector_(*connector), options_(options), focus_(focus) {}
 
   runtime::Task<absl::Status> Open();
   // Runs all clients until Stop(). Returns DATA_LOSS if a snapshot was wrong.
@@ -40,7 +48,9 @@ class SqlMigrations {
  private:
   bool working() const { return !stopped_ && failure_.ok(); }
   std::string DrawWrite();
+  std::string DrawPause(double chance);
   std::string DrawMigration(const SqlResult& recorded);
+  runtime::Task<absl::Status> Migrate(PatientClient* client);
   runtime::Task<void> RunWriter();
   runtime::Task<void> RunMigrator();
   runtime::Task<void> RunAuditor();
@@ -48,6 +58,9 @@ class SqlMigrations {
   runtime::Random random_;
   SqlConnector& connector_;
   const SqlSchemaOptions options_;
+  const Focus focus_;
+  int attempts_ = 0;
+  std::map<int, bool> committed_;  // The attempts whose outcomes the clients have learned.
   bool stopped_ = false;
   absl::Status failure_;
   SqlSchemaFigures figures_;

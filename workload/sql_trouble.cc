@@ -25,25 +25,28 @@ bool IsPassing(const absl::Status& error) {
          state == sql::sqlstate::kQueryCancelled;
 }
 
+Task<absl::StatusOr<std::vector<SqlResult>>> PatientClient::RunOnce(std::string text) {
+  if (connection_ == nullptr) {
+    CO_ASSIGN_OR_RETURN(connection_, co_await connector_.Connect());
+  }
+  absl::StatusOr<std::vector<SqlResult>> results = co_await connection_->Run(std::move(text));
+  if (results.ok()) co_return results;
+  if (IsBroken(results.status())) {
+    connection_.reset();
+  } else {  // End the failed transaction block.
+    (co_await connection_->Run("ROLLBACK")).status().IgnoreError();
+  }
+  co_return results;
+}
+
 Task<absl::StatusOr<std::vector<SqlResult>>> PatientClient::Run(std::string text) {
   constexpr runtime::Duration kPause = std::chrono::milliseconds(20);
   const MonotonicTime end = runtime::Executor::Current().Now() + patience_;
   absl::Status error;
   do {
-    if (connection_ == nullptr) {
-      absl::StatusOr<std::unique_ptr<SqlConnection>> made = co_await connector_.Connect();
-      error = made.status();
-      if (made.ok()) connection_ = *std::move(made);
-    }
-    if (connection_ != nullptr) {
-      absl::StatusOr<std::vector<SqlResult>> results = co_await connection_->Run(text);
-      if (results.ok()) co_return results;
-      error = results.status();
-      // End the failed transaction block before retrying.
-      if (!IsBroken(error)) (co_await connection_->Run("ROLLBACK")).status().IgnoreError();
-    }
-    if (!IsBroken(error) && !IsPassing(error)) co_return error;
-    if (IsBroken(error)) connection_.reset();
+    absl::StatusOr<std::vector<SqlResult>> results = co_await RunOnce(text);
+    error = results.status();
+    if (results.ok() || (!IsBroken(error) && !IsPassing(error))) co_return results;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
   } while (runtime::Executor::Current().Now() < end);
   co_return absl::UnavailableError(

@@ -28,6 +28,8 @@ class PatientClient {
 
   // Returns the results, a permanent error, or UNAVAILABLE once `patience` has expired.
   runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text);
+  // Makes one attempt. After an error for which IsBroken() holds, the next has a new session.
+  runtime::Task<absl::StatusOr<std::vector<SqlResult>>> RunOnce(std::string text);
 
  private:
   SqlConnector& connector_;

@@ -28,7 +28,7 @@ endfunction()
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         bank append register write-skew long-fork phantom external rebalance txn-liar
         reference large hand-over
-        sql-bank sql-append sql-schema sql-migrate
+        sql-bank sql-append sql-schema sql-migrate sql-coordinate
         sql-rebalance sql-broken-link sql-replace sql-recover)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
