@@ -124,12 +124,14 @@ class InvertedCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     if (!merge_ && table_scan_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
     if (!merge_) co_return co_await table_scan_->Next();
-    while (left_ > 0 && !(candidates_.empty() && merge_->done())) {
-      if (candidates_.empty()) {
+    while (left_ > 0 && (reader_.has_more() || !candidates_.empty() || !merge_->done())) {
+      if (!reader_.has_more() && candidates_.empty()) {
         CO_RETURN_IF_ERROR(co_await merge_->Next(&candidates_));
         continue;
       }
-      CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(TakeCandidates()));
+      CO_ASSIGN_OR_RETURN(
+          IndexReader::Found found,
+          co_await (reader_.has_more() ? reader_.More() : reader_.Get(TakeCandidates())));
       if (found.rows.size() > left_) found.rows.resize(left_);
       left_ -= found.rows.size();
       if (!found.rows.empty()) co_return std::move(found.rows);

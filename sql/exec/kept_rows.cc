@@ -63,7 +63,8 @@ class HashedScanCursor final : public Cursor {
     // If a probe fails, the scan decides whether the other conditions let that error occur.
     if (loaded) candidates_ = rows_.Candidates();
     if (!candidates_.ok()) {
-      scan_ = OpenScan(plan_, &context_);
+      scan_ =
+          plan_.index != nullptr ? OpenScan(plan_, &context_) : OpenStep(view_filter_, &context_);
       scan_->Expect(expected_);
     }
     CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
@@ -74,6 +75,8 @@ class HashedScanCursor final : public Cursor {
   const ScanPlan& plan_;
   ExecutionContext& context_;
   HashedRows& rows_;
+  // Takes the place of a single scan for a system view, which has no index.
+  const FilterPlan view_filter_{plan_.hashed->all, plan_.hashed->condition};
   CursorPtr scan_;  // After Begin(), either this or `candidates_` is set.
   absl::StatusOr<HashedRows::Bucket> candidates_;
   uint64_t left_ = 0;

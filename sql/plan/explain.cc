@@ -107,7 +107,12 @@ class Explainer {
   void operator()(const ValuesPlan& plan) {
     Title(plan.rows.size() == 1 && plan.rows[0].empty() ? "Result" : "Values Scan");
   }
-  void operator()(const ScanPlan& plan) { AddScan(plan); }
+  void operator()(const ScanPlan& plan) {
+    if (plan.index != nullptr) return AddScan(plan);
+    Title("Hashed System View");
+    Detail("Filter", ToText(*plan.hashed->condition));
+    Add(plan.hashed->all);
+  }
   void operator()(const SystemViewPlan& plan) {
     Title(absl::StrCat("System View Scan on ", NameOf(*plan.view)));
   }

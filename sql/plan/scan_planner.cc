@@ -70,7 +70,18 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
     Layout layout = LayoutOf(table, wanted.attributes, conditions);
     SystemViewPlan view{.view = table.table, .columns = {}};
     for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
-    return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
+    if (frame_ == nullptr || !frame_->repeated || table.table->sequence ||
+        VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
+      return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
+    }
+    // A system view is computed whole, so a correlated subquery keeps its rows from the first run.
+    // Such a scan has no index.
+    double rows = table.rows;
+    for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
+    Step step = MakeStep(ScanPlan{.table = table.table, .columns = view.columns, .spans = {}},
+                         std::move(layout), std::max(1.0, rows));
+    AddHashedScan(scan, std::move(conditions), wanted, /*cost=*/0, &step);
+    return step;
   }
   AccessPath path = ChooseAccess({.table = table,
                                   .conditions = conditions,
@@ -155,15 +166,17 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
   if (!std::ranges::all_of(read.order,
                            [&](const OrderColumn& column) { return own.Has(column.attribute); }))
     return;
-  const AccessPath path =
-      ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
-  double tests = path.rows;
-  for (size_t i = 0; i < hashed.keys.size(); ++i) tests *= kEqualSelectivity;
-  const bool only_keys = !correlated.empty() && hashed.keys.size() == correlated.size();
-  if (!only_keys && tests > kTestsPerRead * (kRoundTripCost + cost)) return;
-  hashed.after_runs = static_cast<size_t>(
-      cost >= path.cost ? 1
-                        : std::max(kLookupsMin, kKeepCost * path.cost / (kRoundTripCost + cost)));
+  if (!scan.table.table->indexes.empty()) {
+    const AccessPath path =
+        ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
+    double tests = path.rows;
+    for (size_t i = 0; i < hashed.keys.size(); ++i) tests *= kEqualSelectivity;
+    const bool only_keys = !correlated.empty() && hashed.keys.size() == correlated.size();
+    if (!only_keys && tests > kTestsPerRead * (kRoundTripCost + cost)) return;
+    hashed.after_runs = static_cast<size_t>(
+        cost >= path.cost ? 1
+                          : std::max(kLookupsMin, kKeepCost * path.cost / (kRoundTripCost + cost)));
+  }
 
   Frame* const frame = std::exchange(frame_, nullptr);
   Step all = StartWith(Scan(scan, std::move(conditions), read), step->layout);

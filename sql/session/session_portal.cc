@@ -255,8 +255,12 @@ Task<absl::Status> Session::Core::ExecuteWhole(BoundStatement bound, ResultSink*
 
 Task<absl::Status> Session::Core::ExecutePart(Portal* portal, uint64_t rows_max, bool* more,
                                               ResultSink* sink) {
-  CO_ASSIGN_OR_RETURN(const uint64_t given, co_await GiveRows(portal, rows_max, sink));
-  *more = portal->state == Portal::State::kOpen;
+  const syntax::Fetch forward{.cursor = {},
+                              .count = rows_max == 0 ? INT64_MAX : static_cast<int64_t>(rows_max)};
+  CO_ASSIGN_OR_RETURN(const uint64_t given,
+                      co_await (portal->scroll ? Scroll(portal, &forward, sink)
+                                               : GiveRows(portal, rows_max, sink)));
+  *more = rows_max > 0 && given == rows_max;
   if (*more) co_return absl::OkStatus();
   std::string tag = portal->tag.empty() ? absl::StrCat("SELECT ", given) : portal->tag;
   co_return co_await sink->Complete(std::move(tag));

@@ -47,9 +47,8 @@ absl::StatusOr<bool> IsOn(const SettingDefinition& setting,
 absl::Status SetDeferrable(std::optional<bool> deferrable, bool as_default, Settings* settings) {
   if (!deferrable) return absl::OkStatus();
   const std::vector<std::string> value = {*deferrable ? "on" : "off"};
-  if (as_default)
-    RETURN_IF_ERROR(settings->Set("default_transaction_deferrable", value, /*local=*/false));
-  return settings->Set("transaction_deferrable", value, /*local=*/!as_default);
+  return settings->Set(as_default ? "default_transaction_deferrable" : "transaction_deferrable",
+                       value, /*local=*/!as_default);
 }
 
 }  // namespace

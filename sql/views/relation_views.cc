@@ -9,6 +9,7 @@
 #include "sql/expression/object_lookup.h"
 #include "sql/expression/object_text.h"
 #include "sql/syntax/parse.h"
+#include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -125,6 +126,12 @@ void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool 
              {"attcollation", Number(CollationOf(column.type))}});
 }
 
+// Returns the type that PostgreSQL shows for a column of a GIN index.
+Type TermTypeOf(const Type& indexed, const std::string& operator_class) {
+  if (indexed.array) return ElementTypeOf(indexed);
+  return operator_class == "jsonb_path_ops" ? Type{TypeId::kInteger} : kTextType;
+}
+
 void FillAttribute(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& table) {
     for (int64_t number = 0; const Column& column : table.columns) {
@@ -144,7 +151,9 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
   ForEachIndex(session, [&](const Table& table, const Index& index) {
     int64_t number = 0;
     for (const IndexColumn& part : index.columns) {
-      AddAttribute(OidOf(table, index), ++number, table.columns[part.column], false, rows);
+      Column key = table.columns[part.column];
+      if (index.inverted) key.type = TermTypeOf(BaseTypeOf(key.type), part.operator_class);
+      AddAttribute(OidOf(table, index), ++number, key, false, rows);
     }
     for (const size_t column : index.include) {
       AddAttribute(OidOf(table, index), ++number, table.columns[column], false, rows);
