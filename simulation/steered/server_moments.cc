@@ -12,6 +12,7 @@
 #include "simulation/steered/node_parts.h"
 #include "simulation/steering.h"
 #include "simulation/time_watchers.h"
+#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
 #include "txn/leader/shard_context.h"
 #include "workload/sql_editions.h"
@@ -39,9 +40,35 @@ void ProbePreparedWrites(Universe* universe) {
   }
 }
 
+// Returns the end of the schema lease, or Min() if no leader has recently written it.
+runtime::Timestamp EndOfSchemaLease(Universe* universe) {
+  const storage::Key key = sql::SystemPrefix(sql::SystemRows::kCatalogVersion);
+  for (const auto& [id, node] : universe->nodes()) {
+    for (const std::shared_ptr<paxos::Group>& group : GroupsOf(*node)) {
+      const auto cells = txn::MachineOf(group).FindRecent({key});
+      if (cells && cells->front()) return sql::DecodeVersion(cells->front()->value)->frozen_through;
+    }
+  }
+  return runtime::Timestamp::Min();
+}
+
+Harm PauseToEndOfSchemaLease(Universe* universe) {
+  return {"pause-to-end-of-schema-lease", [universe](NodeWorld* node) -> std::function<void()> {
+            const runtime::Timestamp end = EndOfSchemaLease(universe);
+            if (end < universe->true_time() + 60ms || node->paused()) return nullptr;
+            const runtime::Duration length =
+                end - universe->true_time() + universe->random().Uniform(-60ms, 20ms);
+            node->Pause();
+            universe->scheduler().After(length, [node] { node->Resume(); });
+            return [] {};
+          }};
+}
+
 void RunSqlClocks(Universe* universe) {
   ServerCluster cluster(universe);
   server::NodeOptions& options = cluster.node_options();
+  options.host = {};  // Tiny Paxos windows would leave few commits within one schema lease.
+  options.shards.machine = {};
   options.truetime.poll_period = 100ms;
   options.shards.participant.outcome_delay_max = 100ms;
   TimeWatchers clocks(universe, TrueTimeOf);
@@ -55,11 +82,11 @@ void RunSqlClocks(Universe* universe) {
   cluster.DemandEnd("the table cannot be made although nothing has happened");
   const std::vector<const char*> commits = {"txn.wait.commit_reply", "txn.wait.prepare_entry"};
   const std::vector<Harm> changes = {WideInterval(universe), NewErrorBound(universe)};
-  Steering steering(
-      universe, {{{"sql.wait.schema_version"}, changes, /*every=*/100ms, /*lasts=*/200ms},
-                 {commits, changes, /*every=*/1s, /*lasts=*/200ms},
-                 {commits, Only({"pause"}, ProcessHarms(universe)), /*every=*/1s, /*lasts=*/150ms},
-                 {{"simulation.wait.time_reply"}, {ShortSuspension(universe)}, /*every=*/3s}});
+  Steering steering(universe,
+                    {{{"sql.wait.schema_version"}, changes, /*every=*/100ms, /*lasts=*/200ms},
+                     {commits, changes, /*every=*/1s, /*lasts=*/200ms},
+                     {commits, {PauseToEndOfSchemaLease(universe)}, /*every=*/400ms, /*lasts=*/1ms},
+                     {{"simulation.wait.time_reply"}, {ShortSuspension(universe)}, /*every=*/3s}});
   cluster.Begin(editions.Work());
   universe->RunFor(6s);
   steering.Stop();
