@@ -7,10 +7,15 @@ add_isochron_test(
     clock_exchange_test.cc
     group_truth_test.cc
     sent_messages_test.cc
+    steering_test.cc
   LINK simulation
   LABELS simulation
   LONG "PX_LEASE$"
   TIMEOUT 1800)
+
+add_test(NAME simulation.campaign_script
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/campaign_script_test.py)
+set_tests_properties(simulation.campaign_script PROPERTIES LABELS simulation TIMEOUT 300)
 
 # add_seeds(<name> <scenario> <seeds> <seeds twice> <labels>): runs seeds of a scenario, and checks
 # that some of them give the same events in two processes.
@@ -24,10 +29,12 @@ function(add_seeds name scenario seeds twice labels)
                        PROPERTIES LABELS "${labels}" TIMEOUT 1800)
 endfunction()
 
+set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
+
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         bank append register write-skew long-fork phantom external rebalance txn-liar
-        reference large hand-over
+        reference large hand-over ${steered}
         sql-bank sql-append sql-schema sql-migrate sql-coordinate
         sql-rebalance sql-broken-link sql-replace sql-recover)
   if(ISOCHRON_SANITIZE)
@@ -38,6 +45,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   set(more 41-100 4-30)
   if(scenario STREQUAL "storage")
     set(more 41-250 4-30)  # 250 seeds flip 2,000 bits.
+  elseif(scenario IN_LIST steered)
+    set(first 1-24 1-1)
+    set(more 25-120 2-5)
   elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")  # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)
