@@ -1,9 +1,12 @@
 if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.python applications_test.py Python)
   add_node_test(applications.dump dump_test.py)
-  # This test installs its libraries from the npm registry.
+  add_node_test(applications.comparison comparison_test.py)
+  add_node_test(applications.sessions sessions_test.py)
+  # These tests install their libraries from the npm registry.
+  add_node_test(applications.examples examples_test.py)
   add_node_test(applications.node_js applications_test.py NodeJs)
   # A commit that is stalled beyond its schema lease fails with 40001.
   set_tests_properties(applications.python applications.node_js PROPERTIES RUN_SERIAL TRUE)
-  set_property(TEST applications.node_js APPEND PROPERTY LABELS long)
+  set_property(TEST applications.node_js applications.examples APPEND PROPERTY LABELS long)
 endif()

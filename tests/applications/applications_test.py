@@ -7,12 +7,11 @@ With `postgresql` in place of the executable, it checks the applications themsel
 
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
 
-from databases import HERE, isochron, postgresql
+from databases import HERE, install_node_libraries, isochron, postgresql
 
 SERVER = sys.argv.pop(1)
 nodes = []
@@ -46,9 +45,7 @@ class NodeJs(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
-        shutil.copytree(os.path.join(HERE, "node"), cls.folder, dirs_exist_ok=True)
-        install = ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"]
-        subprocess.run(install, cwd=cls.folder, check=True)
+        install_node_libraries(cls.folder)
 
     def start(self, name):
         start_twice(name, "node", os.path.join(self.folder, f"{name}_app.js"))

@@ -7,7 +7,10 @@ import signal
 import subprocess
 import tempfile
 import time
+from pathlib import Path
 from typing import Iterator, NamedTuple
+
+import psycopg2
 
 from node_process import Node, free_port, start_cluster, until
 
@@ -39,10 +42,25 @@ class Database(NamedTuple):
     def psql(self, script: str) -> str:
         return self.run("psql", "-XqA", "-v", "ON_ERROR_STOP=1", "-f", "-", text=script)
 
+    @contextlib.contextmanager
+    def cursor(self) -> Iterator[psycopg2.extensions.cursor]:
+        """Opens a connection in autocommit mode."""
+        address = f"postgresql://postgres@127.0.0.1:{self.port}/{self.name}"
+        with contextlib.closing(psycopg2.connect(address)) as connection:
+            connection.autocommit = True
+            yield connection.cursor()
+
     def create(self, name: str) -> "Database":
         """Returns a new, empty database on the same server."""
         self.psql(f"DROP DATABASE IF EXISTS {name}; CREATE DATABASE {name}")
         return Database(self.port, name)
+
+
+def install_node_libraries(folder: str | Path) -> None:
+    """Copies the Node.js applications to `folder`, and installs their libraries with npm."""
+    shutil.copytree(os.path.join(HERE, "node"), folder, dirs_exist_ok=True)
+    install = ["npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"]
+    subprocess.run(install, cwd=folder, check=True)
 
 
 def wait_for_stable_leaders(node: Node) -> None:

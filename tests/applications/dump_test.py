@@ -57,6 +57,16 @@ class Dump(unittest.TestCase):
         there.psql(copy.run("pg_dump"))
         self.assertEqual(dump(self.theirs), dump(there))
 
+    def test_large_objects_restore(self):
+        source, there = self.ours.create("files"), self.theirs.create("files")
+        source.psql("SELECT lo_from_bytea(20000, repeat('abc', 9000)::bytea), lo_create(20001)")
+        there.psql(dump(source))
+        back = self.ours.create("files_back")
+        back.psql(dump(there))
+        query = "SELECT oid, md5(lo_get(oid)) FROM pg_largeobject_metadata ORDER BY 1"
+        self.assertIn("(2 rows)", there.psql(query))
+        self.assertEqual(source.psql(query), back.psql(query))
+
 
 if __name__ == "__main__":
     if not HAS_POSTGRESQL:

@@ -21,6 +21,7 @@ CREATE TABLE customers (
 ALTER TABLE customers DROP COLUMN dropped;
 CREATE UNIQUE INDEX emails ON customers (lower(email));
 CREATE INDEX kinds ON customers (kind varchar_pattern_ops, id DESC) INCLUDE (email);
+CREATE INDEX searches ON customers USING gin (details jsonb_path_ops);
 
 CREATE TABLE "Sales".orders (
   id bigint GENERATED ALWAYS AS IDENTITY (START 100) PRIMARY KEY,
@@ -34,6 +35,7 @@ CREATE TABLE "Sales".orders (
   placed timestamptz(0)
 );
 CREATE INDEX large ON "Sales".orders (customer) WHERE cents > 100;
+CREATE INDEX ON "Sales".orders USING gin (history);
 CREATE TABLE log (line text, data bytea, customer integer);
 
 INSERT INTO customers (email, home, token, referrer, details) VALUES

@@ -56,6 +56,7 @@ class Suite(NamedTuple):
     arguments: list[str]  # For Python.
     files: dict[str, str] = {}
     setup: str = ""
+    release: str = "bookworm"  # The Debian release of `source`.
 
 
 def dialect_suite(package: str) -> Suite:
@@ -84,28 +85,32 @@ SUITES = {
         {"tests/on_postgresql.py": DJANGO_SETTINGS},
     ),
     "peewee": Suite("peewee", ["-m", "unittest", "-v", *(f"tests.{m}" for m in PEEWEE_MODULES)]),
-    "psycopg2": Suite("psycopg2", ["-m", "unittest", "-v", "tests.test_suite"]),
+    "psycopg2": Suite("psycopg2", ["-m", "unittest", "-v", "tests.test_suite"], release="trixie"),
     "sqlalchemy": dialect_suite("sqlalchemy"),
 }
 
 
-def fetch(package: str, folder: Path) -> Path:
-    """Unpacks a source package from the machine's Debian mirror, with private package lists."""
-    if not any(folder.glob(f"{package}-*/")):
+def fetch(package: str, release: str, folder: Path) -> Path:
+    """Unpacks a package's upstream source from the machine's Debian mirror, with private lists."""
+    tree = folder / package
+    if not tree.exists():
         apt = folder / "apt"
         (apt / "lists/partial").mkdir(parents=True, exist_ok=True)
         mirror = subprocess.check_output(
             ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian",
              "Codename: bookworm"], text=True,
         ).split()[0]
-        (apt / "sources.list").write_text(f"deb-src {mirror} bookworm main\n")
+        (apt / "sources.list").write_text(f"deb-src {mirror} {release} main\n")
         options = [
             f"-oDir::Etc::SourceList={apt}/sources.list", "-oDir::Etc::SourceParts=-",
             f"-oDir::State::Lists={apt}/lists", f"-oDir::Cache={apt}",
         ]
-        for command in (["update"], ["source", package]):
+        for command in (["update"], ["source", "--tar-only", package]):
             subprocess.run(["apt-get", "-qq", *options, *command], cwd=folder, check=True)
-    return next(folder.glob(f"{package}-*/"))
+        archive = next(folder.glob(f"{package}_*.orig.tar.?z"))
+        tree.mkdir()
+        subprocess.run(["tar", "-xf", archive, "--strip-components=1"], cwd=tree, check=True)
+    return tree
 
 
 def passed_tests(output: str) -> set[str]:
@@ -120,7 +125,7 @@ def passed_tests(output: str) -> set[str]:
 
 def run_suite(name: str, folder: Path, server: Database, label: str) -> set[str]:
     suite = SUITES[name]
-    tree = fetch(suite.source, folder) if suite.source else folder / f"{name}-dialect"
+    tree = fetch(suite.source, suite.release, folder) if suite.source else folder / name
     tree.mkdir(exist_ok=True)
     for path, text in suite.files.items():
         (tree / path).write_text(text)

@@ -53,9 +53,11 @@ class OnlineBuildsTest : public testing::TestWithParam<const char*> {
   void Check() {
     stopped_ = true;
     sql_.cluster().RunFor(3s);
-    for (const char* rest : {"order by id", "where a between -99 and 99 order by a",
-                             "where a > 0 and b between 0 and 99999 order by b",
-                             "where b + 1 between 0 and 99999 order by b + 1"}) {
+    for (const char* rest :
+         {"order by id", "where array[b] && array(select b from mirror) order by id",
+          "where a between -99 and 99 order by a",
+          "where a > 0 and b between 0 and 99999 order by b",
+          "where b + 1 between 0 and 99999 order by b + 1"}) {
       EXPECT_EQ(sql_.Run(3, absl::StrCat("select id, a, b from t ", rest)),
                 sql_.Run(3, absl::StrCat("select id, a, b from mirror ", rest)));
     }
@@ -119,12 +121,44 @@ TEST_P(OnlineBuildsTest, LeavesNothingWhenCancelledAtAnyStep) {
   EXPECT_EQ(sql_.StoredRows(), 2 * kRows);
 }
 
+class ChangeDuringBuildTest : public OnlineBuildsTest {};
+
+// The second change starts ever later, until the build has ended before it.
+TEST_P(ChangeDuringBuildTest, LeavesIndexAndTableConsistent) {
+  stopped_ = true;
+  bool overlapped = true;
+  for (runtime::Duration delay = 1ms; overlapped; delay += 4ms + delay / 2) {
+    sql_.Run(1, "create table u (id int primary key, a int, b int); insert into u table t");
+    const auto built = std::make_shared<std::optional<std::string>>();
+    const std::string build = absl::StrCat(kOnline, "create index on u (a) where b > 0");
+    sql_.cluster().Begin(3, txn::KeepResult(sql_.Start(3, build), built));
+    sql_.cluster().RunFor(delay);
+    overlapped = !built->has_value();
+    ASSERT_EQ(Migrate(GetParam()), "COMMIT");
+    ASSERT_TRUE(sql_.cluster().RunUntil([&] { return built->has_value(); }));
+    EXPECT_TRUE(**built == "CREATE INDEX" || (*built)->starts_with("4")) << **built;
+    const std::string rows = sql_.Run(2, "update u set a = a + 1; select count(*) from u");
+    const std::string indexes =
+        sql_.Run(2, "select count(*) from pg_indexes where tablename = 'u'");
+    sql_.cluster().RunFor(3s);
+    EXPECT_EQ(sql_.StoredRows(), 2 * kRows + std::stoul(rows) * std::stoul(indexes));
+    sql_.Run(1, "drop table u");
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Changes, ChangeDuringBuildTest,
+                         testing::Values("truncate u", "alter table u drop b",
+                                         "alter table u rename b to c"));
+
 INSTANTIATE_TEST_SUITE_P(
     Changes, OnlineBuildsTest,
     testing::Values(
         "create unique index on t (a) include (b); create index on t ((b + 1))",
         "create index on t (b) where a > 0; create index on t (b, a) where a > 0;"
         "create index on t (b) where a > 10",
+        "create index on t using gin ((array[b]))",
+        "alter table t add d int default 1; create index on t (a) where d > 0; alter table t drop "
+        "d",
         "alter table t add r float8 default random() unique",
         "create index on t (a); alter table t alter a type bigint",
         "alter table t add unique (a) deferrable, add foreign key (id) references mirror"));

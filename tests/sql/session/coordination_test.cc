@@ -1,4 +1,4 @@
-// Sequences and advisory locks across simulated nodes, some of which are cut off.
+// Sequences, advisory locks and notifications across simulated nodes, some of which are cut off.
 #include "sql/coordination/coordination.h"
 
 #include <gtest/gtest.h>
@@ -89,6 +89,39 @@ std::string WalkSequence(uint64_t seed) {
   return drawn.size() > 2000 ? "" : "too few values were drawn";
 }
 
+// Invariant: each listener receives the messages of the committed transactions once, in order.
+std::string WalkNotifications(uint64_t seed) {
+  ClientPerNode nodes(seed);
+  runtime::Random random(seed);
+  const auto any_node = [&random] { return static_cast<int>(1 + random.Next() % kGatewayOnly); };
+  nodes.Ask(1, "CREATE TABLE sent (id int PRIMARY KEY)");
+  for (int node = 1; node <= kGatewayOnly; ++node) nodes.Ask(node, "LISTEN c");
+  for (int id = 0; id < 20; ++id) {
+    const std::string sender = nodes.ClientAt(any_node());
+    nodes.cluster().Begin(sender,
+                          absl::StrCat("INSERT INTO sent VALUES (", id, "); NOTIFY c, '", id, "'"));
+    if (id % 8 == 4) {
+      nodes.Pass(std::chrono::milliseconds(random.Next() % 20));
+      nodes.CutOff(any_node());
+      nodes.Pass(std::chrono::seconds(random.Next() % 12));
+      nodes.cluster().cluster().universe().Heal();
+    }
+    if (!nodes.cluster().Await(sender)) return "a sender hangs";
+  }
+  nodes.Heal();
+  const std::string sent = nodes.Ask(1, "SELECT string_agg(id || ' ', '' ORDER BY id) FROM sent");
+  for (int node = 1; node <= kGatewayOnly; ++node) {
+    const auto messages =
+        nodes.cluster().client(nodes.ClientAt(node))->session().TakeNotifications();
+    std::string received;
+    for (const ChannelMessage& message : messages.value_or(std::vector<ChannelMessage>())) {
+      absl::StrAppend(&received, message.payload, " ");
+    }
+    if (received != sent) return "notifications differ from the commits: " + received;
+  }
+  return "";
+}
+
 // Invariant: once another session has the lock, the first holder commits nothing.
 std::string WalkLock(uint64_t seed) {
   ClientPerNode nodes(seed);
@@ -111,6 +144,7 @@ std::string WalkLock(uint64_t seed) {
 
 TEST(CoordinationWalk, Sequence) { tests::WalkSeeds(3, WalkSequence); }
 TEST(CoordinationWalk, AdvisoryLock) { tests::WalkSeeds(3, WalkLock); }
+TEST(CoordinationWalk, Notifications) { tests::WalkSeeds(3, WalkNotifications); }
 
 class CoordinationTest : public testing::Test, protected ClientPerNode {};
 
@@ -173,6 +207,21 @@ TEST_F(CoordinationTest, WaitersAreServedInOrder) {
   EXPECT_EQ(Ask(1, "DISCARD ALL"), "");
   EXPECT_TRUE(cluster().Await(ClientAt(2)));
   EXPECT_EQ(Ask(3, "SELECT mode, granted FROM pg_locks"), "ExclusiveLock|t");
+}
+
+TEST_F(CoordinationTest, ALongLockTimeoutSpansTheRetriesOfAStatement) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 1 AS v"), "");
+  ASSERT_EQ(Ask(1, "BEGIN; UPDATE t SET v = 2"), "");
+  ASSERT_EQ(Ask(2, "SET lock_timeout = '25s'"), "");
+  for (const char* text : {"DELETE FROM t", "BEGIN; DELETE FROM t"}) {
+    cluster().Begin(ClientAt(2), text);
+    const Client& client = *cluster().client(ClientAt(2));
+    Pass(std::chrono::seconds(24));
+    EXPECT_TRUE(client.running());
+    Pass(std::chrono::seconds(2));
+    ASSERT_FALSE(client.running());
+    EXPECT_EQ(ReportOf(client.status()).sqlstate, "55P03");
+  }
 }
 
 TEST_F(CoordinationTest, TheRequestThatClosesADeadlockFails) {

@@ -3,7 +3,8 @@
 usage: whole_node_test.py ISOCHRON postgresql|partition FIRST_SEED-LAST_SEED STATEMENTS
 
 postgresql  Rows, column types and SQLSTATEs equal PostgreSQL's. Exits with 77 if none is installed.
-partition   The rows of a query are those where a predicate holds, fails, and is null.
+partition   The rows of a query are those where a predicate holds, fails, and is null. The same rows
+            satisfy it in the select list and in six runs of a prepared statement.
 """
 
 import contextlib
@@ -60,6 +61,16 @@ def partition(database, ours):
         parts.append(Counter(ours.fetchall()))
     if parts[0] != parts[1] + parts[2] + parts[3]:
         yield f"SELECT * FROM {source} WHERE {predicate}\n  rows: {[p.total() for p in parts]}"
+    # In the select list, the predicate can choose no index and no join.
+    ours.execute(f"SELECT ({predicate}) IS TRUE FROM {source}")
+    if sum(holds for holds, in ours.fetchall()) != parts[1].total():
+        yield f"SELECT * FROM {source} WHERE {predicate}\n  differs from the unoptimised form"
+    ours.execute(f"PREPARE p AS SELECT * FROM {source} WHERE $1 AND {predicate}")
+    for run in range(6):
+        ours.execute("EXECUTE p (%s)", [run % 2 == 1])
+        if Counter(ours.fetchall()) != (parts[1] if run % 2 else Counter()):
+            yield f"SELECT * FROM {source} WHERE {predicate}\n  differs in prepared run {run}"
+    ours.execute("DEALLOCATE p")
 
 
 def main(isochron, judge, seeds, count):
