@@ -5,6 +5,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/scan_hints.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
@@ -26,6 +27,7 @@ class SortedInput {
         types_(std::move(types)),
         context_(*context) {}
 
+  Cursor& cursor() { return *input_; }
   // Whether the current batch is used up, so that the caller must await Fetch().
   bool needs_rows() const { return next_ == rows_.size() && !ended_; }
   Task<absl::Status> Fetch() {
@@ -73,6 +75,21 @@ class MergeJoinCursor final : public Cursor {
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
         group_(context->memory) {}
+
+  // A filter of a left key also holds for the right key that equals it.
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (filter.slot >= plan_.left->output.size()) return;
+    left_.cursor().ExpectMatches(filter);
+    for (size_t i = 0; i < plan_.left_keys.size() && plan_.kind == JoinKind::kInner; ++i) {
+      const auto* const left = As<ColumnRef>(plan_.left_keys[i]);
+      const auto* const right = As<ColumnRef>(plan_.right_keys[i]);
+      if (left == nullptr || right == nullptr || left->slot != filter.slot ||
+          plan_.left_keys[i]->type != filter.type) {
+        continue;
+      }
+      right_.cursor().ExpectMatches({right->slot, filter.type, filter.words});
+    }
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;

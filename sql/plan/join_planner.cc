@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "runtime/interrupt.h"
@@ -208,14 +209,17 @@ size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
 
 size_t JoinPlanner::ChooseNext(double rows) const {
   size_t next = inputs_.size();
-  std::pair<bool, double> least;
+  std::tuple<bool, bool, double> least;
   for (size_t i = 0; i < inputs_.size(); ++i) {
     const Input& input = inputs_[i];
     if (input.joined || !joined_.HasAll(input.outer)) continue;
     if (runtime::Interrupted()) return i;  // The plan will be discarded.
-    const Way way = FindWay(JoinKind::kInner, rows, input.right, ConditionsWith(input), {});
-    // A join that may multiply the rows waits for those that cannot.
-    const std::pair rank(way.many_to_many, way.cost + way.rows);
+    const Conditions conditions = ConditionsWith(input);
+    const Way way = FindWay(JoinKind::kInner, rows, input.right, conditions, {});
+    // A join that may multiply the rows waits for those that cannot. A cross product with a table
+    // comes last, even if it looks cheap: an estimate of one left row is often far too low.
+    const bool is_product = conditions.empty() && input.right.scan != nullptr && input.rows >= 2;
+    const std::tuple rank(is_product, way.many_to_many, way.cost + way.rows);
     if (next != inputs_.size() && rank >= least) continue;
     next = i;
     least = rank;

@@ -255,6 +255,29 @@ RelationPtr DriveByRight(logical::PairJoin join) {
   return Filter(Combine(std::move(join.left), std::move(few)), std::move(join.conditions));
 }
 
+// Whether the left side is one relation with a correlated subquery that the join does not need.
+bool HasSubqueryToDelay(const logical::PairJoin& join) {
+  const auto* const left = logical::As<logical::Join>(join.left);
+  if (left == nullptr || left->inputs.size() != 2 ||
+      logical::As<logical::Subquery>(left->inputs[0]) != nullptr ||
+      logical::As<logical::Subquery>(left->inputs[1]) == nullptr)
+    return false;
+  AttributeSet needed = AttributesOf(join.conditions);
+  needed.AddAll(OuterAttributesOf(*join.right));
+  return OuterAttributesOf(*left->inputs[1]).HasAnyOf(left->inputs[0]->attributes) &&
+         !needed.HasAnyOf(left->inputs[1]->attributes) &&
+         VolatilityOf(*MakeAnd(left->conditions)) != Volatility::kVolatile;
+}
+
+// Moves that subquery above a semi join, so that it runs only for the rows that remain.
+RelationPtr DelaySubquery(logical::PairJoin join) {
+  logical::Join left = std::get<logical::Join>(std::move(join.left->node));
+  RelationPtr subquery = std::move(left.inputs[1]);
+  Conditions above = TakeWithin(&left.conditions, subquery->attributes, {});
+  join.left = Filter(std::move(left.inputs[0]), std::move(left.conditions));
+  return Filter(Combine(DriveByRight(std::move(join)), std::move(subquery)), std::move(above));
+}
+
 RelationPtr PushDown::operator()(logical::Join node) {
   Conditions terms;
   for (const Conditions& conditions : {node.conditions, std::exchange(conditions_, {})}) {
@@ -313,8 +336,8 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
     to_right = TakeWithin(&node.conditions, right, left);
   node.left = Into(std::move(node.left), std::move(to_left));
   node.right = Into(std::move(node.right), std::move(to_right));
-  if (node.kind == JoinKind::kSemi) return DriveByRight(std::move(node));
-  return Make(std::move(node));
+  if (node.kind != JoinKind::kSemi) return Make(std::move(node));
+  return HasSubqueryToDelay(node) ? DelaySubquery(std::move(node)) : DriveByRight(std::move(node));
 }
 
 RelationPtr PushDown::operator()(logical::SetOperation node) {

@@ -92,7 +92,7 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   if (scan.lock == RowLock::kNone) path.filter = conditions;
   Layout layout = LayoutOf(table, wanted.attributes, path.filter);
   ScanPlan plan = MakeScan(scan, path, layout, {});
-  const bool is_long = path.covering && path.entries >= kManyEntries;
+  const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries;
   plan.filter_at_shards = is_long && plan.filter != nullptr && scan.lock == RowLock::kShared &&
                           2 * path.rows <= path.entries;
   double rows = path.rows;
