@@ -77,6 +77,40 @@ Task<absl::StatusOr<std::vector<std::string>>> ScanAll(Gateway* gateway, std::st
   co_return pages;
 }
 
+// Returns the keys of the large rows, as a transaction sees them.
+Task<absl::StatusOr<std::string>> LargeKeys(Transaction* transaction, bool backward) {
+  const auto program = std::make_shared<const KeepValue>("large");
+  std::string keys;
+  for (std::optional<KeyRange> left = KeyRange{"a", ""}; left;) {
+    std::vector<ScanQuery> queries = {{.range = *left, .backward = backward, .rows_max = 2}};
+    CO_ASSIGN_OR_RETURN(std::vector<ScanPage> pages,
+                        co_await transaction->ScanWith(queries, LockMode::kShared, program));
+    for (const ScannedRow& row : pages[0].rows) keys += row.key;
+    left = std::move(pages[0].rest);
+  }
+  co_return keys;
+}
+
+Task<absl::Status> ScanAroundOwnWrites(Transaction* transaction) {
+  EXPECT_EQ((co_await LargeKeys(transaction, false)).value_or("error"), "cklz");
+  CO_RETURN_IF_ERROR(transaction->Delete("k"));
+  CO_RETURN_IF_ERROR(transaction->Put("m", "large"));
+  EXPECT_EQ((co_await LargeKeys(transaction, false)).value_or("error"), "clmz");
+  EXPECT_EQ((co_await LargeKeys(transaction, true)).value_or("error"), "zmlc");
+  co_return absl::OkStatus();
+}
+
+// An older transaction inserts a row between two scans. Returns the result of the second.
+Task<absl::StatusOr<std::string>> ScanAroundAnInsert(Gateway* gateway) {
+  const std::unique_ptr<Transaction> older = gateway->Begin();
+  CO_RETURN_IF_ERROR((co_await LargeKeys(older.get(), false)).status());
+  const std::unique_ptr<Transaction> reader = gateway->Begin();
+  EXPECT_EQ((co_await LargeKeys(reader.get(), false)).value_or("error"), "cklz");
+  CO_RETURN_IF_ERROR(older->Put("d", "large"));
+  EXPECT_TRUE((co_await older->Commit()).ok());
+  co_return co_await LargeKeys(reader.get(), false);
+}
+
 class RowPrograms : public ::testing::TestWithParam<int> {
  protected:
   RowPrograms() : cluster_(1, Options()) {
@@ -105,8 +139,29 @@ TEST_P(RowPrograms, ReturnTheirResultsPageByPage) {
   EXPECT_THAT(*Scan("large", true, 2), ElementsAre("z of 1", "l k of 2", "of 0", "c of 2", "of 1"));
 }
 
+TEST_P(RowPrograms, SeeTheWritesOfTheirTransaction) {
+  const auto done =
+      cluster_.Await(GetParam(), cluster_.gateway(GetParam())->Run(&ScanAroundOwnWrites));
+  EXPECT_TRUE(done && done->ok());
+}
+
 // Node 4 has no replica.
 INSTANTIATE_TEST_SUITE_P(AtNode, RowPrograms, ::testing::Values(1, 4));
+
+TEST(RowProgramWalks, ShowNoPhantomsToATransaction) {
+  for (int seed = 1; seed <= TransactionCluster::kNodes; ++seed) {
+    SCOPED_TRACE(absl::StrCat("seed ", seed));
+    TransactionClusterOptions options;
+    options.shards.programs = &KeepValue::Read;
+    TransactionCluster cluster(seed, options);
+    const int node = seed;
+    ASSERT_TRUE(cluster.Await(node, cluster.gateway(node)->Run(&PutAll)).value().ok());
+    const auto second = cluster.Await(node, ScanAroundAnInsert(cluster.gateway(node))).value();
+    const std::string anomaly = second.ok() ? "TX-LOCKED-SNAPSHOT: a scan saw " + *second : "";
+    ASSERT_EQ(anomaly, "");
+    EXPECT_TRUE(absl::IsAborted(second.status())) << second.status();
+  }
+}
 
 TEST(RowProgramsOfOtherNodes, AreRefusedIfTheyCannotBeDecoded) {
   TransactionCluster cluster(1);

@@ -12,4 +12,5 @@ add_isochron_test(
     internal_error_test.cc
     wide_rows_test.cc
     spill_test.cc
+    long_scan_test.cc
   LINK sql_exec sql_plan sql_syntax runtime_simulated)

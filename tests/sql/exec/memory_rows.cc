@@ -19,6 +19,9 @@ Task<absl::StatusOr<txn::Values>> MemoryRows::Get(std::vector<txn::Key> keys, Ro
     values.push_back(found == rows_.end() ? std::nullopt : std::optional(found->second));
     if (values.back()) ++counts_.rows;
   }
+  size_t bytes = 0;
+  for (const auto& value : values) bytes += value ? value->size() : 0;
+  largest_get_ = std::max(largest_get_, bytes);
   co_return values;
 }
 
@@ -45,7 +48,12 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> MemoryRows::ScanEach(
   if (program != nullptr) {
     CO_ASSIGN_OR_RETURN(program, ScanProgram::Read(program->ToBytes()));
   }
-  co_return co_await RowAccess::ScanEach(std::move(queries), lock, std::move(program));
+  pages_at_once_ = std::max(pages_at_once_, queries.size());
+  CO_ASSIGN_OR_RETURN(auto pages, co_await RowAccess::ScanEach(std::move(queries), lock, program));
+  for (const txn::ScanPage& page : pages) {
+    for (const txn::ScannedRow& row : page.rows) program_bytes_ += program ? row.value.size() : 0;
+  }
+  co_return pages;
 }
 
 const MemoryRows::Stored* MemoryRows::FirstIn(const txn::KeyRange& range) const {

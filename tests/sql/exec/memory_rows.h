@@ -35,6 +35,11 @@ class MemoryRows final : public RowAccess {
   const std::map<txn::Key, std::string>& all() const { return rows_; }
   // Returns the counts and resets them.
   Counts TakeCounts() { return std::exchange(counts_, {}); }
+  // These return a figure and reset it: the output of programs, the largest number of pages that
+  // were requested at once, and the size of the largest result of Get().
+  size_t TakeProgramBytes() { return std::exchange(program_bytes_, 0); }
+  size_t TakePagesAtOnce() { return std::exchange(pages_at_once_, 0); }
+  size_t TakeLargestGet() { return std::exchange(largest_get_, 0); }
 
  private:
   using Stored = std::map<txn::Key, std::string>::value_type;
@@ -44,6 +49,9 @@ class MemoryRows final : public RowAccess {
 
   std::map<txn::Key, std::string> rows_;
   Counts counts_;
+  size_t program_bytes_ = 0;
+  size_t pages_at_once_ = 0;
+  size_t largest_get_ = 0;
 };
 
 }  // namespace sql

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "runtime/simulated/memory_scratch.h"
+#include "sql/exec/spill/workspace.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {
@@ -48,6 +50,35 @@ TEST_F(WideRows, AllArriveInBoundedBatches) {
     ASSERT_TRUE(rows.ok()) << statement << ": " << rows.status();
     EXPECT_EQ(rows->size(), 1000u) << statement;
   }
+}
+
+TEST_F(WideRows, AreReadByKeyInSmallParts) {
+  std::string ids = "1";
+  for (int id = 2; id <= 1000; ++id) ids += "," + std::to_string(id);
+  for (const std::string& rows :
+       {"blobs where id = any('{" + ids + "}'::int[])", std::string("blobs where k = 1"),
+        std::string("generate_series(1, 1000) n join blobs on id = n")}) {
+    EXPECT_EQ(runner_.Run("select sum(length(t)) from " + rows), "10000000");
+    EXPECT_THAT(runner_.store().TakeLargestGet(),
+                testing::AllOf(testing::Gt(0), testing::Le(1 << 20)));
+  }
+}
+
+TEST_F(WideRows, SpillInLookupJoinsAndInWritesOfWithQueries) {
+  simulated::MemoryScratch scratch;
+  Workspace workspace(2 << 20, &scratch);
+  runner_.set_limits({.workspace = &workspace, .work_mem = 100'000});
+  EXPECT_EQ(runner_.Run("select sum(id), sum(length(t)) from (values (1), (2), (1)) a(z) left join "
+                        "blobs on k = z"),
+            "1001000 20000000");
+  // The DELETE skips the rows that the UPDATE has changed, and the subquery sees none of them.
+  EXPECT_THAT(
+      runner_.Run(
+          "with u as (update blobs set k = 2 where id > 10 returning id), d as (delete from blobs "
+          "returning id) "
+          "select (select count(*) from u), (select count(*) from d), (select max(k) from blobs)"),
+      testing::StartsWith("990 10 1"));
+  EXPECT_EQ(runner_.Run("select sum(k), sum(length(t)) from blobs"), "1980 9900000");
 }
 
 TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
