@@ -1,6 +1,8 @@
 if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.python applications_test.py Python)
   add_node_test(applications.dump dump_test.py)
+  add_node_test(applications.long_scans long_scans_test.py)
+  add_node_test(applications.tpch tpch_test.py)
   add_node_test(applications.comparison comparison_test.py)
   add_node_test(applications.sessions sessions_test.py)
   # These tests install their libraries from the npm registry.
