@@ -144,16 +144,16 @@ void KeyBuilder::AppendDigits(const Numeric& number) {
 }
 
 void AppendEscaped(absl::string_view text, std::string* out) {
-  for (size_t begin = 0;;) {
-    const size_t zero = text.find('\0', begin);
-    const absl::string_view plain = text.substr(begin, zero - begin);
-    out->append(plain.data(), plain.size());
-    out->push_back(kEscape);
-    if (zero == absl::string_view::npos) break;
-    out->push_back(static_cast<char>(kEscapedZero));
-    begin = zero + 1;
+  // Keys are short, and their integers are mostly zero bytes. Searching for those would not pay.
+  const size_t begin = out->size();
+  out->resize(begin + text.size() + static_cast<size_t>(std::ranges::count(text, kEscape)) + 2);
+  char* next = out->data() + begin;
+  for (const char byte : text) {
+    *next++ = byte;
+    if (byte == kEscape) *next++ = static_cast<char>(kEscapedZero);
   }
-  out->push_back(kEnd);
+  next[0] = kEscape;
+  next[1] = kEnd;
 }
 
 // ---- Reading.
@@ -287,16 +287,23 @@ absl::StatusOr<Numeric> KeyReader::ReadNumber(bool negative, Ordering ordering) 
 
 absl::StatusOr<std::string> TakeEscaped(absl::string_view* in) {
   std::string text;
-  while (true) {
-    const size_t zero = in->find('\0');
-    if (zero == absl::string_view::npos || zero + 1 == in->size()) return Garbage();
-    text.append(in->data(), zero);
-    const auto escaped = static_cast<uint8_t>((*in)[zero + 1]);
-    in->remove_prefix(zero + 2);
-    if (escaped == kEnd) return text;
-    if (escaped != kEscapedZero) return Garbage();
+  for (size_t at = 0; at + 1 < in->size();) {
+    if ((*in)[at] != kEscape) {
+      const absl::string_view plain = in->substr(at, in->find('\0', at) - at);
+      text.append(plain.data(), plain.size());
+      at += plain.size();
+      continue;
+    }
+    const auto escaped = static_cast<uint8_t>((*in)[at + 1]);
+    at += 2;
+    if (escaped == kEnd) {
+      in->remove_prefix(at);
+      return text;
+    }
+    if (escaped != kEscapedZero) break;
     text.push_back('\0');
   }
+  return Garbage();
 }
 
 KeyRange PrefixRange(absl::string_view prefix) {

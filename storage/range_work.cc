@@ -43,25 +43,25 @@ class GarbageWalk {
   // Collects from the iterator's position until the next key or the step's limit.
   absl::Status CollectKey() {
     ASSIGN_OR_RETURN(const DataKeyParts first, SplitDataKey(KeyOf(it_)));
-    const std::string prefix(first.prefix);
+    const std::string& prefix = prefix_.assign(first.prefix.data(), first.prefix.size());
     if (IsPiecePrefix(prefix)) {  // Pieces are deleted with their version.
       it_.Seek(StoredPieces(prefix).end);
       return absl::OkStatus();
     }
     work_.step.newest = std::max(work_.step.newest, first.timestamp);
-    // A step that ends within this key resumes at the horizon, and may examine some versions again.
-    ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix));
-    const std::string at_horizon = DataKey(key, horizon_);
     // The version visible at the horizon, if it is a tombstone.
     std::optional<std::string> deletion;
     bool seen = false;  // Whether the version visible at the horizon was found.
     for (; it_.Valid() && absl::StartsWith(KeyOf(it_), prefix); it_.Next()) {
       if (++work_.step.examined > kEntriesPerStep || examined_bytes_ > kBytesPerStep) {
-        work_.step.resume = at_horizon;
+        // The next step starts at the key's horizon, and may examine some versions again.
+        ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix));
+        work_.step.resume = DataKey(key, horizon_);
         return absl::OkStatus();
       }
       examined_bytes_ += it_.key().size() + it_.value().size();
-      if (KeyOf(it_) < at_horizon) continue;  // Keep versions newer than the horizon.
+      ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(KeyOf(it_)));
+      if (parts.timestamp > horizon_) continue;
       if (seen) {
         RETURN_IF_ERROR(DeleteVersion());
         continue;
@@ -99,6 +99,7 @@ class GarbageWalk {
   const std::string end_;
   const runtime::Timestamp horizon_;
   RangeWork& work_;
+  std::string prefix_;  // A buffer for the current key.
   size_t examined_bytes_ = 0;
   size_t deleted_bytes_ = 0;
   bool deleted_pieces_ = false;

@@ -22,12 +22,13 @@ using runtime::Task;
 
 constexpr size_t kDeadMemoryMax = 16 << 20;
 // A smaller range is not worth the flush of a memtable. A larger one would delay Close().
-constexpr uint64_t kSliceBytesMin = 1 << 20;
+constexpr uint64_t kSliceBytesMin = 4 << 20;
 constexpr uint64_t kSliceBytesMax = 64 << 20;
 // Compaction waits for deletions to end, but at most for this number of periods.
 constexpr int kBusyPeriodsMax = 30;
 // The pause after a slice, as a multiple of the time that it took.
 constexpr int kCompactionRest = 3;
+constexpr Duration kCompactionRestMax = std::chrono::seconds(5);
 constexpr Duration kMemtablePoll = std::chrono::microseconds(200);
 
 // Joins adjacent ranges into disjoint slices of a size that suits one compaction.
@@ -91,7 +92,8 @@ Task<absl::Status> Store::CompactDead() {
     compacted_.Reset();
     queued_.Set();
     CO_RETURN_IF_ERROR(co_await compacted_.Wait());
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kCompactionRest * (runtime::Now() - began)));
+    const Duration rest = kCompactionRest * (runtime::Now() - began);
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::min(rest, kCompactionRestMax)));
   }
   co_return absl::OkStatus();
 }
