@@ -155,6 +155,10 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
   const Attempt attempt{.id = wire::Decode(request.id()), .age = wire::Decode(request.age())};
   if (participant_.IsOpen(attempt.id))
     co_return Refuse(Refusal::Kind::kUnknown, "duplicate merge request");
+  // The offer would fail, after its wait for the locks had held up all younger transactions.
+  if (MachineOf(group).HasStagedFrom("")) {
+    co_return Refuse(Refusal::Kind::kAborted, "a large transaction is committing in the shard");
+  }
   CO_RETURN_IF_ERROR(participant_.Enter(group, attempt));
   const ShardDescriptor shard = MachineOf(group).descriptor();
   const paxos::Ballot ballot = *participant_.ballot();

@@ -6,6 +6,7 @@
 
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
+#include "storage/store.h"
 #include "txn/calls/calls.h"
 #include "txn/shard/errors.h"
 #include "txn/shard/part.h"
@@ -28,9 +29,21 @@ bool IsWindowHalfFull(const GroupPtr& group) {
          window.open_slots() >= options.open_slots_max / 2;
 }
 
+// Waits up to a second while LevelDB is behind with its flushes. Parts would otherwise fill its
+// memtables, and then all shards of the node could apply nothing.
+Task<void> YieldToStore(GroupPtr group) {
+  storage::Store* const store = group->ended() ? nullptr : group->home().store();
+  if (store == nullptr) co_return;
+  // The proposal that follows reports a failure of the store.
+  (co_await store->WriteBigAs(storage::ApplyBatch(store->epoch()),
+                              storage::Store::Durability::kWritten))
+      .IgnoreError();
+}
+
 }  // namespace
 
 Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::StageRequest request) {
+  co_await YieldToStore(group);
   CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
   CO_RETURN_IF_ERROR(group->CheckSpace());
   if (IsWindowHalfFull(group)) co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
@@ -121,6 +134,7 @@ Task<absl::Status> Stager::LogUnstages(GroupPtr group, TransactionId id, bool co
     for (const auto& step : co_await runtime::WhenAll(std::move(steps))) {
       CO_RETURN_IF_ERROR(step.status());
     }
+    if (committed) co_await YieldToStore(group);
   }
   co_return absl::OkStatus();
 }
