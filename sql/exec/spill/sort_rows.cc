@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 
@@ -17,8 +19,29 @@ struct SortEntry {
   Row* row = nullptr;
 };
 
+bool SortsAsBytes(const Type& type) {
+  return !type.array &&
+         (type.id == TypeId::kText || type.id == TypeId::kVarchar || type.id == TypeId::kBytea);
+}
+
+// Returns the number of leading bytes in which all strings of the column agree, up to a limit.
+size_t SharedBytes(const SortColumn& column, const std::vector<Row>& rows) {
+  constexpr size_t kSharedBytesMax = 64;
+  if (!SortsAsBytes(column.type)) return 0;
+  std::optional<absl::string_view> shared;
+  for (const Row& row : rows) {
+    if (row[column.slot].is_null()) continue;
+    const absl::string_view text = row[column.slot].text();
+    if (!shared) shared = text.substr(0, kSharedBytesMax);
+    shared->remove_suffix(
+        static_cast<size_t>(shared->end() - std::ranges::mismatch(*shared, text).in1));
+    if (shared->empty()) break;
+  }
+  return shared.value_or("").size();
+}
+
 // Maps a value to a number, so that a smaller number implies an earlier place in the order.
-uint64_t Abbreviate(const SortColumn& column, const Datum& value) {
+uint64_t Abbreviate(const SortColumn& column, const Datum& value, size_t shared_bytes) {
   if (value.is_null()) return column.order.nulls_first ? 0 : ~uint64_t{0};
   uint64_t number = 0;
   switch (column.type.array ? TypeId::kUnknown : column.type.id) {
@@ -32,8 +55,9 @@ uint64_t Abbreviate(const SortColumn& column, const Datum& value) {
       break;
     case TypeId::kText:
     case TypeId::kVarchar:
-      for (size_t i = 0; i < std::min<size_t>(8, value.text().size()); ++i) {
-        number |= uint64_t{static_cast<uint8_t>(value.text()[i])} << (56 - (8 * i));
+    case TypeId::kBytea:
+      for (size_t i = 0; i < std::min<size_t>(8, value.text().size() - shared_bytes); ++i) {
+        number |= uint64_t{static_cast<uint8_t>(value.text()[shared_bytes + i])} << (56 - (8 * i));
       }
       break;
     default:
@@ -78,7 +102,10 @@ absl::Status SortRows(absl::Span<const SortColumn> columns, std::vector<Row>* ro
   if (columns.empty() || rows->size() < 2) return absl::OkStatus();
   std::vector<SortEntry> entries;
   entries.reserve(rows->size());
-  for (Row& row : *rows) entries.push_back({Abbreviate(columns[0], row[columns[0].slot]), &row});
+  const size_t shared_bytes = SharedBytes(columns[0], *rows);
+  for (Row& row : *rows) {
+    entries.push_back({Abbreviate(columns[0], row[columns[0].slot], shared_bytes), &row});
+  }
   std::vector<SortEntry> spare(entries.size() / 2);
   RETURN_IF_ERROR(MergeSort(columns, absl::MakeSpan(entries), spare.data()));
   std::vector<Row> sorted;
