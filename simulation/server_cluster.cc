@@ -68,6 +68,12 @@ void ServerCluster::DrawOptions(Master master) {
   node_options_.host = DrawHostOptions(&random);
   DrawGatewayOptions(&random, &node_options_.gateway);
   DrawShardOptions(&random, &node_options_.shards, &node_options_.gateway);
+  if (random.Chance(0.25)) {
+    // Ordinary statements and the steps of builds then spill and are staged (TX-STAGE).
+    node_options_.gateway.write_bytes_max = OneOf<size_t>(&random, {400, 2000});
+    node_options_.gateway.part_bytes = OneOf<size_t>(&random, {100, 400, 4000});
+    node_options_.gateway.lock_bytes_max = OneOf<size_t>(&random, {16 << 10, 1 << 20});
+  }
   // A fixed secret is enough in simulation.
   node_options_.front.clients.secret = std::string(32, 's');
   // The interval between the shard master's rounds.
