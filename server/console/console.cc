@@ -184,7 +184,9 @@ Console::Reply Console::LogOut(Call call) {
 }
 
 Console::Reply Console::RunSql(Call call) {
-  return logins_.RunSql(call.login, call.fields["text"], call.fields["in_transaction"] == "true");
+  call.fields.try_emplace("database", "isochron");
+  return logins_.RunSql(call.login, call.fields["database"], call.fields["text"],
+                        call.fields["in_transaction"] == "true");
 }
 
 Console::Reply Console::Cancel(Call call) {

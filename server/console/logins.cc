@@ -79,8 +79,8 @@ Login* Logins::Find(const std::string& token) {
   return found->second.get();
 }
 
-Task<absl::StatusOr<nlohmann::json>> Logins::RunSql(Login* login, std::string text,
-                                                    bool in_transaction) {
+Task<absl::StatusOr<nlohmann::json>> Logins::RunSql(Login* login, std::string database,
+                                                    std::string text, bool in_transaction) {
   if (login->busy != nullptr)
     co_return absl::FailedPreconditionError("A statement is still running in this session.");
   if (in_transaction && !login->in_transaction) {
@@ -93,7 +93,8 @@ Task<absl::StatusOr<nlohmann::json>> Logins::RunSql(Login* login, std::string te
   login->busy = &statement;
   nlohmann::json reply = co_await runtime::Under(
       &statement, runtime::WithTimeout(
-                      kStatementMax, runtime::RunOn(&sql_loop_, login->box.Run(std::move(text)))));
+                      kStatementMax, runtime::RunOn(&sql_loop_, login->box.Run(std::move(database),
+                                                                               std::move(text)))));
   login->busy = nullptr;
   login->in_transaction = reply["in_transaction"] == true;
   login->last_statement = runtime::Now();

@@ -47,8 +47,8 @@ class Logins {
   Login* Find(const std::string& token);
 
   // `in_transaction` is the page's belief. A statement for a lost transaction must not run alone.
-  runtime::Task<absl::StatusOr<nlohmann::json>> RunSql(Login* login, std::string text,
-                                                       bool in_transaction);
+  runtime::Task<absl::StatusOr<nlohmann::json>> RunSql(Login* login, std::string database,
+                                                       std::string text, bool in_transaction);
   // Rolls back the login's transaction and drops its settings, unless a statement is running.
   runtime::Task<void> ResetSession(Login* login);
 

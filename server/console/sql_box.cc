@@ -7,6 +7,8 @@
 
 #include "runtime/executor.h"
 #include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 
@@ -96,25 +98,57 @@ SqlBox::SqlBox(sql::Database* database, std::string user, std::string client_add
                .client_address = std::move(client_address),
                .settings = {{"isochron.keep_timeline", "on"}}} {}
 
-Task<json> SqlBox::Run(std::string text) {
-  if (session_ == nullptr) session_ = std::make_unique<sql::Session>(&database_, options_);
+bool SqlBox::InTransaction() const {
+  return session_ != nullptr && session_->state() != sql::TransactionState::kIdle;
+}
+
+Task<absl::Status> SqlBox::UseDatabase(std::string name) {
+  if (session_ != nullptr && name == options_.database) co_return absl::OkStatus();
+  if (InTransaction()) {
+    co_return sql::SqlError(sql::sqlstate::kActiveTransaction,
+                            "cannot change the database inside a transaction");
+  }
+  sql::TableId id = sql::kInitialDatabase;
+  // The initial database needs no catalog, so it opens without a majority.
+  if (name != sql::SessionOptions().database) {
+    CO_ASSIGN_OR_RETURN(const auto catalog, co_await database_.NewestCatalog());
+    const sql::Table* const found = catalog->FindDatabase(name);
+    if (found == nullptr) {
+      co_return sql::SqlError(sql::sqlstate::kInvalidDatabase,
+                              "database \"" + name + "\" does not exist");
+    }
+    id = found->id;
+  }
+  options_.database = std::move(name);
+  options_.database_id = id;
+  session_ = std::make_unique<sql::Session>(&database_, options_);
+  co_return absl::OkStatus();
+}
+
+Task<json> SqlBox::Run(std::string database, std::string text) {
+  json reply = {{"results", json::array()},
+                {"notices", json::array()},
+                {"elapsed_ms", 0},
+                {"in_transaction", InTransaction()}};
+  if (const absl::Status used = co_await UseDatabase(std::move(database)); !used.ok()) {
+    reply["error"] = ReportToJson(sql::ReportOf(used));
+    co_return reply;
+  }
   JsonResults results(session_.get());
   const runtime::MonotonicTime start = runtime::Now();
   absl::Status status = session_->opened();
   if (status.ok()) status = co_await session_->Run(std::move(text), &results);
   const std::chrono::duration<double, std::milli> elapsed = runtime::Now() - start;
-  const bool idle = session_->state() == sql::TransactionState::kIdle;
-  json reply = {{"results", results.Take()},
-                {"notices", json::array()},
-                {"elapsed_ms", elapsed.count()},
-                {"in_transaction", !idle}};
+  reply["results"] = results.Take();
+  reply["elapsed_ms"] = elapsed.count();
+  reply["in_transaction"] = InTransaction();
   for (const sql::ErrorReport& notice : session_->TakeNotices())
     reply["notices"].push_back(ReportToJson(notice));
   if (!status.ok()) {
     const sql::ErrorReport report = sql::ReportOf(status);
     session_->RecordError(report);
     reply["error"] = ReportToJson(report);
-  } else if (idle) {
+  } else if (!InTransaction()) {
     reply["timeline"] = co_await NewTimeline();
   }
   co_return reply;

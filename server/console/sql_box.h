@@ -19,18 +19,21 @@ class SqlBox {
  public:
   SqlBox(sql::Database* database, std::string user, std::string client_address);
 
-  // Runs `text`, and opens the session first if necessary. The reply has "results", "notices",
-  // "elapsed_ms", "in_transaction", and perhaps "error" and "timeline".
-  runtime::Task<nlohmann::json> Run(std::string text);
+  // Runs `text` in a session on `database`, which replaces a session on any other. The reply has
+  // "results", "notices", "elapsed_ms", "in_transaction", and perhaps "error" and "timeline".
+  runtime::Task<nlohmann::json> Run(std::string database, std::string text);
   // Ends the session and rolls back its transaction. Returns false if there was no session.
   runtime::Task<bool> Close();
 
  private:
+  // After a failure, the previous session is still open.
+  runtime::Task<absl::Status> UseDatabase(std::string name);
+  bool InTransaction() const;
   // Returns isochron.timeline if a transaction has committed since the last call, or else null.
   runtime::Task<nlohmann::json> NewTimeline();
 
   sql::Database& database_;
-  const sql::SessionOptions options_;
+  sql::SessionOptions options_;
   std::unique_ptr<sql::Session> session_;
   std::string last_timeline_;
 };

@@ -86,6 +86,28 @@ class ActionsTest(unittest.TestCase):
         status, _ = self.post("sql", text="INSERT INTO t VALUES (2)", in_transaction="true")
         self.assertEqual((status, self.node.sql("SELECT count(*) FROM t")), (409, ["0"]))
 
+    def test_the_session_changes_its_database_only_between_transactions(self):
+        def run(database, text, **fields):
+            _, reply = self.post("sql", database=database, text=text, **fields)
+            return reply["error"]["sqlstate"] if "error" in reply else reply["results"][-1]["rows"]
+
+        self.assertEqual(run("shop", "SELECT 1"), "3D000")
+        self.node.sql("CREATE DATABASE shop")
+        for name in ("postgres", "isochron", "shop"):
+            self.assertEqual(run(name, "SELECT current_database()"), [[name]])
+        self.assertEqual(run("shop", "SELECT * FROM t"), "42P01")
+        run("shop", "BEGIN")
+        self.assertEqual(run("isochron", "SELECT 1", in_transaction="true"), "25001")
+        self.assertEqual(run("shop", "SELECT 1", in_transaction="true"), [["1"]])
+
+    def test_no_console_leaves_only_monitoring(self):
+        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(self.node.end)
+        self.node.start("--shards", "1", "--no-console")
+        self.assertEqual(self.request("GET", "/")[0], 404)
+        self.assertIn(self.request("POST", "/console/login", "{}")[0], (404, 405))
+        self.assertEqual(self.request("GET", "/metrics")[0], 200)
+
     def test_a_long_result_is_counted_in_full(self):
         (result,) = self.post("sql", text="SELECT generate_series(1, 2500)")[1]["results"]
         self.assertEqual((len(result["rows"]), result["count"]), (1000, 2500))

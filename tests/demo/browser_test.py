@@ -3,6 +3,7 @@
 import concurrent.futures
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -24,6 +25,10 @@ FLAGS = (
     " --disable-component-update --disable-sync --force-prefers-reduced-motion"
     " --window-size=1300,1400"
 )
+CERTIFY = (
+    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=localhost"
+    " -addext subjectAltName=DNS:localhost,IP:127.0.0.1"
+)
 HEALTHY = "All shards are serving"
 MARKUP = "<img src=x>"
 
@@ -34,6 +39,7 @@ class Browser(unittest.TestCase):
         cls.demo = Demo(ISOCHRON)
         cls.addClassCleanup(cls.demo.stop)
         options = webdriver.ChromeOptions()
+        options.accept_insecure_certs = True  # One test makes its own certificate.
         for flag in FLAGS.split() + (["--no-sandbox"] if os.geteuid() == 0 else []):
             options.add_argument(flag)
         cls.page = webdriver.Chrome(service=Service(DRIVER), options=options)
@@ -121,6 +127,9 @@ class PageTest(Browser):
         self.find("#text").send_keys(select, webdriver.Keys.CONTROL, webdriver.Keys.ENTER)
         self.see("#results td", MARKUP)
         self.assertIsNone(self.page.execute_script("return document.querySelector('main img')"))
+        self.find("#database input").send_keys("postgres")
+        self.click("Run")
+        self.see("#results", "42P01")
 
     def test_a_split_appears_on_the_map(self):
         cursor = self.connect(self.demo.sql[0])
@@ -139,12 +148,14 @@ class PageTest(Browser):
             self.see("main", heading)
             self.assertLessEqual(self.find("html").get_property("scrollWidth"), 360)
 
-    def test_a_password_rule_brings_up_the_login(self):
+    def test_a_password_rule_brings_up_the_login_over_https(self):
         node = self.start_node()
         node.sql("CREATE ROLE ada LOGIN PASSWORD 'secret'")
         node.stop()
-        node.start("--allow", "local password")
-        self.page.get(f"http://localhost:{node.ports[2]}/")
+        pem, key = f"{node.data}.pem", f"{node.data}.key"
+        subprocess.run([*CERTIFY.split(), "-out", pem, "-keyout", key], check=True)
+        node.start("--allow", "local password tls", "--ca", pem, "--certificate", pem, "--key", key)
+        self.page.get(f"https://localhost:{node.ports[2]}/")
         self.see("#login", "Log in")
         self.find("[name=user]").send_keys("ada\tsec\n")
         self.see("#login-error", "wrong")

@@ -21,13 +21,15 @@ const EXAMPLES = {
 };
 
 const editor = $('#text');
+const databaseField = $('#database input');
 let history = JSON.parse(sessionStorage.getItem('history') ?? '[]');
 let inTransaction = false;
 
 // Runs `text` in the tab's session. Every failure is returned as the reply's `error`.
 export async function execute(text) {
   try {
-    const reply = await call('sql', {text, in_transaction: inTransaction});
+    const database = databaseField.value || databaseField.placeholder;
+    const reply = await call('sql', {database, text, in_transaction: inTransaction});
     inTransaction = reply.in_transaction;
     return reply;
   } catch ({status, message}) {
@@ -78,6 +80,7 @@ function showHistory() {
 
 function setRunning(running) {
   $('#run').disabled = $('#explain').disabled = running;
+  databaseField.disabled = running || inTransaction;
   $('#cancel').hidden = !running;
 }
 
@@ -113,5 +116,7 @@ $('#cancel').onclick = () => call('cancel');
 editor.onkeydown = (event) => {
   if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) run(chosenText());
 };
+databaseField.value = sessionStorage.getItem('database') ?? '';
+databaseField.oninput = () => sessionStorage.setItem('database', databaseField.value);
 render($('#examples'), Object.entries(EXAMPLES).map(([label, text]) => entry(label, text)));
 showHistory();
