@@ -130,7 +130,8 @@ absl::Status TableBody::FindEnd(std::vector<std::string>* notes) {
     }
     const bool is_note = filled == 1 && (after_gap || !footer.empty()) && !row.cells[0].empty() &&
                          !IsNumberOrDate(row.cells[0].text);
-    if (width > 1 && !options.keep_totals && (is_note || IsTotal(row))) {
+    const bool is_fence = filled == 1 && row.cells[0].text == "```";  // It ends a Markdown block.
+    if (width > 1 && !options.keep_totals && (is_note || is_fence || IsTotal(row))) {
       if (footer.size() <= kFooterRowsMax) footer[row.line] = Excerpt(text);
     } else {
       footer.clear();

@@ -19,6 +19,14 @@ void SkipAny(absl::string_view* text, absl::string_view characters) {
   text->remove_prefix(std::min(text->size(), text->find_first_not_of(characters)));
 }
 
+// Removes blank lines, comment lines and Markdown fences from the start of `text`.
+void SkipComments(absl::string_view* text) {
+  const auto starts_with = [text](const char* mark) { return absl::StartsWith(*text, mark); };
+  for (SkipAny(text, " \t\r\n"); starts_with("//") || starts_with("#") || starts_with("```");
+       SkipAny(text, " \t\r\n"))
+    text->remove_prefix(std::min(text->size(), text->find_first_of("\r\n")));
+}
+
 // Removes the JSON value at the start of `text` and returns it, without validating it.
 absl::string_view TakeJsonValue(absl::string_view* text) {
   size_t end = 0;
@@ -54,7 +62,9 @@ using KeyColumns = std::map<std::string, size_t>;
 absl::Status ReadObject(absl::string_view object, KeyColumns* columns, SheetRow* row) {
   if (object[0] != '{' || !nlohmann::json::accept(object.begin(), object.end())) {
     return absl::InvalidArgumentError(
-        absl::StrCat("line ", row->line, " does not begin a valid JSON object"));
+        absl::StrCat("line ", row->line,
+                     " does not begin a valid JSON object; JSON allows no NaN, Infinity, single "
+                     "quotes or comma before a closing bracket"));
   }
   row->cells.assign(columns->size(), {});
   for (SkipAny(&object, "{ \t\r\n"); object != "}"; SkipAny(&object, ", \t\r\n")) {
@@ -75,16 +85,18 @@ absl::Status ReadObject(absl::string_view object, KeyColumns* columns, SheetRow*
 absl::Status ForEachObject(absl::string_view text, KeyColumns* columns, const RowVisitor& visit) {
   const char line_end = absl::StrContains(text, '\n') ? '\n' : '\r';
   const char* counted = text.data();
-  text = absl::StripAsciiWhitespace(text);
+  SkipComments(&text);
+  text = absl::StripAsciiWhitespace(absl::StripSuffix(absl::StripAsciiWhitespace(text), "```"));
   if (absl::ConsumePrefix(&text, "[") && !absl::ConsumeSuffix(&text, "]")) {
     return absl::InvalidArgumentError("the JSON array is not closed; the file may be cut short");
   }
   SheetRow row{.line = 1};
-  for (SkipAny(&text, " \t\r\n"); !text.empty(); SkipAny(&text, ", \t\r\n")) {
+  for (SkipComments(&text); !text.empty(); SkipComments(&text)) {
     row.line += std::count(counted, text.data(), line_end);
     counted = text.data();
     RETURN_IF_ERROR(ReadObject(TakeJsonValue(&text), columns, &row));
     RETURN_IF_ERROR(visit(row));
+    SkipAny(&text, ", \t\r\n");
   }
   return absl::OkStatus();
 }
@@ -92,6 +104,7 @@ absl::Status ForEachObject(absl::string_view text, KeyColumns* columns, const Ro
 }  // namespace
 
 bool LooksLikeJson(absl::string_view text) {
+  SkipComments(&text);
   SkipAny(&text, "[ \t\r\n");
   return absl::StartsWith(text, "{");
 }

@@ -52,6 +52,9 @@ def forms():
     objects = [json.dumps(dict(zip(HEADER, row[:4])), default=str)[:-1]
                + f', "balance": {row[4]:.2f}}}' for row in ROWS]
     yield "\r\n".join(objects)
+    yield "// exported today\n" + "\n# next\n".join(objects)
+    yield "```json\n[" + ",".join(objects) + "]\n```\n"
+    yield f"```csv\n{saved()}```\n"
     yield "[" + ",\n".join(objects) + "]"
 
 
