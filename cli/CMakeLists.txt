@@ -52,6 +52,7 @@ add_floor(
     terminal/shard_chart.cc
     terminal/terminal.cc
     terminal/timeline_chart.cc
+    client/server_progress.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/client/server_progress.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
@@ -136,6 +137,7 @@ struct SqlClient::Connection {
   PGconn* const pg;
   std::string address;                // As the user gave it.
   const SqlHearer* hearer = nullptr;  // The callbacks of the running statements.
+  std::optional<ServerProgress> progress;
 };
 
 SqlClient::SqlClient(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}
@@ -176,6 +178,7 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
     PQclear(result);
   }
   connection_->hearer = nullptr;
+  connection_->progress.reset();
   if (error.ok() || PQstatus(pg) == CONNECTION_OK) return error;
   return sql::SqlError(
       {.sqlstate = "08006",
@@ -199,6 +202,11 @@ absl::StatusOr<ResultTable> SqlClient::Ask(const std::string& text) {
   };
   RETURN_IF_ERROR(Run(text, hearer));
   return table;
+}
+
+std::string SqlClient::Progress() {
+  if (!connection_->progress) connection_->progress.emplace(connection_->pg);
+  return connection_->progress->Poll();
 }
 
 std::string QuotedName(const std::string& name) {

@@ -58,6 +58,8 @@ class SqlClient {
   absl::Status Run(const std::string& text, const SqlHearer& hearer);
   // Runs `text` and returns its last result.
   absl::StatusOr<ResultTable> Ask(const std::string& text);
+  // For use in SqlHearer::waiting. See ServerProgress::Poll().
+  std::string Progress();
 
   // '=' between transactions, '*' in one, '!' in one that has failed.
   char transaction_mark() const;

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
 #include "cli/terminal/printable.h"
@@ -84,7 +85,7 @@ class ShardsCommand final : public Command {
     return absl::OkStatus();
   }
 
-  std::string address_ = "127.0.0.1:5433";
+  std::string address_ = kDefaultClientAddress;
   bool watch_ = false;
 };
 

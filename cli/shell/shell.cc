@@ -164,7 +164,10 @@ absl::Status Shell::Run(const std::string& statement, Redirection redirection) {
     progress.Erase();
     output->Write(data);
   };
-  hearer.waiting = [&] { progress.Show("Running"); };
+  hearer.waiting = [&] {
+    const std::string state = progress.shown() ? client_->Progress() : "";
+    progress.Show(state.empty() ? "Running" : Printable(state));
+  };
   absl::Status done = client_->Run(statement, hearer);
   progress.Erase();
   done.Update(output->Flush());

@@ -86,7 +86,9 @@ const std::vector<ShellCommands::Command>& ShellCommands::All() {
        "\"has a password\" FROM pg_authid ORDER BY 1"},
       {"\\timeline", "", "show where the last transaction spent its time",
        &ShellCommands::Timeline},
-      {"\\shards", "", "list shards and their replicas", nullptr, "SELECT * FROM isochron.shards"},
+      {"\\shards", "", "list shards and their replicas", nullptr,
+       "SELECT shard, start_key, end_key, tables, nodes, leader, bytes, round(requests) AS "
+       "requests, not_split FROM isochron.shards"},
       {"\\truetime", "", "show each node's clock interval", nullptr,
        "SELECT node, state, earliest, latest, epsilon, source FROM isochron.truetime"},
       {"\\demo", "[COMMAND]", "kill, restart, add or cut off nodes; change their clocks",

@@ -27,6 +27,7 @@ class ProgressLine {
     if (shown_)
       std::fprintf(stderr, "\r%s, %.0f s; Ctrl-C cancels\x1b[K", state.c_str(), now / 1000);
   }
+  bool shown() const { return shown_; }
   void Erase() {
     if (std::exchange(shown_, false)) std::fputs("\r\x1b[K", stderr);
   }

@@ -110,6 +110,12 @@ class Shell(unittest.TestCase):
         self.assertIn("\x1b[1;31mERROR:", self.type("SELECT 1 / 0;"))
         self.type("SELECT pg_sleep(30);", "Ctrl-C cancels\x1b[K")
 
+    def test_a_copy_shows_the_progress_that_the_node_reports(self):
+        self.open_terminal(TERM="xterm")
+        line_end = "Ctrl-C cancels\x1b[K"
+        self.type("COPY (SELECT pg_sleep(600)) TO STDOUT;", line_end)
+        until("the progress", lambda: "COPY TO, 0 rows" in self.read_until(line_end))
+
     def test_completion_knows_the_place(self):
         self.node.sql("CREATE TABLE zoo (zebra int); CREATE TABLE other (zero int)")
         self.open_terminal()
