@@ -51,6 +51,7 @@ add_floor(
     story/narrator.cc
     story/stage.cc
     story/plays.cc
+    story/testimony.cc
     steering.cc
     steered/aimed_harms.cc
     steered/lease_watcher.cc

@@ -17,8 +17,8 @@
 #include "simulation/scenario_list.h"
 #include "simulation/server_cluster.h"
 #include "simulation/session_connection.h"
+#include "simulation/story/testimony.h"
 #include "workload/checker/history_builder.h"
-#include "workload/checker/report.h"
 #include "workload/sql_bank.h"
 
 namespace simulation {
@@ -128,7 +128,7 @@ void DemandDirectRoutes(Universe* universe) {
 void RunBrokenLinkScenario(Universe* universe) {
   ServerCluster cluster(universe);
   SessionConnector connector(universe);
-  checker::HistoryRecorder history;
+  checker::HistoryRecorder history = TimedRecorder(universe);
   workload::SqlBank bank(universe->random().Fork(), &connector,
                          {.accounts = 10,
                           .clients = 2,
@@ -161,8 +161,7 @@ void RunBrokenLinkScenario(Universe* universe) {
   DemandDirectRoutes(universe);
   universe->Note(bank.figures().transfers);
   if (bank.figures().transfers == 0 || !universe->violation().ok()) return;
-  const absl::Status judged = checker::Judge("TX-EXTERNAL", history.Take(), {});
-  if (!judged.ok()) universe->Fail(std::string(judged.message()));
+  JudgeSqlHistory(universe, history.Take());
 }
 
 }  // namespace simulation

@@ -59,7 +59,8 @@ ServerNode::ServerNode(simulated::Universe* universe, simulated::NodeWorld* worl
       options_(std::move(options)),
       scope_(world->loop(0)) {
   options_.front.database.workspace = &workspace_;
-  options_.front.database.compute_time = [world] { return DrawComputeTime(world); };
+  if (!options_.front.database.compute_time)
+    options_.front.database.compute_time = [world] { return DrawComputeTime(world); };
   options_.gateway.scratch = &scratch_;
   scope_.Spawn(Main());
 }

@@ -41,9 +41,9 @@
 #include "simulation/server_cluster.h"
 #include "simulation/session_connection.h"
 #include "simulation/steering.h"
+#include "simulation/story/testimony.h"
 #include "sql/coordination/advisory_locks.h"
 #include "workload/checker/history_builder.h"
-#include "workload/checker/report.h"
 #include "workload/sql_appends.h"
 #include "workload/sql_bank.h"
 #include "workload/sql_coordination.h"
@@ -99,11 +99,6 @@ void Live(
   cluster->DemandRest();
 }
 
-void Judge(Universe* universe, checker::HistoryRecorder* history) {
-  const absl::Status judged = checker::Judge("TX-EXTERNAL", history->Take(), {});
-  if (!judged.ok()) universe->Fail(std::string(judged.message()));
-}
-
 runtime::Task<absl::Status> OpenAndWork(workload::SqlSchema* schema) {
   CO_RETURN_IF_ERROR(co_await schema->Open());
   // Let all nodes learn of the table, so that a run without SC-VERSIONED shows real inconsistency
@@ -129,7 +124,7 @@ runtime::Task<absl::Status> SplitAndMerge(Random random, SessionConnector* conne
 
 void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
   SessionConnector connector(universe);
-  checker::HistoryRecorder history;
+  checker::HistoryRecorder history = TimedRecorder(universe);
   Random& random = universe->random();
   workload::SqlBank bank(random.Fork(), &connector,
                          {.accounts = OneOf<int>(&random, {3, 10, 40}),
@@ -155,7 +150,7 @@ void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
   universe->Note(bank.figures().transfers);
   universe->Note(bank.figures().found_done);
   if (bank.figures().transfers == 0 || !universe->violation().ok()) return;
-  Judge(universe, &history);
+  JudgeSqlHistory(universe, history.Take());
 }
 
 }  // namespace
@@ -232,7 +227,7 @@ void RunSqlRecoverScenario(Universe* universe) {
 void RunSqlAppendScenario(Universe* universe) {
   ServerCluster cluster(universe);
   SessionConnector connector(universe);
-  checker::HistoryRecorder history;
+  checker::HistoryRecorder history = TimedRecorder(universe);
   Random& random = universe->random();
   workload::SqlAppends appends(random.Fork(), &connector, &history,
                                {.lists = OneOf<int>(&random, {3, 10}),
@@ -245,7 +240,7 @@ void RunSqlAppendScenario(Universe* universe) {
   cluster.Begin(appends.Work());
   Live(universe, &cluster, &appends);
   universe->Note(appends.committed());
-  if (universe->violation().ok()) Judge(universe, &history);
+  if (universe->violation().ok()) JudgeSqlHistory(universe, history.Take());
 }
 
 void RunSqlSchemaScenario(Universe* universe) {

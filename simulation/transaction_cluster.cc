@@ -9,6 +9,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "simulation/drawn_options.h"
+#include "simulation/story/testimony.h"
 #include "storage/store.h"
 #include "workload/recorded.h"
 
@@ -391,7 +392,18 @@ void TransactionCluster::DemandEquality() {
 }
 
 void TransactionCluster::Judge() {
-  if (!universe_.violation().ok()) return;
+  if (universe_.violation().ok()) JudgeWorkload();
+  if (universe_.violation().ok() || !universe_.tracing() || !truth_.journal.HasOperations()) return;
+  // Whichever check has failed, the clients may have seen an anomaly.
+  const checker::History history = truth_.journal.History();
+  if (options_.clocks_lie) {
+    Testify(&universe_, history, {.model = *checker::FindModel("serializable")});
+  } else if (!Testify(&universe_, history, {})) {
+    Testify(&universe_, history, {.timestamps = true});
+  }
+}
+
+void TransactionCluster::JudgeWorkload() {
   universe_.Note(truth_.journal.committed());
   universe_.Note(truth_.journal.read_only());
   const absl::Status judged = truth_.workload->Judge();

@@ -93,6 +93,7 @@ class TransactionCluster {
                                    AllContents* contents);
   // With faulty clocks, requires that the nodes detected a contradiction if real-time order was
   // lost.
+  void JudgeWorkload();
   void JudgeLiars();
   runtime::Task<void> LookForContradictions();
   std::vector<TransactionNode*> Programs() const;

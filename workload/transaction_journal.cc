@@ -50,6 +50,7 @@ void TransactionJournal::Commits(EntryId entry) {
 void TransactionJournal::EndWith(EntryId entry, End end, const absl::Status& why) {
   Entry& open = Open(entry);
   open.end = end;
+  open.ended_at = TrueTime();
   events_.push_back({entry, /*begins=*/false});
   if (options_.trace == nullptr) return;
   const char* const success = end == End::kRead ? " reads a snapshot at " : " commits at ";
@@ -151,16 +152,17 @@ checker::History TransactionJournal::History() const {
       if (dropped) recorder.Fail(entry.process);
       continue;
     }
+    const int64_t time = entry.ended_at.nanoseconds();
     switch (entry.end) {
       case End::kCommitted:
       case End::kRead:
-        recorder.Ok(entry.process, entry.operations, checker::kUntold, TimestampsOf(entry));
+        recorder.Ok(entry.process, entry.operations, time, TimestampsOf(entry));
         break;
       case End::kFailed:
-        recorder.Fail(entry.process);
+        recorder.Fail(entry.process, time);
         break;
       case End::kUnknown:
-        recorder.Info(entry.process, checker::kUntold, TimestampsOf(entry));
+        recorder.Info(entry.process, time, TimestampsOf(entry));
         break;
       case End::kOpen:
         CHECK(false) << event.entry;

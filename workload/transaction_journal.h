@@ -88,6 +88,8 @@ class TransactionJournal {
   uint64_t committed() const { return committed_; }
   uint64_t read_only() const { return read_only_; }
 
+  bool HasOperations() const;
+  // Requires HasOperations().
   checker::History History() const;
   // Runs the checker on the history, using both the values read and the timestamps.
   absl::Status Judge() const;
@@ -106,6 +108,7 @@ class TransactionJournal {
     runtime::Timestamp timestamp = runtime::Timestamp::Min();
     runtime::Timestamp begun_at = runtime::Timestamp::Min();    // True time at Begin().
     runtime::Timestamp commits_at = runtime::Timestamp::Min();  // True time at Commits().
+    runtime::Timestamp ended_at = runtime::Timestamp::Min();
   };
   struct Event {
     EntryId entry;
@@ -117,7 +120,6 @@ class TransactionJournal {
   runtime::Timestamp TrueTime() const;
   bool KnowsTime() const { return options_.true_time != nullptr && !options_.clocks_lie; }
   checker::Timestamps TimestampsOf(const Entry& entry) const;
-  bool HasOperations() const;
   absl::Status JudgeAs(const checker::History& history, const checker::CheckOptions& options) const;
 
   const JournalOptions options_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -52,12 +53,15 @@ class Narrator final : public simulated::TraceSink {
   // Returns the sentences that precede the verdict.
   std::vector<std::string> Sentences(const std::set<std::string>& without) const;
   std::vector<StoryEvent> Events() const;
+  bool has_testimony() const { return !testimony_.sentences.empty(); }
 
  private:
   using Kind = StoryEvent::Kind;
   using Words = std::vector<absl::string_view>;
 
   void OnStage(absl::string_view event);
+  void OnTestimony(absl::string_view event);
+  std::vector<StoryEvent> EventsOfTestimony() const;
   void OnWorld(absl::string_view event);
   void OnNode(const std::string& lane, const Words& words);
   void Add(Kind kind, const std::string& from, const std::string& to, absl::string_view label);
@@ -69,6 +73,8 @@ class Narrator final : public simulated::TraceSink {
   std::map<Kind, std::deque<std::pair<size_t, StoryEvent>>> latest_;  // With their row numbers.
   std::map<std::string, std::string> open_calls_;                     // The method of each call id.
   std::vector<std::string> script_;                                   // The sentences of a play.
+  Story testimony_;
+  std::vector<StoryEvent> background_;  // All faults and notes.
 
   // The facts for the summary of any other run.
   std::set<std::string> nodes_;
@@ -80,9 +86,10 @@ class Narrator final : public simulated::TraceSink {
 };
 
 void Narrator::Line(absl::string_view line) {
-  const Words parts = absl::StrSplit(line, absl::MaxSplits(' ', 2));
-  if (ended_ || parts.size() != 3 || !absl::SimpleAtod(absl::StripSuffix(parts[0], "s"), &now_))
-    return;
+  Words parts = absl::StrSplit(line, absl::MaxSplits(' ', 2));
+  if (parts.size() != 3) return;
+  if (absl::ConsumePrefix(&parts[2], "testimony ")) return OnTestimony(parts[2]);
+  if (ended_ || !absl::SimpleAtod(absl::StripSuffix(parts[0], "s"), &now_)) return;
   if (parts[1] == "world") return OnWorld(parts[2]);
   Words words = absl::StrSplit(parts[2], absl::MaxSplits(' ', 5));
   words.resize(6);
@@ -103,6 +110,15 @@ void Narrator::OnStage(absl::string_view event) {
     open_calls_.clear();
   }
   script_.push_back(fields[1]);
+}
+
+// Reads the lines that Testify() writes: "says|SENTENCE" and "arrow|SECONDS|FROM|TO|LABEL".
+void Narrator::OnTestimony(absl::string_view event) {
+  if (absl::ConsumePrefix(&event, "says|"))
+    return testimony_.sentences.push_back(WithShortTimestamps(std::string(event)));
+  const std::vector<std::string> fields = absl::StrSplit(event, absl::MaxSplits('|', 4));
+  if (double seconds = 0; fields.size() == 5 && absl::SimpleAtod(fields[1], &seconds))
+    testimony_.events.push_back({Kind::kClient, seconds, fields[2], fields[3], fields[4]});
 }
 
 void Narrator::OnWorld(absl::string_view event) {
@@ -174,10 +190,23 @@ void Narrator::Add(Kind kind, const std::string& from, const std::string& to,
     if (old->second.from == from && old->second.to == to && old->second.label == label) return;
   }
   events.emplace_back(++rows_, StoryEvent{kind, now_, from, to, std::string(label)});
+  if (kind == Kind::kFault || kind == Kind::kNote) background_.push_back(events.back().second);
   if (events.size() > (script_.empty() ? kSummaryRows : kPlayRows)) events.pop_front();
 }
 
+std::vector<StoryEvent> Narrator::EventsOfTestimony() const {
+  std::vector<StoryEvent> events = testimony_.events;
+  double end = 0;
+  for (const StoryEvent& event : events) end = std::max(end, event.seconds);
+  const auto last = std::ranges::upper_bound(background_, end, {}, &StoryEvent::seconds);
+  events.insert(events.end(), std::ranges::prev(last, 2 * kSummaryRows, background_.begin()), last);
+  std::ranges::sort(events, {},
+                    [](const StoryEvent& event) { return std::tie(event.seconds, event.label); });
+  return events;
+}
+
 std::vector<StoryEvent> Narrator::Events() const {
+  if (has_testimony()) return EventsOfTestimony();
   std::map<size_t, StoryEvent> rows;
   for (const auto& [kind, events] : latest_) rows.insert(events.begin(), events.end());
   std::vector<StoryEvent> events;
@@ -187,6 +216,7 @@ std::vector<StoryEvent> Narrator::Events() const {
 
 std::vector<std::string> Narrator::Sentences(const std::set<std::string>& without) const {
   if (!script_.empty()) return script_;
+  if (has_testimony()) return testimony_.sentences;
   std::vector<std::string> sentences = {
       absl::StrFormat("The run has %d nodes and lasts %.3f s.", nodes_.size(), now_)};
   for (const RuleSwitch& rule : RuleSwitches()) {
@@ -219,8 +249,10 @@ Story TellStory(const Scenario& scenario, uint64_t seed, const std::set<std::str
               .sentences = narrator.Sentences(without),
               .events = narrator.Events(),
               .violated = !violation.ok()};
-  story.sentences.push_back(violation.ok() ? "Every guarantee held."
-                                           : WithShortTimestamps(std::string(violation.message())));
+  absl::string_view verdict = violation.ok() ? "Every guarantee held." : violation.message();
+  // The testimony replaces the checker's report, which follows the first line.
+  if (narrator.has_testimony()) verdict = verdict.substr(0, verdict.find('\n'));
+  story.sentences.push_back(WithShortTimestamps(std::string(verdict)));
   return story;
 }
 

@@ -170,6 +170,111 @@ void PlayLostReply(Universe* universe) {
   if (balance != "150") universe->Fail("TX-ONCE: the payment was not made exactly once.");
 }
 
+void PlayStalledDisk(Universe* universe) {
+  Stage stage(universe);
+  stage.PlaceLeaders(1, 2);
+  Stage::Client* const alice = stage.Connect("Alice", 2);
+  Stage::Client* const bob = stage.Connect("Bob", 3);
+  stage.Say("Node 1 leads a shard with a balance of 100.");
+  stage.ShowFault(1, "its disk stalls");
+  universe->node(NodeId(1)).disk().Stall(1h);
+  stage.Say("Its disk stops, but it still answers the other nodes. Three leases pass.");
+  universe->RunFor(3 * stage.lease());
+  const runtime::MonotonicTime start = universe->now();
+  const std::string deposit = stage.Run(alice, "deposit 50", kDeposit);
+  stage.Say(StrCat("Alice deposits 50 through node 2, and gets ", deposit, " after ",
+                   TimeSince(universe, start), "."));
+  const std::string balance = stage.Run(bob, "deposit 50", StrCat(kDeposit, " RETURNING balance"));
+  stage.Say(StrCat("Bob deposits 50 too and asks for the balance. He gets ", balance, "."));
+  if (balance != "200")
+    universe->Fail("PX-STALL: two of three replicas are healthy, and the shard takes no writes.");
+}
+
+void PlayHastyHandOver(Universe* universe) {
+  Stage stage(universe);
+  stage.PlaceLeaders(1, 1);
+  const storage::GroupId shard = stage.FirstShard();
+  Stage::Client* const alice = stage.Connect("Alice", 1);
+  Stage::Client* const bob = stage.Connect("Bob", 2);
+  stage.Arrange("SELECT isochron.set_epsilon(1, '100ms')");
+  if (!universe->violation().ok()) return;
+  stage.Say("Node 1 leads a shard. Its epsilon is 100 ms, so its timestamps lie in the future.");
+  stage.Send(alice, "read the total", kReadTotal);
+  const auto pinned = [&] {
+    return stage.ReplicaOn(1, shard)->last_timestamp() > universe->true_time() + 70ms;
+  };
+  if (!universe->RunUntil(pinned, 1s))
+    return universe->Fail("LIVENESS: the read gets no timestamp.");
+  const runtime::Timestamp last = stage.ReplicaOn(1, shard)->last_timestamp();
+  stage.Say(StrCat("Alice reads a snapshot. The leader's last timestamp is now ",
+                   runtime::FormatDuration(last - universe->true_time()), " ahead of true time."));
+  stage.Say("Bob asks for a hand-over to node 2.");
+  stage.Send(bob, "hand over to node 2",
+             StrCat("SELECT isochron.transfer_leader(", shard.value(), ", 2)"));
+  const auto leads = [&] { return stage.ReplicaOn(2, shard)->leading().has_value(); };
+  if (!universe->RunUntil(leads, stage.lease()))
+    return universe->Fail("LIVENESS: the hand-over does not end.");
+  const runtime::Duration margin = universe->true_time() - last;
+  stage.Say(StrCat("Node 2 starts to lead ", runtime::FormatDuration(std::chrono::abs(margin)),
+                   margin > 0s ? " after" : " before", " that timestamp."));
+  if (margin <= 0s) universe->Fail("PX-ABDICATE: the terms of two leaders overlap in time.");
+}
+
+void PlayBrokenLink(Universe* universe) {
+  Stage stage(universe);
+  stage.PlaceLeaders(1, 3);
+  Stage::Client* const alice = stage.Connect("Alice", 2);
+  Stage::Client* const bob = stage.Connect("Bob", 3);
+  stage.Say("Node 1 leads the shard of an account. The link between nodes 1 and 2 breaks.");
+  stage.ShowFault(1, "loses its link to node 2");
+  universe->link(NodeId(1), NodeId(2)).cut = universe->link(NodeId(2), NodeId(1)).cut = true;
+  universe->RunFor(3 * stage.lease());
+  stage.Say("Both still reach node 3, so every leader keeps its majority.");
+  stage.Expect(bob, "deposit 50", kDeposit, "ok");
+  stage.Say("Bob deposits 50 through node 3.");
+  const std::string answer = stage.Run(alice, "deposit 50", kDeposit);
+  stage.Say(StrCat("Alice does the same through node 2, and gets ", answer, "."));
+  if (answer != "ok")
+    universe->Fail("NET-RELAY: all nodes are up and connected, and Alice cannot reach her row.");
+}
+
+void PlayTwoOwners(Universe* universe) {
+  const std::string lock = "BEGIN; SELECT 'the lock' FROM accounts WHERE id = 1 FOR UPDATE NOWAIT";
+  Stage stage(universe);
+  stage.PlaceLeaders(1, 2);
+  Stage::Client* const alice = stage.Connect("Alice", 1);
+  Stage::Client* const bob = stage.Connect("Bob", 2);
+  stage.Say("Alice locks account 1, and keeps her transaction open.");
+  stage.Expect(alice, "lock account 1", lock, "the lock");
+  stage.Say("Her shard splits, and the account goes to the new shard.");
+  stage.ShowFault(1, "splits the shard");
+  stage.Arrange("SELECT isochron.split_at('accounts', '1')");
+  const std::string answer = stage.Run(bob, "lock account 1, do not wait", lock);
+  stage.Say(StrCat("Bob asks the new shard for the same lock, and gets ", answer, "."));
+  if (answer == "the lock")
+    return universe->Fail("SH-SPLIT: two shards have each granted an exclusive lock on one row.");
+  stage.Expect(alice, "deposit 50, commit", StrCat(kDeposit, "; COMMIT"), "ok");
+  stage.Say("Alice's lock has moved with the row, and she commits.");
+}
+
+void PlayOldSchema(Universe* universe) {
+  Stage stage(universe);
+  stage.PlaceLeaders(3, 3);
+  universe->RunFor(3s);
+  Stage::Client* const alice = stage.Connect("Alice", 1);
+  Stage::Client* const bob = stage.Connect("Bob", 2);
+  stage.Say("Node 1 has the definition of the table in its cache.");
+  stage.Expect(bob, "create an index", "CREATE INDEX ON accounts (balance)", "ok");
+  stage.Say("Bob creates an index on the balances through node 2.");
+  stage.Expect(alice, "open an account with 70", "INSERT INTO accounts VALUES (3, 70)", "ok");
+  stage.Say("Then Alice opens an account with a balance of 70 through node 1.");
+  universe->RunFor(3s);
+  const std::string found =
+      stage.Run(bob, "read: how many have 70?", "SELECT count(*) FROM accounts WHERE balance = 70");
+  stage.Say(StrCat("Later Bob counts the accounts with that balance, and finds ", found, "."));
+  if (found != "1") universe->Fail("SC-VERSIONED: Alice's row is missing from the index.");
+}
+
 }  // namespace
 
 const std::vector<Play>& Plays() {
@@ -182,6 +287,14 @@ const std::vector<Play>& Plays() {
       {{"lost-update", "a leader crashes with Alice's lock in its memory", PlayLostUpdate},
        "TX-EPOCH"},
       {{"two-leaders", "a leader with delayed lease votes is cut off", PlayTwoLeaders}, "PX-LEASE"},
+      {{"stalled-disk", "a leader's disk stops, and its network does not", PlayStalledDisk},
+       "PX-STALL"},
+      {{"hasty-successor", "a leader hands over with timestamps in the future", PlayHastyHandOver},
+       "PX-ABDICATE"},
+      {{"broken-link", "Alice's node cannot reach a healthy leader", PlayBrokenLink}, "NET-RELAY"},
+      {{"two-owners", "a shard splits while Alice holds a lock in it", PlayTwoOwners}, "SH-SPLIT"},
+      {{"old-schema", "Alice inserts a row just after Bob creates an index", PlayOldSchema},
+       "SC-VERSIONED"},
       {{"lost-reply", "Alice repeats a payment whose outcome is unknown", PlayLostReply}, ""},
   };
   return *plays;

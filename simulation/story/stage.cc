@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "paxos/group.h"
 #include "sql/types/error.h"
 
 namespace simulation {
@@ -36,6 +36,7 @@ Stage::Stage(simulated::Universe* universe, runtime::Duration lease) : universe_
   founding_.plan = cluster::PlanFounding(&universe_.random(), 3, /*shards=*/1, /*replicas=*/3);
   options_.front.clients.secret = std::string(32, 's');
   options_.front.database.experiments = true;
+  options_.front.database.compute_time = [] { return 100us; };  // No statement is slow by chance.
   options_.host.replica.lease = lease;
   options_.host.replica.renew_every = lease / 3;
   // A keep-alive would report a lost lock at a moment that the play does not control.
@@ -91,6 +92,18 @@ void Stage::AwaitSuccessorsOf(uint32_t node) {
     return std::ranges::all_of(led, [](const auto& shard) { return shard.second; });
   };
   frame_.Demand(all_led, 3 * lease(), "a shard elects no new leader");
+}
+
+storage::GroupId Stage::FirstShard() {
+  const std::string answer =
+      Run(Connect("", 3), "", "SELECT shard FROM isochron.shards WHERE end_key = 'accounts (2)'");
+  uint32_t shard = 0;
+  if (!absl::SimpleAtoi(answer, &shard)) universe_.Fail("SQL: the shard of account 1 is " + answer);
+  return storage::GroupId(shard);
+}
+
+std::shared_ptr<paxos::Group> Stage::ReplicaOn(uint32_t node, storage::GroupId shard) {
+  return FindServerNode(universe_.node(NodeId(node)))->host()->FindGroup(shard);
 }
 
 Stage::Client* Stage::Connect(std::string name, uint32_t node) {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "paxos/group.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/cluster_frame.h"
 #include "simulation/server_node.h"
@@ -34,6 +35,10 @@ class Stage {
   void PlaceLeaders(uint32_t of_first, uint32_t of_others);
   // Waits until every shard has a leader on one of the other two nodes.
   void AwaitSuccessorsOf(uint32_t node);
+  // Returns the shard of account 1.
+  storage::GroupId FirstShard();
+  // Returns null if the node has no replica of the shard.
+  std::shared_ptr<paxos::Group> ReplicaOn(uint32_t node, storage::GroupId shard);
   runtime::Duration lease() const { return options_.host.replica.lease; }
 
   Client* Connect(std::string name, uint32_t node);

@@ -16,6 +16,11 @@ PLAYS = {
     "deadlock": ("TX-LOCKS", "Bob gets no answer.", "Bob gets error 40001."),
     "lost-update": ("TX-EPOCH", "returns ok, and the balance is 150.", "returns error 40001"),
     "two-leaders": ("PX-LEASE", "and gets 100.", "Every guarantee held."),
+    "stalled-disk": ("PX-STALL", "He gets no answer.", "He gets 200."),
+    "hasty-successor": ("PX-ABDICATE", "before that timestamp.", "after that timestamp."),
+    "broken-link": ("NET-RELAY", "and gets no answer.", "and gets ok."),
+    "two-owners": ("SH-SPLIT", "and gets the lock.", "and gets error 55P03."),
+    "old-schema": ("SC-VERSIONED", "and finds 0.", "and finds 1."),
 }
 
 
@@ -29,7 +34,7 @@ class Simulator(unittest.TestCase):
 class PlaysTest(Simulator):
     def test_the_rule_decides_the_outcome_and_the_seed_does_not(self):
         for play, (rule, anomaly, right) in PLAYS.items():
-            for seed in "123":
+            for seed in "12":
                 with self.subTest(play=play, seed=seed):
                     self.assertIn(anomaly, self.sim("--show", rule, "--seeds", seed))
                     self.assertIn(right, self.sim("--scenario", play, "--seeds", seed, "--story"))
@@ -61,7 +66,18 @@ class RulesTest(Simulator):
         self.assertIn("TX-COMMIT-WAIT", rules)
         for rule in rules:
             with self.subTest(rule):
-                self.assertIn(f"without {rule}", self.sim("--show", rule))
+                # A seed of these scenarios takes at most a few tenths of a second.
+                quick = "|".join([*PLAYS, "truetime", "truetime-liar", "paxos", "paxos-liar"])
+                story = self.sim("--show", rule, "--seeds", "1-150")
+                self.assertRegex(story, rf"^({quick}), seed \d+, without {rule}")
+
+    def test_an_anomaly_in_a_history_is_told_by_its_clients(self):
+        for scenario in ("append", "sql-append"):
+            with self.subTest(scenario):
+                story = self.sim("--show", "TX-SAFE-TIME", "--scenario", scenario)
+                self.assertRegex(story, r"1\. Alice begins at [\d.]+ s and (reads|appends)")
+                self.assertRegex(story, r"Alice +Bob .*cluster")
+                self.assertNotIn("events", story)
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/sleep.h"
 #include "simulation/rules.h"
+#include "simulation/story/plays.h"
 
 namespace simulation {
 namespace {
@@ -82,7 +83,8 @@ TEST_P(RuleSwitchTest, SwitchingOffARuleCausesAFailure) {
   CampaignOptions options;
   options.last_seed = 500;
   options.without = {rule.name};
-  const Scenario* const scenario = FindScenario(rule.scenario);
+  const Scenario* const scenario = ScenarioThatShows(rule.name);
+  ASSERT_NE(FindScenario(rule.scenario), nullptr);
   ASSERT_NE(scenario, nullptr);
   const CampaignResult result = RunCampaign(*scenario, options);
   ASSERT_TRUE(result.failure.has_value()) << "nobody misses " << rule.name;

@@ -151,6 +151,7 @@ absl::StatusOr<History> HistoryBuilder::Take() {
 
 void HistoryRecorder::Add(EventType type, int64_t process, std::vector<EventOperation> operations,
                           int64_t time, Timestamps timestamps) {
+  if (time == kUntold && clock_) time = clock_();
   const absl::Status added = builder_.Add({type, process, std::move(operations), time, timestamps});
   CHECK(added.ok()) << added.message();
 }

@@ -11,7 +11,9 @@
 #ifndef WORKLOAD_CHECKER_HISTORY_BUILDER_H_
 #define WORKLOAD_CHECKER_HISTORY_BUILDER_H_
 
+#include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -83,6 +85,10 @@ class HistoryBuilder {
 // Use it from one executor. An invalid event is a programming error and fails a CHECK.
 class HistoryRecorder {
  public:
+  HistoryRecorder() = default;
+  // `clock` supplies the time of each event that is recorded without one.
+  explicit HistoryRecorder(std::function<int64_t()> clock) : clock_(std::move(clock)) {}
+
   void Invoke(int64_t process, std::vector<EventOperation> operations, int64_t time = kUntold);
   void Ok(int64_t process, std::vector<EventOperation> operations, int64_t time = kUntold,
           Timestamps timestamps = {});
@@ -96,6 +102,7 @@ class HistoryRecorder {
   void Add(EventType type, int64_t process, std::vector<EventOperation> operations, int64_t time,
            Timestamps timestamps);
 
+  std::function<int64_t()> clock_;
   HistoryBuilder builder_;
 };
 
