@@ -28,6 +28,9 @@ using storage::GroupId;
 namespace {
 
 constexpr runtime::Duration kTellTimeout = std::chrono::seconds(5);
+// Founding is idempotent, so it is repeated for this long while nodes restart or routes change.
+constexpr runtime::Duration kRetellMax = std::chrono::seconds(10);
+constexpr runtime::Duration kRetellPause = std::chrono::milliseconds(100);
 // The maximum number of new shards announced in one request.
 constexpr size_t kToldMax = 256;
 
@@ -68,11 +71,10 @@ Task<absl::Status> NewShards::Found(std::vector<storage::KeyRange> ranges) {
     const size_t end = std::min(shards.size(), begin + kToldMax);
     const std::vector<cluster::ShardRecord> some(shards.begin() + static_cast<ptrdiff_t>(begin),
                                                  shards.begin() + static_cast<ptrdiff_t>(end));
-    // Calls to a node that has just started fail at once until the next connection attempt.
-    const auto give_up = runtime::Executor::Current().Now() + std::chrono::seconds(3);
+    const runtime::MonotonicTime give_up = runtime::Now() + kRetellMax;
     absl::Status told = co_await TellAll(some);
-    while (!told.ok() && runtime::Executor::Current().Now() < give_up) {
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(100)));
+    while (!told.ok() && runtime::Now() < give_up) {
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRetellPause));
       told = co_await TellAll(some);
     }
     CO_RETURN_IF_ERROR(told);
@@ -90,12 +92,18 @@ Task<absl::Status> NewShards::TellAll(std::vector<cluster::ShardRecord> shards) 
   const std::vector<absl::Status> told = co_await runtime::WhenAll(std::move(telling));
   for (const cluster::ShardRecord& shard : shards) {
     size_t made = 0;
+    std::string errors;
     for (size_t i = 0; i < nodes.size(); ++i) {
-      if (told[i].ok() && shard.configuration.FindNode(nodes[i]) != nullptr) ++made;
+      if (shard.configuration.FindNode(nodes[i]) == nullptr) continue;
+      if (told[i].ok()) {
+        ++made;
+      } else {
+        absl::StrAppend(&errors, "; ", told[i].message());
+      }
     }
     if (made >= shard.configuration.majority()) continue;
     co_return absl::UnavailableError(
-        absl::StrCat("too few nodes answer for shard ", shard.group.value(), " to begin"));
+        absl::StrCat("too few nodes answer for shard ", shard.group.value(), " to begin", errors));
   }
   co_return absl::OkStatus();
 }

@@ -36,6 +36,8 @@ Duration RetryDelay(int failures) {
   return std::min(delay, kRetryDelayMax);
 }
 
+Task<absl::Status> WaitUntilSet(runtime::Event* event) { co_return co_await event->Wait(); }
+
 }  // namespace
 
 MessageSender::MessageSender(const MessageSenderContext* shared, Loop* loop, runtime::NodeId peer,
@@ -97,6 +99,15 @@ void MessageSender::Redirect(std::string address) {
     address_ = std::move(address);
     unreachable_.clear();
     if (attempt_ != nullptr) attempt_->Cancel(absl::UnavailableError("it has a new address"));
+    reconnect_now_.Set();
+  });
+}
+
+void MessageSender::ReconnectNow() {
+  loop_->RunOrPost([this] {
+    if (connected_) return;
+    unreachable_.clear();
+    reconnect_now_.Set();
   });
 }
 
@@ -131,6 +142,7 @@ void MessageSender::Forget(const SharedCall& call) {
 Task<void> MessageSender::Run() {
   while (true) {
     const std::string address = address_;
+    reconnect_now_.Reset();
     {
       runtime::CancelScope attempt;
       attempt_ = &attempt;
@@ -140,7 +152,8 @@ Task<void> MessageSender::Run() {
     }
     const Duration delay = RetryDelay(failures_);
     const Duration drawn = loop_->random().Uniform(delay / 2, delay);
-    if (!(co_await runtime::SleepFor(drawn)).ok()) co_return;
+    const absl::Status woken = co_await runtime::WithTimeout(drawn, WaitUntilSet(&reconnect_now_));
+    if (!woken.ok() && !absl::IsDeadlineExceeded(woken)) co_return;
     unreachable_.clear();
   }
 }
@@ -252,8 +265,8 @@ void MessageSender::Ended(const std::string& address, const std::string& reason)
   protection_ = Protection::kUnknown;
   const std::string lost = absl::StrCat("node ", peer_.value(), " at ", address, ": ", reason);
   ++failures_;
-  // If the address changed during the attempt, the peer may be reachable at the new one.
-  const bool unreached = !was_connected && address == address_;
+  // If the peer started or moved during the attempt, the next attempt may reach it.
+  const bool unreached = !was_connected && !reconnect_now_.is_set();
   if (unreached) unreachable_ = lost;
   Calls calls;
   for (auto one = calls_.begin(); one != calls_.end();) {

@@ -15,7 +15,7 @@
 //              connection may be lost when it breaks.
 // Bound:       queued and in-flight bytes share one limit, beyond which Send() and Call() fail.
 // Reconnects:  the delay doubles from kRetryDelayMin to kRetryDelayMax. Jitter shortens it by up to
-//              half, so that nodes do not reconnect in lockstep.
+//              half, so that nodes do not reconnect in lockstep. A sign of life ends the delay.
 // Concurrency: the public functions are thread-safe. Everything else runs on the sender's loop.
 #ifndef RUNTIME_REAL_MESSAGE_SENDER_H_
 #define RUNTIME_REAL_MESSAGE_SENDER_H_
@@ -79,6 +79,8 @@ class MessageSender final {
 
   // Reconnects to the peer at a new address.
   void Redirect(std::string address);
+  // Skips the delay before the next connection attempt. New calls wait for that attempt.
+  void ReconnectNow();
 
  private:
   struct OneWay {
@@ -141,6 +143,7 @@ class MessageSender final {
   int failures_ = 0;  // Failures since the last successful connect.
   // The error of the last connection attempt. Cleared when the next attempt starts.
   std::string unreachable_;
+  runtime::Event reconnect_now_;
   runtime::CancelScope* attempt_ = nullptr;  // Cancels the current connection or attempt, if any.
   std::optional<runtime::TaskScope> tasks_;  // Created when the first item is queued.
 };

@@ -44,7 +44,7 @@ Task<absl::StatusOr<char>> FirstLetter(int socket) {
 absl::StatusOr<std::unique_ptr<PeerListener>> PeerListener::Open(const std::string& address,
                                                                  PeerListenerOptions options) {
   ASSIGN_OR_RETURN(std::unique_ptr<SocketListener> sockets, SocketListener::Open(address));
-  return std::unique_ptr<PeerListener>(new PeerListener(std::move(sockets), options));
+  return std::unique_ptr<PeerListener>(new PeerListener(std::move(sockets), std::move(options)));
 }
 
 void PeerListener::Start(Loop* loop, ForGrpc for_grpc) {
@@ -96,6 +96,7 @@ Task<absl::Status> PeerListener::Serve(SocketListener::Accepted accepted,
                       co_await runtime::WithTimeout(
                           kGreetingTimeout,
                           PeerStream::Answer(&options_.serving->introduction, std::move(socket))));
+  options_.connected(stream->caller());
   co_await ServedStream::Serve(std::make_shared<ServedStream>(options_.serving), std::move(stream));
   co_return absl::OkStatus();
 }

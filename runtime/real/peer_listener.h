@@ -25,6 +25,8 @@ struct PeerListenerOptions {
   const Serving* serving;
   size_t connections_max;
   runtime::Log* log;
+  // Called on the listener's loop when a node has completed its handshake.
+  std::function<void(runtime::NodeId)> connected;
 };
 
 class PeerListener {
@@ -44,7 +46,9 @@ class PeerListener {
 
  private:
   PeerListener(std::unique_ptr<SocketListener> sockets, PeerListenerOptions options)
-      : sockets_(std::move(sockets)), options_(options), limit_(options.connections_max) {}
+      : sockets_(std::move(sockets)),
+        options_(std::move(options)),
+        limit_(options_.connections_max) {}
 
   runtime::Task<void> AcceptAll();
   // Detects the connection's protocol and serves it.

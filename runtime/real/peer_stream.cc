@@ -127,6 +127,7 @@ Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Answer(
   answer.set_reason(std::string(refusal.message()));
   CO_RETURN_IF_ERROR(co_await stream->Write(&answer));
   CO_RETURN_IF_ERROR(refusal);
+  stream->caller_ = runtime::NodeId(caller.node());
   stream->socket_->MarkAuthenticated();
   stream->longest_ = kWireBytesMax;
   co_return std::move(stream);

@@ -74,6 +74,8 @@ class PeerStream {
   // The results of the handshake. Valid only for a stream created by Call().
   Protection protection() const { return protection_; }
   uint32_t peer_edition() const { return peer_edition_; }
+  // The node that connected. Valid only for a stream created by Answer().
+  runtime::NodeId caller() const { return caller_; }
 
  private:
   explicit PeerStream(std::unique_ptr<SocketStream> socket);
@@ -93,6 +95,7 @@ class PeerStream {
   size_t parsed_ = 0;
   Protection protection_ = Protection::kUnknown;
   uint32_t peer_edition_ = 0;
+  runtime::NodeId caller_;
 };
 
 }  // namespace real

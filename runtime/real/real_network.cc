@@ -51,7 +51,8 @@ absl::StatusOr<std::unique_ptr<RealNetwork>> RealNetwork::Create(const RealNetwo
 }
 
 absl::Status RealNetwork::Listen(const RealNetworkOptions& options, runtime::Log* log) {
-  const PeerListenerOptions listening{&serving_, options.connections_max, log};
+  const PeerListenerOptions listening{&serving_, options.connections_max, log,
+                                      [this](runtime::NodeId peer) { PeerIsUp(peer); }};
   ASSIGN_OR_RETURN(listener_, PeerListener::Open(options.listen_address, listening));
   ASSIGN_OR_RETURN(server_, GrpcServer::Start(&serving_));
   listener_->Start(loops_.front(),
@@ -131,6 +132,20 @@ void RealNetwork::SetPeer(runtime::NodeId peer, std::string address) {
     redirected = known.sender.get();
   }
   redirected->Redirect(std::move(address));
+}
+
+void RealNetwork::PeerIsUp(runtime::NodeId peer) {
+  MessageSender* sender = nullptr;
+  {
+    MutexLock lock(&mutex_);
+    const auto found = peers_.find(peer);
+    if (found == peers_.end()) return;
+    sender = found->second.sender.get();
+    // A gRPC channel that has failed refuses calls until it has reconnected, whereas a new one
+    // queues them. Without keys, the next call makes a new one. Calls in progress keep the old one.
+    found->second.keys = nullptr;
+  }
+  sender->ReconnectNow();
 }
 
 absl::StatusOr<MessageSender*> RealNetwork::FindSenderTo(runtime::NodeId peer) {

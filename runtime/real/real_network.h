@@ -96,6 +96,8 @@ class RealNetwork final : public runtime::Network {
               std::unique_ptr<Keyring> keyring);
   absl::Status Listen(const RealNetworkOptions& options, runtime::Log* log);
 
+  // Ends the reconnection delay of both lanes to a peer that has just connected to this node.
+  void PeerIsUp(runtime::NodeId peer);
   absl::StatusOr<MessageSender*> FindSenderTo(runtime::NodeId peer);
   // The keys of the protection that the shared lane has negotiated with the sender's peer.
   runtime::Task<absl::StatusOr<Keyring::Keys>> AgreedKeys(MessageSender* sender,

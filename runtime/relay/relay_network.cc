@@ -1,12 +1,10 @@
 #include "runtime/relay/relay_network.h"
 
-#include <algorithm>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
-#include "runtime/when.h"
 
 namespace runtime {
 namespace {
@@ -51,8 +49,8 @@ RelayNetwork::RelayNetwork(World* base)
       direct_(base->network()),
       forwarded_(base->metrics().GetCounter("isochron_forwarded_total",
                                             "Calls and messages forwarded for other nodes", {})),
-      routes_(base, [this](NodeId peer, NodeId hop, Duration timeout) {
-        return Ping(peer, hop, timeout);
+      routes_(base, [this](NodeId peer, NodeId hop, Lane lane, Duration timeout) {
+        return Ping(peer, hop, lane, timeout);
       }) {
   Executor* const loop = &Executor::Current();
   registrations_.push_back(Serve(kPing, loop, AnswerPing));
@@ -87,7 +85,7 @@ Task<Reply> RelayNetwork::Call(NodeId peer, std::string method, std::string requ
 Task<Reply> RelayNetwork::CallPeer(Envelope call) {
   const NodeId peer = call.target;
   if (!routes_.Covers(peer)) co_return co_await CallThrough(peer, std::move(call));
-  Routes::PendingCall pending(&routes_, peer, co_await CurrentCancelScope());
+  Routes::PendingCall pending(&routes_, peer, call.lane, co_await CurrentCancelScope());
   Reply reply = co_await Under(&pending.scope(), CallThrough(pending.hop(), std::move(call)));
   pending.Ended(reply.status());
   co_return reply;
@@ -101,16 +99,10 @@ Task<Reply> RelayNetwork::CallThrough(NodeId hop, Envelope call) {
                       call.lane);
 }
 
-Task<bool> RelayNetwork::Ping(NodeId peer, NodeId hop, Duration timeout) {
-  Envelope ping{.origin = self(), .target = peer, .timeout = timeout, .method = kPing};
-  // Each lane has its own connection, and they do not recover at the same moment.
-  std::vector<Task<Reply>> pings;
-  for (const Lane lane : {Lane::kShared, Lane::kOwn}) {
-    ping.lane = lane;
-    pings.push_back(CallThrough(hop, ping));
-  }
-  const std::vector<Reply> replies = co_await WhenAll(std::move(pings));
-  co_return std::ranges::all_of(replies, &Reply::ok);
+Task<bool> RelayNetwork::Ping(NodeId peer, NodeId hop, Lane lane, Duration timeout) {
+  Envelope ping{
+      .origin = self(), .target = peer, .timeout = timeout, .lane = lane, .method = kPing};
+  co_return (co_await CallThrough(hop, std::move(ping))).ok();
 }
 
 absl::Status RelayNetwork::Send(NodeId peer, MessageKind kind, std::string payload) {

@@ -56,7 +56,7 @@ class RelayNetwork final : public Network, private ForwardingWorld {
 
   Task<absl::StatusOr<std::string>> CallPeer(Envelope call);
   Task<absl::StatusOr<std::string>> CallThrough(NodeId hop, Envelope call);
-  Task<bool> Ping(NodeId peer, NodeId hop, Duration timeout);
+  Task<bool> Ping(NodeId peer, NodeId hop, Lane lane, Duration timeout);
   // Decodes an envelope that `sender` asks this node to forward.
   absl::StatusOr<Envelope> Admit(NodeId sender, const std::string& bytes);
   Task<absl::StatusOr<std::string>> ForwardCall(NodeId caller, std::string bytes);

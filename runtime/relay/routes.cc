@@ -1,12 +1,14 @@
 #include "runtime/relay/routes.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/experiments.h"
 #include "runtime/log.h"
 #include "runtime/sleep.h"
+#include "runtime/when.h"
 
 namespace runtime {
 namespace {
@@ -26,8 +28,12 @@ constexpr size_t kCandidatesPerProbe = 4;
 
 }  // namespace
 
-Routes::PendingCall::PendingCall(Routes* routes, NodeId peer, CancelScope* parent)
-    : routes_(*routes), route_(routes->routes_.at(peer)), hop_(route_.hop), scope_(parent) {
+Routes::PendingCall::PendingCall(Routes* routes, NodeId peer, Lane lane, CancelScope* parent)
+    : routes_(*routes),
+      route_(routes->routes_.at(peer)),
+      hop_(route_.hop),
+      lane_(lane),
+      scope_(parent) {
   route_.calls.push_back(*this);
   Executor::Current().StartTimer(*this, Now() + kSuspectAfter);
 }
@@ -75,7 +81,7 @@ void Routes::Suspect(Route* route) {
 
 Task<void> Routes::Monitor(Route* route) {
   do {
-    Switch(route, co_await Probe(route));
+    co_await Probe(route);
   } while ((co_await SleepFor(kProbePause)).ok() && route->hop != route->peer);
   // The node may be closing while the route is still relayed.
   Switch(route, std::nullopt);
@@ -85,13 +91,15 @@ Task<void> Routes::Monitor(Route* route) {
 struct Routes::Race {
   NodeId peer;
   TaskScope* pings;
+  MonotonicTime end;
+  std::set<std::pair<NodeId, Lane>> answered = {};  // By hop.
   std::optional<NodeId> winner = {};
 };
 
-Task<std::optional<NodeId>> Routes::Probe(Route* route) {
-  if (!Covers(route->peer)) co_return std::nullopt;
+Task<void> Routes::Probe(Route* route) {
+  if (!Covers(route->peer)) co_return Switch(route, std::nullopt);
   TaskScope pings(Executor::Current(), co_await CurrentCancelScope());
-  Race race{.peer = route->peer, .pings = &pings};
+  Race race{.peer = route->peer, .pings = &pings, .end = Now() + kProbeMax};
   pings.Spawn(TryHop(&race, route->peer, Duration(0)));
   Duration delay = kHeadStart;
   if (route->hop != route->peer) {
@@ -103,15 +111,32 @@ Task<std::optional<NodeId>> Routes::Probe(Route* route) {
     if (relay != route->peer && relay != route->hop) pings.Spawn(TryHop(&race, relay, delay));
   }
   co_await pings.Join();
-  co_return race.winner;
+  Switch(route, race.winner);
+  if (route->hop != route->peer) EndStrandedCalls(route, race);
 }
 
 Task<void> Routes::TryHop(Race* race, NodeId hop, Duration delay) {
   if (!(co_await SleepFor(delay)).ok()) co_return;
-  if (!co_await ping_(race->peer, hop, kProbeMax - delay)) co_return;
-  if (hop != race->peer && !(co_await SleepFor(kDirectGrace)).ok()) co_return;
+  // Each lane has its own connection, and they do not recover at the same moment.
+  std::vector<Task<bool>> lanes;
+  for (const Lane lane : {Lane::kShared, Lane::kOwn}) lanes.push_back(TryLane(race, hop, lane));
+  const std::vector<bool> answers = co_await WhenAll(std::move(lanes));
+  if (std::ranges::count(answers, false) > 0 || race->winner) co_return;
+  if (hop != race->peer) {
+    // The peer may have started after the first direct ping.
+    race->pings->Spawn(TryHop(race, race->peer, Duration(0)));
+    if (!(co_await SleepFor(kDirectGrace)).ok()) co_return;
+  }
   if (!race->winner) race->winner = hop;
   race->pings->Cancel();
+}
+
+Task<bool> Routes::TryLane(Race* race, NodeId hop, Lane lane) {
+  const Duration left = race->end - Now();
+  if (left <= Duration(0)) co_return false;
+  if (!co_await ping_(race->peer, hop, lane, left)) co_return false;
+  race->answered.emplace(hop, lane);
+  co_return true;
 }
 
 void Routes::Switch(Route* route, std::optional<NodeId> winner) {
@@ -128,11 +153,14 @@ void Routes::Switch(Route* route, std::optional<NodeId> winner) {
   if (before == peer) relayed_peers_.Add(1);
   world_.log().Write(Severity::kWarning, "network.relayed",
                      {{"peer", peer.value()}, {"relay", hop.value()}});
-  // These calls may have arrived, so only their callers can decide to repeat them.
+}
+
+// These calls may have arrived, so only their callers can decide to repeat them.
+void Routes::EndStrandedCalls(Route* route, const Race& race) {
   const absl::Status broken =
-      absl::UnavailableError(absl::StrCat("the link to node ", peer.value(), " is down"));
+      absl::UnavailableError(absl::StrCat("the link to node ", race.peer.value(), " is down"));
   for (PendingCall& call : route->calls) {
-    if (call.hop() != hop) call.scope().Cancel(broken);
+    if (!race.answered.contains({call.hop(), call.lane()})) call.scope().Cancel(broken);
   }
 }
 

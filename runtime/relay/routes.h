@@ -5,6 +5,9 @@
 // Choice:      a probe is a race of pings, one direct and some through other nodes. The direct ping
 //              has a head start, so a peer that is merely slow keeps its direct route. A peer that
 //              answers no ping is down, and its route is direct too.
+//              The direct ping is repeated when a relay answers, because the peer may have
+//              started in between.
+// Calls:       when a relay wins, the calls on other hops end, except on a lane that has answered.
 // Recovery:    a relayed route is probed repeatedly until the direct link wins again.
 // Concurrency: one loop. Close() comes before the destructor, unless the node crashes.
 #ifndef RUNTIME_RELAY_ROUTES_H_
@@ -20,6 +23,7 @@
 #include "absl/status/status.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/metrics.h"
+#include "runtime/network.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "runtime/world.h"
@@ -30,16 +34,17 @@ class Routes {
   struct Route;
 
  public:
-  // Whether `peer` answers through `hop` within `timeout`.
-  using Ping = std::function<Task<bool>(NodeId peer, NodeId hop, Duration timeout)>;
+  // Whether `peer` answers through `hop` on `lane` within `timeout`.
+  using Ping = std::function<Task<bool>(NodeId peer, NodeId hop, Lane lane, Duration timeout)>;
 
   // Tracks one call, from the frame of the caller.
   class PendingCall final : private Timer, public boost::intrusive::list_base_hook<AutoUnlink> {
    public:
     // Requires routes->Covers(peer).
-    PendingCall(Routes* routes, NodeId peer, CancelScope* parent);
+    PendingCall(Routes* routes, NodeId peer, Lane lane, CancelScope* parent);
 
     NodeId hop() const { return hop_; }
+    Lane lane() const { return lane_; }
     // The call's cancel scope. It is cancelled with UNAVAILABLE when a relay replaces the hop.
     CancelScope& scope() { return scope_; }
     void Ended(const absl::Status& status);
@@ -50,6 +55,7 @@ class Routes {
     Routes& routes_;
     Route& route_;
     const NodeId hop_;
+    const Lane lane_;
     CancelScope scope_;
   };
 
@@ -76,9 +82,12 @@ class Routes {
 
   void Suspect(Route* route);
   Task<void> Monitor(Route* route);
-  // The hop whose ping wins; none if the peer answers no ping.
-  Task<std::optional<NodeId>> Probe(Route* route);
+  // Runs one race, and switches to its winner.
+  Task<void> Probe(Route* route);
   Task<void> TryHop(Race* race, NodeId hop, Duration delay);
+  Task<bool> TryLane(Race* race, NodeId hop, Lane lane);
+  static void EndStrandedCalls(Route* route, const Race& race);
+  // Without a winner, the peer has answered no ping.
   void Switch(Route* route, std::optional<NodeId> winner);
 
   World& world_;

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -71,6 +72,24 @@ class CallsTest : public testing::TestWithParam<Lane> {
 TEST_P(CallsTest, ReturnTheHandlersReply) {
   const auto served = Serve(Echo);
   EXPECT_EQ(*Call("hello"), "to 1: hello");
+}
+
+TEST_P(CallsTest, ReachARestartedPeerAsSoonAsItHasConnected) {
+  RealWorldOptions options = ListeningOptions(2);
+  options.listen_address = AddressOf(*server_);
+  client_ = TestWorld(ListeningOptions(1));
+  client_->network().SetPeer(NodeId(2), options.listen_address);
+  const auto served_back = client_->network().Serve(kMethod, &client_->loop(0), Echo);
+  server_.reset();
+  EXPECT_EQ(Call("down").status().code(), absl::StatusCode::kUnavailable);
+  std::this_thread::sleep_for(400ms);  // The delay between connection attempts grows.
+
+  server_ = TestWorld(options);
+  const auto served = Serve(Echo);
+  Network& back = server_->network();
+  back.SetPeer(NodeId(1), AddressOf(*client_));
+  ASSERT_TRUE(server_->RunUntilDone(back.Call(NodeId(1), kMethod, "", kLong, Lane::kShared)).ok());
+  EXPECT_EQ(Call("up").status(), absl::OkStatus());
 }
 
 TEST_P(CallsTest, CarryEmptyAndLargePayloads) {

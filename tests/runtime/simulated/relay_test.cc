@@ -128,6 +128,39 @@ TEST_F(RelayTest, ASlowOrPausedPeerKeepsItsRouteAndItsCalls) {
   }
 }
 
+TEST_F(RelayTest, APeerThatStartsDuringAProbeKeepsItsRouteAndItsCalls) {
+  for (Duration down = 10ms; down < 400ms; down += 20ms) {
+    universe_.node(NodeId(2)).Crash();
+    universe_.RunFor(3s);
+    EXPECT_FALSE(Call("hello").ok());
+    universe_.RunFor(down);
+    universe_.node(NodeId(2)).Restart();
+    universe_.RunFor(5ms);
+    EXPECT_EQ(Call("slow").status(), absl::OkStatus()) << down.count();
+  }
+}
+
+Task<bool> AnswersUnlessDirectAndOwn(NodeId peer, NodeId hop, Lane lane, Duration) {
+  co_return hop != peer || lane != Lane::kOwn;
+}
+
+Task<void> WaitOnBothLanes(World* world, std::vector<bool>* cancelled) {
+  Routes routes(world, AnswersUnlessDirectAndOwn);
+  routes.SetNodes({NodeId(2), NodeId(3)});
+  Routes::PendingCall shared(&routes, NodeId(2), Lane::kShared, nullptr);
+  Routes::PendingCall own(&routes, NodeId(2), Lane::kOwn, nullptr);
+  (co_await SleepFor(2s)).IgnoreError();
+  *cancelled = {shared.scope().cancelled(), own.scope().cancelled()};
+  co_await routes.Close();
+}
+
+TEST_F(RelayTest, ARelayEndsOnlyTheCallsOfTheSilentLane) {
+  std::vector<bool> cancelled;
+  Node(1).scope.Spawn(WaitOnBothLanes(&universe_.node(NodeId(1)), &cancelled));
+  universe_.RunFor(3s);
+  EXPECT_EQ(cancelled, (std::vector{false, true}));
+}
+
 TEST_F(RelayTest, ADeadPeerIsProbedOnlyWhileItIsCalled) {
   const Counter& forwarded =
       universe_.node(NodeId(3)).metrics().GetCounter("isochron_forwarded_total", "", {});
