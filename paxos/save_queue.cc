@@ -22,6 +22,25 @@ size_t BytesOf(const GroupSave& save) {
   return bytes;
 }
 
+// A save can exceed the limit of a log write, as when a new leader proposes a long log again. Only
+// the last piece has the id and the hard state, so a configuration is never ahead of its entries.
+std::vector<GroupSave> CutIntoPieces(GroupSave whole) {
+  std::vector<GroupSave> pieces;
+  size_t bytes = 0;
+  for (AcceptedEntry& accepted : std::exchange(whole.save.entries, {})) {
+    if (bytes > 0 && bytes + accepted.entry.bytes() > kBatchBytesMax) {
+      GroupSave& piece = pieces.emplace_back();
+      piece.group = whole.group;
+      piece.save.entries.swap(whole.save.entries);
+      bytes = 0;
+    }
+    bytes += accepted.entry.bytes();
+    whole.save.entries.push_back(std::move(accepted));
+  }
+  pieces.push_back(std::move(whole));
+  return pieces;
+}
+
 storage::LogWrite EncodeSave(const GroupSave& save) {
   storage::LogWrite write{.group = save.group};
   if (save.save.hard_state) {
@@ -49,9 +68,13 @@ SaveQueue::SaveQueue(storage::LogStore* log, Instruments* instruments, runtime::
 SaveQueue::~SaveQueue() = default;
 
 void SaveQueue::Add(GroupSave save) {
-  bytes_ += BytesOf(save);
-  ++added_;
-  gathering_.push_back(std::move(save));
+  const auto add = [this](GroupSave one) {
+    bytes_ += BytesOf(one);
+    ++added_;
+    gathering_.push_back(std::move(one));
+  };
+  if (BytesOf(save) <= kBatchBytesMax) return add(std::move(save));
+  for (GroupSave& piece : CutIntoPieces(std::move(save))) add(std::move(piece));
 }
 
 void SaveQueue::Flush() {
@@ -104,7 +127,9 @@ void SaveQueue::ReportDurable() {
     bytes_ -= batch->bytes;
     durable_count_ += batch->saves.size();
     instruments_.saves.Add(static_cast<double>(batch->saves.size()));
-    for (const GroupSave& save : batch->saves) durable_(save.group, save.save.id);
+    for (const GroupSave& save : batch->saves) {
+      if (save.save.id != SaveId()) durable_(save.group, save.save.id);
+    }
   }
   changed_.Raise();
 }

@@ -32,6 +32,9 @@ Replica::Replica(ReplicaOptions options, Recovered recovered, uint64_t seed)
       noted_chosen_(window_.base()) {
   CHECK(hard_state().self == options_.self);
   for (AcceptedEntry& accepted : recovered.accepted) {
+    // A crash during a large save can leave entries without the promise of their ballot.
+    acceptor_.Follow(accepted.ballot);
+    round_high_ = std::max(round_high_, accepted.ballot.round);
     if (accepted.slot > window_.base()) window_.Accept(std::move(accepted));
   }
   if (recovered.installed && recovered.configuration_slot > hard_state().configuration_slot) {

@@ -25,7 +25,10 @@ void Replica::SetFirstCandidate(ReplicaId first, const Moment& moment) {
 void Replica::TickElection(const Moment& moment) {
   wants_to_stand_ = false;
   if (candidacy_) {
-    const MonotonicTime end = candidacy_->since + options_.candidacy_max;
+    // The Prepares leave only when the ballot is saved, which may queue behind another write.
+    const bool saving = !candidacy_->canvassing && !candidacy_->promised.contains(self());
+    const MonotonicTime end =
+        candidacy_->since + options_.candidacy_max + (saving ? options_.stall_max : Duration(0));
     if (moment.monotonic >= end) return GiveUp(Jitter(), moment);
     if (moment.monotonic >= candidacy_->ask_again_at) Ask(moment);
     if (candidacy_) WakeBy(std::min(end, candidacy_->ask_again_at));
@@ -144,6 +147,12 @@ void Replica::Ask(const Moment& moment) {
 
 void Replica::On(ReplicaId from, const Promise& promise, const Moment& moment) {
   if (role_ != Role::kPreparing || promise.ballot != candidacy_->ballot) return;
+  if (from == self() && !candidacy_->promised.contains(self())) {
+    // The timeout starts when disks like the local one have finished a write and saved the promise.
+    // Otherwise no election would succeed on slow disks that an established leader can work with.
+    const Duration save = std::min(moment.monotonic - candidacy_->since, options_.stall_max);
+    candidacy_->since = moment.monotonic + 2 * save;
+  }
   candidacy_->Take(from, promise);
   if (promise.vote_expiry) {
     // PX-LEASE: the vote's duration counts from the request, not from the reply.

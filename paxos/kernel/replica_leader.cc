@@ -10,6 +10,22 @@
 #include "runtime/status_macros.h"
 
 namespace paxos {
+namespace {
+
+// A new leader proposes recovered entries in steps of this size. Writing a long log at once could
+// outlast the lease, and each later election would start from the same slot.
+constexpr size_t kRecoveryStepBytes = 1 << 20;
+
+// The size of the leader's proposals between the chosen prefix and `end`.
+size_t BytesInFlight(const LogWindow& window, Slot end) {
+  size_t bytes = 0;
+  for (Slot slot = Next(window.chosen_through()); slot < end; slot = Next(slot)) {
+    bytes += window.Find(slot)->entry.bytes();
+  }
+  return bytes;
+}
+
+}  // namespace
 
 bool Replica::leads(const Moment& moment) const {
   return (role_ == Role::kLeading || role_ == Role::kAbdicating) && moment.time_safe &&
@@ -211,6 +227,10 @@ void Replica::SendUnsent(const Moment& moment) {
     // Recovered entries may exceed the acceptors' window. Send the rest once some are applied.
     const uint64_t room = window_.base().value() + options_.open_slots_max;
     if (leader.unsent_from.value() > room || window_.IsFull(2 * options_.open_bytes_max)) return;
+    if (role_ == Role::kRecovering &&
+        BytesInFlight(window_, leader.unsent_from) >= kRecoveryStepBytes) {
+      return;
+    }
     if (leader.unsent_from == Next(chosen_through())) leader.progress_at = moment.monotonic;
     Accept accept = NewAccept();
     accept.first = leader.unsent_from;
