@@ -44,9 +44,9 @@ Task<absl::Status> Host::Core::SetStoreAside(ReplicaCensus census, absl::Status 
       {{"what", damage.message()},
        {"remedy", census.HasLone() ? "the log, and what is sound" : "snapshots from peers"}});
   const absl::StatusOr<std::string> set_aside = co_await runtime::RunBlocking(
-      &world_.blocking(),
-      [files = &world_.files(), options = options_.store, census = std::move(census)] {
-        return RescueStore(files, options, census);
+      &world_.blocking(), [files = &world_.files(), options = options_.store,
+                           census = std::move(census), find_vacant = options_.find_vacant_state] {
+        return RescueStore(files, options, census, find_vacant);
       });
   // Never DATA_LOSS, which would tell the host's owner that the log is damaged.
   if (!set_aside.ok()) co_return absl::UnavailableError(set_aside.status().message());

@@ -24,8 +24,9 @@ bool MayStartEmpty(const ReplicaCensus& census) {
 // Copies the groups of a damaged generation into the next one.
 class Rescue {
  public:
-  Rescue(const ReplicaCensus* census, storage::Salvage* from, storage::GenerationWriter* to)
-      : census_(*census), from_(*from), to_(*to) {}
+  Rescue(const ReplicaCensus* census, VacantStateFinder find_vacant, storage::Salvage* from,
+         storage::GenerationWriter* to)
+      : census_(*census), find_vacant_(find_vacant), from_(*from), to_(*to) {}
 
   // `is_first`: no older generation is set aside.
   absl::Status Run(const std::string& generation, bool is_first) {
@@ -48,16 +49,29 @@ class Rescue {
   }
 
  private:
-  static std::vector<storage::KeyRange> StateOf(GroupId id) {
-    return {storage::OneStoredKey(storage::AppliedKey(id)),
-            storage::OneStoredKey(storage::GroupKey(id)), storage::StoredState(id)};
+  using Ranges = std::vector<storage::KeyRange>;
+
+  // The stored keys that can hold the group's state. Vacant ranges must not be copied either,
+  // because a lost deletion would bring a record back.
+  absl::StatusOr<Ranges> StateOf(GroupId id) const {
+    const storage::KeyRange all = storage::StoredState(id);
+    Ranges state = {storage::OneStoredKey(storage::AppliedKey(id)),
+                    storage::OneStoredKey(storage::GroupKey(id)), all};
+    if (find_vacant_ == nullptr) return state;
+    ASSIGN_OR_RETURN(const Ranges vacant, find_vacant_(&from_, id));
+    for (const storage::KeyRange& gap : vacant) {
+      state.back().end = gap.start;
+      state.push_back({gap.end, all.end});
+    }
+    return state;
   }
 
   absl::Status RescueGroup(const storage::StoredGroup& group) {
     const GroupId id = group.group;
     const bool lone = census_.replicas.at(id).lone;
     ASSIGN_OR_RETURN(const storage::KeyRange rows, RangeOf(group));
-    ASSIGN_OR_RETURN(const std::optional<std::string> bad_state, FindBadState(group));
+    ASSIGN_OR_RETURN(const Ranges state, StateOf(id));
+    ASSIGN_OR_RETURN(const std::optional<std::string> bad_state, FindBadState(group, state));
     const Damage bad_rows = storage::DamageIn(found_, storage::StoredData(rows));
     if ((bad_state || !bad_rows.empty()) && MayReplayAlone(id)) return absl::OkStatus();
     if (bad_state || (!lone && !bad_rows.empty())) {
@@ -68,13 +82,14 @@ class Rescue {
       return absl::OkStatus();
     }
     remaining_.insert(remaining_.end(), bad_rows.begin(), bad_rows.end());
-    for (const storage::KeyRange& stored : StateOf(id)) RETURN_IF_ERROR(to_.Copy(&from_, stored));
+    for (const storage::KeyRange& stored : state) RETURN_IF_ERROR(to_.Copy(&from_, stored));
     return to_.Copy(&from_, storage::StoredData(rows));
   }
 
   // Returns the damaged file that makes the group's state unusable, if there is one.
-  absl::StatusOr<std::optional<std::string>> FindBadState(const storage::StoredGroup& group) const {
-    for (const storage::KeyRange& stored : StateOf(group.group)) {
+  absl::StatusOr<std::optional<std::string>> FindBadState(const storage::StoredGroup& group,
+                                                          const Ranges& state) const {
+    for (const storage::KeyRange& stored : state) {
       const Damage damage = storage::DamageIn(found_, stored);
       if (!damage.empty()) return damage.front().file;
     }
@@ -97,6 +112,7 @@ class Rescue {
   }
 
   const ReplicaCensus& census_;
+  const VacantStateFinder find_vacant_;
   storage::Salvage& from_;
   storage::GenerationWriter& to_;
   std::string short_log_;  // The file to blame if a state is older than the start of its log.
@@ -146,7 +162,8 @@ absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage, 
 }
 
 absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,
-                                        const ReplicaCensus& census) {
+                                        const ReplicaCensus& census,
+                                        VacantStateFinder find_vacant) {
   ASSIGN_OR_RETURN(std::string damaged, storage::SetAside(files, options.directory));
   if (MayStartEmpty(census)) {
     RETURN_IF_ERROR(storage::StartNextGeneration(files, options.directory));
@@ -157,7 +174,7 @@ absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::Stor
                    storage::Salvage::Open(files, damaged, storage::Salvage::Logs::kPrefix));
   const auto fill = [&](const std::string& path) -> absl::Status {
     ASSIGN_OR_RETURN(auto to, storage::GenerationWriter::Open(files, path, options));
-    return Rescue(&census, from.get(), &to).Run(damaged, set_aside.size() == 1);
+    return Rescue(&census, find_vacant, from.get(), &to).Run(damaged, set_aside.size() == 1);
   };
   RETURN_IF_ERROR(storage::FillNextGeneration(files, options.directory, fill));
   return damaged;

@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "paxos/host_options.h"
 #include "paxos/records.h"
 #include "storage/log_store.h"
 #include "storage/salvage.h"
@@ -53,7 +54,7 @@ absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage,
 // The store must be closed. Returns the generation that was set aside. Blocks on the disk, for as
 // long as it takes to copy the store. After an error or a crash it can be called again.
 absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,
-                                        const ReplicaCensus& census);
+                                        const ReplicaCensus& census, VacantStateFinder find_vacant);
 
 }  // namespace paxos
 

@@ -20,6 +20,7 @@
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "sql/exec/scan_program.h"
+#include "txn/shard/vacant_state.h"
 
 namespace server {
 
@@ -148,6 +149,7 @@ paxos::HostOptions Node::HostOptions() const {
   paxos::HostOptions options = options_.host;
   options.log_directory = data_->path() + "/log";
   options.store.directory = data_->path() + "/store";
+  options.find_vacant_state = txn::FindVacantState;
   return options;
 }
 

@@ -20,6 +20,7 @@
 #include "storage/generation_writer.h"
 #include "storage/key_encoding.h"
 #include "txn/shard/shard_records.h"
+#include "txn/shard/vacant_state.h"
 
 namespace server {
 namespace {
@@ -112,7 +113,7 @@ class NodeRepair {
     }
     if (!absl::IsDataLoss(sound)) return sound;
     salvages_.clear();
-    RETURN_IF_ERROR(paxos::RescueStore(&files_, store_, census_).status());
+    RETURN_IF_ERROR(paxos::RescueStore(&files_, store_, census_, txn::FindVacantState).status());
     ASSIGN_OR_RETURN(newest_, storage::NewestGeneration(&files_, store_.directory));
     return storage::GenerationWriter::Open(&files_, newest_, store_).status();
   }
@@ -191,6 +192,11 @@ class NodeRepair {
           "): its state is rebuilt from ", one.generation, ", without the writes of ",
           one.repair.lost_entries, " log entries and ", one.repair.lost_transactions,
           " prepared transactions; the outcomes of recent transactions may be forgotten"));
+      if (one.repair.damaged_stagings > 0) {
+        report_.losses.push_back(absl::StrCat(
+            "shard ", one.group.value(), ": ", one.repair.damaged_stagings,
+            " large transactions in progress may commit with only some of their rows"));
+      }
       if (from != newest) DescribeRows(catalog, damage, one.repair.rows);
     }
     return absl::OkStatus();

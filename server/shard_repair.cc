@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "storage/stored_key.h"
 #include "txn/shard/shard_records.h"
+#include "txn/shard/vacant_state.h"
 
 namespace server {
 namespace {
@@ -65,6 +66,7 @@ class ShardRepairPlanner {
         [this](const std::string& key, absl::string_view value) { return Review(key, value); }));
     RETURN_IF_ERROR(RestorePrepared());
     RETURN_IF_ERROR(AddMissingOutcomes());
+    RETURN_IF_ERROR(CountDamagedStagings());
     // A prepare may be gone from both the store and the log, and its commit may still arrive. All
     // prepares were below the end of the last lease.
     meta_.repaired_through =
@@ -186,6 +188,16 @@ class ShardRepairPlanner {
       if (known) continue;
       plan_.changes[StoredOutcomeKey(id)] = txn::EncodeOutcome(outcome);
       ++plan_.lost_transactions;
+    }
+    return absl::OkStatus();
+  }
+
+  // The staged parts of one transaction lie between two vacant ranges.
+  absl::Status CountDamagedStagings() {
+    ASSIGN_OR_RETURN(const auto vacant, txn::FindVacantState(&from_, group_));
+    for (size_t i = 1; i < vacant.size(); ++i) {
+      const storage::KeyRange parts{vacant[i - 1].end, vacant[i].start};
+      if (!storage::DamageIn(from_.damage(), parts).empty()) ++plan_.damaged_stagings;
     }
     return absl::OkStatus();
   }

@@ -34,6 +34,7 @@ struct ShardRepair {
   std::map<std::string, std::optional<std::string>> changes;
   uint64_t lost_entries = 0;       // Entries missing between the state and the start of the log.
   uint64_t lost_transactions = 0;  // Transactions whose prepared writes in this shard are lost.
+  uint64_t damaged_stagings = 0;   // Large transactions that may have lost staged parts.
 };
 
 absl::StatusOr<ShardRepair> PlanShardRepair(const StrandedReplica& replica, storage::Salvage* from);

@@ -5,11 +5,13 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/database.h"
+#include "storage/manifest_twins.h"
 #include "storage/write_ahead_log.h"
 
 namespace storage {
@@ -61,6 +63,34 @@ std::map<uint64_t, std::string> NumberedFiles(const std::string& directory,
   return found;
 }
 
+// Reads the copy whose name begins with `prefix`.
+absl::StatusOr<Manifest> ReadManifestCopy(leveldb::Env* files, const std::string& directory,
+                                          absl::string_view prefix) {
+  std::vector<std::string> names;
+  RETURN_IF_ERROR(FromLevelDb(files->GetChildren(directory, &names)));
+  Manifest manifest{.path = directory + "/MANIFEST",
+                    .table_files = NumberedFiles(directory, names, "", ".ldb"),
+                    .log_files = NumberedFiles(directory, names, "", ".log")};
+  std::string current;
+  if (files->FileExists(directory + "/CURRENT")) {
+    RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, directory + "/CURRENT", &current)));
+  }
+  std::map<uint64_t, std::string> copies = NumberedFiles(directory, names, kManifestPrefix, "");
+  copies.merge(NumberedFiles(directory, names, kTwinPrefix, ""));
+  for (const auto& [number, path] : copies) {
+    manifest.path = absl::StrFormat("%s/%s%06d", directory, prefix, number);
+    if (current == absl::StrFormat("%s%06d\n", kManifestPrefix, number)) break;
+  }
+  if (!files->FileExists(manifest.path)) return manifest;
+  std::string content;
+  RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, manifest.path, &content)));
+  const IntactRecords edits = ReadIntactRecords(content);
+  manifest.records = edits.prefix;
+  manifest.clean = edits.clean;
+  for (size_t i = 0; i < edits.prefix; ++i) ApplyEdit(edits.records[i], &manifest);
+  return manifest;
+}
+
 }  // namespace
 
 bool Manifest::MissesFlush() const {
@@ -77,25 +107,13 @@ bool Manifest::IsUsable() const {
 }
 
 absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory) {
-  std::vector<std::string> names;
-  RETURN_IF_ERROR(FromLevelDb(files->GetChildren(directory, &names)));
-  Manifest manifest{.path = directory + "/MANIFEST",
-                    .table_files = NumberedFiles(directory, names, "", ".ldb"),
-                    .log_files = NumberedFiles(directory, names, "", ".log")};
-  std::string current;
-  if (files->FileExists(directory + "/CURRENT")) {
-    RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, directory + "/CURRENT", &current)));
-  }
-  for (const auto& [number, path] : NumberedFiles(directory, names, "MANIFEST-", "")) {
-    manifest.path = path;
-    if (path + "\n" == absl::StrCat(directory, "/", current)) break;
-  }
-  if (!files->FileExists(manifest.path)) return manifest;
-  std::string content;
-  RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, manifest.path, &content)));
-  const IntactRecords edits = ReadIntactRecords(content);
-  manifest.clean = edits.clean;
-  for (size_t i = 0; i < edits.prefix; ++i) ApplyEdit(edits.records[i], &manifest);
+  return ReadManifestCopy(files, directory, kManifestPrefix);
+}
+
+absl::StatusOr<Manifest> ReadManifestOrTwin(leveldb::Env* files, const std::string& directory) {
+  ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory));
+  ASSIGN_OR_RETURN(Manifest twin, ReadManifestCopy(files, directory, kTwinPrefix));
+  if (twin.records > manifest.records) return twin;
   return manifest;
 }
 

@@ -29,6 +29,7 @@ struct Manifest {
   // unflushed log (0 if they name none).
   std::map<uint64_t, KeyRange> tables = {};
   uint64_t first_log = 0;
+  size_t records = 0;
   bool clean = false;
 
   // Whether the MANIFEST has lost the record of the flush of `first_log`.
@@ -39,6 +40,8 @@ struct Manifest {
 
 // Reads the MANIFEST that CURRENT names, or else the newest one. Fails only if the disk does.
 absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory);
+// Like ReadManifest(), but reads the twin instead if that has more intact records.
+absl::StatusOr<Manifest> ReadManifestOrTwin(leveldb::Env* files, const std::string& directory);
 
 }  // namespace storage
 

@@ -111,14 +111,12 @@ absl::StatusOr<std::unique_ptr<Salvage>> Salvage::Open(leveldb::Env* files,
                                                        const std::string& generation, Logs logs) {
   std::unique_ptr<Salvage> salvage(new Salvage(files));
   RETURN_IF_ERROR(FromLevelDb(files->LockFile(generation + "/LOCK", &salvage->lock_)));
-  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(files, generation));
+  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifestOrTwin(files, generation));
   RETURN_IF_ERROR(salvage->AddTables(generation, manifest));
   RETURN_IF_ERROR(salvage->AddLogs(manifest, logs));
-  ASSIGN_OR_RETURN(bool in_doubt, salvage->MissesBatches());
-  if (!in_doubt && !manifest.IsUsable()) {
-    ASSIGN_OR_RETURN(in_doubt, salvage->HasObsoleteFiles());
-  }
-  if (in_doubt) {
+  ASSIGN_OR_RETURN(const bool misses_batches, salvage->MissesBatches());
+  // Without a MANIFEST, a table may be missing, or an obsolete one may bring deleted keys back.
+  if (misses_batches || !manifest.IsUsable()) {
     salvage->damage_.push_back({AllStoredKeys(), manifest.IsUsable() ? generation : manifest.path});
   }
   return salvage;
@@ -213,18 +211,6 @@ void Salvage::AddBatch(absl::string_view batch, const std::string& path) {
     }
   }
   if (decoder.failed()) damage_.push_back({AllStoredKeys(), path});
-}
-
-// Without a MANIFEST, the input of a finished compaction looks like a live table, and can bring
-// deleted keys back. It shows by the writes that are also in the compaction's output.
-absl::StatusOr<bool> Salvage::HasObsoleteFiles() {
-  Merge merge(this, AllStoredKeys());
-  std::optional<uint64_t> previous;
-  while (true) {
-    ASSIGN_OR_RETURN(const std::optional<RawEntry> entry, merge.Next());
-    if (!entry) return false;
-    if (std::exchange(previous, entry->sequence) == entry->sequence) return true;
-  }
 }
 
 absl::StatusOr<bool> Salvage::MissesBatches() {

@@ -71,7 +71,6 @@ class Salvage {
   absl::Status Reindex(const KeyRange& keys, Table* table);
   absl::Status AddLogs(const Manifest& manifest, Logs logs);
   void AddBatch(absl::string_view batch, const std::string& path);
-  absl::StatusOr<bool> HasObsoleteFiles();
   absl::StatusOr<bool> MissesBatches();
 
   leveldb::Env& files_;

@@ -8,6 +8,7 @@ import glob
 import os
 import random
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -53,26 +54,34 @@ def repair(node, *flags):
     return done.returncode, done.stdout + done.stderr
 
 
-def load(node):
+def create_tables(node):
+    """Returns the rows for the table `wide`."""
     node.sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
     node.sql("CREATE TABLE small (id int PRIMARY KEY)")
     node.sql("INSERT INTO small VALUES (1)")
     draw = random.Random(1)
-    rows = [f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS)]
+    return [f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS)]
+
+
+def wait_for_log_cut(node):
+    until("a log cut", lambda: re.search(r"log_cuts_total [1-9]", get(node, "metrics")[1]))
+
+
+def load(node, rows):
     # The tests damage rows. One large transaction would also leave files of staged parts.
     for first in range(0, ROWS, 150):
         said = psql(node, "COPY wide FROM STDIN", "".join(rows[first : first + 150]))
         assert said == "", said
-    until("a log cut", lambda: re.search(r"log_cuts_total [1-9]", get(node, "metrics")[1]))
+    wait_for_log_cut(node)
 
 
 def store_files(node, pattern):
     return sorted(glob.glob(f"{node.data}/store/{pattern}"), key=os.path.getsize)
 
 
-def flip_bit(path):
+def flip_bit(path, offset=None):
     with open(path, "r+b") as file:
-        file.seek(os.path.getsize(path) // 2)
+        file.seek(os.path.getsize(path) // 2 if offset is None else offset)
         byte = file.read(1)[0]
         file.seek(-1, os.SEEK_CUR)
         file.write(bytes([byte ^ 1]))
@@ -84,7 +93,11 @@ class NodeAlone(unittest.TestCase):
         cls.sound = Node(ISOCHRON, cls.enterClassContext(tempfile.TemporaryDirectory()), 1)
         cls.addClassCleanup(cls.sound.end)
         cls.sound.start("--shards", "2")
-        load(cls.sound)
+        rows = create_tables(cls.sound)
+        cls.sound.stop()
+        cls.empty_store = shutil.copytree(f"{cls.sound.data}/store", f"{cls.sound.data}.store")
+        cls.sound.start()
+        load(cls.sound, rows)
         cls.sound.stop()
         # This also finishes a flush that the stop cut off, so every table file is in use.
         assert repair(cls.sound) == (0, "Nothing has to be given up. Start the node.\n")
@@ -140,22 +153,65 @@ class NodeAlone(unittest.TestCase):
         self.assertEqual("100", psql(self.node, "SELECT count(*) FROM wide WHERE id < 100"))
 
     def test_a_shard_whose_state_is_in_doubt_is_refused_until_the_repair(self):
-        # Imitate a compaction in progress: only the MANIFEST says which table is in use.
-        shutil.copy(self.file, f"{self.node.data}/store/000001/000999.ldb")
+        # Without a list of the tables, a missing one would go unnoticed.
+        os.remove(store_files(self.node, "000001/TWIN-0*")[-1])
         self.file = store_files(self.node, "000001/MANIFEST-0*")[-1]
-        flip_bit(self.file)
+        os.truncate(self.file, 0)
         self.node.start()
         self.assertIn("cannot read shard", self.expect_refusal())
         self.assertIn("its state is rebuilt", self.repair_and_start())
         self.assertEqual(str(ROWS + 1), psql(self.node, "SELECT count(pad) FROM wide"))
 
+    def test_a_table_that_is_lost_with_the_manifest_is_named(self):
+        os.remove(self.file)
+        os.remove(store_files(self.node, "000001/MANIFEST-0*")[-1])
+        self.node.start()
+        self.expect_refusal()
+
+    def test_a_repair_bridges_a_gap_between_the_store_and_the_log(self):
+        shutil.rmtree(f"{self.node.data}/store")
+        self.file = shutil.copytree(self.empty_store, f"{self.node.data}/store")
+        self.node.start()
+        self.expect_refusal()
+        self.assertRegex(self.repair_and_start(), r"without the writes of [1-9]\d* log entries")
+        left = list(map(int, self.node.sql("SELECT id FROM wide WHERE id >= 0 ORDER BY id")))
+        self.assertEqual(list(range(left[0], ROWS)), left)
+        self.assertIn(left[0], range(150, ROWS // 2, 150))
+
     def test_damage_that_touches_no_row_costs_none(self):
+        # Imitate a compaction in progress, whose output is not in use yet.
+        shutil.copy(self.file, f"{self.node.data}/store/000001/000999.ldb")
         os.truncate(self.file, os.path.getsize(self.file) - 100)  # Remove the footer and index.
         flip_bit(store_files(self.node, "000001/MANIFEST-0*")[-1])
         os.remove(f"{self.node.data}/store/000001/CURRENT")
         self.node.start()
         self.assertEqual(str(ROWS), psql(self.node, "SELECT count(pad) FROM wide"))
         until("the damaged files are removed", lambda: not store_files(self.node, "000001*"))
+
+
+class FailingDisk(unittest.TestCase):
+    def test_a_disk_that_stops_taking_writes_under_the_leader(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        prefix = ["env", "--ignore-signal=XFSZ"]
+        a, b, c = nodes = [Node(ISOCHRON, folder, number, prefix=prefix) for number in (1, 2, 3)]
+        for node in nodes:
+            self.addCleanup(node.end)
+        start_cluster(nodes, "--shards", "1")
+        a.sql("CREATE TABLE t (id int PRIMARY KEY)")
+        until("three voters", lambda: "copied" not in psql(a, "SELECT isochron.plan_rebalance()"))
+        self.assertEqual(["1"], a.sql("SELECT leader FROM isochron.shards"))
+        # Linux refuses to remount a disk with open files. This limit fails all writes instead.
+        limits = resource.prlimit(a.process.pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(a.process.pid, resource.RLIMIT_FSIZE, (0, limits[1]))
+        until("a new leader", lambda: psql(b, "SELECT leader FROM isochron.shards") in ("2", "3"))
+        b.sql("INSERT INTO t VALUES (1)")
+        a.sql("INSERT INTO t VALUES (2)")
+        until("not ready", lambda: readyz(a)[0] == 503)
+        resource.prlimit(a.process.pid, resource.RLIMIT_FSIZE, limits)
+        until("ready", lambda: readyz(a)[0] == 200)
+        c.stop()
+        a.sql("INSERT INTO t VALUES (3)")
+        self.assertEqual(["1", "2", "3"], a.sql("SELECT id FROM t ORDER BY id"))
 
 
 @unittest.skipUnless(os.geteuid() == 0 and shutil.which("mount"), "only root can mount")

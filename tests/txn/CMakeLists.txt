@@ -27,5 +27,6 @@ add_isochron_test(
     failover_test.cc
     staging_test.cc
     large_transaction_test.cc
+    vacant_state_test.cc
   LINK txn runtime_simulated)
 add_subdirectory(kernel)

@@ -343,6 +343,19 @@ TEST_F(Protocol, ACommitWhoseKeysAreGivenAwayMeanwhileCanBeRetried) {
   EXPECT_EQ(ends.size(), 2) << "the splits came too early, or too late";
 }
 
+TEST_F(Protocol, HandOversDoNotProlongTheLocksOfADeadGateway) {
+  Caller dead = calls.Begin();
+  ASSERT_TRUE(calls.LockKey(&dead, 1, "a").ok());
+  for (int round = 0; round < 3; ++round) {
+    cluster.RunFor(4s);
+    HandOver(1);
+  }
+  const Timestamp begin = Now();
+  Caller younger = calls.Begin();
+  EXPECT_EQ(calls.LockKey(&younger, 1, "a").status(), absl::OkStatus());
+  EXPECT_LT(Now() - begin, 1s);
+}
+
 TEST_F(Protocol, AnOutcomeOutlivesItsParticipants) {
   const Caller caller = BeginInBothGroups();
   ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
