@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/format.h"
+#include "truetime/kernel/leap_smear.h"
 
 namespace truetime {
 
@@ -26,6 +27,13 @@ Bounds BoundsOf(const Reading& reading, Drift drift) {
   const Duration growth = reading.overdue > Duration(0) ? drift.Over(reading.overdue) : Duration(0);
   return {{reading.after, reading.interval.earliest - growth},
           {reading.before, reading.interval.latest + growth}};
+}
+
+// TT-LEAP: the smear adds to the configured drift. The source has added it to the measured one.
+double DriftPpmOf(const Reading& reading, double configured_ppm) {
+  const bool smeared =
+      reading.leap_at.has_value() && LeapSmear(*reading.leap_at, 1).IsNear(reading.interval.latest);
+  return std::max(reading.drift_ppm, smeared ? configured_ppm + LeapSmear::kPpm : 0);
 }
 
 // The gap between two disjoint intervals; positive if `b` is the later one.
@@ -89,7 +97,8 @@ void IntervalClock::Accept(const Reading& reading) {
   last_reading_ = now_.raw;
   miss_why_.clear();
   leap_at_ = reading.leap_at;
-  if (!bounds_.has_value()) SetDrift(reading.drift_ppm);
+  const double drift_ppm = DriftPpmOf(reading, options_.drift_ppm);
+  if (!bounds_.has_value()) SetDrift(drift_ppm);
   const Bounds fresh = BoundsOf(reading, drift_);
   const BaseTime base = reading.after;
   if (!bounds_.has_value()) {
@@ -108,7 +117,7 @@ void IntervalClock::Accept(const Reading& reading) {
     Recover(reading, fresh);
   }
   updated_ = reading.updated;
-  SetDrift(reading.drift_ppm);
+  SetDrift(drift_ppm);
   Evaluate();
 }
 
