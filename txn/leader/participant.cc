@@ -241,6 +241,7 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
   reply.set_waited_for(std::move(waits_for));
   // Leadership may have been lost by now, even if the locks were granted without a wait.
   if (locks_.ballot() != ballot) co_return NotLeading(group);
+  CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   Certify(group, attempt.id, &reply);
   if (!wanted.empty()) {
     const LockMode needed = request.omit_values() ? LockMode::kExistence : LockMode::kShared;

@@ -54,6 +54,9 @@ runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
     if (!request.acquire()) co_return LocksLost(attempt.id);
     CO_RETURN_IF_ERROR(
         (co_await TakeLocks(group, ballot, attempt, locks, Duration(request.wait_max()))).status());
+    // The lead or the transaction may have ended between the grant and this task's resumption.
+    if (locks_.ballot() != ballot) co_return NotLeading(group);
+    CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   }
   if (!group->current()) co_return NoState(group_);
 
