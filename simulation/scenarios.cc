@@ -5,9 +5,10 @@
 #include "simulation/scenario_list.h"
 
 namespace simulation {
+namespace {
 
-const std::vector<Scenario>& Scenarios() {
-  static const auto* const scenarios = new std::vector<Scenario>{
+std::vector<Scenario> LowerScenarios() {
+  return {
       {"runtime", "calls, messages and synced writes under crashes, partitions and bad disks",
        RunRuntimeScenario},
       {"truetime",
@@ -32,6 +33,11 @@ const std::vector<Scenario>& Scenarios() {
        {"simulation.members_changed", "simulation.read_as_of"}},
       {"paxos-liar", "clocks exceed their error bounds: reads may be stale, but replicas agree",
        RunPaxosLiarScenario},
+  };
+}
+
+std::vector<Scenario> TransactionScenarios() {
+  return {
       {"bank", "transfers between shards: the total is the same in every snapshot",
        RunBankScenario},
       {"append", "lists appended to and read in transactions: strictly serializable",
@@ -64,6 +70,11 @@ const std::vector<Scenario>& Scenarios() {
       ReshapeFaultsScenario(),
       ForgetScenario(),
       ClocksScenario(),
+  };
+}
+
+std::vector<Scenario> SqlScenarios() {
+  return {
       {"sql-broken-link", "single links stay cut: every node still writes and reads all shards",
        RunBrokenLinkScenario},
       {"sql-bank", "SQL transfers on complete nodes: totals are exact, no transfer runs twice",
@@ -92,6 +103,18 @@ const std::vector<Scenario>& Scenarios() {
       SqlClocksScenario(),
       SqlMasterScenario(),
   };
+}
+
+}  // namespace
+
+const std::vector<Scenario>& Scenarios() {
+  static const auto* const scenarios = [] {
+    auto* const all = new std::vector<Scenario>;
+    for (const auto& some : {LowerScenarios(), TransactionScenarios(), SqlScenarios()}) {
+      all->insert(all->end(), some.begin(), some.end());
+    }
+    return all;
+  }();
   return *scenarios;
 }
 

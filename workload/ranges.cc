@@ -19,11 +19,11 @@ constexpr runtime::Duration kBetweenReads = std::chrono::milliseconds(20);
 
 // Reads the registers by key or by a scan, and records them. `mode` is absent for a snapshot.
 template <typename Reader, typename... Mode>
-runtime::Task<absl::Status> ReadRun(WorkloadClient* client, Reader* reader,
-                                    std::span<const Key> keys, Mode... mode) {
+runtime::Task<absl::Status> ReadRun(WorkloadClient* client, Reader* reader, std::vector<Key> keys,
+                                    Mode... mode) {
   txn::Values values(keys.size());
   if (client->random->Chance(0.3)) {
-    CO_ASSIGN_OR_RETURN(values, co_await reader->Get({keys.begin(), keys.end()}, mode...));
+    CO_ASSIGN_OR_RETURN(values, co_await reader->Get(keys, mode...));
   } else {
     const KeyRange range{keys.front(), txn::PointRange(keys.back()).end};
     CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> rows,
@@ -45,9 +45,9 @@ runtime::Task<absl::Status> ReadRun(WorkloadClient* client, Reader* reader,
 }
 
 runtime::Task<absl::Status> ReadAndWrite(WorkloadClient* client, RecordedTransaction* transaction,
-                                         std::vector<std::span<const Key>> reads,
+                                         std::vector<std::vector<Key>> reads,
                                          std::vector<Key> writes) {
-  for (const std::span<const Key> run : reads) {
+  for (const std::vector<Key>& run : reads) {
     CO_RETURN_IF_ERROR(co_await ReadRun(client, transaction, run, txn::LockMode::kShared));
   }
   for (const Key& key : writes) {
@@ -80,7 +80,7 @@ runtime::Task<absl::Status> RangeWorkload::Prepare(WorkloadClient* client) {
 RangeWorkload::Run RangeWorkload::SomeRun(runtime::Random* random, int64_t length_max) const {
   const int64_t length = random->Uniform(1, length_max);
   const int64_t first = random->Uniform(0, std::ssize(keys_) - length);
-  return {keys_.begin() + first, static_cast<size_t>(length)};
+  return {keys_.begin() + first, keys_.begin() + first + length};
 }
 
 runtime::Task<void> RangeWorkload::Act(WorkloadClient* client) {
@@ -113,7 +113,7 @@ runtime::Task<void> RangeWorkload::WriteFrom(WorkloadClient* client, Key key) {
 }
 
 runtime::Task<absl::Status> RangeWorkload::ReadAll(WorkloadClient* client) {
-  return Snapshot(client, txn::ReadBound::Strong(), {Run(keys_)});
+  return Snapshot(client, txn::ReadBound::Strong(), {keys_});
 }
 
 runtime::Task<absl::Status> RangeWorkload::Update(WorkloadClient* client, std::vector<Run> reads,

@@ -6,7 +6,6 @@
 #ifndef WORKLOAD_RANGES_H_
 #define WORKLOAD_RANGES_H_
 
-#include <span>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -27,7 +26,7 @@ class RangeWorkload final : public TransactionWorkload {
   bool locks_ranges() const override { return true; }
 
  private:
-  using Run = std::span<const Key>;  // Consecutive registers, at least one.
+  using Run = std::vector<Key>;  // Consecutive registers, at least one.
 
   Run SomeRun(runtime::Random* random, int64_t length_max) const;
   runtime::Task<absl::Status> Update(WorkloadClient* client, std::vector<Run> reads,

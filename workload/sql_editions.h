@@ -1,7 +1,7 @@
 // SqlEditions: one client raises a column's default, while others write rows with that default.
 //
-// The default tells which edition of the schema a write used. By the commit timestamps, that must be
-// the edition in force when the write committed (SC-VERSIONED).
+// The default tells which edition of the schema a write used. By the commit timestamps, that must
+// be the edition in force when the write committed (SC-VERSIONED).
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_EDITIONS_H_

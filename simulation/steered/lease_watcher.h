@@ -1,4 +1,4 @@
-// LeaseWatcher: checks the Paxos leases of any HostProgram after every event, and probes their edges.
+// LeaseWatcher: checks the Paxos leases after every event, and probes their edges.
 //
 // PX-LEASE: a replica holds its vote at least as long as the leader relies on it. PX-DISJOINT: a
 // group has one leader at a time. PX-WITHIN-LEASE: a leader's timestamps lie within its lease.
