@@ -1,4 +1,4 @@
-// The passes that a ScanProgram makes over the entries of one page, and the formats of their output.
+// The passes that a ScanProgram makes over the entries of one page, and their output formats.
 //
 // The arguments of a pass must outlive it. A null filter lets all rows pass.
 #ifndef SQL_EXEC_SCAN_PASSES_H_
