@@ -1,0 +1,115 @@
+"""Tests on a real node that large loads and index builds are right, and that space comes back.
+
+Usage: large_data_test.py ISOCHRON [TEST...]
+"""
+
+import contextlib
+import random
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import psycopg2
+from node_process import Node, until
+
+ISOCHRON = sys.argv.pop(1)
+# Enough for range checks in a load, and for both staged and small steps in a build.
+ROWS = 60_000
+
+
+class LargeData(unittest.TestCase):
+    def start(self, *flags):
+        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(self.node.end)
+        self.node.start(*flags)
+        until("the node answers", self.node.answers)
+        self.cursor = self.connect()
+
+    def connect(self):
+        connection = psycopg2.connect(host=self.node.host, port=self.node.sql_port, user="isochron")
+        self.addCleanup(connection.close)
+        connection.autocommit = True
+        return connection.cursor()
+
+    def row(self, query):
+        self.cursor.execute(query)
+        return self.cursor.fetchone()
+
+    def assert_duplicate(self, key, statement):
+        with self.assertRaises(psycopg2.errors.UniqueViolation) as raised:
+            self.cursor.execute(statement)
+        self.assertIn(key, raised.exception.diag.message_detail)
+
+    def table_megabytes(self):
+        total = 0
+        for table in Path(self.node.data).rglob("*.ldb"):
+            with contextlib.suppress(FileNotFoundError):
+                total += table.stat().st_size
+        return total / 1e6
+
+    def test_a_load_in_key_order_finds_every_kind_of_duplicate(self):
+        self.start()
+        self.cursor.execute("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (30000)")
+        load = "INSERT INTO t SELECT {} FROM generate_series(1, 30000) i".format
+        self.assert_duplicate("(30000)", load("i"))
+        self.assert_duplicate("(25000)", load("i - (i > 25000)::int"))
+        # Each batch of 1,024 rows ascends, but one repeats keys that have been spilled.
+        self.assert_duplicate("(0)", load("(i - 1) % (28 * 1024)"))
+        self.assert_duplicate("(30000)", f"WITH w AS ({load('i')}) SELECT")
+        self.cursor.execute(load("2 * i - 20001"))
+        self.assertEqual((30001,), self.row("SELECT count(*) FROM t"))
+
+    def test_a_build_covers_all_shards_and_finds_distant_duplicates(self):
+        self.start()
+        self.cursor.execute("CREATE TABLE t (id int PRIMARY KEY, a int, b int)")
+        self.cursor.execute("SELECT isochron.split_at('t', '20000')")
+        self.cursor.execute(f"INSERT INTO t SELECT i, i * 7919 % {ROWS}, i % {ROWS - 1} "
+                            f"FROM generate_series(0, {ROWS - 1}) i")
+        self.cursor.execute("INSERT INTO t VALUES (-1), (-2)")
+        self.assert_duplicate("(b)=(0)", "CREATE UNIQUE INDEX ON t (b DESC)")
+        self.assert_duplicate("(b)=(0)", "ALTER TABLE t ADD UNIQUE (b) DEFERRABLE")
+        self.cursor.execute("CREATE UNIQUE INDEX by_a ON t (a)")
+        query = f"SELECT count(*), sum(id) FROM t WHERE a BETWEEN 0 AND {ROWS}"
+        self.assertIn("by_a", "".join(self.node.sql(f"EXPLAIN {query}")))
+        self.assertEqual((ROWS, sum(range(ROWS))), self.row(query))
+
+    def test_a_build_shows_its_progress_until_it_is_cancelled(self):
+        self.start()
+        self.cursor.execute("CREATE TABLE t AS SELECT generate_series(1, 20000) i")
+        builder = self.connect()
+        progress = ("SELECT pid, phase FROM pg_stat_progress_create_index "
+                    "WHERE relid = 't'::regclass AND tuples_done > 0")
+        with ThreadPoolExecutor() as threads:
+            # This would hash more than 100 GB.
+            build = threads.submit(builder.execute,
+                                   "CREATE INDEX ON t (md5(repeat(lpad(i::text, 1000), 6000)))")
+            try:
+                until("progress", lambda: self.row(progress))
+                self.assertEqual(
+                    (builder.connection.get_backend_pid(), "building index: scanning table"),
+                    self.row(progress))
+            finally:
+                builder.connection.cancel()
+            self.assertRaises(psycopg2.errors.QueryCanceled, build.result)
+        self.assertIsNone(self.row(progress))
+
+    def test_an_idle_node_frees_the_space_of_old_and_deleted_rows(self):
+        self.start("--keep-versions", "3")
+        self.cursor.execute("CREATE TABLE t (id int PRIMARY KEY, n int, v bytea)")
+        # 60 MB that do not compress. Staging and the update write them three more times.
+        value = random.Random(1).randbytes(100_000)
+        self.cursor.execute("INSERT INTO t SELECT i, 0, %s FROM generate_series(1, 600) i", [value])
+        self.cursor.execute("UPDATE t SET n = 1")
+        until("one version of each row", lambda: 50 < self.table_megabytes() < 100)
+        self.cursor.execute("DELETE FROM t WHERE id > 10")
+        until("the space of deleted rows", lambda: self.table_megabytes() < 40)
+        self.node.end()
+        self.node.start()
+        until("the node answers", self.node.answers)
+        self.assertEqual(["10|1000000"], self.node.sql("SELECT sum(n), sum(length(v)) FROM t"))
+
+
+if __name__ == "__main__":
+    unittest.main()
