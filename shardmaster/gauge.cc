@@ -102,6 +102,9 @@ Task<void> ShardGauge::Measure(std::shared_ptr<paxos::Group> group) {
         &world_.blocking(), [survey] { return survey->Step(); }, runtime::Blocks::kLong);
     const Duration took = runtime::Executor::Current().Now() - began;
     if (!step.ok() || !(co_await runtime::SleepFor(kRest * took)).ok()) co_return;
+    view = store->NewView(group->id());
+    if (!view.ok()) co_return;
+    survey->MoveTo(*std::move(view));
   }
   const storage::RangeStatistics found = survey->Result();
   sizes_[group->id()] = {.bytes = found.total_bytes,

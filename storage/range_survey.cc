@@ -19,12 +19,16 @@ RangeSurvey::RangeSurvey(View view, KeyRange range)
       end_(StoredData(range).end),
       done_(range.empty()) {}
 
+void RangeSurvey::MoveTo(View view) { view_ = std::move(view); }
+
 absl::Status RangeSurvey::Step() {
+  constexpr uint64_t kSurveyStepBytes = 2 << 20;
   if (done_) return absl::OkStatus();
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view_.iterator(View::Caching::kLeave));
   const uint64_t versions_before = counts_.versions;
+  const uint64_t bytes_end = counts_.total_bytes + kSurveyStepBytes;
   for (it->Seek(position_); it->Valid() && it->key().compare(end_) < 0; it->Next()) {
-    if (counts_.versions - versions_before == kEntriesPerStep) {
+    if (counts_.versions - versions_before == kEntriesPerStep || counts_.total_bytes >= bytes_end) {
       position_ = it->key().ToString();
       return view_.IteratorStatus();
     }

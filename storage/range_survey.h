@@ -38,6 +38,9 @@ class RangeSurvey {
   RangeSurvey(View view, KeyRange range);
 
   absl::Status Step();
+  // Continues on a newer view, which makes the result approximate. An old view keeps LevelDB from
+  // dropping what has been deleted since.
+  void MoveTo(View view);
   bool done() const { return done_; }
   // Returns the statistics so far. They are complete once done() is true.
   RangeStatistics Result() const;
