@@ -90,7 +90,7 @@ class TwoMachines(Case):
         self.assertIn("WARNING: any host", self.banner(self.b))
 
 
-class OneMachine(Case):
+class LoopbackCase(Case):
     def certify(self, name, host="IP:127.0.0.1"):
         """Writes a new key and certificate, and returns the flags for them."""
         self.shell(f"""
@@ -118,10 +118,60 @@ class OneMachine(Case):
                     "SELECT count(*) FROM isochron.nodes WHERE live") == ["3"])
                 node.sql("UPDATE t SET n = n + 1")
 
-    def test_from_plain_text_to_a_secret_to_certificates_without_an_outage(self):
+    def counting_cluster(self, *flags):
         nodes = [self.node(number) for number in (1, 2, 3)]
-        start_cluster(nodes, "--shards", "1")
+        start_cluster(nodes, "--shards", "1", *flags)
         nodes[0].sql("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0)")
+        return nodes
+
+
+class Replacements(LoopbackCase):
+    def test_the_join_secret_is_replaced_without_an_outage(self):
+        old, new = "o" * 32, "n" * 32
+        nodes = self.counting_cluster("--join-secret", old)
+        for secrets in ([old, new], [new, old], [new]):
+            self.roll(nodes, "--join-secret", *secrets)
+        self.assertEqual([new], pathlib.Path(nodes[0].data, "join-secret").read_text().split())
+        join = ["--join", nodes[0].address, "--join-secret"]
+        self.refused("different join secret", self.node(4).command(*join, old))
+        self.node(4).start(*join, new)
+        self.assertEqual(["45"], nodes[0].sql("SELECT n FROM t"))
+
+    def test_the_authority_is_replaced_without_an_outage(self):
+        def files(name):
+            return [flag.replace(self.folder, f"{self.folder}/{name}") for flag in flags]
+
+        def install(node, change):
+            """Changes the files of a node. A restart of its neighbour forces new handshakes."""
+            reloads = log_of(node).count("certificates_reloaded")
+            self.shell(f"cd {node.number}; {change}")
+            until("the reload", lambda: log_of(node).count("certificates_reloaded") > reloads)
+            other = nodes[node.number % 3]
+            self.assertEqual(0, other.stop())
+            other.start(*files(other.number))
+            for one in nodes:
+                one.sql("UPDATE t SET n = n + 1")
+
+        for name in ("old", "new"):
+            flags = self.certify("node")
+            self.shell(f"mkdir {name}; mv ca.* node.* {name}")
+        nodes = self.counting_cluster(*files("old"))
+        for node in nodes:
+            self.shell(f"cp -r old {node.number}")
+            node.stop()
+            node.start(*files(node.number))
+        rounds = ["cat ../{new,old}/ca.pem >ca.pem", "cp ../new/node.* .", "cp ../new/ca.pem ."]
+        for change in rounds:
+            for node in nodes:
+                install(node, change)
+        self.assertEqual(["27"], nodes[0].sql("SELECT n FROM t"))
+        self.assertNotIn("verify failed", "".join(map(log_of, nodes)))
+        self.refused("certificate", self.node(4).command("--join", nodes[0].address, *files("old")))
+
+
+class OneMachine(LoopbackCase):
+    def test_from_plain_text_to_a_secret_to_certificates_without_an_outage(self):
+        nodes = self.counting_cluster()
         join = self.node(4).command("--join", nodes[0].address)
         secret = ["--join-secret", self.shell("openssl rand -hex 16")]
         self.roll(nodes, *secret, "--allow-plain-nodes")

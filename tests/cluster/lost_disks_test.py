@@ -127,6 +127,34 @@ class LostDisks(unittest.TestCase):
         a.start()
         self.assertEqual(["3000"], a.sql("SELECT count(*) FROM t"))
 
+    def test_a_partial_transaction_is_left_out_unless_it_is_asked_for(self):
+        a, b, _ = self.nodes
+        a.start("--shards", "1", "--replicas", "1")
+        b.start("--join", a.address, "--replicas", "1")
+        a.sql("CREATE TABLE t (id int PRIMARY KEY, v text) WITH (split_at = '(2), (3)')")
+        self.assertEqual(2, len(set(a.sql("SELECT nodes FROM isochron.shards WHERE shard > 1"))))
+        a.sql("INSERT INTO t VALUES (1, 'old'), (2, 'old'), (3, 'old')")
+        # The copy stands for a replica that lags behind.
+        b.stop()
+        lagging = shutil.copytree(b.data, b.data + "-lagging")
+        b.start("--replicas", "1")
+        a.sql("UPDATE t SET v = 'new'")
+        self.assertEqual(["new"] * 3, a.sql("SELECT v FROM t FOR UPDATE"))
+        a.stop()
+        b.end()
+        survivors = ["--from", a.data, "--from", lagging, "--accept-data-loss"]
+        for flags, warning, values in [
+            ([], "ALL commits after", ["old"]),
+            (["--keep-partial"], "Tables may disagree", ["new", "old"]),
+        ]:
+            a.data += "-new"
+            said = self.recover(0, *survivors, "--to", a.data, *flags)
+            self.assertIn("survive only in part: 1", said)
+            self.assertIn(warning, said)
+            a.start()
+            self.assertEqual(values, a.sql("SELECT DISTINCT v FROM t ORDER BY v"))
+            a.stop()
+
     def test_small_files_have_checksums(self):
         node = self.nodes[0]
         node.start()

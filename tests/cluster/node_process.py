@@ -154,7 +154,7 @@ def start_cluster(nodes: list[Node], *flags: str) -> None:
     """
     nodes[0].start(*flags)
     secret = os.path.join(nodes[0].data, "join-secret")
-    if os.path.exists(secret):
+    if os.path.exists(secret) and "--join-secret" not in flags:
         flags = (*flags, "--join-secret-file", secret)
     for node in nodes[1:]:
         node.start("--join", nodes[0].address, *flags)

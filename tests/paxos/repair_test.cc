@@ -7,6 +7,7 @@
 #include "paxos/calls.h"
 #include "paxos/errors.h"
 #include "paxos/paxos.pb.h"
+#include "runtime/when.h"
 #include "storage/database.h"
 #include "tests/paxos/cluster.h"
 
@@ -39,6 +40,38 @@ void PutMany(Cluster& cluster, int count) {
 
 NodeId Node(int node) { return NodeId(static_cast<uint32_t>(node)); }
 ReplicaId Self(Cluster& cluster, int node) { return cluster.group(node)->replica().self(); }
+
+// --- Large and slow saves ---
+
+TEST(RepairTest, ASaveMayExceedTheLimitOfALogWrite) {
+  HostOptions options;
+  options.replica.open_bytes_max = 2 * storage::LogStore::kWriteBytesMax;
+  Cluster cluster(1, 1, options);
+  cluster.CreateGroup(1);
+  const std::shared_ptr<Group> group = cluster.group(cluster.AwaitLeader());
+  const std::string command = "k=" + std::string(1 << 20, 'v');
+  std::vector<runtime::Task<absl::StatusOr<Proposed>>> proposals;
+  while (proposals.size() * command.size() <= storage::LogStore::kWriteBytesMax) {
+    proposals.push_back(group->Propose(command, runtime::Timestamp::Min()));
+  }
+  const auto results = cluster.Await(1, runtime::WhenAll(std::move(proposals)));
+  ASSERT_TRUE(results.has_value());
+  for (const auto& result : *results) EXPECT_EQ(result.status(), absl::OkStatus());
+}
+
+TEST(RepairTest, ALeaderIsElectedOnDisksThatAreSlowButNotStalled) {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    Cluster cluster(3, seed);
+    cluster.CreateGroup(3);
+    cluster.world(cluster.AwaitLeader()).Crash();
+    // Each sync ends with its round.
+    for (int round = 0; round < 20 || (round < 100 && cluster.Leader() == 0); ++round) {
+      for (const int node : {1, 2, 3}) cluster.world(node).disk().Stall(300ms);
+      cluster.RunFor(300ms);
+    }
+    EXPECT_NE(cluster.Leader(), 0) << "seed " << seed << ": " << cluster.Describe();
+  }
+}
 
 // --- Followers that lag ---
 

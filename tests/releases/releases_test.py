@@ -54,7 +54,7 @@ class Releases(unittest.TestCase):
             # The data opens again after this build has written to it, and the password works.
             nodes[0].stop()
             nodes[0].start("--allow", "local password")
-            with mock.patch.dict(os.environ, PGPASSWORD="pencil"):
+            with mock.patch.dict(os.environ, PGPASSWORD="pencil", PGDATABASE="isochron"):
                 self.assertEqual(["3|5|273"], nodes[0].sql(
                     "SELECT count(*), (SELECT added FROM altered WHERE id = 3), "
                     "(SELECT sum(fresh) FROM spread) FROM counted", user="r_login"))

@@ -147,6 +147,26 @@ TEST(NodeTest, ThePlannerKnowsTheSizesOfTablesOnAnyNode) {
   }
 }
 
+TEST(NodeTest, ShardsAreFoundedAlthoughConnectionsBreak) {
+  Universe universe(13);
+  Grow(&universe, 3);
+  ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(1), 3); }, kLimit));
+  // The replies of the other nodes are lost when the first of them creates its new replicas.
+  bool broken = false;
+  universe.AddWatcher([&] {
+    const auto founds = [&](uint32_t node) {
+      return FindNode(&universe, NodeId(node))->node()->host()->groups().size() > kShards;
+    };
+    if (broken || (!founds(2) && !founds(3))) return;
+    broken = true;
+    for (const uint32_t node : {2U, 3U}) universe.BreakConnection(NodeId(1), NodeId(node));
+  });
+  EXPECT_THAT(
+      RunSql(&universe, NodeId(1), "CREATE TABLE t (id int PRIMARY KEY) WITH (split_at = '(5)')"),
+      IsEmpty());
+  EXPECT_TRUE(broken);
+}
+
 TEST(NodeTest, AClusterComesBackWhenAllOfItWasDown) {
   Universe universe(3);
   Grow(&universe, 3);

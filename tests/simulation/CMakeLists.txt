@@ -35,6 +35,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         bank append register write-skew long-fork phantom external rebalance txn-liar
         reference large hand-over ${steered}
+        truetime-leap
         sql-bank sql-append sql-schema sql-migrate sql-coordinate
         sql-rebalance sql-broken-link sql-replace sql-recover)
   if(ISOCHRON_SANITIZE)
