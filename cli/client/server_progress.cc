@@ -24,7 +24,7 @@ PGconn* StartConnectingLike(PGconn* other) {
     names.push_back(option->keyword);
     values.push_back(option->val);
   }
-  // Of several hosts, only the chosen one knows the statement. The application name keeps this
+  // Only the host that libpq chose knows the statement. The application name keeps this
   // connection out of the slots that are reserved for shells.
   names.insert(names.end(), {"host", "hostaddr", "port", "application_name", nullptr});
   values.insert(values.end(),

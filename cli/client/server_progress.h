@@ -19,7 +19,7 @@ class ServerProgress {
   ServerProgress(const ServerProgress&) = delete;
   ServerProgress& operator=(const ServerProgress&) = delete;
 
-  // Returns the latest answer, such as "COPY FROM, 1200 rows", or "". Call it several times a second.
+  // Returns the latest answer, such as "COPY FROM, 1200 rows", or "". Call it repeatedly.
   const std::string& Poll();
 
  private:

@@ -1,7 +1,9 @@
 // Turns the trace of one seed into a Story.
 //
 // A play (plays.h) writes its own sentences, and its diagram has its clients and the transaction
-// calls between nodes. A run whose history has an anomaly is told by its testimony (testimony.h), with the faults and leader changes that led up to it. Any other run is summarized from its end.
+// calls between nodes. A run whose history has an anomaly is told by its testimony (testimony.h),
+// with the faults and leader changes that led up to it. Any other run is summarized from its
+// end.
 #ifndef SIMULATION_STORY_NARRATOR_H_
 #define SIMULATION_STORY_NARRATOR_H_
 

@@ -1,6 +1,7 @@
 // Retells an anomaly in a history as its clients lived it: what each one did, and what it was told.
 //
-// The testimony goes into the trace, where narrator.h finds it. The history's times must be true time.
+// The testimony goes into the trace, where narrator.h finds it.
+// The history's times must be true time.
 #ifndef SIMULATION_STORY_TESTIMONY_H_
 #define SIMULATION_STORY_TESTIMONY_H_
 
