@@ -9,4 +9,5 @@ add_isochron_test(
     online_builds_test.cc
     schema_lease_test.cc
     temporary_schemas_test.cc
+    interrupted_changes_test.cc
   LINK sql_session runtime_simulated)
