@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "simulation/server_node.h"
@@ -31,7 +32,8 @@ Task<absl::Status> CheckKeysOf(const sql::Table* table, txn::Gateway* gateway) {
         return row.key.starts_with(sql::IndexPrefix(table->id, index.id));
       };
       if (std::ranges::any_of(table->indexes, owns)) continue;
-      co_return absl::DataLossError("a key of " + table->name + " belongs to no index");
+      co_return absl::DataLossError(absl::StrCat("key ", absl::BytesToHexString(row.key), " of ",
+                                                 table->name, " belongs to no index"));
     }
   }
   co_return absl::OkStatus();

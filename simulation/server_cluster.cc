@@ -68,6 +68,10 @@ void ServerCluster::DrawOptions(Master master) {
   node_options_.host = DrawHostOptions(&random);
   DrawGatewayOptions(&random, &node_options_.gateway);
   DrawShardOptions(&random, &node_options_.shards, &node_options_.gateway);
+  // As on a real node, the largest commit that is not staged must fit into the Paxos window.
+  const size_t window = node_options_.host.replica.open_bytes_max;
+  node_options_.gateway.write_bytes_max = window / 8 * 3;
+  node_options_.gateway.part_bytes = window / 32;
   if (random.Chance(0.25)) {
     // Ordinary statements and the steps of builds then spill and are staged (TX-STAGE).
     node_options_.gateway.write_bytes_max = OneOf<size_t>(&random, {400, 2000});

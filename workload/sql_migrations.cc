@@ -147,7 +147,8 @@ std::string SqlMigrations::DrawWrite() {
   std::string write;
   switch (random_.Uniform(0, 15)) {
     case 0:
-      return absl::StrCat("DELETE FROM owners WHERE id = ", random_.Chance(0.7) ? 0 : owner, ";");
+      if (random_.Chance(0.3)) return absl::StrCat("DELETE FROM owners WHERE id = ", owner, ";");
+      [[fallthrough]];
     case 1:
     case 2:
       return "INSERT INTO owners VALUES (1), (2), (3) ON CONFLICT DO NOTHING;";
@@ -188,6 +189,9 @@ std::string SqlMigrations::DrawMigration(const SqlResult& recorded) {
     text += step;
     if (random_.Chance(0.2)) text += DrawWrite();
   }
+  // The deletion of an owner should fall between the validation of a key and its commit.
+  if (focus_ == Focus::kForeignKey && present.contains("f_reference"))
+    text += "SELECT pg_sleep(0.3);";
   return text + DrawPause(0.4);
 }
 
@@ -195,8 +199,9 @@ Task<absl::Status> SqlMigrations::Migrate(PatientClient* client) {
   CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> recorded,
                       co_await client->Run("TABLE features"));
   if (!LinesOf(recorded.back()).contains("f_reference")) {
-    CO_RETURN_IF_ERROR(
-        (co_await client->Run("INSERT INTO owners VALUES (0) ON CONFLICT DO NOTHING")).status());
+    CO_RETURN_IF_ERROR((co_await client->Run(
+                            "INSERT INTO owners VALUES (0), (1), (2), (3) ON CONFLICT DO NOTHING"))
+                           .status());
   }
   const int attempt = ++attempts_;
   const bool commits = random_.Chance(0.85);
@@ -229,6 +234,15 @@ Task<void> SqlMigrations::RunWriter() {
   }
 }
 
+// The writers soon wait for a migration's locks on the pets. This client does not.
+Task<void> SqlMigrations::RunOwnerDeleter() {
+  PatientClient client(&connector_, options_.patience);
+  while (working() && (co_await runtime::SleepFor(random_.Exponential(400ms))).ok()) {
+    const absl::Status deleted = (co_await client.Run("DELETE FROM owners WHERE id = 0")).status();
+    if (!deleted.ok() && !IsViolation(deleted)) failure_.Update(deleted);
+  }
+}
+
 Task<void> SqlMigrations::RunMigrator() {
   PatientClient client(&connector_, options_.patience);
   // After the longer pauses, the writers have a schema lease.
@@ -250,6 +264,7 @@ Task<absl::Status> SqlMigrations::Work() {
   for (int i = 0; i < options_.writers; ++i) scope.Spawn(RunWriter());
   for (int i = 0; i < options_.auditors; ++i) scope.Spawn(RunAuditor());
   for (int i = 0; i < options_.changers; ++i) scope.Spawn(RunMigrator());
+  if (focus_ == Focus::kForeignKey) scope.Spawn(RunOwnerDeleter());
   co_await scope.Join();
   co_return failure_;
 }

@@ -52,6 +52,7 @@ class SqlMigrations {
   std::string DrawMigration(const SqlResult& recorded);
   runtime::Task<absl::Status> Migrate(PatientClient* client);
   runtime::Task<void> RunWriter();
+  runtime::Task<void> RunOwnerDeleter();
   runtime::Task<void> RunMigrator();
   runtime::Task<void> RunAuditor();
 
