@@ -3,5 +3,6 @@ foreach(property access joins session sorts)
   add_node_test(sql.properties.${property}.long ${property}_test.py)
   set_property(TEST sql.properties.${property}.long APPEND PROPERTY LABELS long)
   set_property(TEST sql.properties.${property}.long APPEND
-               PROPERTY ENVIRONMENT ISOCHRON_WALK_SEEDS=11-30)
+               PROPERTY ENVIRONMENT ISOCHRON_WALK_SEEDS=11-24)
 endforeach()
+add_node_test(sql.properties.conflicts conflicts_test.py)

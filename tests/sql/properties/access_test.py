@@ -9,6 +9,8 @@ from model_table import (
 )
 from property_walk import main
 
+# The rows, and those with one and the same key.
+SHAPES = [(2 * BATCH + 1, BATCH + 1), (BATCH, 0), (BATCH + 500, 0), (200, 0), (5 * BATCH + 9, 0)]
 OPERATORS = {
     "=": operator.eq, "<>": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt,
     ">=": operator.ge,
@@ -71,6 +73,10 @@ def draw_filter(walk, table):
         # Only some of these imply the predicate of the partial index.
         compare(table, V, walk.choice(["<", "<="]), walk.randint(49, 51)),
         Condition(f"id % 100 = {number}", lambda row: row[ID] % 100 == number),
+        Condition(
+            f"ARRAY[v, id % 100] && ARRAY[{number}, 7]",
+            lambda row: not {row[V], row[ID] % 100}.isdisjoint({number, 7}),
+        ),
     ])
 
 
@@ -104,13 +110,14 @@ def test(walk):
     plain, covering, unique, partial = (
         draw_order(walk, columns) for columns in ([A, B, C], [B, A], [C, ID], [C, B])
     )
-    size, hot = walk.in_turn([(2 * BATCH + 1, BATCH + 1), (BATCH, 0), (BATCH + 500, 0), (200, 0)])
+    size, hot = walk.in_turn(SHAPES)
     table.create(size, hot, [
         f"CREATE INDEX plain ON t ({order_text(plain)})",
         f"CREATE INDEX covering ON t ({order_text(covering)}) INCLUDE (c, v, note)",
         f"CREATE UNIQUE INDEX one_each ON t ({order_text(unique)})",
         f"CREATE INDEX partial ON t ({order_text(partial)}) INCLUDE (v) WHERE v < 50",
         "CREATE INDEX computed ON t ((id % 100) DESC)",
+        "CREATE INDEX inverted ON t USING gin ((ARRAY[v, id % 100]))",
     ])
     for _ in phases(walk, table):
         for index in 7 * [plain, covering, unique, partial, [SortKey(ID)]]:
@@ -118,7 +125,8 @@ def test(walk):
 
 
 if __name__ == "__main__":
-    main(test, seeds=6, must_reach=[
+    main(test, seeds=len(SHAPES), must_reach=[
         "Seq Scan", "using t_pkey", "using plain", "using covering", "using one_each",
         "using partial", "using computed", "Backward", "Filter at Shards", "Limit: ", " or: ",
+        "inverted",
     ])

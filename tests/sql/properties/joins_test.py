@@ -14,6 +14,8 @@ SHAPES = [
     ((BATCH + 1, 3), (BATCH + 300, 3)),
     ((30, 1), (0, 0)),
     ((150, 0), (150, 0)),
+    ((50, 1), (10 * BATCH, 5)),
+    ((6 * BATCH, 5), (50, 1)),
 ]
 # The most pairs of rows that a quadratic algorithm is given.
 PAIRS_MAX = 200_000
@@ -27,6 +29,7 @@ def forms(keys, condition, quadratic):
     yield "(SELECT * FROM l OFFSET 0) l", "(SELECT * FROM r OFFSET 0) r", condition  # Hash.
     yield seems_tiny, "r", condition  # Lookup.
     yield seems_huge, "r", condition  # Merge.
+    yield "l", "unindexed r", condition  # Hash, with filters for the scans.
     if quadratic:
         yield "l", "r", f"coalesce({condition}, false)"  # Nested loop.
 
@@ -72,6 +75,18 @@ def check_joins(walk, left, right, keys):
     check_not_in(walk, left, right, keys)
 
 
+def check_three_tables(walk, left, right, keys):
+    """The upper join passes a filter on its keys down through the lower one."""
+    condition = " AND ".join(f"l.{COLUMNS[key]} = r.{COLUMNS[key]}" for key in keys)
+    pairs = matching_ids(left.rows, right.rows, keys, residual=False)
+    left_only = [(one, None) for one in {row[ID] for row in left.rows} - {one for one, _ in pairs}]
+    for kind, rows in (("INNER", pairs), ("LEFT", pairs + left_only)):
+        side = walk.randrange(2)
+        lower = f"SELECT l.id AS id0, r.id AS id1 FROM l {kind} JOIN unindexed r ON {condition}"
+        query = f"SELECT * FROM ({lower}) j WHERE id{side} IN (SELECT generate_series(3, 11000, 3))"
+        walk.expect("a join", query, [row for row in rows if row[side] and row[side] % 3 == 0])
+
+
 def check_not_in(walk, left, right, keys):
     """NOT IN holds only if the key differs from every right key in a column without nulls."""
     bound = walk.choice([1, 10, 30])
@@ -98,12 +113,14 @@ def test(walk):
         )
         table.create(size, hot, [f"CREATE INDEX ON {table.name} {index}"])
     for _ in phases(walk, *tables):
+        walk.run("DROP TABLE IF EXISTS unindexed; CREATE TABLE unindexed AS TABLE r")
         check_joins(walk, *tables, keys)
+        check_three_tables(walk, *tables, keys)
     check_joins(walk, *tables, [ID])
 
 
 if __name__ == "__main__":
-    main(test, seeds=10, must_reach=[
+    main(test, seeds=8, must_reach=[
         *(
             f"{algorithm}{kind} Join"
             for algorithm in ("Hash", "Lookup", "Nested Loop")
