@@ -275,7 +275,8 @@ Task<absl::Status> SqlMigrations::Close() {
       (co_await client.Run("ALTER TABLE pets ADD IF NOT EXISTS last text")).status());
   CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> results, co_await client.Run("TABLE attempts"));
   const std::multiset<std::string> applied = LinesOf(results.front());
-  for (const auto& [attempt, committed] : committed_) {
+  for (const auto& outcome : committed_) {
+    const auto [attempt, committed] = outcome;
     if (applied.contains(absl::StrCat(attempt)) == committed) continue;
     co_return absl::DataLossError(absl::StrCat("a client was told the wrong outcome: migration ",
                                                attempt, committed ? " is lost" : " has committed"));

@@ -4,6 +4,7 @@ import datetime
 import io
 from dataclasses import dataclass
 from decimal import Decimal
+from operator import itemgetter
 from typing import Any, Callable, Iterator, NamedTuple, Sequence
 
 from property_walk import Row, Walk
@@ -71,7 +72,7 @@ def sort_rows(rows: list[Row], order: Sequence[SortKey]) -> list[Row]:
     for column, descending, nulls_first in reversed(order):
         nulls = [row for row in rows if row[column] is None]
         others = [row for row in rows if row[column] is not None]
-        others.sort(key=lambda row: row[column], reverse=descending)
+        others.sort(key=itemgetter(column), reverse=descending)
         rows = nulls + others if nulls_first else others + nulls
     return rows
 
