@@ -69,7 +69,7 @@ class Database {
 
   // The size of the range of stored keys in LevelDB's tables, including deleted entries.
   uint64_t TableBytes(const KeyRange& stored) const;
-  // Rewrites those tables without the deleted entries. It first starts a new memtable, and counts as
+  // Rewrites those tables without deleted entries. It first starts a new memtable, and counts as
   // a Write() until memtables() has grown or the call has returned. The next write reports errors.
   void Compact(const KeyRange& stored);
   uint64_t memtables() const { return leveldb_files_.created(); }

@@ -1,6 +1,6 @@
 // How a Store frees the disk space of deleted entries.
 //
-// LevelDB compacts a range only when further writes or reads reach it, so a dropped table could keep
+// LevelDB compacts a range only when new writes or reads reach it, so a dropped table could keep
 // its space forever. The store therefore compacts the ranges that batches have marked as dead. The
 // marks are hints, which a restart or an error loses.
 #include <algorithm>

@@ -89,8 +89,8 @@ Task<absl::Status> Build::Load(SortedEntries* sorted) {
   co_return absl::OkStatus();
 }
 
-// A step that exceeds the write buffer is staged (TX-STAGE). The shards then do nothing for each key
-// but store it. Too few entries for that go in small steps, which hold up other commits only briefly.
+// A step that exceeds the write buffer is staged (TX-STAGE), which spares the shards a lock for
+// each key. The last entries go in small steps, which hold up other commits only briefly.
 Task<absl::Status> Build::CutSteps(SortedEntries* sorted, std::vector<RowJob::Entries>* steps) {
   const txn::GatewayOptions& options = gateway_.options();
   while (sorted->remaining() > 0 && steps->size() < kParallelSteps) {

@@ -1,4 +1,4 @@
-// IndexProgress: a session's entry in pg_stat_progress_create_index. It lives on the session's loop.
+// IndexProgress: a session's entry in pg_stat_progress_create_index, used on the session's loop.
 #ifndef SQL_MIGRATION_INDEX_PROGRESS_H_
 #define SQL_MIGRATION_INDEX_PROGRESS_H_
 
