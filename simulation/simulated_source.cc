@@ -1,5 +1,7 @@
 #include "simulation/simulated_source.h"
 
+#include <algorithm>
+
 #include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
@@ -17,7 +19,8 @@ constexpr runtime::Duration kWay = 30us;
 runtime::Duration OneWay(simulated::NodeWorld* world) {
   if (world->experiments().Buggify("simulation.slow_reading"))
     return world->random().Uniform(0us, 50ms);
-  return world->random().Exponential(kWay);
+  // As on a real machine, the raw clock advances on the way.
+  return std::max(world->random().Exponential(kWay), runtime::Duration(2));
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ using runtime::operator""s;
 using runtime::operator""us;
 using simulated::Universe;
 
-// Below every timeout of the default settings, so a read that waits one out is a violation.
+// Below the timeouts of calls, inquiries and leases, so a read that waits one out is a violation.
 constexpr Duration kPromptRead = 900ms;
 
 // The points at which a transaction, a split or a merge waits in a run without faults.
@@ -109,6 +109,8 @@ void RunReshape(Universe* universe) {
   const auto adjust = [](TransactionNodeOptions* node) {
     MakeDense(node);
     node->client.timing.read_max = kPromptRead;
+    // A hand-over drops the reports that came before the commit request, which then waits so long.
+    node->shards.coordinator.reports_max = 200ms;
   };
   TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/true, adjust));
   // A wide interval stretches commit wait, so that a whole change fits into it.
