@@ -76,6 +76,18 @@ class LongTransactions(unittest.TestCase):
                 moved.result()
         self.expect("SELECT length(v) FROM t WHERE id IN (1, 200)", str(commits), str(commits))
 
+    def test_a_lock_wait_keeps_its_age_when_the_request_is_repeated(self):
+        self.sql("INSERT INTO t VALUES (1, 'old')")
+        self.expect("BEGIN; UPDATE t SET v = 'first'")
+        with ThreadPoolExecutor(1) as pool:
+            waiter = pool.submit(self.sql, "UPDATE t SET v = 'second'")
+            try:
+                old = "SELECT 1 FROM isochron.lock_waits WHERE since > interval '3 s'"
+                until("a wait of three seconds", lambda: self.sql(old), 0.5)
+            finally:
+                self.expect("ROLLBACK")
+            waiter.result()
+
     def test_a_large_transaction_outlives_its_leader(self):
         self.sql("SELECT isochron.split_at('t', '5000')")
         self.lead_from(3)

@@ -69,6 +69,7 @@ void LeaderLocks::Begin(Ballot ballot,
 void LeaderLocks::End() {
   ballot_.reset();
   table_.reset();
+  waiting_since_.clear();
   for (const auto& [request, waiting] : waiting_) waiting->Set(Waiting::End::kBallotOver);
 }
 
@@ -83,7 +84,8 @@ Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId
                                                     OnConflict on_conflict) {
   if (ballot_ != ballot) co_return BallotOver();
   const RequestId request(++last_request_);
-  const MonotonicTime begin = Now();
+  const auto repeated = waiting_since_.extract(id);
+  const MonotonicTime begin = repeated ? repeated.mapped() : Now();
   const LockAnswer answer =
       mutable_table().Acquire(request, id, age, std::move(wants), begin, on_conflict);
   PassOnEffects();
@@ -104,6 +106,7 @@ Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId
   if (const auto why = waits_for ? table().WhyWaits(request, begin) : std::nullopt) {
     *waits_for = ExplainOther(*why, print_keys_);
   }
+  waiting_since_[id] = begin;
   Waiting waiting(&waiting_, request);
   const absl::Status waited = co_await runtime::WithTimeout(wait_max, WaitFor(&waiting.ended));
   if (waiting.end == Waiting::End::kBallotOver || ballot_ != ballot) co_return BallotOver();
@@ -112,6 +115,7 @@ Task<absl::StatusOr<Duration>> LeaderLocks::Acquire(Ballot ballot, TransactionId
     const absl::Status given_up = GiveUp(request);
     co_return absl::IsDeadlineExceeded(waited) ? given_up : waited;
   }
+  waiting_since_.erase(id);
   // The transaction may have been wounded or ended between the grant and this task's resumption.
   if (table().HeldBy(id).empty()) co_return Lost(id);
   co_return Now() - begin;
@@ -143,6 +147,7 @@ absl::Status LeaderLocks::MarkPrepared(const TransactionId& id) {
 }
 
 void LeaderLocks::Release(const TransactionId& id) {
+  waiting_since_.erase(id);
   mutable_table().Release(id, Now());
   PassOnEffects();
 }

@@ -86,6 +86,8 @@ class LeaderLocks {
   std::optional<paxos::Ballot> ballot_;
   std::optional<LockTable> table_;  // Invariant: present exactly when ballot_ is.
   std::map<RequestId, Waiting*> waiting_;
+  // When each transaction began to wait. A gateway repeats its request during a long wait.
+  std::map<TransactionId, MonotonicTime> waiting_since_;
   uint64_t last_request_ = 0;
 };
 
