@@ -28,12 +28,13 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
               $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron
               runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
               bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
-              reference,large,hand-over:1
-              sql-bank,sql-append,sql-schema,sql-rebalance:1
+              reference,large,huge,hand-over,truetime-leap:1
+              reshape,reshape-faults,forget,clocks,sql-clocks,sql-master:1
+              sql-bank,sql-append,sql-schema,sql-migrate,sql-coordinate,sql-rebalance:1
               last-copy,sql-broken-link,sql-replace,sql-recover:1)
     set_tests_properties(
       sanitizer.same_in_every_build
-      PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
+      PROPERTIES LABELS "sanitizer;long" TIMEOUT 2400)
     # Four of the bugs; scripts/planted without arguments plants them all.
     add_test(
       NAME planted.slice

@@ -9,7 +9,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -82,7 +81,9 @@ TEST_P(CallsTest, ReachARestartedPeerAsSoonAsItHasConnected) {
   const auto served_back = client_->network().Serve(kMethod, &client_->loop(0), Echo);
   server_.reset();
   EXPECT_EQ(Call("down").status().code(), absl::StatusCode::kUnavailable);
-  std::this_thread::sleep_for(400ms);  // The delay between connection attempts grows.
+  // The delay between connection attempts grows.
+  const auto pause = []() -> Task<absl::Status> { co_return co_await runtime::SleepFor(400ms); };
+  ASSERT_TRUE(client_->RunUntilDone(pause()).ok());
 
   server_ = TestWorld(options);
   const auto served = Serve(Echo);
