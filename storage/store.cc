@@ -139,6 +139,7 @@ Task<absl::StatusOr<std::unique_ptr<Store>>> Store::Open(runtime::World* world,
   store->status_ = absl::OkStatus();
   store->scope_.Spawn(store->RunWrites());
   store->scope_.Spawn(store->RunSyncs());
+  store->compacted_.Set();
   if (store->options_.compact_period > Duration(0)) store->scope_.Spawn(store->RunCompactions());
   co_return store;
 }
@@ -261,6 +262,11 @@ Task<void> Store::RunWrites() {
     } else if (queue_.empty()) {
       queued_.Reset();
       if (!(co_await queued_.Wait()).ok()) co_return;
+    } else if (!compacted_.is_set() &&
+               !database_->HasRoomFor(options_.write_buffer_bytes * 5 / 4)) {
+      // LevelDB 1.23 can crash if a flush fails during a manual compaction. So the memtable must
+      // not fill up before that ends.
+      if (!(co_await runtime::SleepFor(std::chrono::milliseconds(1))).ok()) co_return;
     } else {
       co_await WriteQueued();
       if (state_ == StoreState::kOpen) pause = options_.retry_pause_min;

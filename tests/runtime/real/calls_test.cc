@@ -82,8 +82,8 @@ TEST_P(CallsTest, ReachARestartedPeerAsSoonAsItHasConnected) {
   server_.reset();
   EXPECT_EQ(Call("down").status().code(), absl::StatusCode::kUnavailable);
   // The delay between connection attempts grows.
-  const auto pause = []() -> Task<absl::Status> { co_return co_await runtime::SleepFor(400ms); };
-  ASSERT_TRUE(client_->RunUntilDone(pause()).ok());
+  const auto wait = []() -> Task<absl::Status> { co_return co_await runtime::SleepFor(400ms); };
+  ASSERT_TRUE(client_->RunUntilDone(wait()).ok());
 
   server_ = TestWorld(options);
   const auto served = Serve(Echo);
