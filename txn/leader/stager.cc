@@ -19,6 +19,9 @@ namespace {
 
 // Another commit waits for at most this number of parts to be installed.
 constexpr size_t kUnstagesAtOnce = 4;
+// Aborted transactions wait while this number of drains runs. Their Abort entries could otherwise
+// fill the log's window, and no Unstage would ever get a slot.
+constexpr size_t kDrainsMax = 2;
 // AwaitInstall() answers within this time, well before its call times out.
 constexpr Duration kInstallPoll = std::chrono::milliseconds(100);
 
@@ -95,21 +98,23 @@ void Stager::RunPeriodicWork(const GroupPtr& group) {
   for (const auto& [id, summary] : staged) {
     const MonotonicTime now = runtime::Now();
     MonotonicTime& seen = seen_open_.try_emplace(id, now).first->second;
-    if (participant_.IsOpen(id)) {
+    if (participant_.IsOpen(id) || machine.prepared().Find(id) != nullptr) {
       seen = now;
       continue;
     }
     // After a change of leader, the gateway needs time to reclaim its locks.
     const bool over =
         participant_.HasEndedRecently(id) || now - seen > context_.options.participant.silence_max;
-    if (over && draining_.insert(id).second) scope_.Spawn(Drain(group, id, false));
+    if (!over || draining_.size() >= kDrainsMax) continue;
+    if (draining_.insert(id).second) scope_.Spawn(Drain(group, id, false));
   }
 }
 
 Task<void> Stager::Drain(GroupPtr group, TransactionId id, bool committed) {
   // After an error, the periodic work of this leader or the next starts again.
-  (co_await LogUnstages(std::move(group), id, committed)).IgnoreError();
+  const absl::Status drained = co_await LogUnstages(group, id, committed);
   draining_.erase(id);
+  if (drained.ok() && !group->ended() && group->leading()) RunPeriodicWork(group);
 }
 
 Task<absl::Status> Stager::LogUnstages(GroupPtr group, TransactionId id, bool committed) {
