@@ -144,6 +144,7 @@ class ReadWalk {
 
   void EndAll() {
     GiveRoom();
+    cluster_.RunFor(5000ms);  // A node that finds room again reopens its store.
     for (const Pending& one : std::exchange(pending_, {})) {
       const CommandResult known = cluster_.Do(PrepareOf(one));
       if (known.kind != CommandResult::Kind::kPrepared) continue;
