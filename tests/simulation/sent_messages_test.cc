@@ -98,8 +98,15 @@ TEST_F(SentMessagesTest, AReplicaThatRecoversItsStateIsNoViolation) {
   EXPECT_EQ(violation(), "");
 }
 
-TEST_F(SentMessagesTest, AForgottenPromise) {
+TEST_F(SentMessagesTest, AnAcceptedEntryRestoresThePromiseOfItsBallot) {
   ComeBack({2, ReplicaId(2)}, {{Slot(1), kBallot, EmptyAt(10)}});
+  EXPECT_EQ(violation(), "");
+}
+
+TEST_F(SentMessagesTest, AForgottenPromise) {
+  const paxos::Promise later{.ballot = {4, ReplicaId(2)}, .accepted = {}, .vote_expiry = {}};
+  sent_.Sent(NodeId(1), NodeId(2), Batch({ReplicaId(1), ReplicaId(2), later}));
+  ComeBack(kBallot, {{Slot(1), kBallot, EmptyAt(10)}});
   EXPECT_THAT(violation(), HasSubstr("PX-DURABLE: replica 1 of group 1 came back with a promise"));
 }
 
