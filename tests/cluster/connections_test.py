@@ -95,7 +95,7 @@ class Connections(unittest.TestCase):
             self.assertIn(b"row of " + home, self.run_in(name, "TABLE t"))
         self.assertIn(b"C42P04", self.run_in("shop", "CREATE DATABASE app"))
         self.assertIn(b"C55006", self.run_in("shop", "DROP DATABASE shop"))
-        self.node.sql("DROP DATABASE shop")
+        self.node.sql("DROP DATABASE shop WITH (FORCE)")  # Its sessions are still open.
         self.assertIn(b"C3D000", self.log_in("shop"))
         self.node.sql("CREATE DATABASE shop")
         self.assertIn(b"C42P01", self.run_in("shop", "TABLE t"))
