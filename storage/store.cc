@@ -397,7 +397,7 @@ absl::StatusOr<std::shared_ptr<Database>> Store::database() const {
   return database_;
 }
 
-absl::StatusOr<View> Store::NewView(GroupId group) {
+absl::StatusOr<View> Store::NewView(GroupId group) const {
   ASSIGN_OR_RETURN(std::shared_ptr<Database> opened, database());
   return Database::NewView(std::move(opened), group, Database::Installing::kRefused);
 }
@@ -408,7 +408,7 @@ Task<absl::StatusOr<std::vector<StoredGroup>>> Store::Groups() {
       &world_.blocking(), [opened = std::move(opened)] { return ReadGroups(opened); });
 }
 
-absl::StatusOr<uint64_t> Store::ApproximateBytes(const KeyRange& range) {
+absl::StatusOr<uint64_t> Store::ApproximateBytes(const KeyRange& range) const {
   ASSIGN_OR_RETURN(const std::shared_ptr<Database> opened, database());
   return opened->TableBytes(StoredData(range));
 }

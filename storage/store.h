@@ -122,7 +122,7 @@ class Store {
   runtime::Task<absl::Status> SyncApplied();
 
   // Returns FAILED_PRECONDITION while the group installs a snapshot. Costs one small lookup.
-  absl::StatusOr<View> NewView(GroupId group);
+  absl::StatusOr<View> NewView(GroupId group) const;
 
   // Lists all stored groups, sorted by id. Takes at most a few milliseconds.
   runtime::Task<absl::StatusOr<std::vector<StoredGroup>>> Groups();
@@ -141,7 +141,7 @@ class Store {
 
   // Returns LevelDB's estimate, which omits recent writes and includes deleted data until it is
   // compacted. RangeSurvey gives exact figures.
-  absl::StatusOr<uint64_t> ApproximateBytes(const KeyRange& range);
+  absl::StatusOr<uint64_t> ApproximateBytes(const KeyRange& range) const;
 
   // Internal to storage/. Like Write(); with kSynced, this and all earlier writes become durable.
   enum class Durability { kWritten, kSynced };

@@ -11,8 +11,8 @@
 
 namespace sql {
 
-// The number of steps that LIKE or a regular expression may take on `text`. Matching cannot be
-// interrupted, so it fails with MatchingBudgetExceeded() (54001) instead of stalling the node.
+// The number of steps that LIKE or a regular expression may take on `text`. A longer match fails
+// with MatchingBudgetExceeded() (54001).
 int64_t MatchingBudget(absl::string_view text);
 // An interrupt also ends the budget. This then returns the reason for it.
 absl::Status MatchingBudgetExceeded();

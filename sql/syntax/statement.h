@@ -363,8 +363,8 @@ struct Maintenance {
 struct Statement {
   using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
                             Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
-                            CloseCursor, Explain, Discard, ChannelCommand, LockTable, SetConstraints,
-                            Comment, Maintenance, ChangeRole, DropRole, Do>;
+                            CloseCursor, Explain, Discard, ChannelCommand, LockTable,
+                            SetConstraints, Comment, Maintenance, ChangeRole, DropRole, Do>;
 
   Node node;
   // The source text of this statement alone. A nested statement has the whole text of the enclosing

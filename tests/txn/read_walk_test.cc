@@ -18,8 +18,7 @@
 namespace txn {
 namespace {
 
-using runtime::operator""us;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 constexpr uint64_t kSeeds = tests::Trials(60);
 constexpr int kSteps = 400;
