@@ -55,7 +55,17 @@ void ReadStoredKey(absl::string_view stored) {
   const auto parts = storage::SplitDataKey(stored);
   if (!parts.ok()) return;
   const auto key = storage::KeyOfDataPrefix(parts->prefix);
-  if (key.ok()) CHECK(storage::DataKey(*key, parts->timestamp) == stored);
+  if (!key.ok()) return;
+  std::string again = storage::DataKey(*key, parts->timestamp);
+  if (storage::IsPiecePrefix(parts->prefix)) {
+    // The prefix of a piece ends with its big-endian index and one more byte.
+    uint32_t index = 0;
+    for (const char byte : parts->prefix.substr(parts->prefix.size() - 5, 4)) {
+      index = index << 8 | static_cast<uint8_t>(byte);
+    }
+    again = storage::PieceKey(again, index);
+  }
+  CHECK(again == stored);
 }
 
 }  // namespace
