@@ -58,6 +58,9 @@ add_floor(
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
+if(TARGET cli_headers)
+  target_include_directories(cli_headers INTERFACE ${LIBPQ_INCLUDE})
+endif()
 
 # bench/ depends on the cli library, so the `isochron bench` command is linked here instead.
 add_executable(isochron main.cc commands/bench_command.cc)
