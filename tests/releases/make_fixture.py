@@ -27,6 +27,13 @@ QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT count(*) FROM isochron.shards WHERE tables::text LIKE '%spread%'",
     "SELECT DISTINCT tables, replicas, leader_zone, bytes_max FROM isochron.placements "
     "WHERE tables = 'spread'",
+    *(f"SELECT * FROM shop.{name} ORDER BY 1" for name in ("items", "orders", "sold", "totals")),
+    """SELECT id FROM shop.items WHERE doc @> '{"a": [1]}'""",
+    "SELECT id FROM shop.items WHERE grid @> '{3}'",
+    "SELECT id FROM shop.items WHERE lower(name) = 'kettle' AND price > 2",
+    "SELECT md5(body), md5(lo_get(4242)) FROM shop.large",
+    "SELECT enum_range(NULL::shop.mood), obj_description('shop.items'::regclass)",
+    "SELECT datname FROM pg_database ORDER BY 1",
 ]
 
 
@@ -39,8 +46,9 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
         else:
             nodes[0].start("--replicas", "1")
         until("the node answers", nodes[0].answers)
-        for statement in (HERE / "contents.sql").read_text().split(";\n"):
-            nodes[0].sql(statement)
+        for script in ("contents.sql", "objects.sql"):
+            for statement in (HERE / script).read_text().split(";\n"):
+                nodes[0].sql(statement)
         # A restart moves the rows into LevelDB's tables. Later writes are only in the logs.
         nodes[0].stop()
         nodes[0].start()

@@ -16,6 +16,7 @@ from node_process import Node, until
 
 ISOCHRON = sys.argv.pop(1)
 ARCHIVES = sorted(Path(__file__).parent.glob("*.tar.xz"))
+BEFORE_OBJECTS = ("0e8add7.tar.xz", "83c5f3a.tar.xz")  # These releases cannot run objects.sql.
 
 
 class Releases(unittest.TestCase):
@@ -37,6 +38,20 @@ class Releases(unittest.TestCase):
         node.sql("INSERT INTO counted (note) VALUES ('c'); INSERT INTO altered (id) VALUES (3)")
         node.sql("ALTER TABLE spread ADD COLUMN fresh int DEFAULT 1")
 
+    def check_objects(self, node):
+        key = "mood, doc, during, host, bits, clock, grid"
+        for insert, error in (("items (price) VALUES (0)", "domain"),
+                              ("items (name, price) VALUES ('KETTLE', 3)", "items_lower_idx"),
+                              (f"items ({key}) SELECT {key} FROM shop.items", "items_mood_doc"),
+                              ("orders (item) VALUES (1)", "foreign key"),
+                              ("orders (place) VALUES (1)", "orders_place_key")):
+            with self.assertRaisesRegex(RuntimeError, error):
+                node.sql(f"INSERT INTO shop.{insert}")
+        self.assertEqual(["t|2.00"], node.sql(
+            "INSERT INTO shop.items DEFAULT VALUES RETURNING id > 110, twice"))
+        self.assertEqual(["110"], node.sql(
+            "DELETE FROM shop.items WHERE id = 100; SELECT item FROM shop.orders"))
+
     def check(self, size, ending):
         self.assertTrue(ARCHIVES)
         for path in ARCHIVES:
@@ -51,6 +66,8 @@ class Releases(unittest.TestCase):
             for query, rows in json.loads(Path(scratch, name, "answers.json").read_text()).items():
                 self.assertEqual(rows, nodes[-1].sql(query), f"{path.name}: {query}")
             self.check_writes(nodes[0])
+            if path.name not in BEFORE_OBJECTS:
+                self.check_objects(nodes[0])
             # The data opens again after this build has written to it, and the password works.
             nodes[0].stop()
             nodes[0].start("--allow", "local password")
