@@ -35,11 +35,10 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
     set_tests_properties(
       sanitizer.same_in_every_build
       PROPERTIES LABELS "sanitizer;long" TIMEOUT 2400)
-    # Four of the bugs; scripts/planted without arguments plants them all.
-    add_test(
-      NAME planted.slice
-      COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only
-              latest-not-held,replies-not-judged,acknowledged-before-sync,address-as-a-key)
+    # A few of the bugs; scripts/planted without arguments plants them all.
+    string(JOIN , bugs latest-not-held replies-not-judged acknowledged-before-sync address-as-a-key
+           forgotten-means-aborted merge-join-matches-nulls)
+    add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only ${bugs})
     set_tests_properties(
       planted.slice
       PROPERTIES LABELS "planted;long" TIMEOUT 1200 RUN_SERIAL TRUE)
