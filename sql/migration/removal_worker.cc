@@ -29,7 +29,11 @@ constexpr int kFailuresMax = 100;
 // All workers share this claim. Other claims are odd.
 constexpr uint64_t kRemovalClaim = 2;
 
+// Returns NOT_FOUND if the first key is gone, so that workers do not repeat each other's deletions.
 Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<txn::Key>* keys) {
+  CO_ASSIGN_OR_RETURN(const txn::Values first,
+                      co_await transaction->Get({keys->front()}, txn::LockMode::kExclusive));
+  if (!first.front()) co_return absl::NotFoundError("another worker was faster");
   for (const txn::Key& key : *keys) CO_RETURN_IF_ERROR(transaction->Delete(key));
   co_return absl::OkStatus();
 }
@@ -49,7 +53,10 @@ Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const
     const txn::Gateway::Body remove = [&keys](txn::Transaction* transaction) {
       return DeleteAll(transaction, &keys);
     };
-    if (!keys.empty()) CO_RETURN_IF_ERROR((co_await gateway->Run(remove)).status());
+    absl::Status removed;
+    if (!keys.empty()) removed = (co_await gateway->Run(remove)).status();
+    if (absl::IsNotFound(removed)) continue;
+    CO_RETURN_IF_ERROR(removed);
     if (!page.rest) co_return absl::OkStatus();
     query.range = *page.rest;
   }
