@@ -9,6 +9,7 @@
 #include "runtime/sleep.h"
 #include "simulation/drawn_options.h"
 #include "sql/types/error.h"
+#include "txn/gateway/lock_ledger.h"
 
 namespace simulation {
 
@@ -78,6 +79,9 @@ void ServerCluster::DrawOptions(Master master) {
     node_options_.gateway.part_bytes = OneOf<size_t>(&random, {100, 400, 4000});
     node_options_.gateway.lock_bytes_max = OneOf<size_t>(&random, {16 << 10, 1 << 20});
   }
+  // So must the prepare of a staged commit, which lists the locked ranges.
+  node_options_.gateway.lock_bytes_max =
+      std::min(node_options_.gateway.lock_bytes_max, window / 4 * txn::kEscalationFactor);
   // A fixed secret is enough in simulation.
   node_options_.front.clients.secret = std::string(32, 's');
   // The interval between the shard master's rounds.

@@ -28,6 +28,7 @@
 // its node is cut off for longer than its lease.
 #include <functional>
 #include <optional>
+#include <type_traits>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -82,6 +83,10 @@ std::vector<Aim> AimsAtCommits(Universe* universe, const std::vector<const char*
            .lasts = 8s}};
 }
 
+template <typename Workload>
+constexpr bool kChangesSchema = std::is_same_v<Workload, workload::SqlSchema> ||
+                                std::is_same_v<Workload, workload::SqlMigrations>;
+
 // Takes a running workload, such as SqlBank or SqlSchema, through faults, healing and the final
 // checks.
 template <typename Workload>
@@ -96,6 +101,8 @@ void Live(
   cluster->DemandEnd("a client waits for an answer long after all has healed");
   cluster->Begin(workload->Close());
   cluster->DemandEnd("what was written cannot be read");
+  // The cluster cannot rest while it still removes the entries of dropped indexes.
+  if (kChangesSchema<Workload>) DemandNoLeftovers(universe);
   cluster->DemandRest();
 }
 
@@ -293,7 +300,6 @@ void RunSqlMigrateScenario(Universe* universe) {
   universe->RunFor(kChaos);
   steering.Stop();
   Live(universe, &cluster, &migrations);
-  DemandNoLeftovers(universe);
   universe->Note(migrations.figures().writes);
   universe->Note(migrations.figures().changes);
 }
