@@ -117,7 +117,10 @@ class StagingTest : public testing::Test {
     return Do(Prepare{
         .id = id_, .age = {}, .coordinator = GroupId(9), .locks = {{"c", "e"}}, .parts = parts});
   }
-  bool HasParts() { return !shard_.NewView().ScanState({"s", "y"}, 1)->empty(); }
+  bool HasParts() {
+    const auto entries = shard_.NewView().ScanState({"s", "y"}, 2);
+    return std::ranges::any_of(*entries, [](const auto& one) { return one.key != kPartsFenceKey; });
+  }
 
   ShardReplica shard_{1, {.range = {"b", "x"}, .generation = 1}};
   const TransactionId id_ = IdOf(1);
@@ -160,6 +163,35 @@ TEST_F(StagingTest, AMissingPartAbortsAndTheOthersAreDropped) {
   for (int i = 0; i < 2; ++i) Do(Unstage{id_});
   EXPECT_FALSE(HasParts());
   EXPECT_EQ(shard_.Read("c", now_), "-");
+}
+
+TEST(DeletedParts, AreNotReadWhenTheStateIsRestored) {
+  constexpr uint64_t kParts = 100;
+  storage::StoreRig rig(1);
+  rig.options().block_cache_bytes = 1;
+  ASSERT_TRUE(rig.Open().ok());
+  StagingArea area;
+  storage::ApplyBatch deletions = rig.NewBatch();
+  for (uint64_t i = 0; i < kParts; ++i) {
+    storage::View view = rig.NewView();
+    ASSERT_TRUE(area.Add(IdOf(1), i, std::string(40'000, 'p'), "a", &view).ok());
+    storage::ApplyBatch batch = rig.NewBatch();
+    area.Checkpoint(ShardReplica::kGroup, &batch);
+    ASSERT_TRUE(rig.Write(std::move(batch)).ok());
+    area.Written();
+    deletions.DeleteState(ShardReplica::kGroup, PartKey(IdOf(1), i));
+  }
+  const auto reads_after = [&](storage::ApplyBatch batch) {
+    EXPECT_TRUE(rig.Write(std::move(batch)).ok());
+    storage::View view = rig.NewView();
+    const uint64_t before = rig.disk().counts().operations;
+    EXPECT_TRUE(area.Restore(&view).ok());
+    return rig.disk().counts().operations - before;
+  };
+  EXPECT_LT(reads_after(std::move(deletions)), kParts / 4);
+  storage::ApplyBatch no_fence = rig.NewBatch();
+  no_fence.DeleteState(ShardReplica::kGroup, kPartsFenceKey);
+  EXPECT_GT(reads_after(std::move(no_fence)), kParts / 2);
 }
 
 TEST(RowsInPieces, AreCollectedWithTheirVersion) {

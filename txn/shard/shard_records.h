@@ -7,6 +7,7 @@
 //   p | id       a prepared transaction
 //   s | id       the summary of a transaction's staged parts
 //   w | id       the groups that an outcome still has to reach
+//   x            empty: the fence before the parts
 //   x | id | n   a staged part
 //
 // The decoders validate bytes from a disk or another node, and return DATA_LOSS if malformed.
@@ -25,6 +26,9 @@ namespace txn {
 
 inline constexpr absl::string_view kShardMetaKey = "m";
 inline constexpr absl::string_view kSplitLocksKey = "l";
+// LevelDB ends a scan only at a live key. Without this one, a scan of the records before it would
+// read through all the deleted parts that are not compacted yet.
+inline constexpr absl::string_view kPartsFenceKey = "x";
 std::string OutcomeKey(const TransactionId& id);
 std::string PreparedKey(const TransactionId& id);
 std::string WaitingKey(const TransactionId& id);

@@ -64,6 +64,7 @@ absl::StatusOr<std::optional<storage::StateEntry>> StagingArea::FindFrom(
 }
 
 void StagingArea::Checkpoint(GroupId group, storage::ApplyBatch* batch) const {
+  if (!added_.empty()) batch->PutState(group, kPartsFenceKey, "");
   for (const auto& [key, part] : added_) batch->PutState(group, key, part);
   for (const Key& key : taken_) batch->DeleteState(group, key);
   for (const KeyRange& keys : emptied_) batch->MarkDead(storage::StoredState(group, keys));

@@ -13,8 +13,8 @@
 namespace txn {
 
 absl::StatusOr<std::vector<KeyRange>> FindVacantState(storage::Salvage* store, GroupId group) {
-  const std::string kind = PartKey(TransactionId(), 0).substr(0, 1);
-  const KeyRange parts = storage::StoredState(group, storage::PrefixRange(kind));
+  // The fence itself carries no information, so it may be lost too.
+  const KeyRange parts = storage::StoredState(group, storage::PrefixRange(kPartsFenceKey));
   std::vector<KeyRange> vacant = {parts};
   const auto cut_out = [&](const std::string& stored, absl::string_view value) -> absl::Status {
     ASSIGN_OR_RETURN(const Key key, storage::KeyOfStateKey(stored));
