@@ -109,6 +109,9 @@ void Group::Saved(SaveId save, const Moment& moment) {
 
 void Group::Drive(const Moment& moment) {
   if (ended_) return;
+  if (serving_ && replica_.role() == Role::kAbdicating) {
+    replica_.ShortenGuard(machine_->GuardNeeded(), moment);
+  }
   HandOut(replica_.TakeReady(moment));
   for (int i = 0; i < kTicksMax && replica_.wake() <= moment.monotonic; ++i) {
     replica_.Tick(moment);

@@ -139,6 +139,8 @@ class Group final : private Applier::Listener {
   // Promises that no other ballot assigns a timestamp at or below `timestamp`, which must be before
   // lease_end(). It does not restrict the current leader.
   absl::Status Guard(Timestamp timestamp);
+  // Tells a waiting hand-over that StateMachine::GuardNeeded() may have fallen.
+  void GuardEnded();
   // The end of the leader's lease; Min() on other replicas.
   Timestamp lease_end() const { return replica_.lease_end(); }
   // The highest timestamp that was assigned or promised, at the leader.

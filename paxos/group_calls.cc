@@ -272,6 +272,10 @@ absl::Status Group::Guard(Timestamp timestamp) {
   return ToPromiseError(replica_.Guard(timestamp, home_.Now()));
 }
 
+void Group::GuardEnded() {
+  if (!ended_ && replica_.role() == Role::kAbdicating) Changed();
+}
+
 absl::Status Group::ToPromiseError(const absl::Status& promised) const {
   if (promised.ok()) return promised;
   const absl::Status judged = Judge(promised);

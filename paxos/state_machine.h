@@ -121,6 +121,8 @@ class StateMachine {
   // The replica no longer leads under `ballot`. Its lease may have ended before this call.
   virtual void LeadershipLost(Ballot ballot) = 0;
 
+  // Returns the highest timestamp that still needs Group::Guard(). A hand-over waits for no more.
+  virtual Timestamp GuardNeeded() const { return Timestamp::Max(); }
   // Returns the leader's unlogged state for its successor, a few megabytes at most. Called at the
   // end of a hand-over, when the replica has stopped serving, before LeadershipLost().
   virtual std::string Bequeath() { return {}; }

@@ -363,6 +363,14 @@ absl::Status Replica::Guard(Timestamp timestamp, const Moment& moment) {
   return absl::OkStatus();
 }
 
+void Replica::ShortenGuard(Timestamp needed, const Moment& moment) {
+  // An expired guard still binds a successor whose clock is wrong (PX-CEILING).
+  const Timestamp end = std::max(needed, moment.now.earliest);
+  if (!leadership_ || end >= leadership_->guarded) return;
+  leadership_->guarded = end;
+  wake_ = MonotonicTime::Min();
+}
+
 // --- Membership ---
 
 bool Replica::MayDismiss() const {

@@ -31,6 +31,7 @@ std::vector<const char*> TransactionWaits() {
   return {"txn.wait.locks",
           "txn.wait.locked_rows",
           "txn.wait.commit_reply",
+          "txn.wait.commit_request",
           "txn.wait.guards",
           "txn.wait.commit_entry",
           "txn.wait.prepare_entry",
@@ -57,7 +58,7 @@ void MakeDense(TransactionNodeOptions* node) {
   node->clients = node->of_host.nodes.size() > 3 ? 1 : 2;
   node->client.rest = 20ms;
   node->client.timing.long_pause = 200ms;
-  // A hand-over or split waits for the read guards, which would fill most of a short run.
+  // A split's child waits for the read guards, which would fill most of a short run.
   node->shards.participant.guard_length = 150ms;
   if (!node->reshaping) return;
   node->reshaping->steered = true;
@@ -109,8 +110,6 @@ void RunReshape(Universe* universe) {
   const auto adjust = [](TransactionNodeOptions* node) {
     MakeDense(node);
     node->client.timing.read_max = kPromptRead;
-    // A hand-over drops the reports that came before the commit request, which then waits so long.
-    node->shards.coordinator.reports_max = 200ms;
   };
   TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/true, adjust));
   // A wide interval stretches commit wait, so that a whole change fits into it.

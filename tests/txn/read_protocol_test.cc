@@ -34,6 +34,45 @@ TEST_F(Protocol, AGuardHoldsAcrossAChangeOfTheLeader) {
   }
 }
 
+TEST_F(Protocol, AHandOverDoesNotWaitForTheGuardOfAnEndedTransaction) {
+  Caller reader = calls.Begin();
+  ASSERT_TRUE(calls.LockKey(&reader, 1, "a").ok());
+  ASSERT_TRUE(calls.LockKey(&reader, 2, "k", LockMode::kShared).ok());
+  ASSERT_TRUE(calls.Prepare(reader, 2, 1, {}).ok());
+  const Timestamp committed = Now() + 100ms;
+  calls.Release(reader, 2, committed);
+  HandOver(2);
+  EXPECT_GT(Now(), committed);
+  EXPECT_LT(Now(), committed + 100ms);
+}
+
+// The outcome arrives during the hand-over, when the leader cannot log it any more.
+TEST_F(Protocol, AHandOverWaitsForAPreparedReaderOnlyUntilItsOutcomeIsKnown) {
+  Caller caller = BeginInBothGroups();
+  ASSERT_TRUE(calls.LockKey(&caller, 2, "l", LockMode::kShared).ok());
+  ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
+  calls.AwaitPrepared(caller, 2);
+  const Timestamp pinned = Now() + 100ms;
+  Row(cluster.AwaitLeader(1), 1, "b", pinned);
+  calls.BeginCommit(caller, 1, {Put("a", "1")}, {2});
+  HandOver(2);
+  EXPECT_LT(Now(), pinned + 100ms);
+  const Timestamp overwritten = MustCommit(2, {Put("l", "2")});
+  EXPECT_LT(calls.Conclude(caller, 1)->committed.value_or(Timestamp::Max()), overwritten);
+}
+
+TEST_F(Protocol, AnEarlyReportFollowsTheCoordinatorsHandOver) {
+  Caller caller = BeginInBothGroups();
+  ASSERT_TRUE(calls.LockKey(&caller, 3, "q", LockMode::kShared).ok());
+  ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
+  ASSERT_TRUE(calls.Prepare(caller, 3, 1, {}).ok());
+  cluster.RunFor(50ms);
+  HandOver(1);
+  const Timestamp asked = Now();
+  EXPECT_EQ(calls.Commit(caller, 1, {Put("a", "1")}, {2}, {3}).status(), absl::OkStatus());
+  EXPECT_LT(Now(), asked + 200ms);
+}
+
 // The reader's commit timestamp comes from a clock that is ahead of this group's leader.
 TEST_F(Protocol, ARowIsOverwrittenAboveItsReadersCommitTimestamp) {
   Caller caller = calls.Begin();

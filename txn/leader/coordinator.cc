@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/call_parts.h"
@@ -195,6 +196,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   begun->timed = request.timed();
   // A separate task runs the commit, so it continues if the gateway disconnects.
   scope_.Spawn(RunCommit(group, begun));
+  begun->changed.Raise();
   return begun;
 }
 
@@ -231,7 +233,18 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
     commit->refused = request.refused();
   }
   commit->changed.Raise();
+  if (!commit->asked) CO_RETURN_IF_ERROR(co_await AwaitRequest(commit));
   co_return reply;
+}
+
+Task<absl::Status> Coordinator::AwaitRequest(CommitmentPtr commit) const {
+  context_.world.experiments().Probe("txn.wait.commit_request");
+  const MonotonicTime end = runtime::Now() + context_.options.calls.attempt_max / 2;
+  while (!commit->asked && participant_.ballot() && runtime::Now() < end) {
+    CO_RETURN_IF_ERROR(co_await commit->changed.Wait(end));
+  }
+  if (commit->asked) co_return absl::OkStatus();
+  co_return Refuse(Refusal::Kind::kNotNow, "the commit request has not arrived");
 }
 
 Task<absl::StatusOr<proto::ConcludeReply>> Coordinator::Conclude(GroupPtr group,

@@ -175,7 +175,9 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
   if (!prepared.ok()) {
     // Notify prepared participants of a certain abort. Otherwise they will ask for the outcome.
     if (IsCertain(prepared)) {
-      co_await TellOfAbort(group, id, Translate(prepared).why, commit->writers);
+      const Outcome aborted = Outcome::Aborted(Translate(prepared).why);
+      participant_.SettleGuard(group, id, aborted);
+      co_await TellOfAbort(group, id, aborted.why, commit->writers);
     }
     co_return commit->Answer(GiveUp(*commit, prepared));
   }
@@ -187,6 +189,7 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
   if (outcome.committed) {
     // The logged prepares already determine the commit, so acknowledge before logging the outcome.
     commit->decided = true;
+    participant_.SettleGuard(group, id, outcome);
     scope_.Spawn(Acknowledge(commit, *outcome.committed));
     // If this write fails, the next leader computes the same outcome.
     co_return (co_await participant_.outcomes().Write(group, commit->ballot, {id, outcome}))

@@ -295,6 +295,7 @@ absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id
     return absl::OkStatus();
   }
   GiveUp(id, "its gateway ended the transaction");
+  group->GuardEnded();
   return absl::OkStatus();
 }
 

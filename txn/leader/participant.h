@@ -78,6 +78,9 @@ class Participant {
   // Returns the latest read guard of the committing transactions with locks in `range`. No other
   // transaction may write those keys at or below it (TX-READ-GUARD).
   runtime::Timestamp GuardedIn(const KeyRange& range) const;
+  // Shortens a transaction's read guard to its commit timestamp, or ends it after an abort. The
+  // outcome must be certain. It need not be logged, which is impossible during a hand-over.
+  void SettleGuard(const GroupPtr& group, const TransactionId& id, const Outcome& outcome);
   void RangeChanged(const ShardDescriptor& descriptor);
 
   // --- Requests from gateways and coordinators ---

@@ -126,6 +126,15 @@ Timestamp Participant::GuardedIn(const KeyRange& range) const {
   return latest;
 }
 
+void Participant::SettleGuard(const GroupPtr& group, const TransactionId& id,
+                              const Outcome& outcome) {
+  const auto open = open_.find(id);
+  if (open == open_.end()) return;
+  Timestamp& guard = open->second.guard;
+  guard = std::min(guard, outcome.committed.value_or(Timestamp::Min()));
+  group->GuardEnded();
+}
+
 void Participant::RangeChanged(const ShardDescriptor& descriptor) {
   ++key_changes_;
   if (!locks_.ballot()) return;

@@ -203,6 +203,7 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
     // If the prepare may have been logged, keep the locks until its result is known.
     if (locks_.ballot() == ballot && refusal.kind != Refusal::Kind::kUnknown) {
       GiveUp(id, refusal.why);
+      group->GuardEnded();
     }
   }
   if (awaited != nullptr && awaited->by_gateway) {
@@ -218,6 +219,8 @@ Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot b
                                                         txn::Prepare prepare, Timestamp at_least,
                                                         paxos::ProposalTimes* times) {
   CO_RETURN_IF_ERROR(group->CheckSpace());
+  // The proposal would wait for the hand-over, and the hand-over for this transaction's guard.
+  if (prepare.valid_through != Timestamp::Max()) CO_RETURN_IF_ERROR(CheckStays(group));
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
   context_.world.experiments().Probe("txn.wait.prepare_entry");
   outcomes_.FlushWithNextEntry();

@@ -40,7 +40,9 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
   for (const isochron::txn::ResolveRequest::One& one : request.outcomes()) {
     const TransactionId id = wire::Decode(one.id());
     CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
-    if (!known) resolves.push_back({id, wire::Decode(one.outcome())});
+    if (known) continue;
+    resolves.push_back({id, wire::Decode(one.outcome())});
+    participant_.SettleGuard(group, id, resolves.back().outcome);
   }
   co_return co_await participant_.outcomes().Write(std::move(group), participant_.ballot(),
                                                    std::move(resolves));

@@ -53,6 +53,9 @@ class Shard final : public ShardListener {
   void Prepared(const PreparedTransaction&) override {}
   void HasEnded(const Ended& ended) override;
   void HasInstalled(const TransactionId& id) override { participant_.HasInstalled(id); }
+  Timestamp GuardNeeded() const override {
+    return participant_.ballot() ? participant_.GuardedIn({}) : Timestamp::Max();
+  }
   std::string Bequeath() override { return participant_.Bequeath(); }
   void Inherit(const std::string& bequest) override {
     participant_.Inherit(bequest, machine_->descriptor());

@@ -73,6 +73,8 @@ class ShardListener {
   // Called after all earlier entries are applied. The lock table is rebuilt from prepared().
   virtual void LeadershipGained(paxos::Ballot ballot) = 0;
   virtual void LeadershipLost(paxos::Ballot ballot) = 0;
+  // TX-READ-GUARD: as in paxos::StateMachine.
+  virtual Timestamp GuardNeeded() const { return Timestamp::Max(); }
   // TX-BEQUEST: as in paxos::StateMachine. The first leader after a split inherits too.
   virtual std::string Bequeath() { return {}; }
   virtual void Inherit(const std::string& /*bequest*/) {}
@@ -157,6 +159,9 @@ class ShardMachine final : public paxos::StateMachine {
   void StateLost() override { store_ = nullptr; }
   void LeadershipGained(paxos::Ballot ballot) override;
   void LeadershipLost(paxos::Ballot ballot) override;
+  Timestamp GuardNeeded() const override {
+    return listener_ != nullptr ? listener_->GuardNeeded() : Timestamp::Max();
+  }
   std::string Bequeath() override { return listener_ != nullptr ? listener_->Bequeath() : ""; }
   void Inherit(const std::string& bequest) override;
 
