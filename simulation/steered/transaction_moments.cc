@@ -74,6 +74,7 @@ void MakeQuick(TransactionNodeOptions* node) {
   replica.renew_every = replica.stall_max = replica.candidacy_max = 150ms;
   node->of_host.truetime.poll_period = 100ms;
   node->gateway.attempt_max = node->shards.calls.attempt_max = 300ms;
+  node->of_host.host.call_timeout = 300ms;
   node->gateway.call_max = 2s;
   node->gateway.keep_alive_every = 200ms;
   node->shards.participant.silence_max = 1s;
