@@ -105,6 +105,16 @@ def check_query(walk, table, index):
         walk.expect(what, query, expected, ordered=bool(rest))
 
 
+def check_ends(walk, table, index):
+    """An index serves its own order and the reverse, but neither with the nulls moved."""
+    forward = [*index, SortKey(ID)]
+    for served in (forward, [key.reversed() for key in forward]):
+        for order in (served, [key._replace(nulls_first=not key.nulls_first) for key in served]):
+            query = f"SELECT id FROM t ORDER BY {order_text(order)} LIMIT 5"
+            expected = project(sort_rows(table.rows, order)[:5], [ID])
+            walk.expect("an access path", query, expected, ordered=True)
+
+
 def test(walk):
     table = Table(walk, "t", walk.sample(KEY_TYPES, 3), walk.sample([2, 6, 300], 3), nulls=0.1)
     plain, covering, unique, partial = (
@@ -120,6 +130,8 @@ def test(walk):
         "CREATE INDEX inverted ON t USING gin ((ARRAY[v, id % 100]))",
     ])
     for _ in phases(walk, table):
+        for index in (plain, covering, unique):
+            check_ends(walk, table, index)
         for index in 7 * [plain, covering, unique, partial, [SortKey(ID)]]:
             check_query(walk, table, index)
 
