@@ -42,6 +42,8 @@ class Leadership {
 
   const Ballot ballot;
   LeaseCount votes;
+  // The release that started this ballot's election, for members that have missed it.
+  std::optional<Released> released;
   // The highest timestamp assigned or promised, by this leader or any before it.
   Timestamp last_timestamp;
   // The highest timestamp passed to Replica::Guard(). Later leaders assign above it.

@@ -179,6 +179,7 @@ void Replica::WonPromises(const Moment& moment) {
     if (won.released) floor = std::max(floor, won.released->ceiling);
   }
   leadership_.emplace(won.ballot, won.votes, chosen_through(), floor);
+  leadership_->released = won.released;
   leadership_->progress_at = moment.monotonic;
   role_ = Role::kRecovering;
   // PX-ONE-VALUE: repropose every value that may already be chosen, and fill the gaps.

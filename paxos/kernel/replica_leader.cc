@@ -270,6 +270,9 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
   if (accepted.vote_expiry) {
     leader.votes.Count(
         from, options_.without.lease ? moment.now.latest + options_.lease : *accepted.vote_expiry);
+  } else if (accepted.count == 0 && leader.released && from != self()) {
+    // The member refused a renewal, so it may still hold its vote for the predecessor.
+    outbox_.Send(from, Release{.released = *leader.released, .successor = ReplicaId()});
   }
   const uint64_t end =
       std::min(accepted.first.value() + accepted.count, leader.unsent_from.value());
@@ -471,8 +474,9 @@ void Replica::FinishAbdication(const Moment& moment) {
   const Release release{.released = {leader.ballot, s_max},
                         .successor = *leader.successor,
                         .last_slot = chosen_through()};
+  // Learners hold votes too. One that stayed would become the ceiling of a later election.
   for (const Member& member : configuration().members()) {
-    if (member.replica != self() && member.voter) outbox_.Send(member.replica, release);
+    if (member.replica != self()) outbox_.Send(member.replica, release);
   }
   acceptor_.Handle(release);
   StepDown();

@@ -235,6 +235,26 @@ TEST(RepairTest, ALearnerJoinsCatchesUpAndBecomesAVoter) {
   EXPECT_EQ(cluster.group(leader)->replica().configuration().voters(), 4u);
 }
 
+// The end of an unreleased vote would be the learner's ceiling, and delay commits by up to a lease.
+TEST(RepairTest, AHandOverFreesTheVoteOfALearner) {
+  for (const bool misses_release : {false, true}) {
+    Cluster cluster(4);
+    cluster.CreateGroup(3);
+    const int leader = cluster.AwaitLeader();
+    ASSERT_TRUE(cluster.Await(leader, cluster.group(leader)->AddLearner(Node(4)))->ok());
+    ASSERT_TRUE(cluster.AwaitEqual({1, 2, 3, 4}));
+    const ReplicaId former = Self(cluster, leader);
+    const ReplicaId successor = Self(cluster, leader % 3 + 1);
+    if (misses_release) cluster.world(4).Crash();
+    ASSERT_TRUE(cluster.Await(leader, cluster.group(leader)->Abdicate(successor))->ok());
+    if (misses_release) cluster.world(4).Restart();
+    cluster.RunFor(misses_release ? 2200ms : 10ms);
+    const HardState& state = cluster.group(4)->replica().hard_state();
+    EXPECT_NE(state.vote.holder, former) << misses_release;
+    EXPECT_LT(state.ceiling, cluster.universe().true_time()) << misses_release;
+  }
+}
+
 // All members that the replica knows have left, and it does not know the new leader.
 TEST(RepairTest, AReplicaThatWasAwayWhileAllOthersWereReplacedCatchesUp) {
   Cluster cluster(5, 1, ShortLogs());
