@@ -1,10 +1,12 @@
-// TX-FAILOVER: requests to a silent leader continue as soon as its group has a new one.
+// Requests find the leader of a new group, and the successor of a silent leader (TX-FAILOVER).
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"
+#include "txn/calls/calls.h"
+#include "txn/calls/group_caller.h"
 
 namespace txn {
 namespace {
@@ -56,6 +58,33 @@ TEST(FailoverWalkTest, ARequestToASilentLeaderEndsSoonAfterTheElection) {
     if (late < 400ms) return "";
     return absl::StrCat("TX-FAILOVER: the request ended ", late / 1ms, " ms after the election");
   });
+}
+
+// Knows no group until it is refreshed, like a node that has not heard of a split.
+class OutdatedMap final : public ShardMap {
+ public:
+  std::optional<ShardLocation> Find(const Key&) const override { return known_; }
+  std::optional<ShardLocation> FindBelow(const Key&) const override { return known_; }
+  std::optional<ShardLocation> FindGroup(storage::GroupId) const override { return known_; }
+  runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t) override {
+    known_ = {.group = group, .range = {}, .nodes = {runtime::NodeId(1)}};
+    co_return absl::OkStatus();
+  }
+
+ private:
+  std::optional<ShardLocation> known_;
+};
+
+runtime::Task<absl::Status> CallThroughOutdatedMap(runtime::World* world) {
+  OutdatedMap map;
+  GroupCaller caller(world, &map, {});
+  const auto reply = co_await caller.Call(kRelease, storage::GroupId(1), {}, runtime::Now() + 1s);
+  co_return reply.status();
+}
+
+TEST(GroupCallerTest, LooksUpAGroupThatItsMapLacks) {
+  TransactionCluster cluster(1);
+  EXPECT_EQ(cluster.Await(4, CallThroughOutdatedMap(&cluster.world(4))), absl::OkStatus());
 }
 
 }  // namespace

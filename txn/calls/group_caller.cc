@@ -3,6 +3,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 
@@ -14,6 +16,9 @@ using runtime::Task;
 using storage::GroupId;
 
 namespace {
+
+// A refresh waits for every node, although the first answer usually suffices.
+constexpr Duration kLocateMax = std::chrono::milliseconds(200);
 
 std::string Name(GroupId group) { return absl::StrCat("group ", group.value()); }
 
@@ -82,9 +87,12 @@ absl::Status GroupCaller::Late(GroupId group, const Tries& tries) {
                                    " did not answer in time: ", std::string(tries.last.message())));
 }
 
-absl::Status GroupCaller::UnknownGroup(GroupId group) {
-  return Refuse(Refusal::Kind::kNotNow,
-                absl::StrCat("the location of ", Name(group), " is not known"));
+Task<absl::Status> GroupCaller::Locate(GroupId group, Duration left) {
+  world_.experiments().Probe("txn.group_not_in_map");
+  (co_await runtime::WithTimeout(std::min(left, kLocateMax), map_.Refresh(group, 0))).IgnoreError();
+  if (LeaderOf(group)) co_return absl::OkStatus();
+  co_return Refuse(Refusal::Kind::kNotNow,
+                   absl::StrCat("the location of ", Name(group), " is not known"));
 }
 
 }  // namespace txn

@@ -23,6 +23,7 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/executor.h"
+#include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "storage/ids.h"
 #include "txn/calls/calls.h"
@@ -45,7 +46,7 @@ class GroupCaller {
  public:
   enum class Repeat : uint8_t { kSafe, kOnce };
 
-  GroupCaller(runtime::World* world, const ShardMap* map, GroupCallerOptions options)
+  GroupCaller(runtime::World* world, ShardMap* map, GroupCallerOptions options)
       : world_(*world),
         map_(*map),
         options_(options),
@@ -86,13 +87,14 @@ class GroupCaller {
   runtime::Task<Next> Judge(storage::GroupId group, runtime::NodeId asked, absl::Status error,
                             MonotonicTime deadline, Repeat repeat, Tries* tries);
   static absl::Status Late(storage::GroupId group, const Tries& tries);
-  static absl::Status UnknownGroup(storage::GroupId group);
+  // Refreshes a map that lacks the group, such as the child of a recent split on other nodes.
+  runtime::Task<absl::Status> Locate(storage::GroupId group, runtime::Duration left);
   void Follow(storage::GroupId group, runtime::NodeId leader) { leaders_[group] = leader; }
   // Directs later calls to the member after `node`.
   void PassBy(storage::GroupId group, runtime::NodeId node);
 
   runtime::World& world_;
-  const ShardMap& map_;
+  ShardMap& map_;
   const GroupCallerOptions options_;
   std::map<storage::GroupId, runtime::NodeId> leaders_;  // Each group's last known leader.
   LeaderWatch watch_;
@@ -121,7 +123,10 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::Call(runtime::Method<Request, 
     const runtime::Duration left = deadline - runtime::Executor::Current().Now();
     if (left <= runtime::Duration(0)) co_return Late(group, tries);
     const std::optional<runtime::NodeId> node = LeaderOf(group);
-    if (!node) co_return UnknownGroup(group);
+    if (!node) {
+      CO_RETURN_IF_ERROR(co_await Locate(group, left));
+      continue;
+    }
     internal::LimitWait(&request, left);
     absl::StatusOr<Reply> reply = co_await watch_.Run(
         group, *node,

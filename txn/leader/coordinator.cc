@@ -51,6 +51,8 @@ void Coordinator::End() {
 void Coordinator::HasEnded(const Ended& ended, const ShardMachine& machine) {
   const auto waiting = machine.waiting().find(ended.id);
   if (waiting != machine.waiting().end()) sender_.Add(ended.id, ended.outcome, waiting->second);
+  const auto commit = commits_.find(ended.id);
+  if (commit != commits_.end() && !commit->second->asked) commit->second->changed.Raise();
 }
 
 void Coordinator::RunPeriodicWork(const GroupPtr& group) {
@@ -233,14 +235,14 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
     commit->refused = request.refused();
   }
   commit->changed.Raise();
-  if (!commit->asked) CO_RETURN_IF_ERROR(co_await AwaitRequest(commit));
+  if (!commit->asked) CO_RETURN_IF_ERROR(co_await AwaitRequest(id, commit));
   co_return reply;
 }
 
-Task<absl::Status> Coordinator::AwaitRequest(CommitmentPtr commit) const {
+Task<absl::Status> Coordinator::AwaitRequest(TransactionId id, CommitmentPtr commit) const {
   context_.world.experiments().Probe("txn.wait.commit_request");
   const MonotonicTime end = runtime::Now() + context_.options.calls.attempt_max / 2;
-  while (!commit->asked && participant_.ballot() && runtime::Now() < end) {
+  while (!commit->asked && participant_.IsOpen(id) && runtime::Now() < end) {
     CO_RETURN_IF_ERROR(co_await commit->changed.Wait(end));
   }
   if (commit->asked) co_return absl::OkStatus();

@@ -83,7 +83,7 @@ class Coordinator {
                                             isochron::txn::CommitRequest request);
   // Holds back the reply to a report that came before its commit request. If the lead moves first,
   // the request goes to the successor, and the refusal sends the report there too.
-  runtime::Task<absl::Status> AwaitRequest(CommitmentPtr commit) const;
+  runtime::Task<absl::Status> AwaitRequest(TransactionId id, CommitmentPtr commit) const;
   runtime::Task<absl::StatusOr<Outcome>> OutcomeFor(GroupPtr group, TransactionId id,
                                                     std::string give_up,
                                                     std::vector<storage::GroupId> participants);

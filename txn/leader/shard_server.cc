@@ -34,7 +34,7 @@ constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
 
 class ShardServer::Core {
  public:
-  Core(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
+  Core(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
        ShardServerOptions options)
       : options_(std::move(options)),
         world_(*world),
@@ -382,7 +382,7 @@ Task<void> ShardServer::Core::RunPeriodicWork() {
 
 // --- ShardServer ---
 
-ShardServer::ShardServer(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
+ShardServer::ShardServer(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
                          ShardServerOptions options)
     : core_(std::make_unique<Core>(world, truetime, map, std::move(options))) {}
 

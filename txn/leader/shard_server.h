@@ -44,7 +44,7 @@ class ShardMap;
 
 class ShardServer {
  public:
-  ShardServer(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
+  ShardServer(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
               ShardServerOptions options);
   // Requires that Close() has finished, or that the node has crashed.
   ~ShardServer();
