@@ -87,5 +87,24 @@ TEST(GroupCallerTest, LooksUpAGroupThatItsMapLacks) {
   EXPECT_EQ(cluster.Await(4, CallThroughOutdatedMap(&cluster.world(4))), absl::OkStatus());
 }
 
+runtime::Task<absl::Status> ReadKnowingOnly(int node, TransactionCluster* cluster) {
+  StaticShardMap map(
+      {{.group = storage::GroupId(1), .range = {}, .nodes = {cluster->world(node).node()}}});
+  Gateway gateway(&cluster->world(4), &cluster->program(4)->truetime(), &map, nullptr, {});
+  const absl::Status read = co_await Perform(&gateway, Operation::kSnapshotRead);
+  co_await gateway.Close();
+  co_return read;
+}
+
+// A follower's safe time advances only with the next renewal, up to a second later.
+TEST(ReplicaCallerTest, FindsALeaderThatItsMapLacks) {
+  TransactionCluster cluster(1);
+  for (int i = 0; i < 5; ++i) {
+    const runtime::MonotonicTime begin = cluster.universe().now();
+    EXPECT_EQ(cluster.Await(4, ReadKnowingOnly(cluster.FollowerOf(1), &cluster)), absl::OkStatus());
+    EXPECT_LT(cluster.universe().now() - begin, 400ms);
+  }
+}
+
 }  // namespace
 }  // namespace txn

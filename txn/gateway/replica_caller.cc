@@ -32,6 +32,8 @@ using runtime::Now;
 // A page of a program takes much longer than other reads. Hedging it as early would run most pages
 // on several replicas.
 constexpr int kProgramPatience = 10;
+// The first round may reach only followers. Their refusals after this wait name the leader.
+constexpr Duration kFirstWaitMax = std::chrono::milliseconds(250);
 
 // Whether the leader is installing a large commit. Reads wait for that as long as it takes.
 bool MeetsInstall(const absl::Status& error) {
@@ -150,8 +152,11 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
                                                        bool all_wait) const {
   const std::optional<NodeId> leader =
       Leads(read.group) ? world_.node() : leaders_.LeaderOf(read.group);
+  // After a move, the map may lack the leader, which alone can make a recent time safe at once.
+  std::vector<NodeId> nodes = location.nodes;
+  if (leader && std::ranges::find(nodes, *leader) == nodes.end()) nodes.push_back(*leader);
   Candidates candidates = nearest_.Order({.group = read.group,
-                                          .nodes = location.nodes,
+                                          .nodes = std::move(nodes),
                                           .self = world_.node(),
                                           .leader = leader,
                                           .ago = truetime_.Now().latest - read.timestamp},
@@ -160,6 +165,7 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
     // After a failed round the leader may have changed or died, so followers get the full wait too.
     const bool waits = all_wait || candidate.node == leader;
     candidate.wait = waits ? options_.attempt_max : 2 * candidate.wait;
+    if (!all_wait) candidate.wait = std::min(candidate.wait, kFirstWaitMax);
   }
   return candidates;
 }
