@@ -159,7 +159,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   RETURN_IF_ERROR(participant_.EnterToCommit(group, attempt));
   CommitmentPtr& commit = commits_[attempt.id];
   if (commit == nullptr) commit = std::make_shared<Commitment>();
-  const CommitmentPtr begun = commit;
+  CommitmentPtr begun = commit;
   const auto refuse = [&](Refusal::Kind kind, absl::string_view why) {
     commits_.erase(attempt.id);
     return Refuse(kind, why);
