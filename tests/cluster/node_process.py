@@ -13,14 +13,25 @@ from typing import Callable, Sequence
 # The timeout in seconds. Only a hung cluster should reach it.
 LIMIT = 60
 
+# Below Linux's ephemeral ports, which any outgoing connection may take before a node listens.
+PORTS = range(12000, 18000)
+
 # Every node process that this program has launched.
 _launched: list[subprocess.Popen[str]] = []
 
 
 def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
+    """Returns a port that no other test takes while this program runs."""
+    for port in PORTS:
+        with socket.socket(socket.AF_UNIX) as claim, socket.socket() as probe:
+            try:
+                claim.bind(f"\0isochron-test-port-{port}")
+                probe.bind(("127.0.0.1", port))
+            except OSError:
+                continue
+            claim.detach()  # The name stays taken until the program exits.
+            return port
+    raise OSError(f"no port is free in {PORTS}")
 
 
 def until(what: str, condition: Callable[[], object], every: float = 0.1) -> None:
