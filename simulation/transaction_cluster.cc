@@ -20,8 +20,7 @@ using runtime::Duration;
 using runtime::NodeId;
 using runtime::Random;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using simulated::Universe;
 using storage::GroupId;
 
@@ -62,6 +61,7 @@ bool MayComeLater(const absl::Status& status) {
 std::vector<txn::Key> LifeKeys(const TransactionTruth& truth, NodeId node) {
   const workload::KeySpace space(static_cast<int>(truth.shards.size()));
   std::vector<txn::Key> keys;
+  keys.reserve(static_cast<size_t>(space.shards()));
   for (int shard = 0; shard < space.shards(); ++shard) {
     keys.push_back(space.At(shard, absl::StrCat("~life", node.value())));
   }
@@ -135,6 +135,7 @@ void TransactionCluster::AddGroups(int count) {
     std::vector<NodeId> members;
     const auto first = universe_.random().Uniform(0, static_cast<int64_t>(nodes_.size()) - 1);
     const size_t voters = universe_.random().Chance(0.5) ? 3 : nodes_.size();
+    members.reserve(voters);
     for (size_t j = 0; j < voters; ++j) {
       members.push_back(nodes_[(static_cast<size_t>(first) + j) % nodes_.size()]);
     }
@@ -291,6 +292,14 @@ Task<void> TransactionCluster::Conclude(TransactionNode* node) {
       if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
       outcome = co_await node->gateway().Conclude(doubt.id, doubt.coordinator);
     }
+    // A gateway with an old map may have sent the commit to a closed shard, which cannot answer.
+    // A shard with so recent a commit must not close, so the history has to show an abort.
+    const auto saw_it_close = [&](TransactionNode* one) {
+      return one->host() != nullptr && one->host()->IsOver(doubt.coordinator);
+    };
+    if (!outcome.ok() && !may_be_forgotten() && std::ranges::any_of(Programs(), saw_it_close)) {
+      outcome = txn::Outcome::Aborted("its shard had closed");
+    }
     if (outcome.ok()) {
       truth_.journal.Concluded(doubt, *outcome);
     } else if (!may_be_forgotten()) {
@@ -300,7 +309,7 @@ Task<void> TransactionCluster::Conclude(TransactionNode* node) {
   }
 }
 
-Task<void> TransactionCluster::ReadAll(TransactionNode* node) {
+Task<void> TransactionCluster::ReadAll(TransactionNode* node) const {
   workload::WorkloadClient client = node->NewClient();
   while (!(co_await truth_.workload->ReadAll(&client)).ok()) {
     if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;

@@ -85,7 +85,7 @@ class TransactionCluster {
                    runtime::Duration limit);
   runtime::Task<void> ProveAlive(TransactionNode* node);
   runtime::Task<void> Conclude(TransactionNode* node);
-  runtime::Task<void> ReadAll(TransactionNode* node);
+  runtime::Task<void> ReadAll(TransactionNode* node) const;
   void DemandEquality();
   // Whether all replicas are readable and each shard's replicas are at the same applied slot.
   bool AllReadable(AllContents* contents);
