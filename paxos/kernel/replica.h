@@ -163,7 +163,7 @@ class Replica {
   // Promises that no other ballot will assign a timestamp at or below `timestamp`. Returns
   // UNAVAILABLE if `timestamp` is outside the lease.
   absl::Status Guard(Timestamp timestamp, const Moment& moment);
-  // Takes back the part of those promises that lies above `needed` and in the future.
+  // Lowers the guarded timestamp to `needed`, but not below the present time.
   void ShortenGuard(Timestamp needed, const Moment& moment);
   // Proposes a configuration that differs by one member. Returns ABORTED if slots are still open or
   // the new majority lacks the log; the caller should retry soon.
