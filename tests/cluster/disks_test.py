@@ -64,7 +64,12 @@ def create_tables(node):
 
 
 def wait_for_log_cut(node):
-    until("a log cut", lambda: re.search(r"log_cuts_total [1-9]", get(node, "metrics")[1]))
+    """Waits until the log has dropped some rows. Its first cut may end before the first row."""
+
+    def log_bytes():
+        return float(re.search(r"(?m)^isochron_log_live_bytes (\S+)", get(node, "metrics")[1])[1])
+
+    until("a log without the first rows", lambda: log_bytes() < 20e6)
 
 
 def load(node, rows):
