@@ -79,7 +79,7 @@ void ServerCluster::DrawOptions(Master master) {
     node_options_.gateway.part_bytes = OneOf<size_t>(&random, {100, 400, 4000});
     node_options_.gateway.lock_bytes_max = OneOf<size_t>(&random, {16 << 10, 1 << 20});
   }
-  // So must the prepare of a staged commit, which lists the locked ranges.
+  // The prepare of a staged commit lists the locked ranges, and must fit into the Paxos window.
   node_options_.gateway.lock_bytes_max =
       std::min(node_options_.gateway.lock_bytes_max, window / 4 * txn::kEscalationFactor);
   // A fixed secret is enough in simulation.
