@@ -42,8 +42,10 @@ void Replica::TickElection(const Moment& moment) {
   }
   if (!MayStand(moment)) {
     stand_at_.reset();
-    // A non-voter without a leader may have been removed, so it asks the members.
-    if (!configuration().IsVoter(self()) && moment.monotonic >= ask_member_at_) {
+    // This replica may have been removed, or its group may have ended. A candidate would learn that
+    // from its canvass. A non-voter or a replica without state has to ask.
+    const bool must_ask = !installed_ || !configuration().IsVoter(self());
+    if (must_ask && moment.monotonic >= ask_member_at_) {
       ask_member_at_ = moment.monotonic + options_.renew_every;
       AskWhetherMember(configuration());
     }

@@ -4,15 +4,13 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "storage/range_snapshot.h"
 #include "tests/txn/shard_cluster.h"
 
 namespace txn::merging {
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""ns;
-using runtime::operator""us;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using Kind = CommandResult::Kind;
 
 constexpr GroupId kRight{2};
@@ -262,6 +260,23 @@ TEST(ShardMergeTest, ALostStoreIsRebuilt) {
 
 // --- The end of the right shard ---
 
+bool AwaitEndOfRight(ShardCluster& cluster, int node) {
+  return cluster.RunUntil([&] {
+    ShardNode* const program = cluster.program(node);
+    return program != nullptr && program->host() != nullptr && program->host()->IsOver(kRight) &&
+           program->host()->FindGroup(kRight) == nullptr;
+  });
+}
+
+// Closes the right shard, and waits until every node but `away` has removed its replica.
+void CloseRightWithout(ShardCluster& cluster, int away) {
+  cluster.Do(Trim{cluster.universe().true_time()}, Timestamp::Min(), kRight);
+  cluster.BeginRaw(cluster.AwaitLeader(kRight), EncodeCommand(Close()), kRight);
+  for (const int node : kBothOn) {
+    if (node != away) EXPECT_TRUE(AwaitEndOfRight(cluster, node)) << node;
+  }
+}
+
 TEST(ShardMergeTest, TheEmptiedShardClosesOnceItsOutcomesAreForgotten) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);
@@ -272,19 +287,35 @@ TEST(ShardMergeTest, TheEmptiedShardClosesOnceItsOutcomesAreForgotten) {
   ExpectOne(cluster);
   const int away = cluster.AwaitLeader(kRight) % 3 + 1;
   cluster.world(away).Crash();
-  cluster.Do(Trim{cluster.universe().true_time()}, Timestamp::Min(), kRight);
-  cluster.BeginRaw(cluster.AwaitLeader(kRight), EncodeCommand(Close()), kRight);
-  const auto has_ended = [&](int node) {
-    ShardNode* const program = cluster.program(node);
-    return program != nullptr && program->host() != nullptr && program->host()->IsOver(kRight) &&
-           program->host()->FindGroup(kRight) == nullptr;
-  };
-  for (const int node : kBothOn) {
-    if (node != away) EXPECT_TRUE(cluster.RunUntil([&] { return has_ended(node); })) << node;
-  }
+  CloseRightWithout(cluster, away);
   // The replica that missed the Close learns of it after its restart.
   cluster.world(away).Restart();
-  EXPECT_TRUE(cluster.RunUntil([&] { return has_ended(away); }));
+  EXPECT_TRUE(AwaitEndOfRight(cluster, away));
+  ExpectSameOf(cluster, kShardGroup);
+}
+
+runtime::Task<absl::Status> BeginSnapshotOfRight(storage::Store* store) {
+  const KeyRange range{"m", "z"};
+  const auto installer = co_await storage::SnapshotInstaller::Begin(store, kRight, range, 1);
+  if (!installer.ok()) co_return installer.status();
+  co_return co_await store->SyncApplied();
+}
+
+// No member can send this voter a snapshot, and the left replica's merge waits for it.
+TEST(ShardMergeTest, AVoterWithoutStateLearnsThatItsShardHasClosed) {
+  ShardCluster cluster(1);
+  MakeNeighbours(cluster);
+  const Merging merging = OfferKeys(cluster);
+  ASSERT_TRUE(cluster.AwaitApplied(kBothOn, kRight));
+  const int away = cluster.AwaitLeader() % 3 + 1;
+  // The node crashes just after it has begun to install a snapshot of the right shard.
+  storage::Store* const store = cluster.program(away)->host()->store();
+  ASSERT_TRUE(cluster.Await(away, BeginSnapshotOfRight(store))->ok());
+  cluster.world(away).Crash();
+  TellRight(cluster, merging, Outcome::Committed(MergeKeys(cluster, merging)));
+  CloseRightWithout(cluster, away);
+  cluster.world(away).Restart();
+  ASSERT_TRUE(AwaitEndOfRight(cluster, away));
   ExpectSameOf(cluster, kShardGroup);
 }
 
