@@ -3,8 +3,7 @@
 namespace simulation {
 
 using runtime::Duration;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   paxos::HostOptions host;

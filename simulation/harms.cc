@@ -11,8 +11,7 @@ using runtime::NodeId;
 using runtime::Random;
 using simulated::NodeWorld;
 using simulated::Universe;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 void Nothing() {}
 

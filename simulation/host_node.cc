@@ -11,7 +11,7 @@
 namespace simulation {
 namespace {
 
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 // The delay before a failed step is retried.
 constexpr runtime::Duration kPause = 200ms;

@@ -32,8 +32,7 @@ namespace {
 using runtime::NodeId;
 using runtime::Task;
 using storage::GroupId;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr NodeId kDamagedNode(1);
 constexpr GroupId kReplicatedGroup(2);  // Its rows lie between those of the lone groups 1 and 3.

@@ -28,7 +28,7 @@ using runtime::Duration;
 using runtime::NodeId;
 using runtime::Timestamp;
 using simulated::NodeWorld;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr NodeId kUnharmedNode(1);
 

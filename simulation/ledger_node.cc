@@ -19,8 +19,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::NodeId;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr char kAppend[] = "/isochron.simulation.Ledger/Append";
 constexpr char kIdle[] = "/isochron.simulation.Ledger/Idle";

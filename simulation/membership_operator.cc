@@ -17,7 +17,7 @@ namespace {
 
 using paxos::Member;
 using runtime::NodeId;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 // Parses a list like "1:3:v 2:4:l" (replica:node:voter or learner).
 std::vector<Member> ParseMembers(const std::string& text) {

@@ -20,8 +20,7 @@ namespace {
 using runtime::Duration;
 using runtime::NodeId;
 using runtime::Random;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using simulated::NodeWorld;
 using simulated::Universe;
 using storage::GroupId;

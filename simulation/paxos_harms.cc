@@ -10,8 +10,7 @@ namespace simulation {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using simulated::NodeWorld;
 using simulated::Universe;
 

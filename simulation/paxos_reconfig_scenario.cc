@@ -13,7 +13,7 @@
 namespace simulation {
 namespace {
 
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr runtime::Duration kChangingChaos = 25s;
 

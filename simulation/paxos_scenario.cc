@@ -16,7 +16,7 @@
 namespace simulation {
 namespace {
 
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr runtime::Duration kChaos = 20s;
 

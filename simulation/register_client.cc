@@ -14,8 +14,7 @@ namespace {
 using runtime::Duration;
 using runtime::MonotonicTime;
 using runtime::NodeId;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using storage::GroupId;
 using workload::RegisterAction;
 

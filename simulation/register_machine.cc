@@ -16,8 +16,7 @@ namespace simulation {
 namespace {
 
 using runtime::Timestamp;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using storage::Slot;
 
 constexpr char kCommands[] = "commands";

@@ -19,8 +19,7 @@ namespace {
 
 using paxos::Retry;
 using runtime::Timestamp;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr runtime::Duration kChangeTimeout = 4s;
 

@@ -17,7 +17,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::NodeId;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr Duration kChaos = 20s;
 // Allows for a restart, the longest call deadline, and the network's reconnection delay.

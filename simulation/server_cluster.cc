@@ -17,8 +17,7 @@ using runtime::Duration;
 using runtime::NodeId;
 using runtime::Random;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 namespace {
 

@@ -17,7 +17,7 @@
 namespace simulation {
 
 using runtime::Task;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 namespace {
 

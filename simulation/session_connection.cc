@@ -20,8 +20,7 @@ namespace simulation {
 
 using runtime::Duration;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using workload::SqlResult;
 
 namespace {

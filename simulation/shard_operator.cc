@@ -14,8 +14,7 @@ namespace simulation {
 using runtime::NodeId;
 using runtime::Random;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using storage::GroupId;
 using Group = std::shared_ptr<paxos::Group>;
 

@@ -10,8 +10,7 @@
 namespace simulation {
 namespace {
 
-using runtime::operator""us;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 // The mean one-way delay to the time daemon.
 constexpr runtime::Duration kWay = 30us;

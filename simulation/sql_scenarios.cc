@@ -56,7 +56,7 @@ namespace simulation {
 
 using runtime::Duration;
 using runtime::Random;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using simulated::Universe;
 
 namespace {

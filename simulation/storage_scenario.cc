@@ -14,8 +14,7 @@
 namespace simulation {
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr runtime::Duration kUnrest = 6s;
 constexpr int kTrials = 8;

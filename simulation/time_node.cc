@@ -13,7 +13,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::NodeId;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr char kGreet[] = "/isochron.simulation.TimeNode/Greet";
 

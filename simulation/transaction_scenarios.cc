@@ -27,7 +27,7 @@
 namespace simulation {
 namespace {
 
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 using Sizes = TransactionClusterOptions::Sizes;
 

@@ -27,8 +27,7 @@ using runtime::Duration;
 using runtime::NodeId;
 using simulated::NodeWorld;
 using truetime::ClockState;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 // The injected error far exceeds all error bounds combined, slow readings and a round's duration.
 constexpr Duration kClockLieMin = 300ms;

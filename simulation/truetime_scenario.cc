@@ -15,7 +15,7 @@ namespace simulation {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr Duration kChaos = 60s;
 // True time must pass the bounds reported under a clock stepped by up to 5 s. Then the daemon must

@@ -16,7 +16,7 @@
 namespace storage {
 namespace {
 
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 constexpr runtime::Duration kRetryDelay = 500ms;
 // The bytes relocated per batch: few, to keep commits fast, unless the files are far too large.

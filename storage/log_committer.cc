@@ -17,8 +17,7 @@
 namespace storage {
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 // The initial and maximum delay before retrying a failed disk.
 constexpr runtime::Duration kBackoffMin = 50ms;

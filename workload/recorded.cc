@@ -13,8 +13,7 @@ namespace workload {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr int kAttemptsMax = 6;
 constexpr Duration kPauseBetweenAttempts = 10ms;

@@ -20,9 +20,7 @@ namespace workload {
 using runtime::Duration;
 using runtime::MonotonicTime;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""us;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 namespace {
 

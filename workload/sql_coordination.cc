@@ -12,7 +12,7 @@
 namespace workload {
 
 using runtime::Task;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 namespace {
 

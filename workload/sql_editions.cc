@@ -11,8 +11,7 @@
 namespace workload {
 
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 SqlEditions::SqlEditions(runtime::Random random, SqlConnector* connector,
                          std::function<void()> changed)

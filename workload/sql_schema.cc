@@ -19,7 +19,7 @@ namespace workload {
 
 using runtime::Duration;
 using runtime::Task;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 namespace {
 

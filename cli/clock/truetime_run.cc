@@ -29,8 +29,7 @@ namespace cli {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr Duration kRedraw = 100ms;
 // This polling period makes epsilon's sawtooth easy to watch.

@@ -14,7 +14,7 @@ namespace cli {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 // A timeout longer than any valid wait, so that a stuck clock causes an error instead of a hang.
 constexpr Duration kMargin = 10s;

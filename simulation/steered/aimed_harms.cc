@@ -14,8 +14,7 @@ namespace simulation {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""ms;
-using runtime::operator""us;
+using namespace std::chrono_literals;
 using simulated::NodeWorld;
 using simulated::Universe;
 using Undo = std::function<void()>;

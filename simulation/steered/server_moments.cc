@@ -22,8 +22,7 @@ namespace simulation {
 
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using simulated::NodeWorld;
 using simulated::Universe;
 

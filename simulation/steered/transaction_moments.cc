@@ -18,9 +18,7 @@ namespace simulation {
 namespace {
 
 using runtime::Duration;
-using runtime::operator""ms;
-using runtime::operator""s;
-using runtime::operator""us;
+using namespace std::chrono_literals;
 using simulated::Universe;
 
 // Below the timeouts of calls, inquiries and leases, so a read that waits one out is a violation.

@@ -18,7 +18,7 @@ namespace sql {
 
 using runtime::Duration;
 using runtime::Task;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 namespace {
 

@@ -11,8 +11,7 @@ namespace paxos {
 namespace {
 
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 struct Written {
   // The last acknowledged value of each register.

@@ -12,9 +12,7 @@ namespace paxos {
 
 using runtime::NodeId;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""ns;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 namespace {
 

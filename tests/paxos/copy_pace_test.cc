@@ -6,7 +6,7 @@ namespace paxos {
 namespace {
 
 using runtime::MonotonicTime;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 constexpr size_t kMegabyte = 1'000'000;
 

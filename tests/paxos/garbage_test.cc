@@ -9,7 +9,7 @@
 namespace paxos {
 namespace {
 
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr int kRows = 80;
 

@@ -14,8 +14,7 @@ namespace {
 using runtime::Duration;
 using runtime::NodeId;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using testing::IsEmpty;
 using testing::SizeIs;
 

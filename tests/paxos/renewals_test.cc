@@ -11,8 +11,7 @@ namespace paxos {
 namespace {
 
 using runtime::NodeId;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr uint64_t kGroups = 100;
 

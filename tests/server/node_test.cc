@@ -21,7 +21,7 @@ namespace wire = ::isochron::server;
 using runtime::Duration;
 using runtime::NodeId;
 using runtime::Task;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using simulated::Universe;
 using testing::ElementsAre;
 using testing::IsEmpty;

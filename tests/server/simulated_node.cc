@@ -13,8 +13,7 @@ namespace server {
 
 using runtime::NodeId;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 SimulatedNode::SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards)
     : universe_(*universe), world_(*world), shards_(shards), scope_(world->loop(0)) {

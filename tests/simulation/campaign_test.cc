@@ -18,8 +18,7 @@ namespace simulation {
 namespace {
 
 using ::testing::HasSubstr;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 void FailAtSeedThree(simulated::Universe* universe) {
   universe->RunFor(1s);

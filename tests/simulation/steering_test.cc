@@ -12,8 +12,7 @@ namespace simulation {
 
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 void ProbeAtSeedFive(simulated::Universe* universe) {
   if (universe->seed() == 5) universe->experiments().Probe("rare");

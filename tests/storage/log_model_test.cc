@@ -21,9 +21,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::Random;
-using runtime::operator""us;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 // Each write also stores its number in this group, which identifies the recovered prefix.
 constexpr GroupId kCounter{1'000'000};

@@ -12,7 +12,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::Task;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr storage::GroupId kGroup{1};
 

@@ -14,8 +14,7 @@ namespace {
 
 using runtime::Duration;
 using runtime::Timestamp;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using ::testing::HasSubstr;
 
 // TX-READ-GUARD: the next leader writes above any timestamp at which the reader can commit.

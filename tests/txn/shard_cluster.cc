@@ -17,9 +17,7 @@ namespace txn {
 
 using runtime::NodeId;
 using runtime::Task;
-using runtime::operator""ms;
-using runtime::operator""ns;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 namespace {
 

@@ -9,9 +9,7 @@
 namespace txn {
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""ns;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using Kind = CommandResult::Kind;

@@ -8,7 +8,7 @@ namespace txn {
 namespace {
 
 using Kind = CommandResult::Kind;
-using runtime::operator""ns;
+using namespace std::chrono_literals;
 
 constexpr int kKeys = 12;
 constexpr int kIds = 16;

@@ -10,7 +10,7 @@ namespace txn {
 
 using runtime::NodeId;
 using runtime::Task;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 using storage::GroupId;
 
 namespace {

@@ -15,7 +15,7 @@ namespace workload {
 namespace {
 
 using runtime::Task;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 // A fake server with two unchanging accounts. It cancels the first read of the ledger.
 struct Teller {

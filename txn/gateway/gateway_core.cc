@@ -18,7 +18,7 @@ using runtime::Duration;
 using runtime::Executor;
 using runtime::Task;
 using runtime::Timestamp;
-using runtime::operator""ns;
+using namespace std::chrono_literals;
 using storage::GroupId;
 
 namespace {

@@ -8,8 +8,7 @@ namespace txn {
 using runtime::Duration;
 using runtime::MonotonicTime;
 using runtime::NodeId;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using storage::GroupId;
 
 namespace {

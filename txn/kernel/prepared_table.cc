@@ -8,7 +8,7 @@
 namespace txn {
 namespace {
 
-using runtime::operator""ns;
+using namespace std::chrono_literals;
 
 Timestamp JustBelow(Timestamp time) { return time - 1ns; }
 

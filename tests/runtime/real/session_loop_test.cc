@@ -19,7 +19,7 @@ namespace {
 
 using runtime::Executor;
 using runtime::Task;
-using runtime::operator""ms;
+using namespace std::chrono_literals;
 
 std::unique_ptr<RealWorld> WorldWithSessionLoops() {
   RealWorldOptions options = TestOptions();

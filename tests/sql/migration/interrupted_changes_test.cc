@@ -15,7 +15,7 @@ namespace sql {
 
 namespace {
 
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr int kChanger = 4;  // This node has no replicas.
 

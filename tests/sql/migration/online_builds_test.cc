@@ -13,8 +13,7 @@ namespace sql {
 
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 constexpr char kOnline[] = "set isochron.online_build_rows = 0;";
 constexpr size_t kRows = 30;

@@ -10,8 +10,7 @@
 namespace sql {
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;

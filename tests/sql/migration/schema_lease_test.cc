@@ -19,8 +19,7 @@ namespace {
 
 using runtime::Task;
 using runtime::Timestamp;
-using runtime::operator""ms;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 
 std::shared_ptr<const Catalog> NewestAt(SchemaCluster* sql, int node) {
   return sql->nodes().Must(node, sql->nodes().catalog(node)->Newest()).catalog;

@@ -16,7 +16,7 @@
 namespace txn {
 namespace {
 
-using runtime::operator""ns;
+using namespace std::chrono_literals;
 
 constexpr uint64_t kPreparedSeeds = tests::Trials(400);
 constexpr int kPreparedSteps = 400;
