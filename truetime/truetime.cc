@@ -185,13 +185,14 @@ TrueTime::Sight TrueTime::Look() const {
 
 bool TrueTime::SuspendedSincePoll() const {
   return world_->clocks().Suspended().at_least.count() >
-         suspended_at_most_.load(std::memory_order_relaxed);
+         suspended_at_most_.load(std::memory_order_acquire);
 }
 
 bool TrueTime::TimeSafe() const {
-  return truetime::TimeSafe(state()) &&
-         world_->clocks().Raw().nanoseconds() <= unsafe_after_.load(std::memory_order_relaxed) &&
-         !SuspendedSincePoll();
+  // Publish() stores the state before it acknowledges a suspension. So this order of reads sees the
+  // suspension or its `disrupted` state, even if another thread polls in between.
+  return !SuspendedSincePoll() && truetime::TimeSafe(state()) &&
+         world_->clocks().Raw().nanoseconds() <= unsafe_after_.load(std::memory_order_relaxed);
 }
 
 absl::Status TrueTime::CheckSafe() const {
@@ -313,7 +314,7 @@ void TrueTime::Publish() {
   function_.Store([this] { return clock_.Publish(ReadBaseClock()); });
   state_.store(clock_.state(), std::memory_order_relaxed);
   unsafe_after_.store(clock_.unsafe_after().nanoseconds(), std::memory_order_relaxed);
-  suspended_at_most_.store(clock_.suspended_at_most().count(), std::memory_order_relaxed);
+  suspended_at_most_.store(clock_.suspended_at_most().count(), std::memory_order_release);
 
   const ClockFunction& now = clock_.published();
   const BaseTime base = ReadBaseClock();

@@ -76,9 +76,11 @@ class TrueTime final : public runtime::ClockStamper {
   // --- Any thread ---
 
   Interval Now() const;
-  // After() is true if `time` has certainly passed, Before() if it has certainly not arrived.
+  // Returns true if `time` has certainly passed.
   bool After(Timestamp time) const { return time < Now().earliest; }
-  bool Before(Timestamp time) const { return time > Now().latest; }
+  // Returns true if `time` has certainly not arrived. A time-unsafe node cannot be certain, because
+  // its clock may have stood still. The holder of a lease must judge it by this call (PX-STALL).
+  bool Before(Timestamp time) const { return time > Now().latest && TimeSafe(); }
 
   ClockState state() const { return state_.load(std::memory_order_relaxed); }
   // Returns true if the node may assign timestamps and grant leases now, and a timestamp taken just

@@ -174,7 +174,9 @@ std::optional<CatalogLease> VersionedCatalog::Core::Leased() {
     renewing_ = true;
     scope_.Spawn(RunRenewal());
   }
-  if (newest_.catalog == nullptr || newest_.through - kLeftMin < now) return std::nullopt;
+  if (newest_.catalog == nullptr || !truetime_.Before(newest_.through - kLeftMin)) {
+    return std::nullopt;
+  }
   return CatalogLease{newest_.catalog, newest_.through};
 }
 

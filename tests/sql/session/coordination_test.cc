@@ -1,6 +1,7 @@
 // Sequences, advisory locks and notifications across simulated nodes, some of which are cut off.
 #include "sql/coordination/coordination.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <set>
@@ -31,10 +32,15 @@ class ClientPerNode {
   }
   // Returns the last row, or the SQLSTATE of the error.
   std::string Ask(int node, const std::string& text) {
-    Client& client = cluster_.Run(ClientAt(node), text);
-    if (!client.status().ok()) return ReportOf(client.status()).sqlstate;
-    const std::vector<std::string> rows = client.TakeRows();
-    return rows.empty() ? "" : rows.back();
+    return AnswerOf(cluster_.Run(ClientAt(node), text));
+  }
+  // Wakes a suspended node. The text is already waiting, so it runs before the next clock poll.
+  std::string AskOnWaking(int node, const std::string& text) {
+    cluster_.Begin(ClientAt(node), text);
+    cluster_.cluster().world(node).Resume();
+    Pass(std::chrono::milliseconds(1));
+    cluster_.Await(ClientAt(node));
+    return AnswerOf(*cluster_.client(ClientAt(node)));
   }
   void CutOff(int node) {
     std::vector<runtime::NodeId> others;
@@ -51,6 +57,12 @@ class ClientPerNode {
   void Pass(runtime::Duration time) { cluster_.cluster().RunFor(time); }
 
  private:
+  static std::string AnswerOf(Client& client) {
+    if (!client.status().ok()) return ReportOf(client.status()).sqlstate;
+    const std::vector<std::string> rows = client.TakeRows();
+    return rows.empty() ? "" : rows.back();
+  }
+
   SqlCluster cluster_;
 };
 
@@ -170,6 +182,29 @@ TEST_F(CoordinationTest, SetvalEndsTheBlocksOfOtherNodes) {
   EXPECT_EQ(Ask(2, "SELECT nextval('s')"), "7");
   Pass(2 * Sequences::kLease);
   EXPECT_EQ(Ask(3, "SELECT nextval('s')"), "8") << "the rest of the block was not returned";
+}
+
+// PX-STALL: the node's clock stood still, so its leases seem to hold. It may refuse the statement.
+TEST_F(CoordinationTest, AWokenNodeDistrustsItsSequenceBlock) {
+  ASSERT_EQ(Ask(1, "CREATE SEQUENCE s CACHE 100"), "");
+  ASSERT_EQ(Ask(kGatewayOnly, "BEGIN; SELECT nextval('s')"), "1");
+  Pass(std::chrono::seconds(1));
+  for (int i = 0; i < 20; ++i) Ask(kGatewayOnly, "SELECT nextval('s')");
+  Pass(std::chrono::milliseconds(50));
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  ASSERT_EQ(Ask(1, "SELECT setval('s', 5000)"), "5000");
+  EXPECT_THAT(AskOnWaking(kGatewayOnly, "SELECT nextval('s')"), testing::AnyOf("5001", "57P03"));
+}
+
+TEST_F(CoordinationTest, AWokenNodeDistrustsItsSchemaLease) {
+  ASSERT_EQ(Ask(1, "CREATE VIEW v AS SELECT 'old'::text AS edition"), "");
+  // Frequent statements on a settled schema make the node take a lease.
+  Pass(std::chrono::seconds(2));
+  for (int i = 0; i < 20; ++i) ASSERT_EQ(Ask(kGatewayOnly, "TABLE v"), "old");
+  Pass(std::chrono::milliseconds(50));
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  ASSERT_EQ(Ask(1, "CREATE OR REPLACE VIEW v AS SELECT 'new'::text AS edition"), "");
+  EXPECT_THAT(AskOnWaking(kGatewayOnly, "TABLE v"), testing::AnyOf("new", "57P03"));
 }
 
 TEST_F(CoordinationTest, ALockOutlastsAChangeOfLeader) {
