@@ -128,14 +128,14 @@ void Group::NoteMembers() {
   for (const Member& member : replica_.configuration().members()) {
     NoteNode(member.replica, member.node);
   }
-  std::erase_if(absent_, [this](ReplicaId replica) {
-    return replica_.configuration().Find(replica) == nullptr;
+  std::erase_if(absent_, [this](const auto& one) {
+    return replica_.configuration().Find(one.first) == nullptr;
   });
 }
 
 void Group::NoteAbsent(ReplicaId replica, runtime::NodeId node) {
   const Member* const member = replica_.configuration().Find(replica);
-  if (member != nullptr && member->node == node) absent_.insert(replica);
+  if (member != nullptr && member->node == node) absent_.emplace(replica, home_.Now().monotonic);
 }
 
 void Group::NoteNode(ReplicaId replica, runtime::NodeId node) {

@@ -29,7 +29,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -186,7 +185,7 @@ class Group final : private Applier::Listener {
   // OK, or DATA_LOSS if this replica has lost its state and has no peer (PX-LAST-COPY).
   absl::Status CheckOnlyCopy() const;
   // At the leader: the nodes that reported their voting replica missing, and have sent nothing from
-  // it since.
+  // it since. In the child of a split, a node first gets ten seconds to apply that split.
   std::vector<runtime::NodeId> absent() const;
 
   const Replica& replica() const { return replica_; }
@@ -356,7 +355,7 @@ class Group final : private Applier::Listener {
   // never changes its node.
   std::map<ReplicaId, runtime::NodeId> nodes_;
   Slot nodes_noted_;  // The slot of the last configuration added to nodes_.
-  std::set<ReplicaId> absent_;
+  std::map<ReplicaId, MonotonicTime> absent_;  // When each was first reported missing.
 
   // The leader's ballot, the slot that it must apply before serving, and whether it serves.
   std::optional<Ballot> lead_;

@@ -28,6 +28,8 @@ constexpr Duration kHold = std::chrono::milliseconds(250);
 constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
 // A new voter counts as nearly caught up if it lacks fewer slots than this.
 constexpr uint64_t kNearlySlots = 256;
+// How long a node may lack its replica of a split's child, because its parent replica is behind.
+constexpr Duration kBirthMax = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -489,9 +491,13 @@ std::optional<runtime::NodeId> Group::leader_node() const {
 }
 
 std::vector<runtime::NodeId> Group::absent() const {
+  const bool is_child = founding_ != nullptr && founding_->parent != storage::GroupId();
+  const Duration patience = is_child ? kBirthMax : Duration(0);
   std::vector<runtime::NodeId> nodes;
   for (const Member& member : replica_.configuration().members()) {
-    if (member.voter && absent_.contains(member.replica)) nodes.push_back(member.node);
+    const auto reported = absent_.find(member.replica);
+    if (!member.voter || reported == absent_.end()) continue;
+    if (home_.Now().monotonic >= reported->second + patience) nodes.push_back(member.node);
   }
   return nodes;
 }

@@ -117,8 +117,8 @@ std::string WhySpare(const Ledger& ledger, size_t shard, const Seat& spare) {
                       FormatWeight(ledger.node(spare.node).replicas));
 }
 
-// Removes a voter whose node no longer has the replica. It can never return, so removing it costs
-// no fault tolerance and lets the node receive a new replica.
+// Removes a voter whose node lacks the replica (paxos::Group::absent()). It does not vote, so
+// removing it costs no fault tolerance and lets the node receive a new replica.
 std::optional<Order> RemoveAbsent(Ledger* ledger, size_t shard) {
   const std::vector<NodeId>& absent = ledger->shard(shard).absent;
   for (const Seat& seat : ledger->seats(shard)) {

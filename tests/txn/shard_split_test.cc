@@ -10,10 +10,7 @@
 namespace txn {
 namespace {
 
-using runtime::operator""ms;
-using runtime::operator""ns;
-using runtime::operator""us;
-using runtime::operator""s;
+using namespace std::chrono_literals;
 using testing::ElementsAre;
 using Kind = CommandResult::Kind;
 
@@ -60,6 +57,22 @@ void ExpectWhole(ShardCluster& cluster) {
     EXPECT_EQ(cluster.Contents(3, group), contents) << "group " << group;
   }
   EXPECT_TRUE(cluster.universe().violation().ok()) << cluster.universe().violation();
+}
+
+// The master removes an absent voter, and its node would then delete the rows that it already has.
+TEST(ShardSplitTest, ALaggingNodeGetsTimeToApplyTheSplit) {
+  ShardCluster cluster(1);
+  const int away = cluster.AwaitLeader() % 3 + 1;
+  const paxos::ReplicaId replica = cluster.group(away, kShardGroup)->replica().self();
+  cluster.world(away).Crash();
+  ASSERT_EQ(cluster.Do(SplitAt("m")).kind, Kind::kDone);
+  const auto child = cluster.group(cluster.AwaitLeader(kChild), kChild);
+  for (int second = 0; second < 10; ++second) {
+    child->NoteAbsent(replica, cluster.world(away).node());
+    ASSERT_THAT(child->absent(), ElementsAre()) << second;
+    cluster.RunFor(1s);
+  }
+  EXPECT_THAT(child->absent(), ElementsAre(cluster.world(away).node()));
 }
 
 TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirHistory) {
