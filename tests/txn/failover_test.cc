@@ -7,6 +7,7 @@
 #include "tests/walk_seeds.h"
 #include "txn/calls/calls.h"
 #include "txn/calls/group_caller.h"
+#include "txn/shard/commands.h"
 
 namespace txn {
 namespace {
@@ -85,6 +86,30 @@ runtime::Task<absl::Status> CallThroughOutdatedMap(runtime::World* world) {
 TEST(GroupCallerTest, LooksUpAGroupThatItsMapLacks) {
   TransactionCluster cluster(1);
   EXPECT_EQ(cluster.Await(4, CallThroughOutdatedMap(&cluster.world(4))), absl::OkStatus());
+}
+
+runtime::Task<absl::Status> DeliverManyAborts(runtime::World* world, runtime::Timestamp begun) {
+  isochron::txn::ResolveRequest request;
+  for (uint64_t i = 1; i <= 256; ++i) {
+    auto& one = *request.add_outcomes();
+    one.mutable_id()->set_begun(begun.nanoseconds());
+    one.mutable_id()->set_gateway(world->node().value());
+    one.mutable_id()->set_sequence(i);
+    one.mutable_outcome()->set_why(std::string(kWhyBytesMax, 'x'));
+  }
+  OutdatedMap map;
+  GroupCaller caller(world, &map, {});
+  const runtime::MonotonicTime deadline = runtime::Now() + 5s;
+  co_return (co_await caller.Call(kResolve, storage::GroupId(1), request, deadline)).status();
+}
+
+// A coordinator collects outcomes while a participant has no leader.
+TEST(FailoverTest, ABacklogOfOutcomesMayExceedTheLogWindow) {
+  TransactionClusterOptions options;
+  options.host.replica.open_bytes_max = 64 << 10;
+  TransactionCluster cluster(1, options);
+  EXPECT_EQ(cluster.Await(4, DeliverManyAborts(&cluster.world(4), cluster.universe().true_time())),
+            absl::OkStatus());
 }
 
 runtime::Task<absl::Status> ReadKnowingOnly(int node, TransactionCluster* cluster) {

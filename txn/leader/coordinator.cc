@@ -75,6 +75,13 @@ void Coordinator::RunPeriodicWork(const GroupPtr& group) {
 }
 
 Task<void> Coordinator::ProposeForget(GroupPtr group, std::vector<TransactionId> ids) {
+  // The entry must fit into the Paxos window. The other ids wait for the next round.
+  constexpr size_t kWindowBytesPerId = 64;
+  const size_t ids_max = group->home().options().replica.open_bytes_max / kWindowBytesPerId;
+  if (ids.size() > ids_max) {
+    sender_.GiveBack({ids.begin() + static_cast<ptrdiff_t>(ids_max), ids.end()});
+    ids.resize(ids_max);
+  }
   std::sort(ids.begin(), ids.end());
   const absl::Status done =
       (co_await group->Propose(EncodeCommand(Forget{ids}), Timestamp::Min())).status();

@@ -1,7 +1,6 @@
 #include "txn/leader/outcome_log.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "runtime/executor.h"
@@ -21,6 +20,13 @@ constexpr runtime::Duration kHurry = std::chrono::milliseconds(10);
 // Limit on the outcomes in one entry.
 constexpr size_t kOutcomesMax = 256;
 
+// Paxos never accepts an entry that exceeds its window, so a small window lowers the limit.
+bool HasRoom(const GroupPtr& group, const OutcomeBatch& outcomes) {
+  const size_t window = group->home().options().replica.open_bytes_max;
+  const size_t limit = std::clamp<size_t>(window / (2 * kWhyBytesMax), 1, kOutcomesMax);
+  return outcomes.decides.size() + outcomes.resolves.size() < limit;
+}
+
 }  // namespace
 
 Task<absl::Status> OutcomeLog::Write(GroupPtr group, paxos::Ballot ballot, Decide decide) {
@@ -32,20 +38,21 @@ Task<absl::Status> OutcomeLog::Write(GroupPtr group, paxos::Ballot ballot, Decid
 
 Task<absl::Status> OutcomeLog::Write(GroupPtr group, std::optional<paxos::Ballot> ballot,
                                      std::vector<Resolve> resolves) {
-  if (resolves.empty()) co_return absl::OkStatus();
-  const BatchPtr batch = Join(group, ballot);
-  std::ranges::move(resolves, std::back_inserter(batch->outcomes.resolves));
-  CO_RETURN_IF_ERROR(co_await batch->done.Wait());
-  co_return batch->status;
+  // Entries go one at a time, because together they might not fit into the Paxos window.
+  for (size_t next = 0; next < resolves.size();) {
+    const BatchPtr batch = Join(group, ballot);
+    while (next < resolves.size() && HasRoom(group, batch->outcomes)) {
+      batch->outcomes.resolves.push_back(std::move(resolves[next++]));
+    }
+    CO_RETURN_IF_ERROR(co_await batch->done.Wait());
+    CO_RETURN_IF_ERROR(batch->status);
+  }
+  co_return absl::OkStatus();
 }
 
 OutcomeLog::BatchPtr OutcomeLog::Join(const GroupPtr& group, std::optional<paxos::Ballot> ballot) {
-  const auto takes_more = [&] {
-    const OutcomeBatch& outcomes = gathering_->outcomes;
-    return gathering_->ballot == ballot &&
-           outcomes.decides.size() + outcomes.resolves.size() < kOutcomesMax;
-  };
-  if (gathering_ == nullptr || !takes_more()) {
+  if (gathering_ == nullptr || gathering_->ballot != ballot ||
+      !HasRoom(group, gathering_->outcomes)) {
     gathering_ = std::make_shared<Batch>();
     gathering_->ballot = ballot;
     scope_.Spawn(Run(group, gathering_));

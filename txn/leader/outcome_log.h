@@ -2,8 +2,8 @@
 //
 // Batching:    an outcome costs as much to replicate as a commit, but is rarely urgent. Outcomes
 //              accumulate until another entry is proposed, `outcome_delay_max` passes, or a request
-//              needs their locked keys. They are then proposed as one entry.
-// Completion:  Write() returns when the entry is applied here and its rows are readable.
+//              needs their locked keys. They are then proposed in as few entries as possible.
+// Completion:  Write() returns when its entries are applied here and their rows are readable.
 // Place:       part of Participant. A batch is bound to the ballot of its first outcome.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_OUTCOME_LOG_H_

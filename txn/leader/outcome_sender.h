@@ -41,7 +41,7 @@ class OutcomeSender {
            const std::vector<storage::GroupId>& participants);
   // Removes and returns the transactions whose outcome has reached all participants.
   std::vector<TransactionId> TakeDelivered() { return std::exchange(delivered_, {}); }
-  // Undoes TakeDelivered() after the Forget could not be logged.
+  // Undoes TakeDelivered() for transactions whose Forget was not logged.
   void GiveBack(std::vector<TransactionId> delivered);
 
   // The number of outcomes not yet fully delivered.
