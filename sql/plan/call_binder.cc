@@ -133,6 +133,18 @@ absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const Aggregat
   return absl::OkStatus();
 }
 
+// PostgreSQL finds duplicates by sorting, and applications rely on the sorted result of
+// string_agg(DISTINCT ...) and the other aggregates that collect their input.
+void SortDistinctValues(AggregateCallPlan* plan) {
+  if (!plan->aggregate->name.ends_with("_agg")) return;
+  for (size_t i = 0; i < plan->aggregate->arguments.size(); ++i) {
+    const ExpressionPtr& argument = plan->arguments[i];
+    // A sort key is evaluated apart from the argument, which would repeat a volatile call.
+    if (!IsComparable(argument->type) || VolatilityOf(*argument) == Volatility::kVolatile) return;
+    if (As<Constant>(argument) == nullptr) plan->order.push_back({argument, SortOrder()});
+  }
+}
+
 template <typename T>
 void MoveBehind(std::vector<T>* target, std::vector<T> source) {
   std::move(source.begin(), source.end(), std::back_inserter(*target));
@@ -206,7 +218,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
     ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &inside);
     ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
   }
-  if (node.distinct) RETURN_IF_ERROR(CheckDistinctOrder(node, plan, arguments));
+  if (node.distinct) {
+    RETURN_IF_ERROR(CheckDistinctOrder(node, plan, arguments));
+    SortDistinctValues(&plan);
+  }
   AttributeSet used = AttributesOf(plan.arguments);
   for (const SortKey& key : plan.order) AddAttributes(*key.expression, &used);
   if (plan.filter != nullptr) AddAttributes(*plan.filter, &used);
