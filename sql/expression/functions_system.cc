@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/syntax/keywords.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
 
@@ -110,6 +112,25 @@ absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
 }
 absl::StatusOr<std::string> PrettySize(int64_t bytes) { return PrettyDecimalSize(Decimal(bytes)); }
 
+// Implements pg_get_keywords().
+Array KeywordRows(const Function& self) {
+  // The code and the description of each syntax::KeywordUse.
+  constexpr std::pair<const char*, const char*> kUses[] = {
+      {"U", "unreserved"},
+      {"C", "unreserved (cannot be function or type name)"},
+      {"T", "reserved (can be function or type name)"},
+      {"R", "reserved"}};
+  Array rows;
+  for (const auto& [word, use] : syntax::Keywords()) {
+    const auto& [code, description] = kUses[static_cast<size_t>(use)];
+    const bool bare = syntax::CanBeBareLabel(word);
+    rows.elements.emplace_back(Record{ElementTypeOf(self.result),
+                                      {Datum(word), Datum(code), Datum(bare), Datum(description),
+                                       Datum(bare ? "can be bare label" : "requires AS")}});
+  }
+  return rows;
+}
+
 bool No() { return false; }
 
 constexpr FunctionEntry kSystemFunctions[] = {
@@ -126,6 +147,8 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_client_encoding() name", Wrap<ClientEncoding>, kStable},
     {"getdatabaseencoding() name", Wrap<ClientEncoding>, kStable},
     {"pg_is_in_recovery() bool", Wrap<No>, kStable},
+    {"pg_get_keywords() setof word text, catcode char, barelabel bool, catdesc text, baredesc text",
+     Wrap<KeywordRows>, kStable},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<TypeOf>, kTakesNulls},

@@ -1,39 +1,22 @@
 #include "sql/expression/identifier.h"
 
 #include <algorithm>
+#include <string_view>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
+#include "sql/syntax/keywords.h"
 #include "sql/types/error.h"
 
 namespace sql {
 namespace {
 
-// PostgreSQL's keywords that are reserved in at least some contexts (pg_get_keywords()).
-constexpr char kKeywords[] =
-    "all analyse analyze and any array as asc asymmetric authorization between bigint binary "
-    "bit boolean both case cast char character check coalesce collate collation column "
-    "concurrently constraint create cross current_catalog current_date current_role "
-    "current_schema current_time current_timestamp current_user dec decimal default "
-    "deferrable desc distinct do else end except exists extract false fetch float for "
-    "foreign freeze from full grant greatest group grouping having ilike in initially inner "
-    "inout int integer intersect interval into is isnull join lateral leading least left "
-    "like limit localtime localtimestamp national natural nchar none normalize not notnull "
-    "null nullif numeric offset on only or order out outer overlaps overlay placing position "
-    "precision primary real references returning right row select session_user setof similar "
-    "smallint some substring symmetric table tablesample then time timestamp to trailing "
-    "treat trim true union unique user using values varchar variadic verbose when where "
-    "window with xmlattributes xmlconcat xmlelement xmlexists xmlforest xmlnamespaces "
-    "xmlparse xmlpi xmlroot xmlserialize xmltable";
-
+// Whether the name is a keyword that is reserved in at least some contexts.
 bool IsKeyword(absl::string_view name) {
-  static const absl::flat_hash_set<absl::string_view> keywords =
-      absl::StrSplit(kKeywords, ' ', absl::SkipEmpty());
-  return keywords.contains(name);
+  const auto found = syntax::Keywords().find(std::string_view(name.data(), name.size()));
+  return found != syntax::Keywords().end() && found->second != syntax::KeywordUse::kAnyName;
 }
 
 bool IsPlain(char c) {

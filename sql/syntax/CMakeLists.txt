@@ -23,5 +23,6 @@ add_floor(
     convert_objects.cc
     convert_view.cc
     do_block.cc
+    keywords.cc
   FLOORS sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -24,8 +24,8 @@ absl::StatusOr<std::vector<SourceToken>> Tokenize(const std::string& text) {
   for (const PgQuery__ScanToken* token : absl::MakeSpan(scanned->tokens, scanned->n_tokens)) {
     if (token->token == PG_QUERY__TOKEN__SQL_COMMENT || token->token == PG_QUERY__TOKEN__C_COMMENT)
       continue;
-    tokens.push_back(
-        {token->token, static_cast<size_t>(token->start), static_cast<size_t>(token->end)});
+    tokens.push_back({token->token, static_cast<size_t>(token->start),
+                      static_cast<size_t>(token->end), token->keyword_kind});
   }
   return tokens;
 }

@@ -16,6 +16,7 @@ struct SourceToken {
   PgQuery__Token kind;
   size_t begin;  // Byte offsets in the text.
   size_t end;
+  PgQuery__KeywordKind keyword = PG_QUERY__KEYWORD_KIND__NO_KEYWORD;
 };
 
 // Omits comments.
