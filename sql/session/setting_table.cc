@@ -288,7 +288,7 @@ constexpr SettingDefinition kSettings[] = {
     {"server_encoding", "UTF8", "Always UTF8", nullptr, true},
     {"server_version", "15.8", "The PostgreSQL whose dialect and protocol this is", nullptr, true},
     {"server_version_num", "150008", "server_version as a number", nullptr},
-    {"session_authorization", "", "The role that logged in", nullptr, true},
+    {"session_authorization", "", "The role that logged in", Text, true},
     {"standard_conforming_strings", "on", "Backslashes in '...' are ordinary characters",
      FixedBoolean, true},
     {"statement_timeout", "0", "How long a statement may take; 0 turns the limit off", Time},

@@ -100,6 +100,9 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
     } else {
       values->known[*index] = reset.known[*index];
     }
+    if (setting.name == "session_authorization" && values->known[*index] != reset.known[*index]) {
+      return NotSupported("SET SESSION AUTHORIZATION to another role");
+    }
     if (setting.name == "default_transaction_deferrable") {
       values->known[*FindSetting("transaction_deferrable")] = values->known[*index];
     }
