@@ -49,6 +49,8 @@ void Encode(const ForeignKey& key, proto::ForeignKey* out) {
   out->set_deferral(static_cast<uint32_t>(key.deferral));
   out->set_not_valid(!key.validated);
   out->set_oid(key.oid);
+  out->set_referencing_side_disabled(!key.referencing_side_enabled);
+  out->set_referenced_side_disabled(!key.referenced_side_enabled);
 }
 
 void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
@@ -172,7 +174,9 @@ absl::StatusOr<ForeignKey> Decode(const proto::ForeignKey& in) {
                  .match_full = in.match_full(),
                  .on_delete_columns = Decode(in.on_delete_columns()),
                  .validated = !in.not_valid(),
-                 .oid = in.oid()};
+                 .oid = in.oid(),
+                 .referencing_side_enabled = !in.referencing_side_disabled(),
+                 .referenced_side_enabled = !in.referenced_side_disabled()};
   if (key.columns.size() != key.referenced_columns.size()) return Garbage("an invalid foreign key");
   ASSIGN_OR_RETURN(key.on_update, DecodeEnum(in.on_update(), ForeignKey::Action::kSetDefault));
   ASSIGN_OR_RETURN(key.on_delete, DecodeEnum(in.on_delete(), ForeignKey::Action::kSetDefault));

@@ -110,6 +110,9 @@ struct ForeignKey {
   Deferral deferral = Deferral::kNotDeferrable;
   bool validated = true;  // False after NOT VALID: writes obey it, but older rows may not.
   uint32_t oid = 0;
+  // DISABLE TRIGGER ALL turns off one side: writes to that table then ignore the key.
+  bool referencing_side_enabled = true;
+  bool referenced_side_enabled = true;
 };
 
 // The parameters of a sequence. Its current value is stored outside the catalog.

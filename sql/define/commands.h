@@ -48,6 +48,7 @@ absl::Status Apply(const AlterTable::AddConstraint& action, Table* table, Editor
 absl::Status Apply(const AlterTable::DropConstraint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::ValidateConstraint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::AlterConstraint& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor);
 
 // --- Actions on names and owners (renames.cc) ---
 

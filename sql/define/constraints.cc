@@ -13,6 +13,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
+#include "sql/define/namespaces.h"
 #include "sql/define/texts.h"
 #include "sql/expression/function.h"
 
@@ -198,6 +199,22 @@ absl::Status Apply(const AlterTable::AlterConstraint& action, Table* table, Edit
                  " is not a foreign key constraint");
   }
   key->deferral = DeferralOf(action.timing);
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor) {
+  if (!action.all) return absl::OkStatus();
+  for (ForeignKey& key : table->foreign_keys) key.referencing_side_enabled = action.enabled;
+  const auto references_table = [table](const ForeignKey& key) {
+    return key.referenced_table == table->id;
+  };
+  for (const Table* other : editor->DatabaseObjects()) {
+    if (std::ranges::none_of(other->foreign_keys, references_table)) continue;
+    ASSIGN_OR_RETURN(Table* const child, EditObject(*other, editor));
+    for (ForeignKey& key : child->foreign_keys) {
+      if (references_table(key)) key.referenced_side_enabled = action.enabled;
+    }
+  }
   return absl::OkStatus();
 }
 

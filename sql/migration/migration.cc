@@ -22,7 +22,8 @@ namespace {
 bool IsSameReference(const ForeignKey& a, const ForeignKey& b) {
   return a.oid == b.oid && a.columns == b.columns && a.referenced_table == b.referenced_table &&
          a.referenced_columns == b.referenced_columns && a.on_update == b.on_update &&
-         a.on_delete == b.on_delete && a.deferral == b.deferral && a.validated == b.validated;
+         a.on_delete == b.on_delete && a.deferral == b.deferral && a.validated == b.validated &&
+         a.referenced_side_enabled == b.referenced_side_enabled;
 }
 
 // `old` or `table` is null if the table is created or dropped.

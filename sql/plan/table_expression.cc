@@ -93,9 +93,11 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
     ASSIGN_OR_RETURN(rules.indexes.emplace_back(), BindIndexRules(catalog, table, index));
   }
   for (const ForeignKey& key : table.foreign_keys) {
+    if (!key.referencing_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.parents.emplace_back(), BindReference(catalog, table, key));
   }
   for (const Catalog::Reference& from : catalog.ReferencesTo(table.id)) {
+    if (!from.key->referenced_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.children.emplace_back(), BindReference(catalog, *from.table, *from.key));
   }
   return rules;

@@ -238,6 +238,11 @@ struct AlterTable {
     std::string name;
     Deferrability timing;
   };
+  // ENABLE or DISABLE TRIGGER. The only triggers are those that PostgreSQL has for foreign keys.
+  struct SetTriggers {
+    bool enabled = true;
+    bool all = true;  // False for TRIGGER USER, which leaves foreign keys alone.
+  };
   struct RenameConstraint {
     std::string from;
     std::string to;
@@ -286,11 +291,11 @@ struct AlterTable {
     std::string from;
     std::string to;
   };
-  using Action =
-      std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
-                   RenameColumn, RenameTable, SetStorage, SetType, ValidateConstraint,
-                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, AddIdentity, SetIdentity,
-                   DropIdentity, DropExpression, SequenceOptions, AddLabel, RenameLabel>;
+  using Action = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
+                              DropConstraint, RenameColumn, RenameTable, SetStorage, SetType,
+                              ValidateConstraint, AlterConstraint, RenameConstraint, SetSchema,
+                              SetOwner, AddIdentity, SetIdentity, DropIdentity, DropExpression,
+                              SequenceOptions, AddLabel, RenameLabel, SetTriggers>;
 
   ObjectKind kind = ObjectKind::kTable;
   Name table;
