@@ -12,7 +12,7 @@ add_floor(
           functions_privilege.cc object_lookup.cc functions_waiting.cc object_text.cc records.cc
           subscripts.cc json/document.cc json/reading.cc json/jsonb_edits.cc functions_enum.cc
           functions_range.cc functions_network.cc functions_bits.cc functions_extension.cc
-          json/path_item.cc json/path_query.cc
+          json/path_item.cc json/path_query.cc missing_functions.cc
   FLOORS runtime sql/types sql/syntax sql/catalog
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr)

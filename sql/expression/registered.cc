@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -22,23 +23,61 @@
 namespace sql {
 namespace {
 
+// The arguments of an input function: the text, then the type's OID, then its modifier.
+enum class Takes : uint8_t { kText, kType, kModifier };
+
 struct KnownFunction {
   int64_t oid;
   absl::string_view name;
+  Takes takes = Takes::kText;
 };
+
+std::string SignatureOf(const KnownFunction& function) {
+  return absl::StrCat(function.name, "(cstring", function.takes >= Takes::kType ? ",oid" : "",
+                      function.takes == Takes::kModifier ? ",integer" : "", ")");
+}
 
 // pg_type.typinput, by which drivers tell arrays from other types.
 constexpr KnownFunction kFunctions[] = {
-    {34, "namein"},       {38, "int2in"},      {42, "int4in"},           {44, "regprocin"},
-    {46, "textin"},       {109, "unknownin"},  {200, "float4in"},        {214, "float8in"},
-    {460, "int8in"},      {750, "array_in"},   {1044, "bpcharin"},       {1046, "varcharin"},
-    {1084, "date_in"},    {1143, "time_in"},   {1150, "timestamptz_in"}, {1160, "interval_in"},
-    {1242, "boolin"},     {1244, "byteain"},   {1245, "charin"},         {1312, "timestamp_in"},
-    {1701, "numeric_in"}, {1798, "oidin"},     {2218, "regclassin"},     {2220, "regtypein"},
-    {2290, "record_in"},  {2298, "void_in"},   {2952, "uuid_in"},        {3806, "jsonb_in"},
-    {321, "json_in"},     {436, "macaddr_in"}, {910, "inet_in"},         {1267, "cidr_in"},
-    {1350, "timetz_in"},  {1564, "bit_in"},    {1579, "varbit_in"},      {2597, "domain_in"},
-    {3506, "enum_in"},    {3834, "range_in"},  {4001, "jsonpath_in"},
+    {34, "namein"},
+    {38, "int2in"},
+    {42, "int4in"},
+    {44, "regprocin"},
+    {46, "textin"},
+    {109, "unknownin"},
+    {200, "float4in"},
+    {214, "float8in"},
+    {460, "int8in"},
+    {750, "array_in", Takes::kModifier},
+    {1044, "bpcharin", Takes::kModifier},
+    {1046, "varcharin", Takes::kModifier},
+    {1084, "date_in"},
+    {1143, "time_in", Takes::kModifier},
+    {1150, "timestamptz_in", Takes::kModifier},
+    {1160, "interval_in", Takes::kModifier},
+    {1242, "boolin"},
+    {1244, "byteain"},
+    {1245, "charin"},
+    {1312, "timestamp_in", Takes::kModifier},
+    {1701, "numeric_in", Takes::kModifier},
+    {1798, "oidin"},
+    {2218, "regclassin"},
+    {2220, "regtypein"},
+    {2290, "record_in", Takes::kModifier},
+    {2298, "void_in"},
+    {2952, "uuid_in"},
+    {3806, "jsonb_in"},
+    {321, "json_in"},
+    {436, "macaddr_in"},
+    {910, "inet_in"},
+    {1267, "cidr_in"},
+    {1350, "timetz_in", Takes::kModifier},
+    {1564, "bit_in", Takes::kModifier},
+    {1579, "varbit_in", Takes::kModifier},
+    {2597, "domain_in", Takes::kModifier},
+    {3506, "enum_in", Takes::kType},
+    {3834, "range_in", Takes::kModifier},
+    {4001, "jsonpath_in"},
 };
 
 absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_view text) {
@@ -53,8 +92,16 @@ absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view te
 }
 
 absl::StatusOr<int64_t> FindProcedure(absl::string_view text) {
-  if (absl::StrContains(text, '(')) return FindFunctionOid(text);
-  return SqlError(sqlstate::kInvalidText, "expected a left parenthesis");
+  if (!absl::StrContains(text, '(')) {
+    return SqlError(sqlstate::kInvalidText, "expected a left parenthesis");
+  }
+  // No value can have the type cstring, so input functions are matched by their text.
+  const std::string signature = absl::StrReplaceAll(
+      absl::AsciiStrToLower(text), {{" ", ""}, {"pg_catalog.", ""}, {"int4)", "integer)"}});
+  for (const KnownFunction& function : kFunctions) {
+    if (SignatureOf(function) == signature) return function.oid;
+  }
+  return FindFunctionOid(text);
 }
 
 // regprocedure shows the argument types. regproc shows the schema if the name is overloaded.
@@ -124,7 +171,9 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
     const auto* const found =
         std::find_if(std::begin(kFunctions), std::end(kFunctions),
                      [&](const KnownFunction& function) { return function.oid == oid; });
-    if (found != std::end(kFunctions)) return std::string(found->name);
+    if (found != std::end(kFunctions)) {
+      return type == TypeId::kRegproc ? std::string(found->name) : SignatureOf(*found);
+    }
     const NumberedFunction* const numbered = FindNumberedFunction(oid);
     return numbered == nullptr ? absl::StrCat(oid) : RegisteredName(type, *numbered);
   }

@@ -14,6 +14,7 @@
 #include "sql/expression/choose.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/missing_functions.h"
 #include "sql/expression/records.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/type_category.h"
@@ -336,6 +337,9 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
     if (CanCast(types[0], {*type}, CastContext::kExplicit)) {
       return Cast(std::move(arguments[0]), {*type}, CastContext::kExplicit, position);
     }
+  }
+  if (candidates.empty() && IsMissingFunction(name)) {
+    return NotSupported(absl::StrCat("function ", name, "()"), position);
   }
   return FunctionError(choice.result, name, types, position);
 }

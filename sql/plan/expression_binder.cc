@@ -138,9 +138,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnNam
                                                          int position) {
   const absl::StatusOr<const Scope::Column*> column = scope_.Find(node.name, position);
   if (!column.ok()) {
-    if (node.name.size() == 1 && HasState(column.status(), sqlstate::kUndefinedColumn) &&
-        scope_.FindRange(node.name) != nullptr)
+    if (!HasState(column.status(), sqlstate::kUndefinedColumn)) return column.status();
+    if (node.name.size() == 1 && scope_.FindRange(node.name) != nullptr)
       return BindWholeRow(node.name, position);
+    for (const char* const name : {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}) {
+      if (node.name.back() != name) continue;
+      return NotSupported(absl::StrCat("the system column ", name), position);
+    }
     return column.status();
   }
   binding_.NoteColumn(**column, position);
