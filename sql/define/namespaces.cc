@@ -145,7 +145,8 @@ absl::Status DropDatabase(const Table& database, Editor* editor) {
 }
 
 absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
-  if (editor->catalog().FindExtension(written.name) != nullptr) {
+  // pg_extension lists the built-in schema isochron too, so schema dumps may ask for it.
+  if (written.name == "isochron" || editor->catalog().FindExtension(written.name) != nullptr) {
     return editor->SkipIf(written.if_not_exists, Error(sqlstate::kDuplicateObject, "extension ",
                                                        Quoted(written.name), " already exists"));
   }

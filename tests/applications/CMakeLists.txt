@@ -1,5 +1,6 @@
 if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.python applications_test.py Python)
+  add_node_test(applications.ruby applications_test.py Ruby)
   add_node_test(applications.dump dump_test.py)
   add_node_test(applications.long_scans long_scans_test.py)
   add_node_test(applications.tpch tpch_test.py)
@@ -9,6 +10,7 @@ if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.examples examples_test.py)
   add_node_test(applications.node_js applications_test.py NodeJs)
   # A commit that is stalled beyond its schema lease fails with 40001.
-  set_tests_properties(applications.python applications.node_js PROPERTIES RUN_SERIAL TRUE)
+  set_tests_properties(applications.python applications.ruby applications.node_js
+                       PROPERTIES RUN_SERIAL TRUE)
   set_property(TEST applications.node_js applications.examples APPEND PROPERTY LABELS long)
 endif()

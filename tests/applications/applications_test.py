@@ -1,6 +1,6 @@
 """Starts each application twice, on different nodes of a cluster.
 
-Usage: applications_test.py ISOCHRON|postgresql [Python|NodeJs[.TEST]]
+Usage: applications_test.py ISOCHRON|postgresql [Python|Ruby|NodeJs[.TEST]]
 
 With `postgresql` in place of the executable, it checks the applications themselves.
 """
@@ -38,6 +38,11 @@ class Python(unittest.TestCase):
 
     def test_sqlalchemy(self):
         self.start("sqlalchemy")
+
+
+class Ruby(unittest.TestCase):
+    def test_rails(self):
+        start_twice("rails", "/usr/bin/ruby", os.path.join(HERE, "ruby", "rails_app.rb"))
 
 
 @unittest.skipUnless(shutil.which("npm"), "npm is not installed")
