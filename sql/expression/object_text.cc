@@ -157,6 +157,11 @@ std::string ShownDefault(const Catalog& catalog, const Column& column) {
                          ParsesAs<syntax::FunctionCall>(column.generated_text));
   }
   const std::string& text = column.default_text;
+  // Rails recognizes CURRENT_TIMESTAMP and the like only in upper case, as PostgreSQL shows them.
+  const bool starts_like_keyword = text.starts_with("current_") || text.starts_with("local");
+  if (starts_like_keyword && ParsesAs<syntax::CurrentValue>(text)) {
+    return absl::AsciiStrToUpper(text);
+  }
   if (!text.starts_with('\'') || !ParsesAs<syntax::Literal>(text)) return ShownText(catalog, text);
   // ORMs read defaults in PostgreSQL's form, in which a quoted literal has the column's type.
   const Type type = PlainTypeOf(column.type);

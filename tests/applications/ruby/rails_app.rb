@@ -71,6 +71,7 @@ class Blog
     schema = dump_schema
     assert_includes schema, 'add_foreign_key "posts", "writers", on_delete: :cascade'
     assert_includes schema, 't.string "tags", default: [], array: true'
+    assert_includes schema, 't.datetime "written_at", default: -> { "CURRENT_TIMESTAMP" }'
     eval(schema)
     assert_equal schema, dump_schema
   end

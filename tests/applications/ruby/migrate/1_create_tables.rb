@@ -14,6 +14,7 @@ class CreateTables < ActiveRecord::Migration[6.1]
       t.string :tags, array: true, default: []
       t.jsonb :details, default: {}, index: { using: :gin }
       t.interval :reading_time
+      t.datetime :written_at, default: -> { "CURRENT_TIMESTAMP" }
       t.datetime :published_at, index: { where: "published_at IS NOT NULL", order: :desc }
       t.check_constraint "price >= 0", name: "not_negative"
     end
