@@ -62,6 +62,7 @@ bool ParsesAs(const std::string& text) {
 
 std::string ColumnListText(const Table& table, const std::vector<size_t>& positions) {
   std::vector<std::string> names;
+  names.reserve(positions.size());
   for (const size_t position : positions)
     names.push_back(QuoteIdentifier(table.columns[position].name));
   return absl::StrCat("(", absl::StrJoin(names, ", "), ")");
@@ -142,7 +143,7 @@ std::string ShownName(const Catalog& catalog, const Type& type) {
 std::string NameWithSchema(const Table& object) { return QuotedPair(object.schema, object.name); }
 
 std::string ShownText(const Catalog& catalog, const std::string& stored) {
-  const std::string text = QualifyExtensionCalls(catalog, stored);
+  std::string text = QualifyExtensionCalls(catalog, stored);
   if (!absl::StrContains(text, '.')) return text;
   return syntax::ShortenNames(
       text, [&catalog](bool is_type, const std::string& schema, const std::string& name) {
@@ -189,6 +190,7 @@ std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t 
 std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& index,
                        bool pretty) {
   std::vector<std::string> parts;
+  parts.reserve(index.columns.size());
   for (const IndexColumn& part : index.columns) {
     parts.push_back(absl::StrCat(ShownIndexColumn(catalog, table, part.column),
                                  part.operator_class.empty() ? "" : " ", part.operator_class,
@@ -212,6 +214,7 @@ std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constra
                         check->validated ? "" : " NOT VALID");
   }
   std::vector<size_t> columns;
+  columns.reserve(index->columns.size());
   for (const IndexColumn& part : index->columns) columns.push_back(part.column);
   return absl::StrCat(index == &table->primary() ? "PRIMARY KEY " : "UNIQUE ",
                       ColumnListText(*table, columns), IncludeClause(*table, *index),
