@@ -124,6 +124,8 @@ void NodeWorld::Suspend() {
   universe_.BetweenEvents([this] {
     SetPausedNow(true);
     clock_.Suspend();
+    if (incarnation_ == nullptr) return;
+    for (auto& loop : incarnation_->loops) loop->Suspend();
   });
 }
 

@@ -82,7 +82,7 @@ class NodeWorld final : public runtime::World {
   // Freezes the program while time passes. Incoming traffic queues up to the usual limits.
   void Pause();
   void Resume();
-  // Suspends the machine: like Pause(), but the oscillator stops too.
+  // Suspends the machine: like Pause(), but the oscillator and the loops' timers stop too.
   void Suspend();
   void Wake();
 

@@ -69,8 +69,17 @@ void SimulatedExecutor::Post(absl::AnyInvocable<void()> work) {
 MonotonicTime SimulatedExecutor::Now() { return scheduler_->now() + start_; }
 
 void SimulatedExecutor::SetPaused(bool paused) {
+  if (!paused && suspended_since_) {
+    start_ -= scheduler_->now() - *suspended_since_;
+    suspended_since_.reset();
+  }
   paused_ = paused;
   scheduler_->Reconsider(this);
+}
+
+void SimulatedExecutor::Suspend() {
+  if (!suspended_since_) suspended_since_ = scheduler_->now();
+  SetPaused(true);
 }
 
 void SimulatedExecutor::Crash() {

@@ -3,7 +3,8 @@
 // Order:       ready and posted work share one first-in, first-out queue.
 // Time:        Now() is virtual time plus a per-node offset, so that code cannot mistake it for
 //              another node's time or for true time. It does not drift. Clock code must read the
-//              node's oscillator (ClockModel), which does.
+//              node's oscillator (ClockModel), which does. Like CLOCK_MONOTONIC, Now() does not
+//              count the time for which the machine was suspended.
 // Crash:       Crash() destroys the suspended tasks, and DropPosted() then discards the posted
 //              work. The executor itself is destroyed with the incarnation.
 #ifndef RUNTIME_SIMULATED_SIMULATED_EXECUTOR_H_
@@ -12,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -52,6 +54,8 @@ class SimulatedExecutor final : public runtime::Executor {
   // A paused executor runs nothing. Ready work and due timers accumulate.
   void SetPaused(bool paused);
   bool paused() const { return paused_; }
+  // Pauses the executor and stops its time, so no timer becomes due. SetPaused(false) ends both.
+  void Suspend();
 
   // Destroys all tasks; nothing that they make ready or post runs.
   void Crash();
@@ -73,12 +77,13 @@ class SimulatedExecutor final : public runtime::Executor {
   Scheduler* const scheduler_;
   const NodeId node_;
   const uint64_t id_;
-  const Duration start_;
+  Duration start_;
   runtime::Random random_;
   // Breaks timer ties. A separate stream, so that timers do not change the program's random draws.
   runtime::Random ties_;
   bool paused_ = false;
-  size_t ready_position_ = kNotReady;  // The index in the scheduler's ready list.
+  std::optional<MonotonicTime> suspended_since_;  // In virtual time.
+  size_t ready_position_ = kNotReady;             // The index in the scheduler's ready list.
   static constexpr size_t kNotReady = ~size_t{0};
 
   // The pending posted work, in order, and a free list of entries.

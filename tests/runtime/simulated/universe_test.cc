@@ -198,6 +198,22 @@ TEST(NodeTest, APauseStopsItWhileTheWorldGoesOn) {
   EXPECT_TRUE(posted_ran);
 }
 
+TEST(NodeTest, ASuspensionStopsItsTimers) {
+  Lines lines;
+  Universe universe(8);
+  NodeWorld& node = universe.AddNode(NodeId(1), {.program = MakeWitness(&lines)});
+  universe.RunFor(15ms);
+  const runtime::MonotonicTime before = node.loop(0).Now();
+  node.Suspend();
+  universe.RunFor(10s);
+  node.Wake();
+  EXPECT_EQ(node.loop(0).Now(), before);
+  universe.RunFor(4ms);
+  EXPECT_THAT(lines, ElementsAre("start", "tick"));
+  universe.RunFor(2ms);
+  EXPECT_THAT(lines, ElementsAre("start", "tick", "tick"));
+}
+
 TEST(NodeTest, CrashesFromInsideItsOwnCode) {
   Lines lines;
   Universe universe(9);
