@@ -63,6 +63,30 @@ Harm PauseToEndOfSchemaLease(Universe* universe) {
           }};
 }
 
+// Suspends a node while another changes the schema. On waking, its clock says that its schema lease
+// still holds. Leaders are spared, because the change could not commit without them.
+Harm SuspensionDuringChange(Universe* universe, const int* changes) {
+  auto inflict = [universe, changes](NodeWorld* changer) -> std::function<void()> {
+    if (EndOfSchemaLease(universe) < universe->true_time() + 60ms) return nullptr;
+    std::vector<NodeWorld*> followers;
+    for (const auto& [id, node] : universe->nodes()) {
+      if (node->paused()) return nullptr;
+      const auto leads = [](const auto& group) { return group->leading().has_value(); };
+      if (node.get() == changer || std::ranges::any_of(GroupsOf(*node), leads)) continue;
+      followers.push_back(node.get());
+    }
+    if (followers.empty()) return nullptr;
+    NodeWorld* const node = OneOf(&universe->random(), followers);
+    node->Suspend();
+    universe->scheduler().After(600ms, [universe, changes, node, before = *changes] {
+      if (*changes > before) universe->experiments().Probe("simulation.woken_after_schema_change");
+      node->Wake();
+    });
+    return [] {};
+  };
+  return {"suspension-during-change", inflict};
+}
+
 void RunSqlClocks(Universe* universe) {
   ServerCluster cluster(universe);
   server::NodeOptions& options = cluster.node_options();
@@ -74,15 +98,20 @@ void RunSqlClocks(Universe* universe) {
   LeaseWatcher leases(universe);
   for (const auto& [id, node] : universe->nodes()) NewErrorBound(universe).inflict(node.get());
   SessionConnector connector(universe);
-  workload::SqlEditions editions(universe->random().Fork(), &connector,
-                                 [universe] { ProbePreparedWrites(universe); });
+  int acknowledged = 0;
+  workload::SqlEditions editions(universe->random().Fork(), &connector, [&] {
+    ++acknowledged;
+    ProbePreparedWrites(universe);
+  });
   cluster.Open();
   cluster.Begin(editions.Open());
   cluster.DemandEnd("the table cannot be made although nothing has happened");
   const std::vector<const char*> commits = {"txn.wait.commit_reply", "txn.wait.prepare_entry"};
   const std::vector<Harm> changes = {WideInterval(universe), NewErrorBound(universe)};
+  const std::vector<const char*> alters = {"sql.wait.schema_version"};
   Steering steering(universe,
-                    {{{"sql.wait.schema_version"}, changes, /*every=*/100ms, /*lasts=*/200ms},
+                    {{alters, changes, /*every=*/100ms, /*lasts=*/200ms},
+                     {alters, {SuspensionDuringChange(universe, &acknowledged)}, /*every=*/300ms},
                      {commits, changes, /*every=*/1s, /*lasts=*/200ms},
                      {commits, {PauseToEndOfSchemaLease(universe)}, /*every=*/400ms, /*lasts=*/1ms},
                      {{"simulation.wait.time_reply"}, {ShortSuspension(universe)}, /*every=*/3s}});
@@ -148,7 +177,8 @@ Scenario SqlClocksScenario() {
           "uncertainty jumps around schema changes: writes use the schema in force",
           RunSqlClocks,
           {"simulation.schema_changes_while_prepared", "steered.sql.wait.schema_version",
-           "txn.commit_near_deadline", "txn.commit_past_deadline"}};
+           "simulation.woken_after_schema_change", "txn.commit_near_deadline",
+           "txn.commit_past_deadline"}};
 }
 
 Scenario SqlMasterScenario() {

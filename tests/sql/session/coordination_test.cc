@@ -36,9 +36,14 @@ class ClientPerNode {
   }
   // Wakes a suspended node. The text is already waiting, so it runs before the next clock poll.
   std::string AskOnWaking(int node, const std::string& text) {
-    cluster_.Begin(ClientAt(node), text);
+    Begin(node, text);
     cluster_.cluster().world(node).Resume();
     Pass(std::chrono::milliseconds(1));
+    return Await(node);
+  }
+  // The two halves of Ask().
+  void Begin(int node, const std::string& text) { cluster_.Begin(ClientAt(node), text); }
+  std::string Await(int node) {
     cluster_.Await(ClientAt(node));
     return AnswerOf(*cluster_.client(ClientAt(node)));
   }
@@ -194,6 +199,17 @@ TEST_F(CoordinationTest, AWokenNodeDistrustsItsSequenceBlock) {
   cluster().cluster().world(kGatewayOnly).Suspend();
   ASSERT_EQ(Ask(1, "SELECT setval('s', 5000)"), "5000");
   EXPECT_THAT(AskOnWaking(kGatewayOnly, "SELECT nextval('s')"), testing::AnyOf("5001", "57P03"));
+}
+
+// The statement already has its schema, so only the check of the block can stop it.
+TEST_F(CoordinationTest, AWokenStatementDistrustsItsSequenceBlock) {
+  ASSERT_EQ(Ask(1, "CREATE SEQUENCE s CACHE 100"), "");
+  ASSERT_EQ(Ask(kGatewayOnly, "SELECT nextval('s')"), "1");
+  Begin(kGatewayOnly, "SELECT nextval('s') FROM pg_sleep(0.052)");  // Begin() lets 50 ms pass.
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  ASSERT_EQ(Ask(1, "SELECT setval('s', 5000)"), "5000");
+  cluster().cluster().world(kGatewayOnly).Wake();
+  EXPECT_THAT(Await(kGatewayOnly), testing::AnyOf("5001", "57P03"));
 }
 
 TEST_F(CoordinationTest, AWokenNodeDistrustsItsSchemaLease) {
