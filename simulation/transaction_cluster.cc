@@ -354,12 +354,14 @@ Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
     absl::StatusOr<ReplicaContents> found = co_await runtime::RunBlocking(
         &universe_.node(id).blocking(),
         [shared, range = shard.range] { return ReadContents(shared.get(), range); });
+    read_error_.Update(found.status());
     if (found.ok()) (*contents)[{shard.group, id}] = *std::move(found);
   }
 }
 
 bool TransactionCluster::AllReadable(AllContents* contents) {
   contents->clear();
+  read_error_ = absl::OkStatus();
   const auto read = [this, contents](TransactionNode* node) {
     return ReadReplicas(node, node->node(), contents);
   };
@@ -383,7 +385,9 @@ void TransactionCluster::DemandEquality() {
   for (int64_t attempt = 0; !AllReadable(&contents); ++attempt) {
     if (!universe_.violation().ok()) return;
     if (attempt == attempts) {
-      return frame_.FailLiveness("a replica does not catch up long after all has healed");
+      return frame_.FailLiveness(read_error_.ok()
+                                     ? "a replica does not catch up long after all has healed"
+                                     : "a replica cannot be read: " + read_error_.ToString());
     }
     universe_.RunFor(1s);
   }

@@ -108,6 +108,7 @@ class TransactionCluster {
   std::optional<ShardWatcher> watcher_;
   ClusterFrame frame_{&universe_};
   bool contradiction_seen_ = false;
+  absl::Status read_error_;  // The first error of the last AllReadable().
 };
 
 }  // namespace simulation
