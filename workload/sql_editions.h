@@ -2,7 +2,7 @@
 //
 // The default tells which edition of the schema a write used. By the commit timestamps, that must
 // be the edition in force when the write committed (SC-VERSIONED). Each change also replaces a view
-// of the edition's number. A query of that view must see every acknowledged change (SC-LEASE).
+// that returns the edition. A query of that view must see every acknowledged change (SC-LEASE).
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_EDITIONS_H_

@@ -41,7 +41,7 @@ class ClientPerNode {
     Pass(std::chrono::milliseconds(1));
     return Await(node);
   }
-  // The two halves of Ask().
+  // Begin() starts a text without waiting for it. Await() waits, and returns what Ask() would.
   void Begin(int node, const std::string& text) { cluster_.Begin(ClientAt(node), text); }
   std::string Await(int node) {
     cluster_.Await(ClientAt(node));
