@@ -4,7 +4,8 @@
 // then does not know its statement's outcome, and retries on another node.
 //
 // sql-bank: every snapshot has the exact total. At the end, the balances match the ledger and no
-// transfer is missing or duplicated. The history is strictly serializable.
+// transfer is missing or duplicated. The history is strictly serializable. A read of the past is no
+// older than it asked for (TX-STALE).
 //
 // sql-rebalance: sql-bank under constant splits, merges and moves, both automatic and manual.
 //
@@ -139,7 +140,8 @@ void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
                           .auditors = 1,
                           .shards = static_cast<int>(random.Uniform(1, 3)),
                           .patience = kPatience,
-                          .history = &history});
+                          .history = &history,
+                          .clock_error_max = cluster->node_options().truetime.clock.epsilon_max});
   cluster->Open();
   cluster->Begin(bank.Open());
   cluster->DemandEnd("the tables cannot be made although nothing has happened");

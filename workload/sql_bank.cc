@@ -210,6 +210,7 @@ Task<absl::Status> SqlBank::AuditThePast(SqlConnection* connection) {
   CO_RETURN_IF_ERROR((co_await connection->Run(
                           absl::StrCat("SET isochron.read_staleness = '", kStaleness / 1s, "s'")))
                          .status());
+  if (options_.clock_error_max.has_value()) CO_RETURN_IF_ERROR(co_await CheckAge(connection));
   CO_RETURN_IF_ERROR(co_await Count(connection, /*stale=*/true));
   co_return (co_await connection->Run("RESET isochron.read_staleness")).status();
 }
@@ -226,6 +227,22 @@ Task<absl::Status> SqlBank::Count(SqlConnection* connection, bool stale) {
   }
   ++(stale ? figures_.stale_audits : figures_.audits);
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> SqlBank::CheckAge(SqlConnection* connection) {
+  const Duration age_max = kStaleness + *options_.clock_error_max;
+  const int64_t before_ms = (Now() - age_max - begin_) / 1ms;
+  const auto is_older = [before_ms](const auto& done) { return done.at_ms < before_ms; };
+  const auto older = std::ranges::partition_point(figures_.done, is_older) - figures_.done.begin();
+  if (older == 0) co_return absl::OkStatus();
+  const int64_t number = acknowledged_[static_cast<size_t>(older - 1)];
+  CO_ASSIGN_OR_RETURN(const Results seen,
+                      co_await connection->Run(absl::StrCat(
+                          "SELECT amount FROM bank_transfers WHERE number = ", number)));
+  if (!seen.back().rows.empty()) co_return absl::OkStatus();
+  co_return absl::DataLossError(
+      absl::StrCat("TX-STALE: a snapshot of ", runtime::FormatDuration(kStaleness),
+                   " ago lacks a transfer that is older than ", runtime::FormatDuration(age_max)));
 }
 
 // --- Setup, run and final check ---

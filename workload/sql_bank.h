@@ -18,6 +18,7 @@
 #define WORKLOAD_SQL_BANK_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,8 @@ struct SqlBankOptions {
   // If set, records each transfer and audit as reads and writes of registers. Use few accounts
   // then, because every audit reads all of them.
   checker::HistoryRecorder* history = nullptr;
+  // If set, an audit of the past fails if its snapshot is this much older than it asked for.
+  std::optional<runtime::Duration> clock_error_max = {};
 };
 
 struct SqlBankFigures {
@@ -102,6 +105,8 @@ class SqlBank {
   runtime::Task<absl::Status> AuditNow(SqlConnection* connection);
   runtime::Task<absl::Status> AuditThePast(SqlConnection* connection);
   runtime::Task<absl::Status> Count(SqlConnection* connection, bool stale);
+  // Checks that a read of the past sees the transfers that were acknowledged before its time.
+  runtime::Task<absl::Status> CheckAge(SqlConnection* connection);
 
   runtime::Task<absl::Status> MakeTables(SqlConnection* connection);
   runtime::Task<absl::Status> CheckLedger(SqlConnection* connection);

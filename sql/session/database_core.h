@@ -74,8 +74,12 @@ class Database::Core {
   SystemViews* cluster_views() { return cluster_views_; }
   const DatabaseOptions& options() const { return options_; }
 
-  // The best estimate of the current time. It carries no ordering guarantee.
-  runtime::Timestamp Now() const { return truetime_.Now().middle(); }
+  // The best estimate of the current time. It carries no ordering guarantee. A time-unsafe node
+  // uses the host's clock, because its interval may span a whole suspension.
+  runtime::Timestamp Now() const {
+    const runtime::Timestamp middle = truetime_.Now().middle();
+    return truetime_.TimeSafe() ? middle : world_.clocks().Realtime();
+  }
 
   // Counts and logs an XX000 error, whose detail holds the stack.
   void RecordInternalError(const ErrorReport& report);

@@ -87,7 +87,7 @@ Task<absl::Status> Session::Core::Revalidate(std::string name) {
     bound.described = std::make_shared<const StatementDescription>(std::move(description));
   }
   // A past catalog costs a read, so reads of the past are only checked when they run.
-  if (!bound.IsQuery() || ReadOptions().at.has_value()) co_return absl::OkStatus();
+  if (!bound.IsQuery() || ReadOptions().time.is_past()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await Bounded(LoadCatalog(&bound)));
   const std::shared_ptr<const Catalog>& visible = VisibleCatalog();
   if (statement->checked_with.lock() == visible) co_return absl::OkStatus();
@@ -152,8 +152,10 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::Describe(const BoundSt
 Task<absl::Status> Session::Core::LoadCatalog(const BoundStatement* query) {
   if (block_.open()) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await block_.transaction()->Catalog());
-  } else if (const auto at = ReadOptions().at; at && query != nullptr && query->IsPlainRead()) {
-    CO_ASSIGN_OR_RETURN(catalog_, co_await database_.catalogs().At(*at));
+  } else if (const ReadTime time = ReadOptions().time;
+             time.is_past() && query != nullptr && query->IsPlainRead()) {
+    CO_ASSIGN_OR_RETURN(const runtime::Timestamp at, time.Choose(database_.catalogs().truetime()));
+    CO_ASSIGN_OR_RETURN(catalog_, co_await database_.catalogs().At(at));
   } else {
     CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await database_.catalogs().Newest());
     catalog_ = std::move(lease.catalog);

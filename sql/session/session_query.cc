@@ -61,9 +61,8 @@ absl::string_view NameOf(PlannedStatement::Kind kind) {
 
 SqlTransactionOptions Session::Core::ReadOptions() const {
   const SettingEffects& effects = settings_.effects();
-  SqlTransactionOptions options{.read_only = true, .at = effects.read_timestamp};
-  if (effects.read_staleness.has_value()) options.at = database_.Now() - *effects.read_staleness;
-  return options;
+  return {.read_only = true,
+          .time = {.at = effects.read_timestamp, .staleness = effects.read_staleness}};
 }
 
 SqlTransactionOptions Session::Core::WriteOptions() {
@@ -188,7 +187,7 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
   // DROP DATABASE ... WITH (FORCE) leaves the sessions of other nodes to find out here.
   if (scope_.database().value() >= kFirstTableId &&
-      catalog_->FindTable(scope_.database()) == nullptr && !ReadOptions().at) {
+      catalog_->FindTable(scope_.database()) == nullptr && !ReadOptions().time.is_past()) {
     record_.terminate();
     co_return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
   }

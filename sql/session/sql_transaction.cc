@@ -52,6 +52,7 @@ absl::Status ReadOnlyViolation(absl::string_view command) {
 SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions options)
     : schema_(*schema), options_(std::move(options)), catalog_(&schema->catalogs()) {
   if (options_.lost_age != nullptr) age_ = *options_.lost_age;
+  if (options_.time.is_past()) past_ = options_.time.Choose(schema_.catalogs().truetime());
 }
 
 SqlTransaction::~SqlTransaction() {
@@ -76,8 +77,10 @@ RowAccess& SqlTransaction::Rows() {
   if (rows_ != nullptr) return *rows_;
   if (options_.read_only) {
     txn::ReadBound bound{.single = one_read_};
-    if (options_.at.has_value()) {
-      bound = txn::ReadBound::At(*options_.at);
+    if (past_.has_value()) {
+      // If no timestamp could be chosen, the gateway tries again and reports its failure.
+      bound = past_->ok() ? txn::ReadBound::At(**past_)
+                          : txn::ReadBound::Stale(*options_.time.staleness);
     } else if (lease_.catalog != nullptr &&
                lease_.through <= schema_.catalogs().truetime().Now().latest) {
       // The catalog is known up to this timestamp, which was not in the past when the statement
@@ -106,10 +109,11 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
     co_return catalog_.current();
   }
   // A snapshot has one catalog from beginning to end.
-  if (lease_.catalog != nullptr && (begun() || options_.at.has_value())) co_return lease_.catalog;
+  if (lease_.catalog != nullptr && (begun() || past_.has_value())) co_return lease_.catalog;
   VersionedCatalog& catalogs = schema_.catalogs();
-  if (options_.at.has_value()) {
-    CO_ASSIGN_OR_RETURN(lease_.catalog, co_await catalogs.At(*options_.at));
+  if (past_.has_value()) {
+    CO_RETURN_IF_ERROR(past_->status());
+    CO_ASSIGN_OR_RETURN(lease_.catalog, co_await catalogs.At(**past_));
   } else if (std::optional<CatalogLease> leased = catalogs.Leased()) {
     lease_ = *std::move(leased);
   } else {
@@ -184,7 +188,7 @@ absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
 // --- Reads ---
 
 absl::Status SqlTransaction::CheckSnapshot() const {
-  if (snapshot_ == nullptr || options_.at.has_value()) return absl::OkStatus();
+  if (snapshot_ == nullptr || past_.has_value()) return absl::OkStatus();
   const std::optional<Timestamp> timestamp = snapshot_->timestamp();
   if (!timestamp.has_value() || *timestamp <= lease_.through) return absl::OkStatus();
   return absl::AbortedError("the snapshot is newer than this node's schema lease");

@@ -25,6 +25,7 @@
 #include "sql/migration/migration.h"
 #include "sql/session/channels.h"
 #include "sql/session/large_object_calls.h"
+#include "sql/session/read_time.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/timeline.h"
 
@@ -34,8 +35,7 @@ class HeldLocks;
 
 struct SqlTransactionOptions {
   bool read_only = false;
-  // The read timestamp of a read-only transaction. If unset, it reads the present.
-  std::optional<runtime::Timestamp> at = {};
+  ReadTime time = {};  // Applies only to a read-only transaction.
   // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
   // stores its own if it is aborted. If null, it starts as the youngest transaction.
   std::optional<txn::Age>* lost_age = nullptr;
@@ -174,6 +174,8 @@ class SqlTransaction final : public RowAccess {
   std::optional<runtime::Duration> lock_timeout_;
 
   // The state of a read-only transaction.
+  // The timestamp of a read of the past, or the reason why this node could not choose it.
+  std::optional<absl::StatusOr<runtime::Timestamp>> past_;
   CatalogLease lease_;
   std::unique_ptr<txn::ReadOnly> snapshot_;
 

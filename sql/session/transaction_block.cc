@@ -36,7 +36,7 @@ void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
 
 absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   if (!transaction_) return InternalError("the mode of a transaction is set outside a block");
-  if (read_only() == options.read_only && options_.at == options.at) return absl::OkStatus();
+  if (read_only() == options.read_only && options_.time == options.time) return absl::OkStatus();
   // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks
   // of a snapshot would block its own writes.
   if (!transaction_->begun() &&
@@ -52,7 +52,7 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
                         ? "transaction read-write mode must be set before any query"
                         : "cannot set transaction read-write mode inside a read-only transaction");
   }
-  if (options_.at != options.at) {
+  if (options_.time != options.time) {
     return SqlError(sqlstate::kActiveTransaction, "transaction mode must be set before any query");
   }
   writes_refused_ = true;

@@ -49,6 +49,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST steered)
     set(first 1-24 1-1)
     set(more 25-120 2-5)
+  elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
+    set(first 1-12 1-1)
+    set(more 13-60 2-5)
   elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")  # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)

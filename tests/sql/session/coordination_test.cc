@@ -37,7 +37,7 @@ class ClientPerNode {
   // Wakes a suspended node. The text is already waiting, so it runs before the next clock poll.
   std::string AskOnWaking(int node, const std::string& text) {
     Begin(node, text);
-    cluster_.cluster().world(node).Resume();
+    cluster_.cluster().world(node).Wake();
     Pass(std::chrono::milliseconds(1));
     return Await(node);
   }
@@ -221,6 +221,48 @@ TEST_F(CoordinationTest, AWokenNodeDistrustsItsSchemaLease) {
   cluster().cluster().world(kGatewayOnly).Suspend();
   ASSERT_EQ(Ask(1, "CREATE OR REPLACE VIEW v AS SELECT 'new'::text AS edition"), "");
   EXPECT_THAT(AskOnWaking(kGatewayOnly, "TABLE v"), testing::AnyOf("new", "57P03"));
+}
+
+TEST_F(CoordinationTest, AWokenNodeReadsNoOlderDataThanAskedFor) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 'old'::text AS edition"), "");
+  Pass(std::chrono::seconds(3));
+  ASSERT_EQ(Ask(kGatewayOnly, "SET isochron.read_staleness = '1s'; TABLE t"), "old");
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  Pass(std::chrono::seconds(10));
+  ASSERT_EQ(Ask(1, "UPDATE t SET edition = 'new'"), "");
+  Pass(std::chrono::seconds(2));
+  EXPECT_EQ(AskOnWaking(kGatewayOnly, "TABLE t"), "57P03");
+  // After the next poll, the interval still spans the suspension.
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_THAT(Ask(kGatewayOnly, "TABLE t"), testing::AnyOf("new", "57P03"));
+    Pass(std::chrono::milliseconds(500));
+  }
+  EXPECT_EQ(Ask(kGatewayOnly, "TABLE t"), "new");
+}
+
+TEST_F(CoordinationTest, AWokenNodeReadsAtAFixedTime) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 'old'::text AS edition"), "");
+  Pass(std::chrono::seconds(1));
+  const std::string then = Ask(1, "SELECT now()");
+  ASSERT_EQ(Ask(kGatewayOnly, absl::StrCat("SET isochron.read_timestamp = '", then, "'")), "");
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  Pass(std::chrono::seconds(1));
+  ASSERT_EQ(Ask(1, "UPDATE t SET edition = 'new'"), "");
+  EXPECT_EQ(AskOnWaking(kGatewayOnly, "TABLE t"), "old");
+}
+
+TEST_F(CoordinationTest, ATransactionThatBeginsOnAWokenNodeKnowsTheTime) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t (at timestamptz)"), "");
+  ASSERT_EQ(Ask(kGatewayOnly, "SELECT 1"), "1");
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  Pass(std::chrono::seconds(20));
+  ASSERT_EQ(Ask(1, "INSERT INTO t VALUES (now())"), "");
+  ASSERT_EQ(AskOnWaking(kGatewayOnly, "BEGIN"), "");
+  Pass(std::chrono::seconds(8));
+  EXPECT_EQ(Ask(kGatewayOnly,
+                "SELECT CASE WHEN abs(extract(epoch FROM now() - at)) < 1 "
+                "THEN 'right' ELSE 'now() is wrong' END FROM t"),
+            "right");
 }
 
 TEST_F(CoordinationTest, ALockOutlastsAChangeOfLeader) {
