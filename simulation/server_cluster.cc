@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -35,6 +36,22 @@ Task<void> ExpectNoAnswer(simulated::Universe* universe, runtime::Network* netwo
       universe->Fail(absl::StrCat("SH-ADDRESSEE: another node answers for node ", gone.value()));
     }
   }
+}
+
+// PX-RECONFIG: the directory shows a configuration as soon as the leader has applied it. The other
+// members need a majority of the old one until they learn that the change is chosen.
+bool MajorityHasAdopted(simulated::Universe* universe, storage::GroupId id,
+                        const paxos::Configuration& configuration) {
+  std::set<paxos::ReplicaId> adopted;
+  for (const paxos::Member& member : configuration.members()) {
+    const ServerNode* const node = FindServerNode(universe->node(member.node));
+    if (node == nullptr || node->node() == nullptr || node->node()->host() == nullptr) continue;
+    const std::shared_ptr<paxos::Group> group = node->node()->host()->FindGroup(id);
+    if (group != nullptr && group->status().configuration == configuration) {
+      adopted.insert(member.replica);
+    }
+  }
+  return configuration.HasMajority(adopted);
 }
 
 }  // namespace
@@ -166,10 +183,12 @@ bool ServerCluster::AtFullStrength() const {
   };
   const ServerNode* const node = FindServerNode(universe_.node(frame_.nodes().front()));
   if (node == nullptr || node->node() == nullptr) return false;
-  return std::ranges::all_of(node->node()->directory().known().shards(), [&votes](const auto& one) {
-    const std::vector<paxos::Member>& members = one.second.configuration.members();
+  return std::ranges::all_of(node->node()->directory().known().shards(), [&](const auto& one) {
+    const paxos::Configuration& configuration = one.second.configuration;
+    const std::vector<paxos::Member>& members = configuration.members();
     return one.second.descriptor.range.empty() ||
-           (members.size() == kReplicas && std::ranges::all_of(members, votes));
+           (members.size() == kReplicas && std::ranges::all_of(members, votes) &&
+            MajorityHasAdopted(&universe_, one.first, configuration));
   });
 }
 

@@ -63,7 +63,8 @@ class ServerCluster {
   // Node `old` loses its disk, and a node with the next number starts at its address. That node
   // must never answer for `old` (SH-ADDRESSEE). Once per run.
   void ReplaceDisk(runtime::NodeId old);
-  // Requires that every shard soon has all its voters on nodes that still exist.
+  // Requires that every shard soon has all its voters on nodes that still exist, and that a
+  // majority of them knows it.
   void DemandFullStrength();
   // All nodes crash. Only node 1 keeps its disk, and is recovered as a new cluster (SH-RECOVER).
   void LoseMajority();
