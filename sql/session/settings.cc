@@ -170,14 +170,14 @@ std::vector<Settings::Line> Settings::All() const {
 
 Settings::Mark Settings::Save() const {
   Mark mark;
-  mark.current = current_;
-  mark.session = session_;
+  mark.current_ = current_;
+  mark.session_ = session_;
   return mark;
 }
 
 void Settings::RollBackTo(const Mark& mark) {
-  current_ = mark.current;
-  session_ = mark.session;
+  current_ = mark.current_;
+  session_ = mark.session_;
 }
 
 std::vector<std::pair<std::string, std::string>> Settings::TakeChanges() {

@@ -78,8 +78,8 @@ class Settings {
   // The settings as of a savepoint or the start of a transaction.
   class Mark {
     friend class Settings;
-    ValuesPtr current;
-    ValuesPtr session;
+    ValuesPtr current_;
+    ValuesPtr session_;
   };
   Mark Save() const;
   void RollBackTo(const Mark& mark);
