@@ -84,7 +84,7 @@ Task<absl::Status> SqlBank::Insist(Connection* connection, Errand errand) {
     if (*connection != nullptr && !IsBroken(done)) {
       (co_await (*connection)->Run("ROLLBACK")).status().IgnoreError();
     }
-    CO_RETURN_IF_ERROR(co_await Recover(connection, std::move(done), end));
+    CO_RETURN_IF_ERROR(co_await Recover(connection, done, end));
   }
 }
 
@@ -126,7 +126,7 @@ Task<absl::Status> SqlBank::Complete(Connection* connection, Transfer transfer) 
       co_return absl::OkStatus();
     }
     if (IsPassing(done)) ++figures_.retries;
-    CO_RETURN_IF_ERROR(co_await Recover(connection, std::move(done), end));
+    CO_RETURN_IF_ERROR(co_await Recover(connection, done, end));
   }
 }
 

@@ -66,8 +66,8 @@ class Session::Core final : public SessionFacts {
   absl::Status Bind(std::string portal, const std::string& statement, Row parameters);
   // Fails with 34000 if the portal does not exist.
   absl::StatusOr<Portal*> FindPortal(absl::string_view name);
-  runtime::Task<absl::StatusOr<bool>> Execute(std::string portal, uint64_t rows_max,
-                                              ResultSink* sink, bool last);
+  runtime::Task<absl::StatusOr<bool>> Execute(std::string name, uint64_t rows_max, ResultSink* sink,
+                                              bool last);
   void CloseStatement(const std::string& name) { statements_.erase(name); }
   void ClosePortal(const std::string& name) { portals_.erase(name); }
 

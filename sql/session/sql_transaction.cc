@@ -50,7 +50,7 @@ absl::Status ReadOnlyViolation(absl::string_view command) {
 }
 
 SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions options)
-    : schema_(*schema), options_(std::move(options)), catalog_(&schema->catalogs()) {
+    : schema_(*schema), options_(options), catalog_(&schema->catalogs()) {
   if (options_.lost_age != nullptr) age_ = *options_.lost_age;
   if (options_.time.is_past()) past_ = options_.time.Choose(schema_.catalogs().truetime());
 }
