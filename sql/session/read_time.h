@@ -19,11 +19,11 @@ struct ReadTime {
   bool is_past() const { return at.has_value() || staleness.has_value(); }
 
   // Returns the timestamp for a snapshot that begins now. Requires is_past(). A staleness fails on
-  // a time-unsafe node, whose clock may lag by any amount (TX-STALE).
+  // a disrupted clock, which may lag by any amount (TX-STALE). An unbounded one is only imprecise.
   absl::StatusOr<runtime::Timestamp> Choose(const truetime::TrueTime& truetime) const {
     if (!staleness.has_value()) return *at;
     const runtime::Timestamp now = truetime.Now().middle();
-    RETURN_IF_ERROR(truetime.CheckSafe());
+    if (truetime.state() != truetime::ClockState::kUnbounded) RETURN_IF_ERROR(truetime.CheckSafe());
     return now - *staleness;
   }
 };

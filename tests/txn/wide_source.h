@@ -20,6 +20,7 @@ class WideSource final : public truetime::TimeSource {
   std::string name() const override { return "wide"; }
   truetime::BaseClock base() const override { return truetime::BaseClock::kRaw; }
   runtime::Task<absl::StatusOr<truetime::Reading>> Read() override {
+    if (world_.time_daemon().silent()) co_return absl::UnavailableError("the source is silent");
     const truetime::BaseTime now = truetime::ReadBase(world_.clocks(), base());
     co_return truetime::Reading{
         now,

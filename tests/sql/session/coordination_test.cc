@@ -240,6 +240,15 @@ TEST_F(CoordinationTest, AWokenNodeReadsNoOlderDataThanAskedFor) {
   EXPECT_EQ(Ask(kGatewayOnly, "TABLE t"), "new");
 }
 
+TEST_F(CoordinationTest, ANodeWithAnUnboundedClockStillReadsThePast) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 'old'::text AS edition"), "");
+  cluster().cluster().world(kGatewayOnly).time_daemon().SetSilent(true);
+  Pass(truetime::IntervalClockOptions().holdover_max + std::chrono::seconds(10));
+  ASSERT_EQ(Ask(kGatewayOnly, "TABLE t"), "57P03");
+  ASSERT_EQ(Ask(kGatewayOnly, "SET isochron.read_staleness = '1s'"), "");
+  EXPECT_EQ(Ask(kGatewayOnly, "TABLE t"), "old");
+}
+
 TEST_F(CoordinationTest, AWokenNodeReadsAtAFixedTime) {
   ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 'old'::text AS edition"), "");
   Pass(std::chrono::seconds(1));
