@@ -1,6 +1,8 @@
 // Tests large transactions, the special lock requests and hand-overs on a simulated cluster.
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "paxos/group.h"
 #include "runtime/simulated/memory_scratch.h"
+#include "runtime/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/leader/shard.h"
 
@@ -126,6 +129,76 @@ TEST_F(OpenTransactions, TheLastLockWoundsNoYoungerHolder) {
   EXPECT_EQ(Await(younger->Commit()).status(), absl::OkStatus());
   ASSERT_TRUE(cluster_.RunUntil([&] { return read->has_value(); }));
   EXPECT_EQ(***read, Values{"younger"});
+}
+
+// A log window has 16 slots, and an entry occupies its slot for a round trip of 20 ms.
+class BusyLog : public testing::Test {
+ protected:
+  static constexpr int kGateway = 4;
+  static constexpr size_t kWindowSlots = 16;
+  static constexpr int kLarge = 100;  // Rows that make more parts than the window has slots.
+  using Result = std::shared_ptr<std::optional<absl::Status>>;
+
+  static runtime::Task<absl::Status> Write(Gateway* gateway, std::string prefix, int rows) {
+    const std::unique_ptr<Transaction> writer = gateway->Begin();
+    const std::string value(20, 'x');
+    for (int i = 0; i < rows; ++i) CO_RETURN_IF_ERROR(writer->Put(absl::StrCat(prefix, i), value));
+    co_return (co_await writer->Commit()).status();
+  }
+
+  // Starts a transaction that writes `rows` new rows to shard 1.
+  Result BeginWrite(int rows) {
+    Result result = std::make_shared<std::optional<absl::Status>>();
+    const std::string prefix = absl::StrCat("a", ++writes_, "-");
+    cluster_.Begin(kGateway, KeepResult(Write(cluster_.gateway(kGateway), prefix, rows), result));
+    return result;
+  }
+
+  // Commits a large transaction while a small one begins every `period`.
+  absl::Status WriteAmongSmallCommits(runtime::Duration period) {
+    const auto begin_a_small_one = [this, period] {
+      BeginWrite(1);
+      cluster_.RunFor(period);
+    };
+    for (int i = 0; i < 100; ++i) begin_a_small_one();
+    const Result large = BeginWrite(kLarge);
+    while (!large->has_value()) begin_a_small_one();
+    return large->value();
+  }
+
+  TransactionClusterOptions Options() {
+    TransactionClusterOptions options{
+        .universe = {.buggify = false, .link = {.delay_min = std::chrono::milliseconds(10)}},
+        .gateway = {.write_bytes_max = 2000, .scratch = &scratch_, .part_bytes = 100}};
+    options.host.replica.open_slots_max = kWindowSlots;
+    return options;
+  }
+
+  int writes_ = 0;
+  simulated::MemoryScratch scratch_;
+  TransactionCluster cluster_{1, Options()};
+};
+
+// At this rate, small commits keep more than half of the window occupied.
+TEST_F(BusyLog, SmallCommitsDoNotStarveALargeTransaction) {
+  EXPECT_EQ(WriteAmongSmallCommits(std::chrono::milliseconds(2)), absl::OkStatus());
+}
+
+// At this rate, the window is often full.
+TEST_F(BusyLog, ALargeTransactionWaitsForASlotToPrepare) {
+  EXPECT_EQ(WriteAmongSmallCommits(std::chrono::milliseconds(1)), absl::OkStatus());
+}
+
+TEST_F(BusyLog, PartsLeaveRoomForSmallCommits) {
+  const std::vector<Result> large = {BeginWrite(kLarge), BeginWrite(kLarge), BeginWrite(kLarge)};
+  const auto group = cluster_.program(cluster_.AwaitLeader(1))->host()->FindGroup(GroupId(1));
+  size_t slots_max = 0;
+  ASSERT_TRUE(cluster_.RunUntil([&] {
+    slots_max = std::max(slots_max, group->replica().window().open_slots());
+    return !MachineOf(group).prepared().entries().empty();
+  }));
+  EXPECT_GE(slots_max, kWindowSlots / 2);
+  EXPECT_LT(slots_max, kWindowSlots);
 }
 
 }  // namespace

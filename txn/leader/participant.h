@@ -158,6 +158,12 @@ class Participant {
   absl::Status NotLeading(const GroupPtr& group) const;
   // Returns ABORTED, with the reason, if the transaction ended here recently.
   absl::Status CheckNotEnded(const TransactionId& id) const;
+  // One attempt of LogPrepare(). After RESOURCE_EXHAUSTED, nothing was logged.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> ProposePrepare(GroupPtr group,
+                                                                   paxos::Ballot ballot,
+                                                                   txn::Prepare prepare,
+                                                                   runtime::Timestamp at_least,
+                                                                   paxos::ProposalTimes* times);
 
   struct Open {
     MonotonicTime heard_at;

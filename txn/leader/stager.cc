@@ -49,14 +49,19 @@ Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::Sta
   co_await YieldToStore(group);
   CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
   CO_RETURN_IF_ERROR(group->CheckSpace());
-  if (IsWindowHalfFull(group)) co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
+  // One part is always admitted. Small commits may keep the window half full indefinitely.
+  if (proposed_parts_ > 0 && IsWindowHalfFull(group)) {
+    co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
+  }
   txn::Stage stage{wire::Decode(request.stage().id()), request.stage().number(),
                    std::move(*request.mutable_stage()->mutable_part())};
   // A malformed part in the log would stop every replica.
   if (!DecodePart(stage.part).ok()) co_return Refuse(Refusal::Kind::kInvalid, "malformed part");
   seen_open_[stage.id] = runtime::Now();
+  ++proposed_parts_;
   const absl::StatusOr<paxos::Proposed> proposed =
       co_await group->Propose(EncodeCommand(std::move(stage)), Timestamp::Min());
+  --proposed_parts_;
   const absl::StatusOr<CommandResult> result =
       proposed.ok() ? ResultOf(group, proposed->slot) : proposed.status();
   // A part may be logged twice, so the gateway can simply repeat the request.

@@ -2,12 +2,14 @@
 // parts of a commit, and drops those of a transaction that aborted or was abandoned.
 //
 // Place:       part of each replica's Shard. All progress is in the log, so a new leader resumes.
-// Pace:        it uses at most half of the log's window, so small commits pass between its entries.
+// Pace:        while the log's window is half full, it logs one part at a time. Small commits thus
+//              pass between its entries, and cannot starve it.
 // Concurrency: one loop.
 
 #ifndef TXN_LEADER_STAGER_H_
 #define TXN_LEADER_STAGER_H_
 
+#include <cstddef>
 #include <map>
 #include <set>
 
@@ -41,6 +43,8 @@ class Stager {
   // When each transaction with parts was last known to be alive.
   std::map<TransactionId, MonotonicTime> seen_open_;
   std::set<TransactionId> draining_;
+  // The number of parts whose proposal has not returned.
+  size_t proposed_parts_ = 0;
 };
 
 }  // namespace txn
