@@ -19,14 +19,25 @@ constexpr char kEditionKey[] = "edition";
 // The clients stop after this number of rows, which bounds the cost of a run.
 constexpr int64_t kRowsHandledMax = 1'000'000;
 
-// Edition 0 is the empty table.
-std::optional<std::string> EditionValue(int64_t edition, int64_t row) {
-  if (edition == 0 || (row + edition) % 7 == 0) return std::nullopt;
-  std::string value = absl::StrCat(edition);
-  while ((row + edition) % 61 == 0 && value.size() < 700)
-    absl::StrAppend(&value, " ", value.size());
-  return value;
-}
+// The values of the rows in one edition. Edition 0 is the empty table.
+class EditionValues {
+ public:
+  explicit EditionValues(int64_t edition)
+      : edition_(edition), short_(absl::StrCat(edition)), long_(short_) {
+    while (long_.size() < 700) absl::StrAppend(&long_, " ", long_.size());
+  }
+
+  // Returns null if the edition has no such row.
+  const std::string* Find(int64_t row) const {
+    if (edition_ == 0 || (row + edition_) % 7 == 0) return nullptr;
+    return (row + edition_) % 61 == 0 ? &long_ : &short_;
+  }
+
+ private:
+  int64_t edition_;
+  std::string short_;
+  std::string long_;
+};
 
 int64_t ParseEdition(absl::string_view text) {
   int64_t edition = 0;
@@ -52,9 +63,12 @@ Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTable(Reads* reads, Mode.
 
 }  // namespace
 
-Key RewriteWorkload::RowKey(int64_t row) const {
-  return KeySpace::At(static_cast<int>(row * key_space().shards() / rows_),
-                      absl::StrCat("row", absl::Dec(row, absl::kZeroPad6)));
+RewriteWorkload::RewriteWorkload(TransactionJournal* journal, int shards, int64_t rows)
+    : TransactionWorkload(journal, shards), rows_(rows) {
+  for (int64_t row = 0; row < rows; ++row) {
+    keys_.push_back(KeySpace::At(static_cast<int>(row * shards / rows),
+                                 absl::StrCat("row", absl::Dec(row, absl::kZeroPad6))));
+  }
 }
 
 Task<absl::Status> RewriteWorkload::Prepare(WorkloadClient*) { co_return absl::OkStatus(); }
@@ -62,9 +76,10 @@ Task<absl::Status> RewriteWorkload::Prepare(WorkloadClient*) { co_return absl::O
 absl::Status RewriteWorkload::WriteRows(txn::Transaction* transaction, int64_t edition,
                                         int64_t count) const {
   constexpr int64_t kStride = 7919;  // A prime, so all rows are written, out of order.
+  const EditionValues values(edition);
   for (int64_t i = 0; i < count; ++i) {
     const int64_t row = i * kStride % rows_;
-    const std::optional<std::string> value = EditionValue(edition, row);
+    const std::string* const value = values.Find(row);
     RETURN_IF_ERROR(value ? transaction->Put(RowKey(row), *value)
                           : transaction->Delete(RowKey(row)));
   }
@@ -130,11 +145,16 @@ Task<absl::Status> RewriteWorkload::ReadAll(WorkloadClient* client) {
 int64_t RewriteWorkload::Check(std::vector<txn::ScannedRow> found) {
   if (found.empty()) return 0;
   const int64_t edition = ParseEdition(found[0].value);
-  std::vector<txn::ScannedRow> whole = {{kEditionKey, absl::StrCat(edition)}};
-  for (int64_t row = 0; row < rows_; ++row) {
-    if (auto value = EditionValue(edition, row)) whole.push_back({RowKey(row), *std::move(value)});
+  const EditionValues values(edition);
+  auto next = found.begin();
+  const auto take = [&](const Key& key, const std::string& value) {
+    return next != found.end() && next->key == key && (next++)->value == value;
+  };
+  bool whole = take(kEditionKey, absl::StrCat(edition));
+  for (int64_t row = 0; whole && row < rows_; ++row) {
+    if (const std::string* const value = values.Find(row)) whole = take(RowKey(row), *value);
   }
-  if (found != whole) {
+  if (!whole || next != found.end()) {
     journal().Wrong(absl::StrCat("TX-STAGE: a read sees only a part of edition ", edition));
   }
   return edition;

@@ -18,8 +18,7 @@ namespace workload {
 
 class RewriteWorkload final : public TransactionWorkload {
  public:
-  RewriteWorkload(TransactionJournal* journal, int shards, int64_t rows)
-      : TransactionWorkload(journal, shards), rows_(rows) {}
+  RewriteWorkload(TransactionJournal* journal, int shards, int64_t rows);
 
   runtime::Task<absl::Status> Prepare(WorkloadClient* client) override;
   runtime::Task<void> Act(WorkloadClient* client) override;
@@ -28,7 +27,7 @@ class RewriteWorkload final : public TransactionWorkload {
   absl::Status Judge() override;
 
  private:
-  Key RowKey(int64_t row) const;
+  const Key& RowKey(int64_t row) const { return keys_[static_cast<size_t>(row)]; }
   absl::Status WriteRows(txn::Transaction* transaction, int64_t edition, int64_t count) const;
   runtime::Task<absl::Status> Rewrite(WorkloadClient* client, txn::Transaction* transaction,
                                       int64_t edition);
@@ -38,6 +37,7 @@ class RewriteWorkload final : public TransactionWorkload {
   void Confirm(int64_t edition);
 
   const int64_t rows_;
+  std::vector<Key> keys_;  // The key of each row.
   int64_t rows_handled_ = 0;
   std::map<int64_t, int64_t> based_on_;    // For each edition, the one that its writer read.
   std::map<int64_t, int64_t> successors_;  // The same reversed, for committed editions.
