@@ -3,27 +3,28 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "paxos/records.h"
 #include "runtime/status_macros.h"
+#include "storage/range_scan.h"
 
 namespace simulation {
 namespace {
 
 using runtime::Timestamp;
-using storage::Version;
 
-constexpr size_t kVersionsMax = 10'000;
-
-// Returns the versions that garbage collection must keep: those above `horizon`, and the one
-// visible at `horizon` unless it is a deletion.
-std::vector<Version> AtOrAbove(const std::vector<Version>& versions, Timestamp horizon) {
-  std::vector<Version> kept;
-  for (const Version& version : versions) {
-    const bool is_last = version.timestamp <= horizon;
-    if (!is_last || version.value.has_value()) kept.push_back(version);
-    if (is_last) break;
+// Returns the versions that garbage collection must keep: those above `horizon`, and each key's
+// version that is visible at `horizon` unless it is a deletion.
+std::vector<const KeyVersion*> Kept(const ReplicaContents& contents, Timestamp horizon) {
+  std::vector<const KeyVersion*> kept;
+  const storage::Key* finished = nullptr;  // The last key whose version at `horizon` was seen.
+  for (const KeyVersion& one : contents.versions) {
+    if (finished != nullptr && *finished == one.key) continue;
+    const bool is_last = one.version.timestamp <= horizon;
+    if (!is_last || one.version.value.has_value()) kept.push_back(&one);
+    if (is_last) finished = &one.key;
   }
   return kept;
 }
@@ -37,31 +38,23 @@ absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage:
   ASSIGN_OR_RETURN(const paxos::AppliedState state, paxos::DecodeAppliedState(*applied));
   contents.applied = state.slot;
   contents.horizon = view->horizon();
-  for (std::optional<storage::KeyRange> rest = range; rest.has_value();) {
-    ASSIGN_OR_RETURN(storage::ScanResult scanned,
-                     view->Scan({.range = *rest, .at = Timestamp::Max()}));
-    for (const storage::Row& row : scanned.rows) contents.rows[row.key];
-    rest = std::move(scanned.rest);
-  }
-  for (auto& [key, versions] : contents.rows) {
-    ASSIGN_OR_RETURN(versions, view->Versions(key, Timestamp::Max(), kVersionsMax));
-  }
+  const auto keep = [&contents](absl::string_view key, storage::Version version) {
+    contents.versions.push_back({storage::Key(key), std::move(version)});
+  };
+  RETURN_IF_ERROR(storage::VisitVersions(view, range, keep));
   return contents;
 }
 
 std::string Difference(const ReplicaContents& a, const ReplicaContents& b) {
   const Timestamp horizon = std::max(a.horizon, b.horizon);
-  for (const auto& [key, versions] : a.rows) {
-    const auto other = b.rows.find(key);
-    if (other == b.rows.end()) return absl::StrCat("row '", key, "' is in one only");
-    if (AtOrAbove(versions, horizon) != AtOrAbove(other->second, horizon)) {
-      return absl::StrCat("row '", key, "' has other versions");
-    }
-  }
-  if (a.rows.size() != b.rows.size()) {
-    return absl::StrCat("there are ", a.rows.size(), " rows and ", b.rows.size());
-  }
-  return "";
+  const std::vector<const KeyVersion*> of_a = Kept(a, horizon);
+  const std::vector<const KeyVersion*> of_b = Kept(b, horizon);
+  const auto [in_a, in_b] = std::ranges::mismatch(
+      of_a, of_b, [](const KeyVersion* x, const KeyVersion* y) { return *x == *y; });
+  if (in_a == of_a.end() && in_b == of_b.end()) return "";
+  // The replica that lacks a version has moved on to a later key, or to its end.
+  const bool a_has_it = in_b == of_b.end() || (in_a != of_a.end() && (*in_a)->key < (*in_b)->key);
+  return absl::StrCat("row '", (a_has_it ? *in_a : *in_b)->key, "' has other versions");
 }
 
 }  // namespace simulation

@@ -2,27 +2,33 @@
 #ifndef SIMULATION_REPLICA_CONTENTS_H_
 #define SIMULATION_REPLICA_CONTENTS_H_
 
-#include <map>
+#include <deque>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "storage/view.h"
 
 namespace simulation {
 
+struct KeyVersion {
+  storage::Key key;
+  storage::Version version;
+
+  friend bool operator==(const KeyVersion&, const KeyVersion&) = default;
+};
+
 struct ReplicaContents {
   storage::Slot applied = {};
   runtime::Timestamp horizon = runtime::Timestamp::Min();
-  // The versions of each existing row, newest first. Deleted rows are omitted.
-  std::map<storage::Key, std::vector<storage::Version>> rows = {};
+  // All versions, deletions included: by key, and then newest first.
+  std::deque<KeyVersion> versions = {};
 };
 
 // May block on the disk. Fails with UNAVAILABLE if the replica has applied nothing.
 absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage::KeyRange& range);
 
 // Describes a difference between two replicas at the same applied slot, or returns "". Ignores
-// versions that were overwritten at or below either horizon.
+// the versions that garbage collection may have removed from either replica.
 std::string Difference(const ReplicaContents& a, const ReplicaContents& b);
 
 }  // namespace simulation

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -359,9 +360,24 @@ Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
   }
 }
 
+bool TransactionCluster::CaughtUp(const txn::ShardLocation& shard) const {
+  std::set<storage::Slot> applied;
+  for (const NodeId node : shard.nodes) {
+    TransactionNode* const program = FindTransactionNode(universe_.node(node));
+    if (program == nullptr || program->host() == nullptr) return false;
+    const std::shared_ptr<paxos::Group> group = program->host()->FindGroup(shard.group);
+    if (group == nullptr || group->checkpoint() < group->applied()) return false;
+    applied.insert(group->applied());
+  }
+  return applied.size() == 1;
+}
+
 bool TransactionCluster::AllReadable(AllContents* contents) {
   contents->clear();
   read_error_ = absl::OkStatus();
+  // Reading is costly, and of no use while a replica lags.
+  const auto caught_up = [this](const txn::ShardLocation& shard) { return CaughtUp(shard); };
+  if (!std::ranges::all_of(Shards(), caught_up)) return false;
   const auto read = [this, contents](TransactionNode* node) {
     return ReadReplicas(node, node->node(), contents);
   };

@@ -87,6 +87,8 @@ class TransactionCluster {
   runtime::Task<void> Conclude(TransactionNode* node);
   runtime::Task<void> ReadAll(TransactionNode* node) const;
   void DemandEquality();
+  // Whether all replicas of `shard` have applied the same slot, and have a checkpoint there.
+  bool CaughtUp(const txn::ShardLocation& shard) const;
   // Whether all replicas are readable and each shard's replicas are at the same applied slot.
   bool AllReadable(AllContents* contents);
   runtime::Task<void> ReadReplicas(TransactionNode* node, runtime::NodeId id,

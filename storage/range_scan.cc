@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "storage/coding.h"
 #include "storage/database.h"
 #include "storage/stored_key.h"
 
@@ -19,6 +20,8 @@ constexpr int kStepsBeforeSeek = 8;
 constexpr size_t kTimestampBytes = 8;
 // Scanning this number of rows takes about half a millisecond.
 constexpr int kRowsAtAStretch = 2048;
+
+absl::string_view BytesOf(leveldb::Slice slice) { return {slice.data(), slice.size()}; }
 
 // A faster KeyOfDataPrefix() for the prefixes of versions. It reuses one buffer.
 class DataKeyDecoder {
@@ -67,7 +70,6 @@ class RangeScan {
   std::string EndOfVersions() const;
   absl::string_view StoredKey() const { return BytesOf(it_.key()); }
   absl::string_view StoredValue() const { return BytesOf(it_.value()); }
-  static absl::string_view BytesOf(leveldb::Slice slice) { return {slice.data(), slice.size()}; }
 
   leveldb::Iterator& it_;
   const ScanRequest& request_;
@@ -214,6 +216,29 @@ absl::Status CheckScanned(const Damage& damage, const ScanRequest& request,
   return CheckRows(damage, scanned);
 }
 
+// Visits the versions in a range of stored keys. The caller must check the iterator's status.
+absl::Status WalkVersions(View* view, leveldb::Iterator* it, const KeyRange& stored,
+                          VersionVisitor visit) {
+  DataKeyDecoder keys;
+  for (it->Seek(stored.start); it->Valid() && BytesOf(it->key()) < stored.end; it->Next()) {
+    ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(BytesOf(it->key())));
+    if (IsPiecePrefix(parts.prefix)) continue;
+    ASSIGN_OR_RETURN(const absl::string_view key, keys.Decode(parts.prefix));
+    ASSIGN_OR_RETURN(const StoredVersion found,
+                     UnsealVersion(BytesOf(it->key()), BytesOf(it->value())));
+    Version version{parts.timestamp, std::nullopt};
+    if (found.kind == VersionKind::kRow) version.value.emplace(found.row);
+    if (found.kind == VersionKind::kRowInPieces) {
+      version.value.emplace();
+      for (uint32_t i = 0; i < ReadFixed32(found.row.data()); ++i) {
+        RETURN_IF_ERROR(view->AppendPiece(key, parts.timestamp, i, &*version.value));
+      }
+    }
+    visit(key, std::move(version));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit) {
@@ -230,6 +255,15 @@ absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, Row
     row.value = std::move(cell->value);
   }
   return result;
+}
+
+absl::Status VisitVersions(View* view, const KeyRange& range, VersionVisitor visit) {
+  if (range.empty()) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  const absl::Status walked = WalkVersions(view, it, StoredData(range), visit);
+  RETURN_IF_ERROR(view->IteratorStatus());
+  return view->database().Judge(walked);
 }
 
 }  // namespace storage

@@ -1,4 +1,4 @@
-// Reads the rows of a range as of a timestamp, without copying them.
+// Reads a range in one pass: its rows as of a timestamp, or all its versions.
 //
 // Guarantees and concurrency are those of the View.
 #ifndef STORAGE_RANGE_SCAN_H_
@@ -20,6 +20,13 @@ using RowVisitor = absl::FunctionRef<bool(absl::string_view key, runtime::Timest
 // Visits the rows up to the request's limits. A row that is stored in pieces ends the scan, and is
 // the only row of the result instead. After an error, discard all that the visitor has seen.
 absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit);
+
+// Takes one version of a key. The key's bytes are valid only during the call.
+using VersionVisitor = absl::FunctionRef<void(absl::string_view key, Version version)>;
+
+// Visits every stored version in `range`, deletions included: by key, and then newest first.
+// Versions below the horizon may be missing. After an error, discard all that the visitor has seen.
+absl::Status VisitVersions(View* view, const KeyRange& range, VersionVisitor visit);
 
 }  // namespace storage
 
