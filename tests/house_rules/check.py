@@ -15,6 +15,7 @@ import coroutines
 import floors
 import includes
 import order
+import pages
 import prose
 import shape
 import words
@@ -54,7 +55,8 @@ def our_files(root: Path) -> List[str]:
 
 def check_tree(root: Path) -> Iterator[Violation]:
     texts: Dict[str, str] = {}
-    for path in our_files(root):
+    files = our_files(root)
+    for path in files:
         try:
             texts[path] = (root / path).read_text(encoding="utf-8")
         except UnicodeDecodeError:
@@ -68,6 +70,7 @@ def check_tree(root: Path) -> Iterator[Violation]:
         for floor in floor_names
     }
     stated = words.protocol_rules(texts.get("docs/protocol.md", ""))
+    tree = pages.Tree(files, texts)
 
     for source in sources.values():
         for rule in RULES:
@@ -81,6 +84,12 @@ def check_tree(root: Path) -> Iterator[Violation]:
     yield from includes.check_headers(sources)
     for path, text in texts.items():
         yield from prose.check_prose(path, text)
+        if path.endswith(".md"):
+            yield from pages.check_links(path, text, tree)
+            yield from pages.check_paths(path, text, tree)
+            yield from pages.check_releases(path, text)
+        elif not path.startswith(OWN_FOLDER):
+            yield from pages.check_named_pages(path, text, tree)
         if not path.startswith(OWN_FOLDER):
             yield from words.check_words(path, text)
             if path.endswith(".md"):

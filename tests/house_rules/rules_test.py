@@ -11,6 +11,7 @@ import coroutines
 import floors
 import includes
 import order
+import pages
 import prose
 import shape
 import words
@@ -469,6 +470,55 @@ class WordsTest(unittest.TestCase):
             words.check_protocol_names_in_text("a.md", "See TT-BOUND and TX-NOTHING.", stated)
         )
         self.assertEqual(["protocol-name"], in_text)
+
+
+class PagesTest(unittest.TestCase):
+    TREE = pages.Tree(
+        ["docs/a.md", "docs/b.md", "docs/c.png", "scripts/test", "sql/README.md", "txn/locks.h",
+         "sql/exec/write/update.cc"],
+        {"docs/a.md": "# Here\n", "docs/b.md": "## One `f()`: x\n# Two\n# Two\n```\n# Not\n```\n"},
+    )
+
+    def links(self, text):
+        return rules_of(pages.check_links("docs/a.md", text, self.TREE))
+
+    def paths(self, text, page="docs/a.md"):
+        return rules_of(pages.check_paths(page, text, self.TREE))
+
+    def test_links_lead_to_a_file_and_a_heading(self):
+        for bad in ["[x](c.md)", "![x](d.png)", "[x](#gone)", "[x](b.md#here)", "[x](b.md#not)",
+                    "[x\ny](../txn/README.md)", "[x](b.md#two-2)", "[`x`](docs/b.md)"]:
+            self.assertEqual(["link"], self.links(bad), bad)
+        for good in ["[x](b.md#one-f-x)", "[x](b.md#two-1)", "[x](#here)", "![x](c.png)",
+                     "[x](../sql/)", "[x](https://a.example/b)", "`a[1](b)`", "```\n[a](b)\n```"]:
+            self.assertEqual([], self.links(good), good)
+
+    def test_paths_exist(self):
+        for bad in ["`sql/exec/update.cc`", "`gone.h`", "`gone/a.cc`", "`sql/plan/`", "`txn/*.cc`",
+                    "run `scripts/tset\n--long`", "```\nscripts/tset\n```", "    scripts/tset"]:
+            self.assertEqual(["path"], self.paths(bad), bad)
+        for good in ["`sql/exec/write/update.cc`", "`update.cc`", "`txn/*.h`", "`txn/NAME.h`",
+                     "`scripts/test --long`", "`store/000001`", "`log/`", "`/var/lib/a.h`",
+                     "`build/release/cli/isochron`", "`a / b`", "sql/or not"]:
+            self.assertEqual([], self.paths(good), good)
+
+    def test_a_readme_names_its_own_files_or_whole_paths(self):
+        for bad in ["`locks.h`", "`plan/`", "`exec/read/`"]:
+            self.assertEqual(["path"], self.paths(bad, "sql/README.md"), bad)
+        for good in ["`update.cc`", "`exec/`", "`write/`", "`txn/locks.h`", "`../txn/`"]:
+            self.assertEqual([], self.paths(good, "sql/README.md"), good)
+
+    def test_code_names_pages_that_exist(self):
+        found = pages.check_named_pages("a.cc", "// docs/a.md\n// See docs/c.md.", self.TREE)
+        self.assertEqual([(2, "path")], [(one.line, one.rule) for one in found])
+
+    def test_a_commit_is_no_version(self):
+        for bad in ["Since 84835c8.", "Release `0e8add7`", "commit 8839653", "## " + "a1" * 20]:
+            found = pages.check_releases("CHANGELOG.md", bad)
+            self.assertEqual(["commit-as-version"], rules_of(found), bad)
+            self.assertEqual([], list(pages.check_releases("docs/formats.md", bad)))
+        for good in ["Release 0.1.0", "defaced", "1000000 rows", "`releases/0e8add7.tar.xz`"]:
+            self.assertEqual([], list(pages.check_releases("docs/a.md", good)), good)
 
 
 class ProseTest(unittest.TestCase):
