@@ -1,0 +1,86 @@
+"""Runs the commands of docs/backup.md: a backup, a restore into a new cluster, a dump of the past.
+
+Usage: backup_test.py ISOCHRON [TEST...]
+"""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from node_process import LIMIT, Node
+
+ISOCHRON = sys.argv.pop(1)
+PAGE = (Path(__file__).parents[2] / "docs/backup.md").read_text(encoding="utf-8")
+TABLES = """
+    CREATE TABLE orders (id serial PRIMARY KEY, note text) WITH (split_at = '(2)');
+    CREATE TABLE lines (id int REFERENCES orders, n int, PRIMARY KEY (id, n))
+      WITH (interleave_in = 'orders')
+"""
+ROWS = "INSERT INTO orders (note) VALUES ('a'), ('b'); INSERT INTO lines VALUES (2, 7)"
+JOINED = "SELECT note, n FROM orders LEFT JOIN lines USING (id) ORDER BY id"
+
+
+def commands(heading):
+    section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return "".join(re.findall(r"(?s)```sh\n(.*?)```", section))
+
+
+class Backup(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = self.start(1)
+        self.node.sql("CREATE DATABASE shop")
+        self.node.sql("CREATE ROLE ada LOGIN PASSWORD 'pencil'")
+        self.sql(self.node, "shop", TABLES)
+        self.sql(self.node, "shop", ROWS)
+
+    def start(self, number):
+        node = Node(ISOCHRON, self.folder, number)
+        self.addCleanup(node.end)
+        node.start()
+        return node
+
+    def run_on(self, node, *command):
+        address = {"PGHOST": node.host, "PGPORT": str(node.sql_port), "PGUSER": "isochron"}
+        done = subprocess.run(command, env={**os.environ, **address}, cwd=self.folder, text=True,
+                              capture_output=True, timeout=LIMIT, check=False)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return done.stdout.splitlines()
+
+    def sql(self, node, database, text):
+        return self.run_on(node, "psql", "-XAtq", "-c", text, database)
+
+    def test_a_new_cluster_gets_rows_sequences_and_roles(self):
+        self.run_on(self.node, "sh", "-ec", commands("Back up"))
+        new = self.start(2)
+        self.run_on(new, "sh", "-ec", commands("Restore"))
+        self.assertEqual(["a|", "b|7"], self.sql(new, "shop_restored", JOINED))
+        insert = "INSERT INTO orders DEFAULT VALUES RETURNING id > 2"
+        self.assertEqual(["t"], self.sql(new, "shop_restored", insert))
+        password = "SELECT rolpassword FROM pg_authid WHERE rolname = 'ada'"
+        self.assertIn("SCRAM", new.sql(password)[0])
+        self.assertEqual(self.node.sql(password), new.sql(password))
+
+        new.sql("CREATE DATABASE interleaved")
+        self.sql(new, "interleaved", TABLES)
+        flags = re.search(r"`(--data-only.*?)`", PAGE)[1].split()
+        self.run_on(new, "pg_restore", *flags, "--dbname", "interleaved", "shop.dump")
+        self.assertEqual(["a|", "b|7"], self.sql(new, "interleaved", JOINED))
+
+    def test_a_dropped_table_is_dumped_from_the_past(self):
+        # A fixed time stands for the page's ten minutes.
+        _, before = self.sql(self.node, "shop", "SELECT pg_sleep(0.01); SELECT clock_timestamp()")
+        self.sql(self.node, "shop", "DROP TABLE lines, orders")
+        setting = "read_timestamp=" + before.replace(" ", "T")
+        script = commands("Undo a recent mistake").replace("read_staleness=10min", setting)
+        self.run_on(self.node, "sh", "-ec", script)
+        self.run_on(self.node, "psql", "-v", "ON_ERROR_STOP=1", "--file", "orders.sql", "shop")
+        self.assertEqual(["1|a", "2|b"], self.sql(self.node, "shop", "TABLE orders ORDER BY id"))
+
+
+if __name__ == "__main__":
+    unittest.main()
