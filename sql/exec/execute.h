@@ -24,7 +24,7 @@
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/expression/evaluate.h"
-#include "sql/plan/planner.h"
+#include "sql/plan/planned_statement.h"
 #include "sql/types/datum.h"
 
 namespace sql {

@@ -19,6 +19,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
+#include "sql/plan/output_column.h"
 #include "sql/syntax/expression.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
@@ -28,14 +29,6 @@ namespace sql {
 struct Plan;
 struct TableRules;  // Defined in table_rules.h.
 using PlanPtr = std::shared_ptr<const Plan>;
-
-struct OutputColumn {
-  std::string name;
-  Type type;
-  // The source of a plain table column, which is reported to clients.
-  TableId table = {};
-  uint32_t column_number = 0;  // Starts at 1; 0 for a computed column.
-};
 
 struct SortKey {
   ExpressionPtr expression;

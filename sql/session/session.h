@@ -24,7 +24,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/plan/plan.h"
+#include "sql/plan/output_column.h"
 #include "sql/session/timeout_scope.h"
 #include "sql/types/datum.h"
 #include "sql/types/error.h"

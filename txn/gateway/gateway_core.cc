@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/read_write.h"
+#include "txn/leader/shard_server.h"
 #include "txn/shard/wire.h"
 
 namespace txn {

@@ -22,7 +22,6 @@
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/replica_caller.h"
-#include "txn/leader/shard_server.h"
 
 namespace txn {
 

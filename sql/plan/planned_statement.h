@@ -1,0 +1,44 @@
+// PlannedStatement: what the planner hands to the executor. It holds no syntax tree of a statement.
+#ifndef SQL_PLAN_PLANNED_STATEMENT_H_
+#define SQL_PLAN_PLANNED_STATEMENT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sql/catalog/catalog.h"
+#include "sql/plan/plan.h"
+#include "sql/types/type.h"
+
+namespace sql {
+
+struct PlannedStatement {
+  enum class Kind : uint8_t { kSelect, kInsert, kUpdate, kDelete };
+
+  Kind kind = Kind::kSelect;
+  PlanPtr plan;
+  std::shared_ptr<const Catalog> catalog;  // Keeps the plan's tables and indexes alive.
+  std::vector<Type> parameters;            // The resolved types of $1, $2 and so on.
+  size_t variables = 0;                    // The number of subquery variables.
+  size_t steps = 0;                        // The number of plan nodes.
+  size_t working_tables = 0;               // The number of recursive queries.
+  // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.
+  bool writes = false;
+  // The statement reads a single key, so one request suffices (ReadBound::single).
+  bool single_read = false;
+  bool stable = true;  // If false, the plan must not be cached.
+  // The statement, or a query of its WITH clause, is an INSERT, UPDATE or DELETE.
+  bool changes_rows = false;
+  // The statement reads tables after it has written, and those reads must not see the writes.
+  bool holds_writes = false;
+  std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
+  // The tables and views that the statement uses, also through foreign keys. Sorted.
+  std::vector<TableId> relations;
+  std::vector<std::string> view_functions;  // The names of the functions that those views call.
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_PLANNED_STATEMENT_H_
