@@ -19,7 +19,7 @@ namespace paxos {
 namespace {
 
 // The delay between retries while the store refuses writes.
-constexpr Duration kPause = std::chrono::milliseconds(50);
+constexpr Duration kApplyRetryPause = std::chrono::milliseconds(50);
 
 // The polling interval while a merge waits for the other group.
 constexpr Duration kTakeoverLook = std::chrono::milliseconds(2);
@@ -141,7 +141,7 @@ runtime::Task<void> Applier::Run() {
     const absl::Status done = co_await Step();
     if (done.ok()) continue;
     restored_ = false;
-    if (!(co_await runtime::SleepFor(kPause)).ok()) break;
+    if (!(co_await runtime::SleepFor(kApplyRetryPause)).ok()) break;
   }
   running_ = false;
   ended_.Set();

@@ -25,7 +25,7 @@ using runtime::Task;
 using storage::GroupId;
 
 // The delay between retries while the store or the log refuses writes.
-constexpr Duration kPause = std::chrono::milliseconds(50);
+constexpr Duration kBirthRetryPause = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -88,7 +88,7 @@ void Host::Core::BeginOrphans() {
 
 Task<void> Host::Core::BringToLife(GroupId id) {
   while (!(co_await TryBringToLife(id)).ok()) {
-    if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
+    if (!(co_await runtime::SleepFor(kBirthRetryPause)).ok()) co_return;
   }
 }
 

@@ -11,7 +11,7 @@
 namespace paxos {
 namespace {
 
-absl::Status Bad(absl::string_view what) {
+absl::Status NotA(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("bytes that are no ", what));
 }
 
@@ -20,7 +20,7 @@ absl::StatusOr<Proto> Parse(absl::string_view bytes, absl::string_view what) {
   Proto proto;
   if (bytes.size() > (size_t{1} << 30) ||
       !proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Bad(what);
+    return NotA(what);
   }
   return proto;
 }
@@ -62,7 +62,7 @@ absl::StatusOr<GroupMeta> DecodeGroupMeta(absl::string_view bytes) {
   if (meta.ended) return meta;
   HardState& state = meta.hard_state;
   state.self = ReplicaId(in.self());
-  if (state.self == ReplicaId()) return Bad("group's metadata: no replica");
+  if (state.self == ReplicaId()) return NotA("group's metadata: no replica");
   ASSIGN_OR_RETURN(state.promised, DecodeBallot(in.promised()));
   state.vote.holder = ReplicaId(in.vote().holder());
   ASSIGN_OR_RETURN(state.vote.ballot, DecodeBallot(in.vote().ballot()));
@@ -102,7 +102,7 @@ std::string EncodeLogEntry(const AcceptedEntry& accepted) {
 
 absl::StatusOr<AcceptedEntry> DecodeLogEntry(Slot slot, absl::string_view bytes) {
   ASSIGN_OR_RETURN(wire::LogEntry in, Parse<wire::LogEntry>(bytes, "log entry"));
-  if (slot == Slot(0)) return Bad("log entry: there is no slot 0");
+  if (slot == Slot(0)) return NotA("log entry: there is no slot 0");
   AcceptedEntry accepted;
   ASSIGN_OR_RETURN(accepted.slot, DecodeSlot(slot.value()));
   ASSIGN_OR_RETURN(accepted.ballot, DecodeBallot(in.ballot()));
@@ -133,7 +133,7 @@ absl::StatusOr<AppliedState> DecodeAppliedState(absl::string_view bytes) {
   state.timestamp = Timestamp(in.timestamp());
   ASSIGN_OR_RETURN(state.configuration, DecodeConfiguration(in.configuration()));
   ASSIGN_OR_RETURN(state.configuration_slot, DecodeSlot(in.configuration_slot()));
-  if (state.configuration_slot > state.slot) return Bad("applied state: a later configuration");
+  if (state.configuration_slot > state.slot) return NotA("applied state: a later configuration");
   state.range = {in.range().start(), in.range().end()};
   return state;
 }
@@ -177,7 +177,7 @@ absl::StatusOr<Child> DecodeChild(absl::string_view bytes) {
               .slot = {},
               .floor = Timestamp(in.floor()),
               .configuration = {}};
-  if (child.group == storage::GroupId()) return Bad("child of a group: it has no number");
+  if (child.group == storage::GroupId()) return NotA("child of a group: it has no number");
   ASSIGN_OR_RETURN(child.slot, DecodeSlot(in.slot()));
   ASSIGN_OR_RETURN(child.configuration, DecodeConfiguration(in.configuration()));
   return child;

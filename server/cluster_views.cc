@@ -31,7 +31,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kCallTimeout = 1s;
+constexpr Duration kNodeCallTimeout = 1s;
 
 }  // namespace
 
@@ -76,7 +76,7 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfNode(NodeId node, const s
   request.set_view(view->name);
   CO_ASSIGN_OR_RETURN(const wire::ShowReply reply,
                       co_await runtime::Call(&world_.network(), cluster::kShow, node,
-                                             std::move(request), kCallTimeout));
+                                             std::move(request), kNodeCallTimeout));
   Rows rows;
   for (const wire::ShowReply::Row& in : reply.rows()) {
     Row& row = rows.emplace_back();

@@ -14,8 +14,8 @@ namespace {
 using namespace std::chrono_literals;
 
 // The delay before a failed step is retried.
-constexpr runtime::Duration kPause = 200ms;
-constexpr runtime::Duration kLookEvery = 100ms;
+constexpr runtime::Duration kHostPause = 200ms;
+constexpr runtime::Duration kHostLookEvery = 100ms;
 
 }  // namespace
 
@@ -79,7 +79,7 @@ runtime::Task<void> HostNode::Main() {
       co_await closing->Close();
       continue;
     }
-    if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
+    if (!(co_await runtime::SleepFor(kHostPause)).ok()) co_return;
   }
 }
 
@@ -130,7 +130,7 @@ runtime::Task<void> HostNode::Watch() {
       WillWipe(host_->status());
       break;
     }
-    if (!(co_await runtime::SleepFor(kLookEvery)).ok()) co_return;
+    if (!(co_await runtime::SleepFor(kHostLookEvery)).ok()) co_return;
   }
   reopen_ = false;
 }

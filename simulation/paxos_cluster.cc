@@ -26,11 +26,11 @@ using simulated::Universe;
 using storage::GroupId;
 
 constexpr Duration kMembersSettle = 60s;
-constexpr Duration kReplicasSettle = 20s;
-constexpr int kReadAttempts = 5;
-constexpr Duration kPause = 1s;
+constexpr Duration kGroupsSettle = 20s;
+constexpr int kRegisterReadAttempts = 5;
+constexpr Duration kReadPause = 1s;
 // The time allowed for the clients' last operations.
-constexpr Duration kClientsEnd = 4s;
+constexpr Duration kRegisterClientsEnd = 4s;
 constexpr uint32_t kFirstClient = 101;
 constexpr uint32_t kOperator = 91;
 // Client ids from this value on belong to the liveness checks.
@@ -236,7 +236,7 @@ bool PaxosCluster::AllReadable() {
   for (PaxosNode* const program : programs) {
     program->Spawn(CountUp(program->Scrub(&contents), &scrubbed));
   }
-  if (!universe_.RunUntil([&] { return scrubbed == all; }, kReplicasSettle)) return false;
+  if (!universe_.RunUntil([&] { return scrubbed == all; }, kGroupsSettle)) return false;
   for (const auto& [group, truth] : truth_.groups) {
     for (const paxos::Member& member : truth->configuration().members()) {
       const auto found = contents.find({group, member.node});
@@ -249,14 +249,14 @@ bool PaxosCluster::AllReadable() {
 void PaxosCluster::DemandEquality() {
   if (!universe_.violation().ok()) return;
   truth_.quiet = true;
-  universe_.RunFor(kClientsEnd);
+  universe_.RunFor(kRegisterClientsEnd);
   // Retry, because this read may be the first to detect a flipped bit and trigger its repair.
-  for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
-    if (!universe_.RunUntil([this] { return AllApplied(); }, kReplicasSettle)) {
+  for (int attempt = 0; attempt < kRegisterReadAttempts; ++attempt) {
+    if (!universe_.RunUntil([this] { return AllApplied(); }, kGroupsSettle)) {
       return frame_.FailLiveness("a replica does not catch up long after all has healed");
     }
     if (AllReadable() || !universe_.violation().ok()) return;
-    universe_.RunFor(kPause);
+    universe_.RunFor(kReadPause);
   }
   frame_.FailLiveness("a replica cannot be read whole");
 }

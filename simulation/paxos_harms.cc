@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 using simulated::NodeWorld;
 using simulated::Universe;
 
-void Nothing() {}
+void NothingToHeal() {}
 
 // Returns a random other voter of the group, or 0 if there is none.
 paxos::ReplicaId SomeOther(Universe* universe, const paxos::Group& group) {
@@ -42,7 +42,7 @@ std::function<void()> HandOverAll(Universe* universe, NodeWorld* world) {
     led = true;
   }
   if (!led) return nullptr;
-  return Nothing;
+  return NothingToHeal;
 }
 
 runtime::Task<void> HandOverAgain(Universe* universe, NodeWorld* world,
@@ -146,12 +146,12 @@ std::vector<Harm> LeadHarms(Universe* universe) {
          HostProgram* const program = FindHostProgram(*node);
          if (program == nullptr || program->host() == nullptr) return nullptr;
          program->Reopen();
-         return Nothing;
+         return NothingToHeal;
        }},
       {"long-stall",
        [universe](NodeWorld* node) -> std::function<void()> {
          node->disk().Stall(universe->random().Uniform(1s, 6s));
-         return Nothing;
+         return NothingToHeal;
        }},
       {"crash-all", [universe](NodeWorld*) { return CrashAll(universe); }},
   };
@@ -167,7 +167,7 @@ std::vector<Harm> DamageHarms(Universe* universe, PaxosTruth* truth) {
              NodeWorld* const bad = BadOne(universe, *truth);
              if (bad == nullptr) return nullptr;
              bad->disk().FlipRandomBit();
-             return Nothing;
+             return NothingToHeal;
            }},
           {"flipped-bit-and-crash",
            [universe, truth](NodeWorld*) -> std::function<void()> {

@@ -15,9 +15,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr runtime::Duration kChaos = 20s;
+constexpr runtime::Duration kLiarChaos = 20s;
 
-std::vector<Harm> Harms(simulated::Universe* universe) {
+std::vector<Harm> PaxosLiarHarms(simulated::Universe* universe) {
   return AllOf({ProcessHarms(universe), NetworkHarms(universe), LyingHarms(universe),
                 LyingHarms(universe), LeadHarms(universe)});
 }
@@ -28,7 +28,7 @@ void RunPaxosLiarScenario(simulated::Universe* universe) {
   PaxosClusterOptions options;
   options.clocks_lie = true;
   PaxosCluster cluster(universe, options);
-  cluster.Chaos(Harms(universe), kChaos);
+  cluster.Chaos(PaxosLiarHarms(universe), kLiarChaos);
   cluster.Settle();
   cluster.DemandLife();
   cluster.DemandEquality();

@@ -18,9 +18,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr runtime::Duration kChaos = 20s;
+constexpr runtime::Duration kPaxosChaos = 20s;
 
-std::vector<Harm> Harms(simulated::Universe* universe) {
+std::vector<Harm> PaxosScenarioHarms(simulated::Universe* universe) {
   return AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
                 DiskHarms(universe), LeadHarms(universe)});
 }
@@ -33,7 +33,7 @@ void RunPaxosScenario(simulated::Universe* universe) {
   options.voters = options.nodes;
   options.groups = static_cast<int>(universe->random().Uniform(1, 2));
   PaxosCluster cluster(universe, options);
-  cluster.Chaos(Harms(universe), kChaos);
+  cluster.Chaos(PaxosScenarioHarms(universe), kPaxosChaos);
   cluster.Settle();
   cluster.DemandLife();
   cluster.DemandEquality();

@@ -19,7 +19,7 @@ using storage::GroupId;
 using workload::RegisterAction;
 
 // The delay before a retry.
-constexpr Duration kPause = 20ms;
+constexpr Duration kClientPause = 20ms;
 
 }  // namespace
 
@@ -137,12 +137,12 @@ runtime::Task<void> RegisterClient::ReadAsOf(GroupId group, std::string key) {
 runtime::Task<absl::Status> RegisterClient::ProveAlive(GroupId group) {
   const std::string key = absl::StrCat("k", world_.random().Uniform(1, options_.keys));
   while (!(co_await Command(group, {.key = key, .written = NewValue()}))) {
-    if (const absl::Status paused = co_await runtime::SleepFor(kPause); !paused.ok()) {
+    if (const absl::Status paused = co_await runtime::SleepFor(kClientPause); !paused.ok()) {
       co_return paused;
     }
   }
   while (!(co_await Read(group, key))) {
-    if (const absl::Status paused = co_await runtime::SleepFor(kPause); !paused.ok()) {
+    if (const absl::Status paused = co_await runtime::SleepFor(kClientPause); !paused.ok()) {
       co_return paused;
     }
   }
@@ -184,7 +184,7 @@ runtime::Task<std::optional<RegisterReply>> RegisterClient::Ask(RegisterRequest 
       target_ = NodeId();
       if (ran && !harmless) co_return std::nullopt;
     }
-    if (!(co_await runtime::SleepFor(kPause)).ok()) break;
+    if (!(co_await runtime::SleepFor(kClientPause)).ok()) break;
   }
   co_return Refusal(paxos::Retry::kHere, "out of time");
 }

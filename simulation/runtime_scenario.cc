@@ -19,15 +19,15 @@ using runtime::Duration;
 using runtime::NodeId;
 using namespace std::chrono_literals;
 
-constexpr Duration kChaos = 20s;
+constexpr Duration kRuntimeChaos = 20s;
 // Allows for a restart, the longest call deadline, and the network's reconnection delay.
-constexpr Duration kHealed = 20s;
+constexpr Duration kRuntimeHealed = 20s;
 
 LedgerNode* Find(const simulated::NodeWorld& node) {
   return static_cast<LedgerNode*>(node.program());
 }
 
-std::vector<Harm> Harms(simulated::Universe* universe) {
+std::vector<Harm> RuntimeHarms(simulated::Universe* universe) {
   return AllOf({ProcessHarms(universe), NetworkHarms(universe), DiskHarms(universe)});
 }
 
@@ -53,7 +53,7 @@ bool AllProgress(const simulated::Universe& universe, std::map<NodeId, uint64_t>
 }
 
 void DemandLife(simulated::Universe* universe, LedgerTruth* truth) {
-  if (!universe->RunUntil([&] { return AllServe(*universe); }, kHealed)) {
+  if (!universe->RunUntil([&] { return AllServe(*universe); }, kRuntimeHealed)) {
     return universe->Fail("a node does not serve long after all has healed");
   }
   std::map<NodeId, uint64_t> calls;
@@ -62,7 +62,8 @@ void DemandLife(simulated::Universe* universe, LedgerTruth* truth) {
     calls[id] = Find(*node)->calls_answered();
     messages[id] = Find(*node)->messages_received();
   }
-  if (!universe->RunUntil([&] { return AllProgress(*universe, calls, messages); }, kHealed)) {
+  if (!universe->RunUntil([&] { return AllProgress(*universe, calls, messages); },
+                          kRuntimeHealed)) {
     return universe->Fail("a node reaches no other one long after all has healed");
   }
   truth->quiet = true;
@@ -95,9 +96,9 @@ void RunRuntimeScenario(simulated::Universe* universe) {
       if (node->paused()) truth->last_paused[id] = universe->now();
     }
   });
-  Nemesis nemesis(universe, {.harms = Harms(universe)});
-  universe->Spawn(nemesis.Reign(kChaos));
-  universe->RunFor(kChaos + 3s);
+  Nemesis nemesis(universe, {.harms = RuntimeHarms(universe)});
+  universe->Spawn(nemesis.Reign(kRuntimeChaos));
+  universe->RunFor(kRuntimeChaos + 3s);
   if (universe->violation().ok()) DemandLife(universe, &truth);
 }
 

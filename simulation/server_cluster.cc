@@ -24,8 +24,8 @@ namespace {
 
 constexpr int kReplicas = 3;
 // A client takes seconds to abandon a dead connection, and its next one may be dead too.
-constexpr Duration kClientsEnd = 60s;
-constexpr int kMessagesInLine = 100;
+constexpr Duration kSqlClientsEnd = 60s;
+constexpr int kServerMessagesInLine = 100;
 // Well below the ten minutes after which any silent node is replaced.
 constexpr Duration kHealingMax = 240s;
 
@@ -145,7 +145,7 @@ Task<void> ServerCluster::Judge(Task<absl::Status> work) {
 }
 
 void ServerCluster::DemandEnd(absl::string_view what) {
-  const Duration limit = kClientsEnd + kMessagesInLine * frame_.distance();
+  const Duration limit = kSqlClientsEnd + kServerMessagesInLine * frame_.distance();
   frame_.Demand([this] { return under_way_ == 0; }, limit, what);
 }
 

@@ -23,11 +23,11 @@ namespace {
 
 constexpr char kData[] = "data";
 constexpr char kRecoveredData[] = "recovered";
-constexpr runtime::Duration kPause = 200ms;
-constexpr runtime::Duration kLookEvery = 100ms;
+constexpr runtime::Duration kServerPause = 200ms;
+constexpr runtime::Duration kServerLookEvery = 100ms;
 
 Task<void> RestartLater(simulated::NodeWorld* world) {
-  if (!(co_await runtime::SleepFor(kPause)).ok()) co_return;
+  if (!(co_await runtime::SleepFor(kServerPause)).ok()) co_return;
   if (!world->running()) world->Restart();
 }
 
@@ -118,7 +118,7 @@ Task<void> ServerNode::Watch() {
   while (!reopen_) {
     const absl::Status status = node_->host()->status();
     if (absl::IsDataLoss(status)) StartAgain(status);
-    if (!(co_await runtime::SleepFor(kLookEvery)).ok()) co_return;
+    if (!(co_await runtime::SleepFor(kServerLookEvery)).ok()) co_return;
   }
   reopen_ = false;
 }

@@ -28,7 +28,7 @@ namespace {
 // The mean delay, which models both message latency and the client's own time.
 constexpr Duration kDelay = 10ms;
 // A client abandons its connection after this time without a reply.
-constexpr Duration kPatience = 15s;
+constexpr Duration kStatementPatience = 15s;
 // The probability that a connection breaks spontaneously during a statement.
 constexpr double kBreaks = 0.005;
 // The probability that the client cancels a statement.
@@ -146,7 +146,8 @@ class SessionConnection final : public workload::SqlConnection {
       const Duration soon = random_.Exponential(2 * kDelay);
       if (!(co_await runtime::WithTimeout(soon, Heard(line_))).ok()) Cancel();
     }
-    const Duration patience = random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kPatience;
+    const Duration patience =
+        random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kStatementPatience;
     if (!(co_await runtime::WithTimeout(patience, Heard(line_))).ok()) {
       Leave();
       co_return Broken();

@@ -31,13 +31,13 @@ using namespace std::chrono_literals;
 
 using Sizes = TransactionClusterOptions::Sizes;
 
-constexpr runtime::Duration kChaos = 20s;
+constexpr runtime::Duration kTransactionChaos = 20s;
 
 void Run(simulated::Universe* universe, TransactionClusterOptions options,
          std::vector<Harm> harms) {
   TransactionCluster cluster(universe, std::move(options));
   cluster.Open();
-  cluster.Chaos(std::move(harms), kChaos);
+  cluster.Chaos(std::move(harms), kTransactionChaos);
   cluster.Settle();
   cluster.DemandLife();
   cluster.DemandRest();
@@ -99,7 +99,7 @@ void RunHandOverScenario(simulated::Universe* universe) {
   TransactionCluster cluster(universe,
                              {.workload = "hand-over", .reshapes = true, .sizes = Sizes::kDefault});
   cluster.Open();
-  universe->RunFor(kChaos);
+  universe->RunFor(kTransactionChaos);
   cluster.Settle();
   cluster.DemandRest();
   cluster.Judge();

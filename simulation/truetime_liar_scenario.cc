@@ -37,7 +37,7 @@ constexpr Duration kLargestSlewedLie = 900ms;
 // Shorter than the three readings needed to trust a source.
 constexpr Duration kNotYetTrusted = 1900ms;
 constexpr double kWildDriftPpm = 20'000;
-constexpr Duration kPatience = 60s;
+constexpr Duration kLiarPatience = 60s;
 constexpr Duration kDaemonSettles = 10s;
 
 std::set<NodeId> SomeMinority(simulated::Universe* universe, int count) {
@@ -66,7 +66,7 @@ bool OneRound(simulated::Universe* universe) {
         }
         return true;
       },
-      kPatience);
+      kLiarPatience);
 }
 
 bool AllHaveRead(const simulated::Universe& universe) {
@@ -116,7 +116,7 @@ void TurnToTruth(simulated::Universe* universe, TimeWatchers* watchers,
   // The daemon's next poll steps the realtime clock back to true time, which disrupts the node
   // again.
   universe->RunFor(kDaemonSettles);
-  if (!universe->RunUntil([&] { return AllSynchronised(*universe); }, kPatience)) {
+  if (!universe->RunUntil([&] { return AllSynchronised(*universe); }, kLiarPatience)) {
     return universe->Fail("TT-STATES: a former liar is not synchronised again");
   }
   for (const NodeId liar : liars) watchers->HoldAgain(liar);
@@ -131,7 +131,7 @@ void LyingDaemons(simulated::Universe* universe, TimeWatchers* watchers,
     const Duration lie = universe->random().Uniform(kClockLieMin, kClockLieMax);
     universe->node(liar).time_daemon().Lie(universe->random().Chance(0.5) ? lie : -lie);
   }
-  if (!universe->RunUntil([&] { return AllHaveRead(*universe); }, kPatience) ||
+  if (!universe->RunUntil([&] { return AllHaveRead(*universe); }, kLiarPatience) ||
       !OneRound(universe)) {
     return universe->Fail("the nodes do not reach each other");
   }
@@ -149,7 +149,7 @@ void EvenSplit(simulated::Universe* universe, TimeWatchers* watchers, int count)
     watchers->Excuse(NodeId(static_cast<uint32_t>(i)));
     universe->node(NodeId(static_cast<uint32_t>(i))).time_daemon().Lie(lie);
   }
-  if (!universe->RunUntil([&] { return AllHaveRead(*universe); }, kPatience) ||
+  if (!universe->RunUntil([&] { return AllHaveRead(*universe); }, kLiarPatience) ||
       !OneRound(universe)) {
     return universe->Fail("the nodes do not reach each other");
   }

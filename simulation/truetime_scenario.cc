@@ -17,12 +17,12 @@ namespace {
 using runtime::Duration;
 using namespace std::chrono_literals;
 
-constexpr Duration kChaos = 60s;
+constexpr Duration kClockChaos = 60s;
 // True time must pass the bounds reported under a clock stepped by up to 5 s. Then the daemon must
 // poll, and three readings must agree.
-constexpr Duration kHealed = 60s;
+constexpr Duration kClocksHealed = 60s;
 
-std::vector<Harm> Harms(simulated::Universe* universe) {
+std::vector<Harm> TrueTimeHarms(simulated::Universe* universe) {
   return AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe)});
 }
 
@@ -32,10 +32,10 @@ void RunTrueTimeScenario(simulated::Universe* universe) {
   const auto count = static_cast<int>(universe->random().Uniform(1, 5));
   TimeWatchers watchers(universe, FindTrueTime);
   AddTimeNodes(universe, &watchers, count);
-  Nemesis nemesis(universe, {.harms = Harms(universe)});
-  universe->Spawn(nemesis.Reign(kChaos));
-  universe->RunFor(kChaos + 10s);
-  if (!universe->RunUntil([&] { return AllSynchronised(*universe); }, kHealed) &&
+  Nemesis nemesis(universe, {.harms = TrueTimeHarms(universe)});
+  universe->Spawn(nemesis.Reign(kClockChaos));
+  universe->RunFor(kClockChaos + 10s);
+  if (!universe->RunUntil([&] { return AllSynchronised(*universe); }, kClocksHealed) &&
       universe->violation().ok()) {
     universe->Fail("TT-STATES: a node is not synchronised again long after all has healed");
   }

@@ -11,7 +11,7 @@
 namespace storage {
 namespace {
 
-constexpr int kReadAttempts = 3;
+constexpr int kRecoveryReadAttempts = 3;
 
 absl::Status Missing(SegmentNumber segment) {
   return absl::DataLossError(absl::StrCat("log segment ", segment, " is missing"));
@@ -170,7 +170,7 @@ absl::StatusOr<LoadedSegment> LoadSegment(leveldb::Env* files, const std::string
                                           SegmentNumber segment,
                                           std::optional<uint64_t> end_sequence) {
   absl::StatusOr<LoadedSegment> loaded = absl::UnknownError("");
-  for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kRecoveryReadAttempts; ++attempt) {
     loaded = LoadOnce(files, directory, segment, end_sequence);
     if (!absl::IsDataLoss(loaded.status())) break;
   }

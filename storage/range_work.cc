@@ -19,7 +19,9 @@ constexpr size_t kBytesPerStep = 16 << 20;
 // A range is worth compacting if one in this number of its bytes was deleted.
 constexpr size_t kDeadShare = 4;
 
-absl::string_view KeyOf(const leveldb::Iterator& it) { return {it.key().data(), it.key().size()}; }
+absl::string_view CurrentKey(const leveldb::Iterator& it) {
+  return {it.key().data(), it.key().size()};
+}
 
 // Collects the garbage of one key after the other.
 class GarbageWalk {
@@ -30,7 +32,7 @@ class GarbageWalk {
 
   absl::Status Run(const std::string& start) {
     it_.Seek(start);
-    while (it_.Valid() && KeyOf(it_) < end_ && !work_.step.resume.has_value()) {
+    while (it_.Valid() && CurrentKey(it_) < end_ && !work_.step.resume.has_value()) {
       RETURN_IF_ERROR(CollectKey());
     }
     if (deleted_pieces_ || kDeadShare * deleted_bytes_ > examined_bytes_) {
@@ -42,7 +44,7 @@ class GarbageWalk {
  private:
   // Collects from the iterator's position until the next key or the step's limit.
   absl::Status CollectKey() {
-    ASSIGN_OR_RETURN(const DataKeyParts first, SplitDataKey(KeyOf(it_)));
+    ASSIGN_OR_RETURN(const DataKeyParts first, SplitDataKey(CurrentKey(it_)));
     const std::string& prefix = prefix_.assign(first.prefix.data(), first.prefix.size());
     if (IsPiecePrefix(prefix)) {  // Pieces are deleted with their version.
       it_.Seek(StoredPieces(prefix).end);
@@ -52,7 +54,7 @@ class GarbageWalk {
     // The version visible at the horizon, if it is a tombstone.
     std::optional<std::string> deletion;
     bool seen = false;  // Whether the version visible at the horizon was found.
-    for (; it_.Valid() && absl::StartsWith(KeyOf(it_), prefix); it_.Next()) {
+    for (; it_.Valid() && absl::StartsWith(CurrentKey(it_), prefix); it_.Next()) {
       if (++work_.step.examined > kEntriesPerStep || examined_bytes_ > kBytesPerStep) {
         // The next step starts at the key's horizon, and may examine some versions again.
         ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix));
@@ -60,7 +62,7 @@ class GarbageWalk {
         return absl::OkStatus();
       }
       examined_bytes_ += it_.key().size() + it_.value().size();
-      ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(KeyOf(it_)));
+      ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(CurrentKey(it_)));
       if (parts.timestamp > horizon_) continue;
       if (seen) {
         RETURN_IF_ERROR(DeleteVersion());
@@ -68,7 +70,7 @@ class GarbageWalk {
       }
       seen = true;
       ASSIGN_OR_RETURN(const StoredVersion version,
-                       UnsealVersion(KeyOf(it_), {it_.value().data(), it_.value().size()}));
+                       UnsealVersion(CurrentKey(it_), {it_.value().data(), it_.value().size()}));
       if (version.kind == VersionKind::kDeletion) deletion = it_.key().ToString();
     }
     if (deletion.has_value()) Delete(*deletion);
@@ -77,15 +79,16 @@ class GarbageWalk {
 
   // Deletes the version at the iterator's position, with its pieces.
   absl::Status DeleteVersion() {
-    Delete(KeyOf(it_));
+    Delete(CurrentKey(it_));
     const absl::string_view sealed(it_.value().data(), it_.value().size());
     deleted_bytes_ += sealed.size();
     if (sealed.empty() || sealed[0] != static_cast<char>(VersionKind::kRowInPieces)) {
       return absl::OkStatus();
     }
-    ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(KeyOf(it_), sealed));
+    ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(CurrentKey(it_), sealed));
     deleted_pieces_ = true;
-    for (uint32_t i = 0; i < ReadFixed32(version.row.data()); ++i) Delete(PieceKey(KeyOf(it_), i));
+    for (uint32_t i = 0; i < ReadFixed32(version.row.data()); ++i)
+      Delete(PieceKey(CurrentKey(it_), i));
     return absl::OkStatus();
   }
 
@@ -126,7 +129,7 @@ absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std:
     const KeyRange rest{std::max(resume, range.start), range.end};
     if (rest.empty() || work->step.resume) continue;
     const size_t bytes_before = bytes;
-    for (it->Seek(rest.start); it->Valid() && KeyOf(*it) < rest.end; it->Next()) {
+    for (it->Seek(rest.start); it->Valid() && CurrentKey(*it) < rest.end; it->Next()) {
       if (++work->step.examined > kEntriesPerStep || bytes > kBytesPerStep) {
         work->step.resume = it->key().ToString();
         break;

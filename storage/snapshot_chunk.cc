@@ -8,7 +8,7 @@
 namespace storage {
 namespace {
 
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kChunkFormat = 1;
 constexpr size_t kSealBytes = 4;
 
 absl::Status Refused(absl::string_view why) {
@@ -96,7 +96,7 @@ uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
   std::string bytes;
-  bytes.push_back(kFormat);
+  bytes.push_back(kChunkFormat);
   AppendFixed64(chunk.snapshot, &bytes);
   AppendFixed64(chunk.group.value(), &bytes);
   AppendBytes(chunk.range.start, &bytes);
@@ -123,7 +123,8 @@ absl::StatusOr<SnapshotChunk> DecodeSnapshotChunk(absl::string_view bytes) {
     return Refused("does not match its checksum");
   }
   Decoder decoder(body);
-  if (decoder.TakeByte() != kFormat) return Refused("has a format that this program does not know");
+  if (decoder.TakeByte() != kChunkFormat)
+    return Refused("has a format that this program does not know");
   SnapshotChunk chunk;
   chunk.snapshot = decoder.TakeFixed64();
   chunk.group = GroupId(decoder.TakeFixed64());

@@ -15,7 +15,7 @@ constexpr char kGroup = 4;
 constexpr char kState = 5;
 constexpr char kData = 6;
 
-constexpr size_t kTimestampBytes = 8;
+constexpr size_t kStoredTimestampBytes = 8;
 constexpr size_t kChecksumBytes = 4;
 constexpr size_t kGroupBytes = 8;
 // A version's prefix ends with kVersionEnd. A piece's has kPieceEnd there, its index, and
@@ -91,12 +91,12 @@ std::string DataPrefix(absl::string_view key) {
 }
 
 std::string PieceKey(absl::string_view version, uint32_t index) {
-  const size_t prefix_bytes = version.size() - kTimestampBytes;
+  const size_t prefix_bytes = version.size() - kStoredTimestampBytes;
   std::string stored(version.substr(0, prefix_bytes));
   stored.back() = kPieceEnd;
   for (int i = 3; i >= 0; --i) stored.push_back(static_cast<char>(index >> (8 * i)));
   stored.push_back(kPieceEnd);
-  return stored.append(version.data() + prefix_bytes, kTimestampBytes);
+  return stored.append(version.data() + prefix_bytes, kStoredTimestampBytes);
 }
 
 bool IsPiecePrefix(absl::string_view prefix) {
@@ -128,8 +128,8 @@ KeyRange StoredData(const KeyRange& range) {
 }
 
 absl::StatusOr<DataKeyParts> SplitDataKey(absl::string_view stored_key) {
-  if (stored_key.size() < 1 + 2 + kTimestampBytes || stored_key[0] != kData) return BadKey();
-  const size_t size = stored_key.size() - kTimestampBytes;
+  if (stored_key.size() < 1 + 2 + kStoredTimestampBytes || stored_key[0] != kData) return BadKey();
+  const size_t size = stored_key.size() - kStoredTimestampBytes;
   const uint64_t bits = ~ReadBigEndian64(stored_key.substr(size)) ^ (uint64_t{1} << 63);
   return DataKeyParts{stored_key.substr(0, size), runtime::Timestamp(static_cast<int64_t>(bits))};
 }

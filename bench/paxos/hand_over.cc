@@ -24,10 +24,10 @@ using runtime::Task;
 
 constexpr int kHandOvers = 9;
 constexpr runtime::Duration kBetween = 500ms;
-constexpr runtime::Duration kTimeout = 5s;
+constexpr runtime::Duration kProposalTimeout = 5s;
 
 // A client of all three nodes, on a loop of its own.
-struct Client {
+struct FollowingClient {
   Cluster* cluster;
   Node* at;  // The node that receives the next proposal.
   Values values{1, 200};
@@ -45,7 +45,7 @@ Task<absl::Status> ProposeOne(Node* node, std::string put) {
 }
 
 // Follows a redirect to the leader. Records any other status as an error.
-void Follow(Client* client, const absl::Status& refused) {
+void Follow(FollowingClient* client, const absl::Status& refused) {
   if (paxos::RetryOf(refused) != paxos::Retry::kElsewhere) {
     client->error.Update(refused);
     return;
@@ -56,12 +56,13 @@ void Follow(Client* client, const absl::Status& refused) {
   client->at = leader.has_value() ? &client->cluster->node(*leader) : &client->cluster->node(next);
 }
 
-Task<void> RunClient(Client* client) {
+Task<void> RunClient(FollowingClient* client) {
   client->last_commit = Executor::Current().Now();
   while (!client->stop && client->error.ok()) {
     const std::string put = EncodePut(client->values.Key(), client->values.Value(200));
     const absl::Status done = co_await runtime::RunOn(
-        &client->at->world().loop(0), runtime::WithTimeout(kTimeout, ProposeOne(client->at, put)));
+        &client->at->world().loop(0),
+        runtime::WithTimeout(kProposalTimeout, ProposeOne(client->at, put)));
     if (!done.ok()) {
       Follow(client, done);
       continue;
@@ -80,17 +81,17 @@ Task<absl::Status> Abdicate(Node* leader) {
   co_return co_await group->Abdicate(paxos::ReplicaId(next));
 }
 
-Task<absl::Status> HandOverAgainAndAgain(Client* client) {
+Task<absl::Status> HandOverAgainAndAgain(FollowingClient* client) {
   for (int i = 0; i < kHandOvers; ++i) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kBetween));
     Node* const leader = client->at;
-    CO_RETURN_IF_ERROR(co_await runtime::RunOn(&leader->world().loop(0),
-                                               runtime::WithTimeout(kTimeout, Abdicate(leader))));
+    CO_RETURN_IF_ERROR(co_await runtime::RunOn(
+        &leader->world().loop(0), runtime::WithTimeout(kProposalTimeout, Abdicate(leader))));
   }
   co_return co_await runtime::SleepFor(kBetween);
 }
 
-Task<absl::Status> ProposeThroughHandOvers(Client* client) {
+Task<absl::Status> ProposeThroughHandOvers(FollowingClient* client) {
   runtime::TaskScope scope(Executor::Current());
   scope.Spawn(RunClient(client));
   const absl::Status done = co_await HandOverAgainAndAgain(client);
@@ -109,7 +110,7 @@ absl::Status MeasureHandOver(Bench* bench) {
   options.loops = 1;
   options.log = real::LogDestination::kNowhere;
   ASSIGN_OR_RETURN(const auto world, real::RealWorld::Create(options));
-  Client client{.cluster = cluster.get(), .at = nullptr};
+  FollowingClient client{.cluster = cluster.get(), .at = nullptr};
   ASSIGN_OR_RETURN(client.at, cluster->FindLeader(kGroup));
   RETURN_IF_ERROR(world->RunUntilDone(ProposeThroughHandOvers(&client)));
   if (client.redirects < kHandOvers) {

@@ -16,7 +16,7 @@
 namespace cli {
 namespace {
 
-constexpr runtime::Duration kRedraw = std::chrono::seconds(1);
+constexpr runtime::Duration kWatchEvery = std::chrono::seconds(1);
 constexpr int kOperations = 6;
 
 absl::StatusOr<ResultTable> Ask(SqlClient* client, const std::string& query) {
@@ -81,7 +81,7 @@ class ShardsCommand final : public Command {
       } else {
         screen.Show({Printable(tables.status().message())});
       }
-    } while (screen.Key() != 'q' && Pause(kRedraw));
+    } while (screen.Key() != 'q' && Pause(kWatchEvery));
     return absl::OkStatus();
   }
 

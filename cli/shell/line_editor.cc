@@ -16,13 +16,13 @@ constexpr int kHistoryMax = 2000;
 
 // This state is global because libedit's callbacks take no context argument.
 LineEditor::Completer completer;
-std::vector<std::string> found;
-volatile std::sig_atomic_t interrupted = 0;
+std::vector<std::string> completions;
+volatile std::sig_atomic_t line_interrupted = 0;
 
 char* NextFound(const char*, int state) {
   static size_t next = 0;
   if (state == 0) next = 0;
-  return next < found.size() ? strdup(found[next++].c_str()) : nullptr;
+  return next < completions.size() ? strdup(completions[next++].c_str()) : nullptr;
 }
 
 char** Complete(const char* word, int, int) {
@@ -31,10 +31,10 @@ char** Complete(const char* word, int, int) {
   const size_t end = std::clamp<size_t>(rl_point, std::strlen(word), line.size());
   auto words = completer(line.substr(0, end - std::strlen(word)), word, line.substr(end));
   if (!words) return nullptr;
-  found = *std::move(words);
+  completions = *std::move(words);
   // Disable the fallback to file name completion.
   rl_attempted_completion_over = 1;
-  return found.empty() ? nullptr : rl_completion_matches(word, NextFound);
+  return completions.empty() ? nullptr : rl_completion_matches(word, NextFound);
 }
 
 }  // namespace
@@ -59,18 +59,18 @@ LineEditor::~LineEditor() {
 }
 
 LineEditor::End LineEditor::Read(const std::string& prompt, std::string* line) {
-  interrupted = 0;
+  line_interrupted = 0;
   struct sigaction action{};
   struct sigaction before{};
   // Omit SA_RESTART, so that Ctrl-C interrupts the blocking read.
-  action.sa_handler = [](int) { interrupted = 1; };
+  action.sa_handler = [](int) { line_interrupted = 1; };
   sigaction(SIGINT, &action, &before);
   char* const text = readline(prompt.c_str());
   sigaction(SIGINT, &before, nullptr);
-  if (text == nullptr) return interrupted != 0 ? End::kInterrupted : End::kEnd;
+  if (text == nullptr) return line_interrupted != 0 ? End::kInterrupted : End::kEnd;
   *line = text;
   std::free(text);
-  return interrupted != 0 ? End::kInterrupted : End::kLine;
+  return line_interrupted != 0 ? End::kInterrupted : End::kLine;
 }
 
 void LineEditor::Remember(const std::string& statement) {

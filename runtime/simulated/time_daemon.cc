@@ -12,7 +12,7 @@ namespace {
 // Consecutive missed polls after which a daemon is unsynchronised (NTP's reach register).
 constexpr int kReachRegister = 8;
 
-int64_t PartsPerBillion(int64_t length, int64_t ppb) {
+int64_t DriftOver(int64_t length, int64_t ppb) {
   return static_cast<int64_t>(static_cast<__int128>(length) * ppb / 1'000'000'000);
 }
 
@@ -38,7 +38,7 @@ absl::StatusOr<ReferenceReading> SimulatedTimeDaemon::Read() {
   reading.root_delay = options_.root_delay;
   reading.age = now - polled_at_;
   // Report the daemon's own error estimate, or the true error if that is larger.
-  const int64_t growth = PartsPerBillion(reading.age.count(), options_.dispersion_ppb);
+  const int64_t growth = DriftOver(reading.age.count(), options_.dispersion_ppb);
   const int64_t error = std::abs(estimate - lie_.count() - recorder_.true_time().nanoseconds());
   reading.root_dispersion = std::max(options_.root_dispersion + Duration(growth),
                                      Duration(error) - options_.root_delay / 2 + 1ns);
@@ -123,7 +123,7 @@ void SimulatedTimeDaemon::Poll(MonotonicTime moment) {
 int64_t SimulatedTimeDaemon::EstimateAt(MonotonicTime moment) {
   const int64_t elapsed = clock_.RawAt(moment) - estimate_raw_;
   const Duration slept = clock_.suspended_for() - estimate_suspended_for_;
-  return estimate_ + elapsed + PartsPerBillion(elapsed, estimate_frequency_ppb_) + slept.count();
+  return estimate_ + elapsed + DriftOver(elapsed, estimate_frequency_ppb_) + slept.count();
 }
 
 void SimulatedTimeDaemon::Record(uint64_t what, int64_t value) {

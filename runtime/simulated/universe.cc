@@ -9,7 +9,7 @@ namespace simulated {
 namespace {
 
 // The independent random streams of a universe.
-enum class Stream : uint64_t {
+enum class UniverseStream : uint64_t {
   kHash = 1,
   kScheduler,
   kNemesis,
@@ -19,7 +19,7 @@ enum class Stream : uint64_t {
   kWire
 };
 
-uint64_t StreamSeed(uint64_t seed, Stream stream) {
+uint64_t StreamSeed(uint64_t seed, UniverseStream stream) {
   return Mix(seed, static_cast<uint64_t>(stream));
 }
 
@@ -28,15 +28,16 @@ uint64_t StreamSeed(uint64_t seed, Stream stream) {
 Universe::Universe(uint64_t seed, UniverseOptions options)
     : seed_(seed),
       options_(std::move(options)),
-      recorder_(StreamSeed(seed, Stream::kHash), options_.epoch),
-      scheduler_(StreamSeed(seed, Stream::kScheduler), &recorder_),
-      random_(StreamSeed(seed, Stream::kNemesis)),
-      experiments_(&recorder_, StreamSeed(seed, Stream::kExperiments), options_.without,
+      recorder_(StreamSeed(seed, UniverseStream::kHash), options_.epoch),
+      scheduler_(StreamSeed(seed, UniverseStream::kScheduler), &recorder_),
+      random_(StreamSeed(seed, UniverseStream::kNemesis)),
+      experiments_(&recorder_, StreamSeed(seed, UniverseStream::kExperiments), options_.without,
                    options_.buggify),
-      wire_(&scheduler_, options_.link, StreamSeed(seed, Stream::kWire),
+      wire_(&scheduler_, options_.link, StreamSeed(seed, UniverseStream::kWire),
             [this](NodeId node) { return nodes_.contains(node); }),
-      executor_(std::make_unique<SimulatedExecutor>(
-          &scheduler_, NodeId(), 0, StreamSeed(seed, Stream::kExecutor), Duration::zero())) {
+      executor_(std::make_unique<SimulatedExecutor>(&scheduler_, NodeId(), 0,
+                                                    StreamSeed(seed, UniverseStream::kExecutor),
+                                                    Duration::zero())) {
   tasks_.emplace(*executor_);
 }
 
@@ -54,7 +55,7 @@ void Universe::Spawn(runtime::Task<void> task) {
 }
 
 NodeWorld& Universe::AddNode(NodeId node, NodeOptions options) {
-  const uint64_t seed = Mix(StreamSeed(seed_, Stream::kNode), node.value());
+  const uint64_t seed = Mix(StreamSeed(seed_, UniverseStream::kNode), node.value());
   auto [added, is_new] =
       nodes_.try_emplace(node, std::make_unique<NodeWorld>(this, node, std::move(options), seed));
   CHECK(is_new) << "node " << node << " was added twice";

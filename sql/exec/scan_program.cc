@@ -16,7 +16,7 @@
 namespace sql {
 namespace {
 
-absl::Status Garbage() { return absl::DataLossError("invalid scan program"); }
+absl::Status InvalidProgram() { return absl::DataLossError("invalid scan program"); }
 
 // Builds the smallest catalog that IndexCodec needs: the table and those it is interleaved in.
 std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* table) {
@@ -104,7 +104,7 @@ absl::StatusOr<const Aggregate*> FindAggregate(absl::string_view name,
   for (const Aggregate& aggregate : AllAggregates()) {
     if (aggregate.name == name && aggregate.arguments == arguments) return &aggregate;
   }
-  return Garbage();
+  return InvalidProgram();
 }
 
 }  // namespace
@@ -219,19 +219,19 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
   }
   Parts parts{.catalog = std::make_shared<const Catalog>(0, std::move(tables))};
   parts.table = parts.catalog->FindTable(TableId(in.TakeVarint()));
-  if (parts.table == nullptr) return Garbage();
+  if (parts.table == nullptr) return InvalidProgram();
   parts.index = parts.table->FindIndex(IndexId(static_cast<uint32_t>(in.TakeVarint())));
-  if (parts.index == nullptr) return Garbage();
+  if (parts.index == nullptr) return InvalidProgram();
   for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
     parts.columns.push_back(in.TakeVarint());
-    if (parts.columns.back() >= parts.table->columns.size()) return Garbage();
+    if (parts.columns.back() >= parts.table->columns.size()) return InvalidProgram();
   }
   RETURN_IF_ERROR(Take(&in, &parts.filter));
   parts.sums = in.TakeByte() != 0;
   RETURN_IF_ERROR(Take(&in, &parts.by));
   if (!parts.sums && !parts.by.empty()) {
     const auto* const hints = As<Constant>(parts.by.front());
-    if (hints == nullptr || hints->value.kind() != Datum::Kind::kText) return Garbage();
+    if (hints == nullptr || hints->value.kind() != Datum::Kind::kText) return InvalidProgram();
     ASSIGN_OR_RETURN(parts.hints, ScanHints::Read(hints->value.text(), parts.columns.size()));
   }
   for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
@@ -251,7 +251,7 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
 
 absl::StatusOr<txn::RowProgramPtr> ScanProgram::Read(absl::string_view bytes) {
   ASSIGN_OR_RETURN(Parts parts, Guarded([&] { return ReadParts(bytes); }));
-  if (!parts.sums && parts.filter == nullptr) return Garbage();
+  if (!parts.sums && parts.filter == nullptr) return InvalidProgram();
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
 }
 

@@ -43,7 +43,7 @@ class CountRows : public Accumulator {
   int64_t count_ = 0;
 };
 
-class CountValues : public CountRows {
+class CountOfValues : public CountRows {
  public:
   using CountRows::CountRows;
   absl::Status Add(Values values) override {
@@ -230,9 +230,9 @@ class IntervalAverage : public IntervalSum {
 // --- Extremes, and Boolean and bitwise aggregates ---
 
 template <int kSign>
-class Extreme : public OfValues {
+class ExtremeOfValues : public OfValues {
  public:
-  explicit Extreme(const Aggregate& aggregate) : type_(aggregate.result) {}
+  explicit ExtremeOfValues(const Aggregate& aggregate) : type_(aggregate.result) {}
 
   size_t bytes() const override { return sizeof(*this) + extreme_.bytes(); }
 
@@ -250,9 +250,9 @@ class Extreme : public OfValues {
 };
 
 template <bool kAll>
-class Truth : public OfValues {
+class TruthOfValues : public OfValues {
  public:
-  explicit Truth(const Aggregate&) {}
+  explicit TruthOfValues(const Aggregate&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -267,9 +267,9 @@ class Truth : public OfValues {
 };
 
 template <typename Operation>
-class Bits : public OfValues {
+class BitsOfValues : public OfValues {
  public:
-  explicit Bits(const Aggregate&) {}
+  explicit BitsOfValues(const Aggregate&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -331,7 +331,7 @@ class Collected : public Accumulator {
 
 constexpr AggregateEntry kAggregates[] = {
     {"count() int8", Make<CountRows>},
-    {"count(any) int8", Make<CountValues>},
+    {"count(any) int8", Make<CountOfValues>},
 
     {"sum(int2) int8", Make<IntegerSum>},
     {"sum(int4) int8", Make<IntegerSum>},
@@ -348,55 +348,55 @@ constexpr AggregateEntry kAggregates[] = {
     {"avg(float8) float8", Make<RealAverage>},
     {"avg(interval) interval", Make<IntervalAverage>},
 
-    {"min(int2) int2", Make<Extreme<-1>>},
-    {"min(int4) int4", Make<Extreme<-1>>},
-    {"min(int8) int8", Make<Extreme<-1>>},
-    {"min(float4) float4", Make<Extreme<-1>>},
-    {"min(float8) float8", Make<Extreme<-1>>},
-    {"min(numeric) numeric", Make<Extreme<-1>>},
-    {"min(text) text", Make<Extreme<-1>>},
-    {"min(bpchar) bpchar", Make<Extreme<-1>>},
-    {"min(date) date", Make<Extreme<-1>>},
-    {"min(time) time", Make<Extreme<-1>>},
-    {"min(timestamp) timestamp", Make<Extreme<-1>>},
-    {"min(timestamptz) timestamptz", Make<Extreme<-1>>},
-    {"min(interval) interval", Make<Extreme<-1>>},
-    {"min(oid) oid", Make<Extreme<-1>>},
-    {"min(timetz) timetz", Make<Extreme<-1>>},
-    {"min(inet) inet", Make<Extreme<-1>>},
-    {"min(anyenum) anyenum", Make<Extreme<-1>>},
-    {"min(T[]) T[]", Make<Extreme<-1>>},
-    {"max(int2) int2", Make<Extreme<1>>},
-    {"max(int4) int4", Make<Extreme<1>>},
-    {"max(int8) int8", Make<Extreme<1>>},
-    {"max(float4) float4", Make<Extreme<1>>},
-    {"max(float8) float8", Make<Extreme<1>>},
-    {"max(numeric) numeric", Make<Extreme<1>>},
-    {"max(text) text", Make<Extreme<1>>},
-    {"max(bpchar) bpchar", Make<Extreme<1>>},
-    {"max(date) date", Make<Extreme<1>>},
-    {"max(time) time", Make<Extreme<1>>},
-    {"max(timestamp) timestamp", Make<Extreme<1>>},
-    {"max(timestamptz) timestamptz", Make<Extreme<1>>},
-    {"max(interval) interval", Make<Extreme<1>>},
-    {"max(oid) oid", Make<Extreme<1>>},
-    {"max(timetz) timetz", Make<Extreme<1>>},
-    {"max(inet) inet", Make<Extreme<1>>},
-    {"max(anyenum) anyenum", Make<Extreme<1>>},
-    {"max(T[]) T[]", Make<Extreme<1>>},
+    {"min(int2) int2", Make<ExtremeOfValues<-1>>},
+    {"min(int4) int4", Make<ExtremeOfValues<-1>>},
+    {"min(int8) int8", Make<ExtremeOfValues<-1>>},
+    {"min(float4) float4", Make<ExtremeOfValues<-1>>},
+    {"min(float8) float8", Make<ExtremeOfValues<-1>>},
+    {"min(numeric) numeric", Make<ExtremeOfValues<-1>>},
+    {"min(text) text", Make<ExtremeOfValues<-1>>},
+    {"min(bpchar) bpchar", Make<ExtremeOfValues<-1>>},
+    {"min(date) date", Make<ExtremeOfValues<-1>>},
+    {"min(time) time", Make<ExtremeOfValues<-1>>},
+    {"min(timestamp) timestamp", Make<ExtremeOfValues<-1>>},
+    {"min(timestamptz) timestamptz", Make<ExtremeOfValues<-1>>},
+    {"min(interval) interval", Make<ExtremeOfValues<-1>>},
+    {"min(oid) oid", Make<ExtremeOfValues<-1>>},
+    {"min(timetz) timetz", Make<ExtremeOfValues<-1>>},
+    {"min(inet) inet", Make<ExtremeOfValues<-1>>},
+    {"min(anyenum) anyenum", Make<ExtremeOfValues<-1>>},
+    {"min(T[]) T[]", Make<ExtremeOfValues<-1>>},
+    {"max(int2) int2", Make<ExtremeOfValues<1>>},
+    {"max(int4) int4", Make<ExtremeOfValues<1>>},
+    {"max(int8) int8", Make<ExtremeOfValues<1>>},
+    {"max(float4) float4", Make<ExtremeOfValues<1>>},
+    {"max(float8) float8", Make<ExtremeOfValues<1>>},
+    {"max(numeric) numeric", Make<ExtremeOfValues<1>>},
+    {"max(text) text", Make<ExtremeOfValues<1>>},
+    {"max(bpchar) bpchar", Make<ExtremeOfValues<1>>},
+    {"max(date) date", Make<ExtremeOfValues<1>>},
+    {"max(time) time", Make<ExtremeOfValues<1>>},
+    {"max(timestamp) timestamp", Make<ExtremeOfValues<1>>},
+    {"max(timestamptz) timestamptz", Make<ExtremeOfValues<1>>},
+    {"max(interval) interval", Make<ExtremeOfValues<1>>},
+    {"max(oid) oid", Make<ExtremeOfValues<1>>},
+    {"max(timetz) timetz", Make<ExtremeOfValues<1>>},
+    {"max(inet) inet", Make<ExtremeOfValues<1>>},
+    {"max(anyenum) anyenum", Make<ExtremeOfValues<1>>},
+    {"max(T[]) T[]", Make<ExtremeOfValues<1>>},
 
-    {"bool_and(bool) bool", Make<Truth<true>>},
-    {"every(bool) bool", Make<Truth<true>>},
-    {"bool_or(bool) bool", Make<Truth<false>>},
-    {"bit_and(int2) int2", Make<Bits<std::bit_and<>>>},
-    {"bit_and(int4) int4", Make<Bits<std::bit_and<>>>},
-    {"bit_and(int8) int8", Make<Bits<std::bit_and<>>>},
-    {"bit_or(int2) int2", Make<Bits<std::bit_or<>>>},
-    {"bit_or(int4) int4", Make<Bits<std::bit_or<>>>},
-    {"bit_or(int8) int8", Make<Bits<std::bit_or<>>>},
-    {"bit_xor(int2) int2", Make<Bits<std::bit_xor<>>>},
-    {"bit_xor(int4) int4", Make<Bits<std::bit_xor<>>>},
-    {"bit_xor(int8) int8", Make<Bits<std::bit_xor<>>>},
+    {"bool_and(bool) bool", Make<TruthOfValues<true>>},
+    {"every(bool) bool", Make<TruthOfValues<true>>},
+    {"bool_or(bool) bool", Make<TruthOfValues<false>>},
+    {"bit_and(int2) int2", Make<BitsOfValues<std::bit_and<>>>},
+    {"bit_and(int4) int4", Make<BitsOfValues<std::bit_and<>>>},
+    {"bit_and(int8) int8", Make<BitsOfValues<std::bit_and<>>>},
+    {"bit_or(int2) int2", Make<BitsOfValues<std::bit_or<>>>},
+    {"bit_or(int4) int4", Make<BitsOfValues<std::bit_or<>>>},
+    {"bit_or(int8) int8", Make<BitsOfValues<std::bit_or<>>>},
+    {"bit_xor(int2) int2", Make<BitsOfValues<std::bit_xor<>>>},
+    {"bit_xor(int4) int4", Make<BitsOfValues<std::bit_xor<>>>},
+    {"bit_xor(int8) int8", Make<BitsOfValues<std::bit_xor<>>>},
 
     {"string_agg(text, text) text", Make<Joined>},
     {"string_agg(bytea, bytea) bytea", Make<Joined>},

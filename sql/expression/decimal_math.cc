@@ -19,8 +19,8 @@ constexpr int kSignificantDigitsMin = 16;
 constexpr int kScaleMax = 1000;
 constexpr double kLog10OfE = 0.434294481903252;
 
-constexpr char kInvalidLogarithm[] = "2201E";
-constexpr char kInvalidPower[] = "2201F";
+constexpr char kInvalidLogarithmArgument[] = "2201E";
+constexpr char kInvalidPowerArgument[] = "2201F";
 
 // e^x overflows from this x on, as in PostgreSQL.
 constexpr double kExponentMax = 6000;
@@ -109,10 +109,10 @@ int LogarithmWeight(const Decimal& value) {
 
 absl::Status CheckLogarithm(const Decimal& value) {
   if (value.kind() == Decimal::Kind::kNegativeInfinity || value.sign() < 0) {
-    return SqlError(kInvalidLogarithm, "cannot take logarithm of a negative number");
+    return SqlError(kInvalidLogarithmArgument, "cannot take logarithm of a negative number");
   }
   if (value.is_number() && value.sign() == 0) {
-    return SqlError(kInvalidLogarithm, "cannot take logarithm of zero");
+    return SqlError(kInvalidLogarithmArgument, "cannot take logarithm of zero");
   }
   return absl::OkStatus();
 }
@@ -146,7 +146,7 @@ absl::StatusOr<double> EstimateLnOfPower(const Decimal& base, const Decimal& exp
 
 absl::StatusOr<Decimal> DecimalSquareRoot(const Decimal& value) {
   if (value.kind() == Decimal::Kind::kNegativeInfinity || value.sign() < 0) {
-    return SqlError(kInvalidPower, "cannot take square root of a negative number");
+    return SqlError(kInvalidPowerArgument, "cannot take square root of a negative number");
   }
   if (!value.is_number()) return value;
   // PostgreSQL counts in groups of four digits.
@@ -192,10 +192,10 @@ absl::StatusOr<Decimal> DecimalLog(const Decimal& base, const Decimal& value) {
 absl::StatusOr<Decimal> DecimalPower(const Decimal& base, const Decimal& exponent) {
   if (!base.is_number() || !exponent.is_number()) return SpecialPower(base, exponent);
   if (base.sign() == 0 && exponent.sign() < 0) {
-    return SqlError(kInvalidPower, "zero raised to a negative power is undefined");
+    return SqlError(kInvalidPowerArgument, "zero raised to a negative power is undefined");
   }
   if (base.sign() < 0 && !IsWhole(exponent)) {
-    return SqlError(kInvalidPower,
+    return SqlError(kInvalidPowerArgument,
                     "a negative number raised to a non-integer power yields a complex result");
   }
   const bool is_integer = IsWhole(exponent) && exponent.ToInteger(TypeId::kInteger).ok();

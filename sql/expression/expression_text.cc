@@ -18,7 +18,7 @@ std::string Join(const std::vector<ExpressionPtr>& expressions, absl::string_vie
   });
 }
 
-struct Writer {
+struct ExpressionWriter {
   const Type& type;
 
   std::string operator()(const Constant& node) const {
@@ -85,7 +85,7 @@ struct Writer {
 }  // namespace
 
 std::string ToText(const Expression& expression) {
-  return std::visit(Writer{expression.type}, expression.node);
+  return std::visit(ExpressionWriter{expression.type}, expression.node);
 }
 
 }  // namespace sql

@@ -235,8 +235,8 @@ absl::StatusOr<Datum> JoinWithNulls(const Function& self, const Evaluation& in, 
   }
   return Datum(std::move(result));
 }
-absl::StatusOr<Datum> Join(const Function& self, const Evaluation& in, const Datum& array,
-                           const Datum& separator) {
+absl::StatusOr<Datum> JoinElements(const Function& self, const Evaluation& in, const Datum& array,
+                                   const Datum& separator) {
   return JoinWithNulls(self, in, array, separator, Datum());
 }
 
@@ -312,7 +312,7 @@ constexpr FunctionEntry kArrayFunctions[] = {
     {"<@(T[], T[]) bool", Wrap<IsContained>},
     {"&&(T[], T[]) bool", Wrap<Contains<false>>},
 
-    {"array_to_string(T[], text) text", Wrap<Join>, kStable | kTakesNulls},
+    {"array_to_string(T[], text) text", Wrap<JoinElements>, kStable | kTakesNulls},
     {"array_to_string(T[], text, text) text", Wrap<JoinWithNulls>, kStable | kTakesNulls},
     {"string_to_array(text, text) text[]", Wrap<Split>, kTakesNulls},
     {"string_to_array(text, text, text) text[]", Wrap<SplitWithNulls>, kTakesNulls},

@@ -235,7 +235,7 @@ absl::StatusOr<std::string> BigintToChar(int64_t value, const std::string& text)
   return DecimalToChar(Decimal(value), text);
 }
 // PostgreSQL rounds the mantissa of an integer as that of a double.
-absl::StatusOr<std::string> IntegerToChar(int64_t value, const std::string& text) {
+absl::StatusOr<std::string> FormatInteger(int64_t value, const std::string& text) {
   ASSIGN_OR_RETURN(const NumberFormat format, ParseNumberFormat(text));
   return format.Has(NumberItem::Kind::kExponent)
              ? RealToChar<double>(static_cast<double>(value), text)
@@ -342,7 +342,7 @@ absl::StatusOr<Datum> ToNumber(const std::string& number, const std::string& tex
 }
 
 constexpr FunctionEntry kNumberTextFunctions[] = {
-    {"to_char(int4, text) text", Wrap<IntegerToChar>, kStable},
+    {"to_char(int4, text) text", Wrap<FormatInteger>, kStable},
     {"to_char(int8, text) text", Wrap<BigintToChar>, kStable},
     {"to_char(numeric, text) text", Wrap<DecimalToChar>, kStable},
     {"to_char(float4, text) text", Wrap<RealToChar<float>>, kStable},

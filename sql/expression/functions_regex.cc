@@ -193,7 +193,7 @@ absl::StatusOr<Array> SplitWithFlags(const std::string& text, const std::string&
   RETURN_IF_ERROR(parts.Add(Datum(text.substr(begin))));
   return parts.Finish();
 }
-absl::StatusOr<Array> Split(const std::string& text, const std::string& pattern) {
+absl::StatusOr<Array> SplitAtMatches(const std::string& text, const std::string& pattern) {
   return SplitWithFlags(text, pattern, "");
 }
 
@@ -349,7 +349,7 @@ constexpr FunctionEntry kRegexFunctions[] = {
     {"regexp_replace(text, text, text, int4) text", Wrap<ReplaceAllFrom>},
     {"regexp_replace(text, text, text, int4, int4) text", Wrap<ReplaceNumber>},
     {"regexp_replace(text, text, text, int4, int4, text) text", Wrap<ReplaceFrom>},
-    {"regexp_split_to_array(text, text) text[]", Wrap<Split>},
+    {"regexp_split_to_array(text, text) text[]", Wrap<SplitAtMatches>},
     {"regexp_split_to_array(text, text, text) text[]", Wrap<SplitWithFlags>},
     {"substring(text, text) text", Wrap<SubstringOfMatch>},
     {"substring(text, text, text) text", Wrap<SubstringSimilar>},

@@ -90,7 +90,7 @@ Uuid RandomUuid(const Evaluation& in) {
 }
 
 // Implements pg_typeof().
-int64_t TypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
+int64_t PgTypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
 
 // Implements pg_size_pretty(), using the largest unit in which the size is at least 10.
 absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
@@ -151,8 +151,8 @@ constexpr FunctionEntry kSystemFunctions[] = {
      Wrap<KeywordRows>, kStable},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
-    {"pg_typeof(T) regtype", Wrap<TypeOf>, kTakesNulls},
-    {"pg_typeof(T[]) regtype", Wrap<TypeOf>, kTakesNulls},
+    {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls},
+    {"pg_typeof(T[]) regtype", Wrap<PgTypeOf>, kTakesNulls},
     {"pg_size_pretty(int8) text", Wrap<PrettySize>},
     {"pg_size_pretty(numeric) text", Wrap<PrettyDecimalSize>},
 };

@@ -96,7 +96,7 @@ size_t FindPart(absl::string_view text, absl::string_view part, size_t from = 0)
   return found == nullptr ? text.npos : static_cast<const char*>(found) - text.data();
 }
 
-int64_t Position(const std::string& text, const std::string& part) {
+int64_t PositionInText(const std::string& text, const std::string& part) {
   const size_t found = FindPart(text, part);
   if (found == text.npos) return 0;
   return static_cast<int64_t>(CharactersOf(absl::string_view(text).substr(0, found))) + 1;
@@ -219,8 +219,8 @@ absl::StatusOr<std::string> Repeat(const std::string& text, int64_t count) {
 
 // --- Replacing and converting ---
 
-absl::StatusOr<std::string> Replace(const std::string& text, const std::string& from,
-                                    const std::string& to) {
+absl::StatusOr<std::string> ReplaceInText(const std::string& text, const std::string& from,
+                                          const std::string& to) {
   if (from.empty()) return text;
   std::string result;
   absl::string_view rest = text;
@@ -317,9 +317,9 @@ constexpr FunctionEntry kTextFunctions[] = {
     {"substring(bytea, int4, int4) bytea", Wrap<Substring<true>>},
     {"left(text, int4) text", Wrap<Left>},
     {"right(text, int4) text", Wrap<Right>},
-    {"position(text, text) int4", Wrap<Position>},
+    {"position(text, text) int4", Wrap<PositionInText>},
     {"position(bytea, bytea) int4", Wrap<BytePosition>},
-    {"strpos(text, text) int4", Wrap<Position>},
+    {"strpos(text, text) int4", Wrap<PositionInText>},
     {"starts_with(text, text) bool", Wrap<StartsWith>},
     {"overlay(text, text, int4) text", Wrap<OverlayAll>},
     {"overlay(text, text, int4, int4) text", Wrap<Overlay>},
@@ -340,7 +340,7 @@ constexpr FunctionEntry kTextFunctions[] = {
     {"rpad(text, int4, text) text", Wrap<Pad<false>>},
     {"repeat(text, int4) text", Wrap<Repeat>},
 
-    {"replace(text, text, text) text", Wrap<Replace>},
+    {"replace(text, text, text) text", Wrap<ReplaceInText>},
     {"translate(text, text, text) text", Wrap<Translate>},
     {"reverse(text) text", Wrap<Reverse>},
     {"ascii(text) int4", Wrap<Ascii>},

@@ -18,7 +18,7 @@
 namespace sql {
 namespace {
 
-constexpr int64_t kFirst = 10'000, kEnd = 12'000;
+constexpr int64_t kFirstOid = 10'000, kEndOfOids = 12'000;
 
 // Polymorphic functions have an overload for each type. Those for arrays of the rarer types get no
 // OID, because the range of OIDs is small.
@@ -29,7 +29,7 @@ bool IsRareOverload(const std::vector<Type>& arguments) {
 
 std::vector<NumberedFunction> Number() {
   std::vector<NumberedFunction> numbered;
-  const auto next = [&numbered] { return kFirst + static_cast<int64_t>(numbered.size()); };
+  const auto next = [&numbered] { return kFirstOid + static_cast<int64_t>(numbered.size()); };
   for (const Function& function : AllFunctions()) {
     if (function.is_operator || IsRareOverload(function.arguments)) continue;
     numbered.push_back({next(), function.name, function.arguments,
@@ -40,7 +40,7 @@ std::vector<NumberedFunction> Number() {
     if (IsRareOverload(aggregate.arguments)) continue;
     numbered.push_back({next(), aggregate.name, aggregate.arguments, aggregate.result});
   }
-  CHECK(next() <= kEnd) << "functions have used up their oids";
+  CHECK(next() <= kEndOfOids) << "functions have used up their oids";
   return numbered;
 }
 
@@ -95,7 +95,7 @@ const std::vector<NumberedFunction>& NumberedFunctions() {
 
 const NumberedFunction* FindNumberedFunction(int64_t oid) {
   const std::vector<NumberedFunction>& functions = NumberedFunctions();
-  const int64_t place = oid - kFirst;
+  const int64_t place = oid - kFirstOid;
   return place >= 0 && place < static_cast<int64_t>(functions.size())
              ? &functions[static_cast<size_t>(place)]
              : nullptr;

@@ -38,7 +38,7 @@ std::string SignatureOf(const KnownFunction& function) {
 }
 
 // pg_type.typinput, by which drivers tell arrays from other types.
-constexpr KnownFunction kFunctions[] = {
+constexpr KnownFunction kKnownFunctions[] = {
     {34, "namein"},
     {38, "int2in"},
     {42, "int4in"},
@@ -98,7 +98,7 @@ absl::StatusOr<int64_t> FindProcedure(absl::string_view text) {
   // No value can have the type cstring, so input functions are matched by their text.
   const std::string signature = absl::StrReplaceAll(
       absl::AsciiStrToLower(text), {{" ", ""}, {"pg_catalog.", ""}, {"int4)", "integer)"}});
-  for (const KnownFunction& function : kFunctions) {
+  for (const KnownFunction& function : kKnownFunctions) {
     if (SignatureOf(function) == signature) return function.oid;
   }
   return FindFunctionOid(text);
@@ -118,7 +118,7 @@ std::string RegisteredName(TypeId type, const NumberedFunction& function) {
 absl::StatusOr<int64_t> FindFunction(absl::string_view text) {
   absl::string_view name = text;
   absl::ConsumePrefix(&name, "pg_catalog.");
-  for (const KnownFunction& function : kFunctions) {
+  for (const KnownFunction& function : kKnownFunctions) {
     if (function.name == name) return function.oid;
   }
   return FindFunctionOid(text);
@@ -169,9 +169,9 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
   }
   if (type == TypeId::kRegproc || type == TypeId::kRegprocedure) {
     const auto* const found =
-        std::find_if(std::begin(kFunctions), std::end(kFunctions),
+        std::find_if(std::begin(kKnownFunctions), std::end(kKnownFunctions),
                      [&](const KnownFunction& function) { return function.oid == oid; });
-    if (found != std::end(kFunctions)) {
+    if (found != std::end(kKnownFunctions)) {
       return type == TypeId::kRegproc ? std::string(found->name) : SignatureOf(*found);
     }
     const NumberedFunction* const numbered = FindNumberedFunction(oid);

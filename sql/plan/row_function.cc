@@ -12,7 +12,7 @@
 namespace sql {
 namespace {
 
-constexpr Type kTimestampType{TypeId::kTimestamp};
+constexpr Type kSeriesTimestamp{TypeId::kTimestamp};
 constexpr Type kTimestamptzType{TypeId::kTimestamptz};
 constexpr Type kIntervalType{TypeId::kInterval};
 
@@ -38,12 +38,12 @@ Type SeriesType(const CallArguments& arguments) {
   const bool plain = std::any_of(arguments.begin(), arguments.end(), [](const auto& argument) {
     return argument->type.id == TypeId::kTimestamp;
   });
-  return zoned || !plain ? kTimestamptzType : kTimestampType;
+  return zoned || !plain ? kTimestamptzType : kSeriesTimestamp;
 }
 
 absl::StatusOr<RowFunction> Series(Binding* binding, CallArguments arguments, int position) {
   const Type type = SeriesType(arguments);
-  const bool times = type == kTimestampType || type == kTimestamptzType;
+  const bool times = type == kSeriesTimestamp || type == kTimestamptzType;
   if (arguments.size() > 3 || arguments.size() < (times ? 3 : 2))
     return NoSuchFunction("generate_series", arguments, position);
   CallArguments cast;

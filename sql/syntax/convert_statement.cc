@@ -12,7 +12,7 @@
 namespace sql::syntax {
 namespace {
 
-using Converted = absl::StatusOr<Statement::Node>;
+using ConvertedStatement = absl::StatusOr<Statement::Node>;
 
 absl::StatusOr<std::unique_ptr<Statement>> ToInner(const PgQuery__Node* node,
                                                    absl::string_view text, Conversion* conversion) {
@@ -23,8 +23,8 @@ absl::StatusOr<std::unique_ptr<Statement>> ToInner(const PgQuery__Node* node,
   return MakeInner(std::move(inner), text, *conversion);
 }
 
-Converted ToPrepare(const PgQuery__PrepareStmt& written, absl::string_view text,
-                    Conversion* conversion) {
+ConvertedStatement ToPrepare(const PgQuery__PrepareStmt& written, absl::string_view text,
+                             Conversion* conversion) {
   Prepare prepare{.name = written.name, .types = {}, .statement = {}};
   for (const PgQuery__Node* node : List(written.n_argtypes, written.argtypes)) {
     ASSIGN_OR_RETURN(prepare.types.emplace_back(), ToTypeName(*node->type_name, conversion));
@@ -33,8 +33,8 @@ Converted ToPrepare(const PgQuery__PrepareStmt& written, absl::string_view text,
   return prepare;
 }
 
-Converted ToExplain(const PgQuery__ExplainStmt& written, absl::string_view text,
-                    Conversion* conversion) {
+ConvertedStatement ToExplain(const PgQuery__ExplainStmt& written, absl::string_view text,
+                             Conversion* conversion) {
   Explain explain;
   // These three ask for figures that our plans do not have, so they add no lines.
   bool buffers = false, wal = false, settings = false;
@@ -70,8 +70,8 @@ Converted ToExplain(const PgQuery__ExplainStmt& written, absl::string_view text,
   return explain;
 }
 
-Converted ToExecute(const PgQuery__ExecuteStmt& written, absl::string_view text,
-                    Conversion* conversion) {
+ConvertedStatement ToExecute(const PgQuery__ExecuteStmt& written, absl::string_view text,
+                             Conversion* conversion) {
   Execute execute{.name = written.name, .arguments = {}};
   ASSIGN_OR_RETURN(Expressions arguments,
                    ToExpressions(List(written.n_params, written.params), conversion));

@@ -20,7 +20,7 @@ namespace {
 // The status payload holds the report's fields except the message, which is in the status itself.
 // Each field ends in a zero byte, which SQL text cannot contain.
 constexpr char kPayload[] = "isochron.sql.Error";
-constexpr char kEnd = '\0';
+constexpr char kFieldEnd = '\0';
 
 // A message may quote a huge value, and an error is copied several times on its way to the client.
 std::string Abridged(absl::string_view message) {
@@ -35,13 +35,13 @@ std::string Encode(const ErrorReport& report) {
   for (const std::string* field :
        {&report.sqlstate, &position, &report.detail, &report.hint, &report.table, &report.column,
         &report.constraint, &report.routine, &report.schema, &report.data_type, &report.context}) {
-    fields.append(field->c_str()).push_back(kEnd);
+    fields.append(field->c_str()).push_back(kFieldEnd);
   }
   return fields;
 }
 
 ErrorReport Decode(absl::string_view message, const std::string& fields) {
-  const std::vector<std::string> parts = absl::StrSplit(fields, kEnd);
+  const std::vector<std::string> parts = absl::StrSplit(fields, kFieldEnd);
   CHECK(parts.size() == 12) << fields.size() << " bytes";
   ErrorReport report{.sqlstate = parts[0],
                      .message = std::string(message),

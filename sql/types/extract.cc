@@ -18,11 +18,11 @@ namespace {
 
 using Field = TimeField;
 
-int64_t FloorDivide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
+int64_t DivideDown(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
 
 // Returns a year's century or millennium. The first starts with year 1; BC eras are negative.
 int64_t Era(int64_t year, int64_t length) {
-  const int64_t era = FloorDivide(year - 1, length) + 1;
+  const int64_t era = DivideDown(year - 1, length) + 1;
   return era > 0 ? era : era - 1;
 }
 
@@ -75,7 +75,7 @@ Extracted ExtractFromDay(Field field, int64_t day) {
     case Field::kYear:
       return Whole(date.year > 0 ? date.year : date.year - 1);
     case Field::kDecade:
-      return Whole(FloorDivide(date.year, 10));
+      return Whole(DivideDown(date.year, 10));
     case Field::kCentury:
       return Whole(Era(date.year, 100));
     case Field::kMillennium:
@@ -207,11 +207,11 @@ absl::StatusOr<Extracted> ExtractFrom(Field field, const Type& type, const Datum
 int64_t TruncateYear(Field unit, int64_t year) {
   switch (unit) {
     case Field::kDecade:
-      return FloorDivide(year, 10) * 10;
+      return DivideDown(year, 10) * 10;
     case Field::kCentury:
-      return FloorDivide(year - 1, 100) * 100 + 1;
+      return DivideDown(year - 1, 100) * 100 + 1;
     case Field::kMillennium:
-      return FloorDivide(year - 1, 1000) * 1000 + 1;
+      return DivideDown(year - 1, 1000) * 1000 + 1;
     default:
       return year;
   }
@@ -248,7 +248,7 @@ int64_t LengthOf(Field unit) {
 
 int64_t TruncateTimestamp(Field unit, int64_t timestamp) {
   const int64_t length = LengthOf(unit);
-  if (length > 0) return FloorDivide(timestamp, length) * length;
+  if (length > 0) return DivideDown(timestamp, length) * length;
   return TruncateDay(unit, DayOf(timestamp)) * kPerDay;
 }
 

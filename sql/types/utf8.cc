@@ -48,7 +48,7 @@ size_t PlainBytes(absl::string_view text, size_t from) {
   return at;
 }
 
-absl::Status Invalid(absl::string_view bytes) {
+absl::Status InvalidSequence(absl::string_view bytes) {
   std::string shown;
   for (const char c : bytes) absl::StrAppendFormat(&shown, " 0x%02x", static_cast<uint8_t>(c));
   return SqlError(sqlstate::kInvalidEncoding,
@@ -62,7 +62,7 @@ absl::Status CheckText(absl::string_view text) {
     const size_t length = LengthAfter(text[at]);
     const absl::string_view bytes = text.substr(at, std::max<size_t>(length, 1));
     if (text[at] == '\0' || length == 0 || bytes.size() < length || !IsCharacter(bytes)) {
-      return Invalid(bytes);
+      return InvalidSequence(bytes);
     }
     at = PlainBytes(text, at + length);
   }

@@ -26,7 +26,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-constexpr GroupId kGroup{3};
+constexpr GroupId kDamagedGroup{3};
 constexpr char kDirectory[] = "store";
 
 using Image = std::map<std::string, std::string>;  // Files by path.
@@ -96,8 +96,8 @@ Written WriteStore(uint64_t seed, int openings) {
     for (int64_t i = 0; i < count; ++i) {
       written.batches.push_back(RandomBatch(&random, 300));
       EXPECT_TRUE(machine
-                      .Write(ToApplyBatch(written.batches.back(), written.batches.size(), kGroup,
-                                          StoreEpoch(1)))
+                      .Write(ToApplyBatch(written.batches.back(), written.batches.size(),
+                                          kDamagedGroup, StoreEpoch(1)))
                       .ok());
     }
     EXPECT_TRUE(machine.database()->Sync(machine.database()->TakeUnsynced()).ok());
@@ -119,7 +119,7 @@ Outcome Judge(const Image& image, const std::vector<ModelBatch>& batches, std::s
     *why = status.ToString();
     if (!status.ok()) return absl::IsDataLoss(status) ? Outcome::kDamaged : Outcome::kWrong;
     absl::StatusOr<View> view =
-        Database::NewView(machine.database(), kGroup, Database::Installing::kRefused);
+        Database::NewView(machine.database(), kDamagedGroup, Database::Installing::kRefused);
     absl::StatusOr<std::optional<std::string>> applied =
         view.ok() ? view->Applied() : absl::StatusOr<std::optional<std::string>>(view.status());
     *why = applied.status().ToString();
@@ -243,7 +243,7 @@ TEST(StoreDamageTest, ARowUnderAWrongKeyIsFound) {
     machine.Close();
     ASSERT_TRUE(machine.Open().ok());
     absl::StatusOr<View> view =
-        Database::NewView(machine.database(), kGroup, Database::Installing::kRefused);
+        Database::NewView(machine.database(), kDamagedGroup, Database::Installing::kRefused);
     EXPECT_TRUE(absl::IsDataLoss(view->Newest(key).status()));
     EXPECT_TRUE(machine.database()->damaged());
     EXPECT_TRUE(absl::IsDataLoss(view->Newest("c").status())) << "a damaged store serves nothing";

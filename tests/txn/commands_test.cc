@@ -14,36 +14,36 @@ namespace {
 
 using testing::HasSubstr;
 
-const TransactionId kId{Timestamp(-5), NodeId(3), 77};
+const TransactionId kCommandId{Timestamp(-5), NodeId(3), 77};
 const std::vector<Write> kWrites{{"a", "1"}, {"b", std::nullopt}, {std::string("b\0", 2), ""}};
 
 std::vector<ShardCommand> OneOfEach() {
   return {
-      Commit{.id = kId, .writes = kWrites, .valid_through = Timestamp(99)},
+      Commit{.id = kCommandId, .writes = kWrites, .valid_through = Timestamp(99)},
       Commit{},
-      Prepare{.id = kId,
+      Prepare{.id = kCommandId,
               .age = Age::Of({Timestamp(1), NodeId(2), 3}),
               .coordinator = GroupId(4),
               .writes = kWrites,
               .locks = {{"a", "c"}, {"c", "d"}, {"x", ""}}},
-      Prepare{.id = kId,
-              .age = Age::Of(kId),
+      Prepare{.id = kCommandId,
+              .age = Age::Of(kCommandId),
               .coordinator = GroupId(4),
               .writes = kWrites,
               .valid_through = Timestamp(99),
               .participants = {GroupId(2), GroupId(7)}},
-      Decide{.id = kId, .outcome = Outcome::Committed(Timestamp(12))},
-      Decide{.id = kId, .outcome = Outcome::Aborted("a reason")},
-      Abort{.id = kId, .why = "a reason", .participants = {GroupId(2)}},
-      Resolve{.id = kId, .outcome = Outcome::Committed(Timestamp(12))},
-      Resolve{.id = kId, .outcome = Outcome::Aborted("a reason")},
-      OutcomeBatch{{{kId, Outcome::Committed(Timestamp(7))}},
-                   {{kId, Outcome::Aborted("given up")}}},
-      Forget{{kId, {Timestamp(1), NodeId(2), 3}}},
+      Decide{.id = kCommandId, .outcome = Outcome::Committed(Timestamp(12))},
+      Decide{.id = kCommandId, .outcome = Outcome::Aborted("a reason")},
+      Abort{.id = kCommandId, .why = "a reason", .participants = {GroupId(2)}},
+      Resolve{.id = kCommandId, .outcome = Outcome::Committed(Timestamp(12))},
+      Resolve{.id = kCommandId, .outcome = Outcome::Aborted("a reason")},
+      OutcomeBatch{{{kCommandId, Outcome::Committed(Timestamp(7))}},
+                   {{kCommandId, Outcome::Aborted("given up")}}},
+      Forget{{kCommandId, {Timestamp(1), NodeId(2), 3}}},
       Trim{Timestamp(1234)},
       Split{.generation = 3, .at = "m", .child = GroupId(8), .floor = Timestamp(77)},
-      Offer{.id = kId, .age = Age::Of(kId), .generation = 3, .to = GroupId(7)},
-      Merge{.id = kId,
+      Offer{.id = kCommandId, .age = Age::Of(kCommandId), .generation = 3, .to = GroupId(7)},
+      Merge{.id = kCommandId,
             .generation = 3,
             .right = GroupId(8),
             .right_range = {"m", ""},
@@ -94,13 +94,17 @@ TEST(Commands, BadBytesAreDataLoss) {
 
 // A list that is out of order is its proposer's mistake, and must not reach the log.
 TEST(CommandsDeathTest, ListsAreInOrder) {
-  EXPECT_DEATH(EncodeCommand(Commit{.id = kId, .writes = {{"b", "1"}, {"a", "1"}}}), "InOrder");
-  EXPECT_DEATH(EncodeCommand(Commit{.id = kId, .writes = {{"a", "1"}, {"a", "2"}}}), "InOrder");
-  EXPECT_DEATH(EncodeCommand(Abort{.id = kId, .why = "", .participants = {GroupId(0)}}), "InOrder");
-  EXPECT_DEATH(
-      EncodeCommand(Prepare{
-          .id = kId, .age = {}, .coordinator = GroupId(1), .locks = {{"a", "c"}, {"b", "d"}}}),
-      "InOrder");
+  EXPECT_DEATH(EncodeCommand(Commit{.id = kCommandId, .writes = {{"b", "1"}, {"a", "1"}}}),
+               "InOrder");
+  EXPECT_DEATH(EncodeCommand(Commit{.id = kCommandId, .writes = {{"a", "1"}, {"a", "2"}}}),
+               "InOrder");
+  EXPECT_DEATH(EncodeCommand(Abort{.id = kCommandId, .why = "", .participants = {GroupId(0)}}),
+               "InOrder");
+  EXPECT_DEATH(EncodeCommand(Prepare{.id = kCommandId,
+                                     .age = {},
+                                     .coordinator = GroupId(1),
+                                     .locks = {{"a", "c"}, {"b", "d"}}}),
+               "InOrder");
 }
 
 // TX-COMMIT-WAIT: a command that commits nothing needs no commit wait.
@@ -109,14 +113,15 @@ TEST(Commands, ReportTheirCommitWaitTimestamp) {
   const auto shown = [&](const ShardCommand& command) {
     return ShownAt(EncodeCommand(command), t);
   };
-  EXPECT_EQ(shown(Commit{.id = kId}), t);
-  EXPECT_EQ(shown(Decide{kId, Outcome::Committed(Timestamp(40))}), Timestamp(40));
-  EXPECT_EQ(shown(Resolve{kId, Outcome::Committed(Timestamp(40))}), Timestamp(40));
-  EXPECT_EQ(shown(Resolve{kId, Outcome::Aborted("")}), Timestamp::Min());
-  EXPECT_EQ(shown(Prepare{.id = kId, .age = {}, .coordinator = GroupId(1)}), Timestamp::Min());
-  EXPECT_EQ(shown(Abort{.id = kId, .why = ""}), Timestamp::Min());
-  EXPECT_EQ(shown(OutcomeBatch{{{kId, Outcome::Committed(Timestamp(40))}},
-                               {{kId, Outcome::Aborted("")}}}),
+  EXPECT_EQ(shown(Commit{.id = kCommandId}), t);
+  EXPECT_EQ(shown(Decide{kCommandId, Outcome::Committed(Timestamp(40))}), Timestamp(40));
+  EXPECT_EQ(shown(Resolve{kCommandId, Outcome::Committed(Timestamp(40))}), Timestamp(40));
+  EXPECT_EQ(shown(Resolve{kCommandId, Outcome::Aborted("")}), Timestamp::Min());
+  EXPECT_EQ(shown(Prepare{.id = kCommandId, .age = {}, .coordinator = GroupId(1)}),
+            Timestamp::Min());
+  EXPECT_EQ(shown(Abort{.id = kCommandId, .why = ""}), Timestamp::Min());
+  EXPECT_EQ(shown(OutcomeBatch{{{kCommandId, Outcome::Committed(Timestamp(40))}},
+                               {{kCommandId, Outcome::Aborted("")}}}),
             Timestamp(40));
   EXPECT_EQ(shown(Forget{}), Timestamp::Min());
   EXPECT_EQ(shown(Trim{}), Timestamp::Min());
@@ -126,11 +131,11 @@ TEST(Commands, ReportTheirCommitWaitTimestamp) {
 TEST(ShardRecords, SurviveARoundTrip) {
   const ShardMeta meta{.descriptor = {{"a", "x"}, 7},
                        .marks = {.forgotten_before = Timestamp(5),
-                                 .swept_before = kId,
+                                 .swept_before = kCommandId,
                                  .newest = {Timestamp(8), NodeId(1), 2}}};
   EXPECT_TRUE(*DecodeShardMeta(EncodeShardMeta(meta)) == meta);
-  const PreparedTransaction prepared{.id = kId,
-                                     .age = Age::Of(kId),
+  const PreparedTransaction prepared{.id = kCommandId,
+                                     .age = Age::Of(kCommandId),
                                      .timestamp = Timestamp(9),
                                      .coordinator = GroupId(4),
                                      .writes = kWrites,
@@ -146,12 +151,12 @@ TEST(ShardRecords, SurviveARoundTrip) {
 TEST(ShardRecords, KeysAreInTheOrderOfTheIds) {
   const TransactionId before{Timestamp(-5), NodeId(3), 76};
   const TransactionId after{Timestamp(1), NodeId(1), 0};
-  EXPECT_LT(OutcomeKey(before), OutcomeKey(kId));
-  EXPECT_LT(OutcomeKey(kId), OutcomeKey(after));
-  EXPECT_TRUE(OutcomeKeys(before, after).Contains(OutcomeKey(kId)));
-  EXPECT_TRUE(PreparedKeys().Contains(PreparedKey(kId)));
-  EXPECT_TRUE(WaitingKeys().Contains(WaitingKey(kId)));
-  EXPECT_EQ(*IdOfKey(PreparedKey(kId)), kId);
+  EXPECT_LT(OutcomeKey(before), OutcomeKey(kCommandId));
+  EXPECT_LT(OutcomeKey(kCommandId), OutcomeKey(after));
+  EXPECT_TRUE(OutcomeKeys(before, after).Contains(OutcomeKey(kCommandId)));
+  EXPECT_TRUE(PreparedKeys().Contains(PreparedKey(kCommandId)));
+  EXPECT_TRUE(WaitingKeys().Contains(WaitingKey(kCommandId)));
+  EXPECT_EQ(*IdOfKey(PreparedKey(kCommandId)), kCommandId);
 }
 
 }  // namespace

@@ -20,9 +20,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr uint64_t kSeeds = tests::Trials(60);
-constexpr int kSteps = 400;
-constexpr int kKeys = 6;
+constexpr uint64_t kReadSeeds = tests::Trials(60);
+constexpr int kReadSteps = 400;
+constexpr int kReadKeys = 6;
 
 class ReadWalk {
  public:
@@ -36,7 +36,7 @@ class ReadWalk {
 
   std::string Run() {
     cluster_.AwaitLeader();
-    for (int step = 0; step < kSteps; ++step) {
+    for (int step = 0; step < kReadSteps; ++step) {
       cluster_.RunFor(random_.Uniform(1us, 2ms));
       Act();
       if (!cluster_.universe().violation().ok()) break;
@@ -59,7 +59,7 @@ class ReadWalk {
     Key key;
   };
 
-  Key SomeKey() { return Key(1, static_cast<char>('b' + random_.Uniform(0, kKeys - 1))); }
+  Key SomeKey() { return Key(1, static_cast<char>('b' + random_.Uniform(0, kReadKeys - 1))); }
   TransactionId Begins() { return {cluster_.universe().true_time(), NodeId(1), ++sequence_}; }
   // Returns the current leader's node, or 0.
   int Leader() {
@@ -182,7 +182,7 @@ class ReadWalk {
 
 TEST(ReadWalk, AReadAtASafeTimeIsRepeatable) {
   size_t reads = 0;
-  tests::WalkSeeds(kSeeds, [&reads](uint64_t seed) {
+  tests::WalkSeeds(kReadSeeds, [&reads](uint64_t seed) {
     ReadWalk walk(seed);
     std::string wrong = walk.Run();
     reads += walk.reads();

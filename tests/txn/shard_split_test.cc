@@ -17,12 +17,12 @@ using Kind = CommandResult::Kind;
 constexpr GroupId kChild{2};
 const std::vector<int> kMembers = {1, 2, 3};
 
-TransactionId Begins(ShardCluster& cluster) {
+TransactionId ShardBegins(ShardCluster& cluster) {
   static uint64_t sequence = 0;
   return {cluster.universe().true_time(), NodeId(1), ++sequence};
 }
-Commit CommitOf(ShardCluster& cluster, const Key& key, const std::string& value) {
-  return {.id = Begins(cluster), .writes = {{key, value}}};
+Commit SplitCommitOf(ShardCluster& cluster, const Key& key, const std::string& value) {
+  return {.id = ShardBegins(cluster), .writes = {{key, value}}};
 }
 Split SplitAt(const Key& key) { return {.generation = 1, .at = key, .child = kChild}; }
 
@@ -36,7 +36,8 @@ ShardClusterOptions ShortLogs() {
 }
 
 void WriteTo(ShardCluster& cluster, const Key& key, const std::string& value, GroupId group) {
-  const CommandResult result = cluster.Do(CommitOf(cluster, key, value), Timestamp::Min(), group);
+  const CommandResult result =
+      cluster.Do(SplitCommitOf(cluster, key, value), Timestamp::Min(), group);
   ASSERT_EQ(result.kind, Kind::kCommitted) << result;
 }
 
@@ -77,8 +78,8 @@ TEST(ShardSplitTest, ALaggingNodeGetsTimeToApplyTheSplit) {
 
 TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirHistory) {
   ShardCluster cluster(1);
-  const Timestamp first = cluster.Do(CommitOf(cluster, "c", "1")).timestamp;
-  const Timestamp second = cluster.Do(CommitOf(cluster, "t", "1")).timestamp;
+  const Timestamp first = cluster.Do(SplitCommitOf(cluster, "c", "1")).timestamp;
+  const Timestamp second = cluster.Do(SplitCommitOf(cluster, "t", "1")).timestamp;
   const CommandResult split = cluster.Do(SplitAt("m"));
   EXPECT_EQ(split.kind, Kind::kDone);
   EXPECT_EQ(split.descriptor, (ShardDescriptor{{"a", "m"}, 2}));
@@ -92,7 +93,7 @@ TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirHistory) {
     EXPECT_EQ(*cluster.Read(node, "t", first, kChild), "-");
     EXPECT_TRUE(absl::IsFailedPrecondition(cluster.Read(node, "t", second).status()));
   }
-  EXPECT_EQ(cluster.Do(CommitOf(cluster, "t", "3")).kind, Kind::kWrongRange);
+  EXPECT_EQ(cluster.Do(SplitCommitOf(cluster, "t", "3")).kind, Kind::kWrongRange);
 }
 
 // The new shard must not be unavailable for an election timeout.
@@ -123,14 +124,15 @@ TEST(ShardSplitTest, TheNewShardWritesAbovePromisedTimestamps) {
   Split split = SplitAt("m");
   split.floor = promised;
   cluster.Do(split);
-  const CommandResult result = cluster.Do(CommitOf(cluster, "t", "1"), Timestamp::Min(), kChild);
+  const CommandResult result =
+      cluster.Do(SplitCommitOf(cluster, "t", "1"), Timestamp::Min(), kChild);
   EXPECT_GT(result.timestamp, promised);
 }
 
 // TX-2PC: both halves get the coordinator's outcome. The old shard forwards it to the new one.
 TEST(ShardSplitTest, ATransactionPreparedInBothHalvesIsResolvedInBoth) {
   ShardCluster cluster(1);
-  const TransactionId id = Begins(cluster);
+  const TransactionId id = ShardBegins(cluster);
   const Timestamp prepared = cluster
                                  .Do(Prepare{.id = id,
                                              .age = Age::Of(id),
@@ -167,9 +169,9 @@ TEST(ShardSplitTest, ATransactionPreparedInBothHalvesIsResolvedInBoth) {
 // A commit from before the split might rely on locks on keys that have since moved.
 TEST(ShardSplitTest, NoCommitRestsOnLocksOfAnEarlierGeneration) {
   ShardCluster cluster(1);
-  Commit before = CommitOf(cluster, "c", "1");
+  Commit before = SplitCommitOf(cluster, "c", "1");
   before.generation = 1;
-  Commit late = CommitOf(cluster, "c", "2");
+  Commit late = SplitCommitOf(cluster, "c", "2");
   late.generation = 1;
   EXPECT_EQ(cluster.Do(before).kind, Kind::kCommitted);
   cluster.Do(SplitAt("m"));

@@ -97,7 +97,7 @@ absl::StatusOr<ReplicaRows> FromReply(const ReplicaRead& read, proto::ReadReply 
   return rows;
 }
 
-Task<absl::Status> WaitFor(runtime::Event* event) { co_return co_await event->Wait(); }
+Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
 
 }  // namespace
 
@@ -205,7 +205,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
     if (race.running == 0) break;
     race.changed.Reset();
     const absl::Status waited =
-        more ? co_await runtime::WithTimeout(patience, WaitFor(&race.changed))
+        more ? co_await runtime::WithTimeout(patience, AwaitEvent(&race.changed))
              : co_await race.changed.Wait();
     if (more && absl::IsDeadlineExceeded(waited) && !race.won) {
       ++race.running;

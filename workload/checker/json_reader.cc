@@ -14,7 +14,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr size_t kDepthMax = 64;
+constexpr size_t kJsonDepthMax = 64;
 
 // An iterator that records its position externally, because the parser advances a copy of it.
 class CountingIterator {
@@ -105,8 +105,8 @@ class TapeWriter final : public nlohmann::json_sax<json> {
   }
 
   bool Open(Form::Kind kind) {
-    if (open_.size() == kDepthMax) {
-      return Fail(absl::StrCat("nested deeper than ", kDepthMax, " levels"));
+    if (open_.size() == kJsonDepthMax) {
+      return Fail(absl::StrCat("nested deeper than ", kJsonDepthMax, " levels"));
     }
     if (open_.size() == event_depth_) tape_.Clear();
     open_.push_back(open_.size() < event_depth_ ? 0 : tape_.Add(kind, Offset()));

@@ -22,7 +22,7 @@
 namespace sql {
 namespace {
 
-using Bytes = absl::StatusOr<std::string>;
+using EditedBytes = absl::StatusOr<std::string>;
 
 absl::Status CannotEdit(absl::string_view message) {
   return SqlError(sqlstate::kInvalidParameter, message);
@@ -87,7 +87,7 @@ class PathEditor {
   PathEditor(Action action, const Array& path, absl::string_view value = "")
       : action_(action), path_(path), value_(value) {}
 
-  Bytes Run(const std::string& bytes) const {
+  EditedBytes Run(const std::string& bytes) const {
     const Jsonb document(bytes);
     if (path_.shape.size() > 1)
       return SqlError(sqlstate::kArraySubscriptError, "wrong number of array subscripts");
@@ -110,7 +110,7 @@ class PathEditor {
     return SqlError(state, absl::StrCat("path element at position ", level + 1, " is ", problem));
   }
 
-  Bytes Edit(Jsonb old, size_t level) const {
+  EditedBytes Edit(Jsonb old, size_t level) const {
     if (level == path_.elements.size()) return std::string(value_.bytes());
     RETURN_IF_ERROR(CheckJsonDepth(level));
     const Datum& step = path_.elements[level];
@@ -127,7 +127,7 @@ class PathEditor {
   }
 
   // Builds the containers for the steps from `level` on, around the new value.
-  Bytes Create(size_t level) const {
+  EditedBytes Create(size_t level) const {
     if (level == path_.elements.size()) return std::string(value_.bytes());
     int32_t index = 0;
     const bool numbered = absl::SimpleAtoi(path_.elements[level].text(), &index);
@@ -138,7 +138,7 @@ class PathEditor {
                     : Edit(Jsonb(empty), level);
   }
 
-  Bytes EditObject(Jsonb object, const std::string& key, size_t level) const {
+  EditedBytes EditObject(Jsonb object, const std::string& key, size_t level) const {
     const std::optional<Jsonb> old = object.Find(key);
     if (old && is_last(level) && inserts()) return CannotEdit("cannot replace existing key");
     JsonbBuilder edited(JsonKind::kObject);
@@ -152,7 +152,7 @@ class PathEditor {
     return std::move(edited).Finish();
   }
 
-  Bytes EditArray(Jsonb array, int64_t written, size_t level) const {
+  EditedBytes EditArray(Jsonb array, int64_t written, size_t level) const {
     const auto size = static_cast<int64_t>(array.size());
     int64_t index = written < 0 ? written + size : written;
     if (index < 0 && action_ == kAssign)
@@ -179,18 +179,18 @@ class PathEditor {
   const Jsonb value_;
 };
 
-Bytes SetPath(const std::string& document, const Array& path, const std::string& value,
-              Arguments arguments) {
+EditedBytes SetPath(const std::string& document, const Array& path, const std::string& value,
+                    Arguments arguments) {
   const bool create = arguments.size() < 4 || arguments[3].boolean();
   return PathEditor(create ? PathEditor::kSet : PathEditor::kReplace, path, value).Run(document);
 }
-Bytes InsertAtPath(const std::string& document, const Array& path, const std::string& value,
-                   Arguments arguments) {
+EditedBytes InsertAtPath(const std::string& document, const Array& path, const std::string& value,
+                         Arguments arguments) {
   const bool after = arguments.size() > 3 && arguments[3].boolean();
   return PathEditor(after ? PathEditor::kInsertAfter : PathEditor::kInsertBefore, path, value)
       .Run(document);
 }
-Bytes DeletePath(const std::string& document, const Array& path) {
+EditedBytes DeletePath(const std::string& document, const Array& path) {
   return PathEditor(PathEditor::kDelete, path).Run(document);
 }
 
@@ -216,7 +216,7 @@ absl::StatusOr<std::optional<std::string>> SetPathLax(const Datum& document, con
 // --- Changes at the top level ---
 
 // Two objects are merged. Otherwise an operand that is not an array counts as one element.
-Bytes ConcatenateJsonb(const std::string& a, const std::string& b) {
+EditedBytes ConcatenateJsonb(const std::string& a, const std::string& b) {
   const JsonKind kind =
       Jsonb(a).is_object() && Jsonb(b).is_object() ? JsonKind::kObject : JsonKind::kArray;
   JsonbBuilder both(kind);
@@ -231,7 +231,7 @@ Bytes ConcatenateJsonb(const std::string& a, const std::string& b) {
 }
 
 // From an array, this deletes the strings that equal a key.
-Bytes DeleteKeys(const std::string& bytes, const Array& keys) {
+EditedBytes DeleteKeys(const std::string& bytes, const Array& keys) {
   const Jsonb old(bytes);
   if (old.is_scalar()) return CannotEdit("cannot delete from scalar");
   const auto listed = [&keys](absl::string_view text) {
@@ -249,16 +249,16 @@ Bytes DeleteKeys(const std::string& bytes, const Array& keys) {
   }
   return std::move(kept).Finish();
 }
-Bytes DeleteKey(const std::string& bytes, const Datum& key) {
+EditedBytes DeleteKey(const std::string& bytes, const Datum& key) {
   return DeleteKeys(bytes, Array{{key}});
 }
-Bytes DeleteIndex(const std::string& bytes, int64_t index) {
+EditedBytes DeleteIndex(const std::string& bytes, int64_t index) {
   if (Jsonb(bytes).is_scalar()) return CannotEdit("cannot delete from scalar");
   if (Jsonb(bytes).is_object()) return CannotEdit("cannot delete from object using integer index");
   return DeletePath(bytes, Array{{Datum(absl::StrCat(index))}});
 }
 
-Bytes PrettyJsonb(const std::string& bytes) { return PrettyJsonbText(Jsonb(bytes)); }
+EditedBytes PrettyJsonb(const std::string& bytes) { return PrettyJsonbText(Jsonb(bytes)); }
 
 constexpr FunctionEntry kJsonbFunctions[] = {
     {"@>(jsonb, jsonb) bool", Wrap<JsonbContains>},

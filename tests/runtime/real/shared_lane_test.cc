@@ -31,11 +31,11 @@ using runtime::Network;
 using runtime::NodeId;
 using runtime::Task;
 
-constexpr char kMethod[] = "/test.Service/Method";
-constexpr runtime::Duration kLong = 100s;
+constexpr char kSharedMethod[] = "/test.Service/Method";
+constexpr runtime::Duration kLongTimeout = 100s;
 using Reply = absl::StatusOr<std::string>;
 
-Task<Reply> Echo(NodeId, std::string request) { co_return request; }
+Task<Reply> EchoRequest(NodeId, std::string request) { co_return request; }
 
 // Answers with as many bytes as it is asked for.
 Task<Reply> Fill(NodeId, std::string bytes) { co_return std::string(std::stoul(bytes), 'x'); }
@@ -45,8 +45,8 @@ Task<std::vector<Reply>> CallAll(RealWorld* client, std::vector<std::string> req
                                  runtime::Duration timeout) {
   std::vector<Task<Reply>> calls;
   for (std::string& request : requests) {
-    calls.push_back(
-        client->network().Call(NodeId(2), kMethod, std::move(request), timeout, Lane::kShared));
+    calls.push_back(client->network().Call(NodeId(2), kSharedMethod, std::move(request), timeout,
+                                           Lane::kShared));
   }
   co_return co_await runtime::WhenAll(std::move(calls));
 }
@@ -61,13 +61,14 @@ class SharedLaneTest : public testing::Test {
   }
 
   Network::Registration Serve(Network::CallHandler handler) {
-    return server_->network().Serve(kMethod, &server_->loop(1), std::move(handler));
+    return server_->network().Serve(kSharedMethod, &server_->loop(1), std::move(handler));
   }
-  Reply Call(std::string request, runtime::Duration timeout = kLong) {
-    return client_->RunUntilDone(
-        client_->network().Call(NodeId(2), kMethod, std::move(request), timeout, Lane::kShared));
+  Reply Call(std::string request, runtime::Duration timeout = kLongTimeout) {
+    return client_->RunUntilDone(client_->network().Call(
+        NodeId(2), kSharedMethod, std::move(request), timeout, Lane::kShared));
   }
-  std::vector<Reply> Calls(std::vector<std::string> requests, runtime::Duration timeout = kLong) {
+  std::vector<Reply> Calls(std::vector<std::string> requests,
+                           runtime::Duration timeout = kLongTimeout) {
     return client_->RunUntilDone(CallAll(client_.get(), std::move(requests), timeout));
   }
   static double Count(RealWorld& world, const std::string& name) {
@@ -79,7 +80,7 @@ class SharedLaneTest : public testing::Test {
 };
 
 TEST_F(SharedLaneTest, ManyCallsShareFewBatches) {
-  const auto served = Serve(Echo);
+  const auto served = Serve(EchoRequest);
   std::vector<std::string> requests;
   for (int i = 0; i < 2000; ++i) requests.push_back(std::to_string(i));
   const std::vector<Reply> replies = Calls(requests);
@@ -111,7 +112,7 @@ TEST_F(SharedLaneTest, RefusesAReplyThatNoMessageCanCarryAndGoesOn) {
 
 TEST_F(SharedLaneTest, GoesOnWhenThePeerHasRestartedOnItsPort) {
   const std::string address = AddressOf(*server_);
-  auto served = Serve(Echo);
+  auto served = Serve(EchoRequest);
   EXPECT_EQ(*Call("before"), "before");
   served = Network::Registration();
   server_.reset();
@@ -120,7 +121,7 @@ TEST_F(SharedLaneTest, GoesOnWhenThePeerHasRestartedOnItsPort) {
   RealWorldOptions options = ListeningOptions(2);
   options.listen_address = address;
   server_ = TestWorld(options);
-  served = Serve(Echo);
+  served = Serve(EchoRequest);
   Reply reply = Call("after");
   while (!reply.ok()) {
     EXPECT_EQ(reply.status().code(), absl::StatusCode::kUnavailable);
@@ -132,14 +133,14 @@ TEST_F(SharedLaneTest, GoesOnWhenThePeerHasRestartedOnItsPort) {
 Task<std::vector<Reply>> CallOnBothLanes(RealWorld* client, int count) {
   std::vector<Task<Reply>> calls;
   for (int i = 0; i < count; ++i) {
-    calls.push_back(client->network().Call(NodeId(2), kMethod, std::to_string(i), kLong,
-                                           i % 2 == 0 ? Lane::kOwn : Lane::kShared));
+    calls.push_back(client->network().Call(NodeId(2), kSharedMethod, std::to_string(i),
+                                           kLongTimeout, i % 2 == 0 ? Lane::kOwn : Lane::kShared));
   }
   co_return co_await runtime::WhenAll(std::move(calls));
 }
 
 TEST_F(SharedLaneTest, SharesHandlersWithTheDedicatedLane) {
-  const auto served = Serve(Echo);
+  const auto served = Serve(EchoRequest);
   const std::vector<Reply> replies = client_->RunUntilDone(CallOnBothLanes(client_.get(), 200));
   for (size_t i = 0; i < 200; ++i) EXPECT_EQ(*replies[i], std::to_string(i));
 }
@@ -148,10 +149,11 @@ TEST_F(SharedLaneTest, GoesBothWaysBetweenTwoNodes) {
   client_ = TestWorld(ListeningOptions(1));
   client_->network().SetPeer(NodeId(2), AddressOf(*server_));
   server_->network().SetPeer(NodeId(1), AddressOf(*client_));
-  const auto inner = client_->network().Serve("/test.Service/Inner", &client_->loop(0), Echo);
+  const auto inner =
+      client_->network().Serve("/test.Service/Inner", &client_->loop(0), EchoRequest);
   // The handler makes a call back to its caller.
   const auto served = Serve([this](NodeId caller, std::string request) {
-    return server_->network().Call(caller, "/test.Service/Inner", std::move(request), kLong,
+    return server_->network().Call(caller, "/test.Service/Inner", std::move(request), kLongTimeout,
                                    Lane::kShared);
   });
   EXPECT_EQ(*Call("to and fro"), "to and fro");
@@ -212,7 +214,7 @@ TEST_F(NarrowSharedLaneTest, EndsUnsendableCallsAndRefusesThoseThatDoNotFit) {
   EXPECT_EQ(late, 6);
   EXPECT_EQ(Count(*client_, "isochron_calls_failed_total"), 10);
   // Calls that timed out in the queue must not be sent once the peer is reachable.
-  const auto served = Serve(Echo);
+  const auto served = Serve(EchoRequest);
   client_->network().SetPeer(NodeId(2), AddressOf(*server_));
   EXPECT_EQ(*Call("now"), "now");
   EXPECT_EQ(Count(*server_, "isochron_calls_served_total"), 1);
@@ -229,7 +231,7 @@ Task<int> CallInARow(RealWorld* client, int first, int count) {
   int answered = 0;
   for (int i = first; i < first + count; ++i) {
     const Reply reply =
-        co_await client->network().Call(NodeId(2), kMethod, std::to_string(i % 7),
+        co_await client->network().Call(NodeId(2), kSharedMethod, std::to_string(i % 7),
                                         std::chrono::milliseconds(1 + i % 11), Lane::kShared);
     answered += reply.ok() ? 1 : 0;
   }

@@ -13,7 +13,7 @@
 namespace sql {
 namespace {
 
-void ExpectCasts(const std::vector<std::array<std::string, 3>>& rows) {
+void ExpectTimeCasts(const std::vector<std::array<std::string, 3>>& rows) {
   for (const auto& [type, text, shown] : rows) {
     EXPECT_EQ(Cast(type, text), shown) << type << " '" << text << "'";
   }
@@ -33,7 +33,7 @@ int64_t TimestampOf(absl::string_view text) { return Value("timestamp", text).in
 using Rows = std::vector<std::array<std::string, 3>>;
 
 TEST(DatetimeTest, DatesAreParsedInCommonFormats) {
-  ExpectCasts({
+  ExpectTimeCasts({
       {"date", "2024-01-02", "2024-01-02"},
       {"date", "20240102", "2024-01-02"},
       {"date", "January 8, 1999", "1999-01-08"},
@@ -63,7 +63,7 @@ TEST(DatetimeTest, DatesAreParsedInCommonFormats) {
 }
 
 TEST(DatetimeTest, TimesOfDay) {
-  ExpectCasts({
+  ExpectTimeCasts({
       {"time", "12:34", "12:34:00"},
       {"time", "12:34:56.1234567", "12:34:56.123457"},
       {"time", "04:05 PM", "16:05:00"},
@@ -82,7 +82,7 @@ TEST(DatetimeTest, TimesOfDay) {
 
 // The session is in New York: UTC-5, in summer UTC-4.
 TEST(DatetimeTest, TimestampsHaveZones) {
-  ExpectCasts({
+  ExpectTimeCasts({
       {"timestamp", "2024-01-02 03:04:05.5+05:30", "2024-01-02 03:04:05.5"},
       {"timestamp", "2024-01-02T03:04:05Z", "2024-01-02 03:04:05"},
       {"timestamp", "Tue Jan 02 03:04:05 2024", "2024-01-02 03:04:05"},
@@ -104,7 +104,7 @@ TEST(DatetimeTest, TimestampsHaveZones) {
 
 // Clocks jump from 2:00 to 3:00 on March 10, and from 2:00 back to 1:00 on November 3.
 TEST(DatetimeTest, DaylightSavingTransitions) {
-  ExpectCasts({
+  ExpectTimeCasts({
       {"timestamptz", "2024-03-10 01:59", "2024-03-10 01:59:00-05"},
       {"timestamptz", "2024-03-10 02:30", "2024-03-10 03:30:00-04"},
       {"timestamptz", "2024-03-10 03:00", "2024-03-10 03:00:00-04"},
@@ -116,7 +116,7 @@ TEST(DatetimeTest, DaylightSavingTransitions) {
 }
 
 TEST(DatetimeTest, Intervals) {
-  ExpectCasts({
+  ExpectTimeCasts({
       {"interval", "1 year 2 mons -3 days +04:05:06.7", "1 year 2 mons -3 days +04:05:06.7"},
       {"interval", "-1 day +02:00", "-1 days +02:00:00"},
       {"interval", "@ 3 hours ago", "-03:00:00"},
