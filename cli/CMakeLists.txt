@@ -62,16 +62,31 @@ if(TARGET cli_headers)
   target_include_directories(cli_headers INTERFACE ${LIBPQ_INCLUDE})
 endif()
 
-# bench/ depends on the cli library, so the `isochron bench` command is linked here instead.
-add_executable(isochron main.cc commands/bench_command.cc)
-target_link_libraries(isochron PRIVATE cli paxos_bench transactions_bench isochron_warnings)
-use_exceptions(isochron)
+add_library(cli_main OBJECT main.cc)
+target_link_libraries(cli_main PUBLIC cli PRIVATE isochron_warnings)
+use_exceptions(cli_main)
 
-# Use jemalloc, because memory is often freed by another thread. glibc's malloc then fragments
-# across its arenas (twice the memory after a million proposals) and uses a quarter more CPU time.
-# Sanitizers have their own allocator.
-if(NOT ISOCHRON_SANITIZE)
-  find_library(JEMALLOC jemalloc REQUIRED)
-  # --no-as-needed keeps jemalloc linked although no code refers to it by name.
-  target_link_options(isochron PRIVATE -Wl,--push-state,--no-as-needed ${JEMALLOC} -Wl,--pop-state)
-endif()
+# add_isochron_executable(<target> <source>): <source> defines the command `isochron bench`.
+function(add_isochron_executable target source)
+  add_executable(${target} ${source})
+  target_link_libraries(${target} PRIVATE cli_main isochron_warnings)
+  use_exceptions(${target})
+  link_hot_floors_first(${target})
+  # Use jemalloc, because memory is often freed by another thread. glibc's malloc then fragments
+  # across its arenas (twice the memory after a million proposals) and uses a quarter more CPU
+  # time. Sanitizers have their own allocator.
+  if(NOT ISOCHRON_SANITIZE)
+    # --no-as-needed keeps jemalloc linked although no code refers to it by name.
+    target_link_options(
+      ${target} PRIVATE -Wl,--push-state,--no-as-needed ${JEMALLOC} -Wl,--pop-state)
+  endif()
+endfunction()
+
+# cli/isochron leaves the benchmarks out, so that the first build is short. For `isochron bench` it
+# starts bench/isochron, which has everything and goes into the packages.
+add_isochron_executable(isochron commands/bench_launcher.cc)
+add_isochron_executable(isochron_with_benchmarks commands/bench_command.cc)
+target_link_libraries(isochron_with_benchmarks PRIVATE paxos_bench transactions_bench)
+set_target_properties(
+  isochron_with_benchmarks
+  PROPERTIES OUTPUT_NAME isochron RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)

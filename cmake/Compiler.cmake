@@ -12,14 +12,18 @@ endif()
 option(ISOCHRON_FUZZ "Build the fuzzers (libFuzzer)" OFF)
 set(ISOCHRON_SANITIZE "" CACHE STRING "Sanitizers: address,undefined or thread")
 set(ISOCHRON_GATHERED 6 CACHE STRING "Sources per unity file; 1 rebuilds a single change faster")
+set(ISOCHRON_COLD_OPTIONS "" CACHE STRING "Compiler options for code that is rarely run, like -O0")
 
+find_library(JEMALLOC jemalloc REQUIRED)
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
   # Cache keys use relative paths, so all clones and the copies made by scripts/planted share
   # compiled objects (for precompiled headers, see cmake/Precompiled.cmake). CCACHE_DEPEND avoids a
   # separate preprocessor run on a cache miss.
+  # The compiler runs a tenth faster with jemalloc on huge pages.
   set(launcher
-      ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      ${CMAKE_COMMAND} -E env LD_PRELOAD=${JEMALLOC} MALLOC_CONF=thp:always,metadata_thp:always
+      CCACHE_DEPEND=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
       CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})

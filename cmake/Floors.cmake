@@ -11,6 +11,11 @@ set(ISOCHRON_FLOORS
     sql/views sql/coordination sql/session sql/wire cluster shardmaster server/http server
     workload/checker workload simulation cli)
 
+# Cold floors do little work for each statement and each row, so the preset `release` does not
+# optimise them. The sources in ISOCHRON_HOT_FOLDERS are optimised even within a cold floor.
+set(ISOCHRON_COLD_FLOORS sql/define sql/roles sql/views cluster server/http server workload cli)
+set(ISOCHRON_HOT_FOLDERS import)
+
 # gather_sources(<out> <target> <source> ...)
 #
 # Groups a target's sources into unity files, because parsing their shared headers dominates the
@@ -26,7 +31,13 @@ function(gather_sources out target)
   set(gathered)
   while(sources)
     list(LENGTH gathered number)
-    list(SUBLIST sources 0 ${ISOCHRON_GATHERED} together)
+    # A small remainder joins the last group instead of parsing the headers once more.
+    list(LENGTH sources size)
+    math(EXPR size_max "${ISOCHRON_GATHERED} + (${ISOCHRON_GATHERED} - 3) / 4")
+    if(size GREATER size_max)
+      set(size ${ISOCHRON_GATHERED})
+    endif()
+    list(SUBLIST sources 0 ${size} together)
     list(REMOVE_ITEM sources ${together})
     list(TRANSFORM together REPLACE "(.+)" "#include \"${folder}/\\1\"\n")
     string(CONCAT text ${together})
@@ -35,6 +46,19 @@ function(gather_sources out target)
     list(APPEND gathered ${file})
   endwhile()
   set(${out} ${gathered} PARENT_SCOPE)
+endfunction()
+
+# Moves the sources of ISOCHRON_HOT_FOLDERS out of the list <sources>, into optimised unity files.
+function(take_hot_sources out sources target)
+  list(JOIN ISOCHRON_HOT_FOLDERS "|" folders)
+  set(hot ${${sources}})
+  list(FILTER hot INCLUDE REGEX "^(${folders})/")
+  list(FILTER ${sources} EXCLUDE REGEX "^(${folders})/")
+  gather_sources(gathered ${target}_hot ${hot})
+  # The floor's precompiled header fits only unoptimised code.
+  set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
+  set(${out} ${gathered} PARENT_SCOPE)
+  set(${sources} ${${sources}} PARENT_SCOPE)
 endfunction()
 
 function(add_floor folder)
@@ -47,14 +71,21 @@ function(add_floor folder)
     message(FATAL_ERROR "add_floor(${folder}): not a floor of the house (see ISOCHRON_FLOORS)")
   endif()
   string(REPLACE "/" "_" target ${folder})
+  set(hot_sources)
+  if(folder IN_LIST ISOCHRON_COLD_FLOORS AND ISOCHRON_COLD_OPTIONS)
+    take_hot_sources(hot_sources FLOOR_SOURCES ${target})
+  endif()
   gather_sources(sources ${target} ${FLOOR_SOURCES})
-  add_library(${target} STATIC ${sources})
+  add_library(${target} STATIC ${sources} ${hot_sources})
   target_link_libraries(${target} PUBLIC isochron_compile PRIVATE isochron_warnings)
   target_link_libraries(${target} PUBLIC ${FLOOR_PACKAGES})
   if(FLOOR_EXCEPTIONS)
     use_exceptions(${target})
+  elseif(folder IN_LIST ISOCHRON_COLD_FLOORS)
+    make_cold(${target})
   else()
     target_precompile_headers(${target} REUSE_FROM isochron_precompiled)
+    set_property(GLOBAL APPEND PROPERTY ISOCHRON_HOT_LIBRARIES ${target})
   endif()
   foreach(below ${FLOOR_FLOORS})
     list(FIND ISOCHRON_FLOORS ${below} below_height)
@@ -71,9 +102,26 @@ function(add_floor folder)
   verify_headers(isochron_precompiled ${target})
 endfunction()
 
+function(make_cold target)
+  target_compile_options(${target} PRIVATE ${ISOCHRON_COLD_OPTIONS})
+  target_precompile_headers(${target} REUSE_FROM ${ISOCHRON_COLD_PRECOMPILED})
+endfunction()
+
+# Only command lines use exceptions, and they are cold.
 function(use_exceptions target)
   set_target_properties(${target} PROPERTIES ISOCHRON_EXCEPTIONS ON)
+  target_compile_options(${target} PRIVATE ${ISOCHRON_COLD_OPTIONS})
   target_precompile_headers(${target} REUSE_FROM isochron_cli_precompiled)
+endfunction()
+
+# The linker keeps the first copy of an inline function or template that it meets. This puts the
+# optimised floors first, so that they never call a cold floor's copy.
+function(link_hot_floors_first target)
+  if(ISOCHRON_COLD_OPTIONS)
+    get_property(hot GLOBAL PROPERTY ISOCHRON_HOT_LIBRARIES)
+    list(TRANSFORM hot REPLACE ".+" "$<TARGET_FILE:\\0>")
+    target_link_options(${target} PRIVATE -Wl,--whole-archive ${hot} -Wl,--no-whole-archive)
+  endif()
 endfunction()
 
 # Checks that each header of this folder and its subfolders compiles on its own against the given
@@ -127,6 +175,15 @@ function(add_proto_library target)
   endforeach()
   add_library(${target} STATIC ${outputs})
   target_link_libraries(${target} PUBLIC isochron_compile protobuf::libprotobuf)
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(folder IN_LIST ISOCHRON_COLD_FLOORS)
+    make_cold(${target})
+  else()
+    target_precompile_headers(${target} REUSE_FROM isochron_precompiled)
+    if(folder IN_LIST ISOCHRON_FLOORS)
+      set_property(GLOBAL APPEND PROPERTY ISOCHRON_HOT_LIBRARIES ${target})
+    endif()
+  endif()
 endfunction()
 
 # Sanitizer options for tests. The suppression files cover uninstrumented libraries, and give a
@@ -198,7 +255,7 @@ function(add_isochron_benchmark name)
   target_link_libraries(
     ${name}
     PRIVATE isochron_compile isochron_warnings bench_report ${BENCHMARK_LINK})
-  target_precompile_headers(${name} REUSE_FROM isochron_precompiled)
+  make_cold(${name})
 endfunction()
 
 # add_isochron_fuzzer(<name> LINK ...)

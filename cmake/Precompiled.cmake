@@ -1,7 +1,7 @@
-# Precompiles the common library headers in three variants: for the floors, the tests and the
-# command line. No project header is precompiled, so changing one rebuilds only the files that
-# include it. `add_floor` and `add_isochron_test` use these variants. Each project header must still
-# compile on its own (house_rules.headers).
+# Precompiles the common library headers in four variants: for hot floors, cold floors, the tests
+# and the command line. No project header is precompiled, so changing one rebuilds only the files
+# that include it. `add_floor` and `add_isochron_test` use these variants. Each project header must
+# still compile on its own (house_rules.headers).
 
 # With CMake's default flags, ccache does not recognise <PCH_FILE> as a path.
 set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
@@ -17,7 +17,7 @@ set(ISOCHRON_PRECOMPILED
     <google/protobuf/unknown_field_set.h> <leveldb/env.h>)
 
 # Test code is not optimised, which halves its compile time. The code under test keeps its flags.
-set(ISOCHRON_TEST_OPTIONS $<$<CONFIG:Release>:-O0> $<$<CONFIG:Release>:-g0>)
+set(ISOCHRON_TEST_OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
 
 function(add_precompiled target)
   cmake_parse_arguments(PRECOMPILED "EXCEPTIONS" "" "HEADERS;LINK" ${ARGN})
@@ -49,6 +49,12 @@ endfunction()
 
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cc "")
 add_precompiled(isochron_precompiled HEADERS ${ISOCHRON_PRECOMPILED})
+set(ISOCHRON_COLD_PRECOMPILED isochron_precompiled)
+if(ISOCHRON_COLD_OPTIONS)
+  set(ISOCHRON_COLD_PRECOMPILED isochron_cold_precompiled)
+  add_precompiled(isochron_cold_precompiled HEADERS ${ISOCHRON_PRECOMPILED})
+  target_compile_options(isochron_cold_precompiled PRIVATE ${ISOCHRON_COLD_OPTIONS})
+endif()
 if(BUILD_TESTING)
   find_package(GTest REQUIRED)
   add_precompiled(
@@ -61,3 +67,4 @@ add_precompiled(
   isochron_cli_precompiled EXCEPTIONS
   HEADERS ${ISOCHRON_PRECOMPILED} <CLI/CLI.hpp>
   LINK CLI11::CLI11)
+target_compile_options(isochron_cli_precompiled PRIVATE ${ISOCHRON_COLD_OPTIONS})

@@ -1,8 +1,8 @@
-# Profile-guided optimisation of release builds. scripts/profile records the profile from the
-# benchmarks, and the compiler uses it to inline and group hot code. Functions that have changed
-# since the recording are compiled without profile data.
+# Profile-guided optimisation of the preset `tuned`, for packages and benchmarks. scripts/profile
+# records the profile from the benchmarks, and the compiler uses it to inline and group hot code.
+# Functions that have changed since the recording are compiled without profile data.
 
-set(ISOCHRON_PROFILE use CACHE STRING "Profile-guided optimisation: use, make or none")
+set(ISOCHRON_PROFILE none CACHE STRING "Profile-guided optimisation: use, make or none")
 
 if(ISOCHRON_PROFILE STREQUAL "make")
   set(options -fprofile-generate)

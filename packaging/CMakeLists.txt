@@ -1,6 +1,6 @@
 # The rules of `cmake --install`. scripts/package builds the packages from their result.
 
-install(TARGETS isochron DESTINATION bin)
+install(TARGETS isochron_with_benchmarks DESTINATION bin)
 install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../LICENSE
         DESTINATION share/doc/isochron)
 install(DIRECTORY ../docs DESTINATION share/doc/isochron)

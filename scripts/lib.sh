@@ -2,7 +2,7 @@
 # Helpers that every script sources. They expect `set -euo pipefail` and a function `usage`.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-PRESETS=(release profile debug quick asan tsan fuzz)
+PRESETS=(release tuned profile debug quick asan tsan fuzz)
 
 # Reports bad input in one sentence and exits with status 2.
 refuse() {
@@ -67,19 +67,9 @@ configure() {
   rm -f "$log"
 }
 
-# build PRESET [TARGET ...]: builds these targets, or everything. Ninja's "no work to do" line is
-# dropped unless the output is a terminal.
+# build PRESET [TARGET ...]: builds these targets, or everything, and shows the progress.
 build() {
-  local preset=$1
-  shift
-  configure "$preset"
-  (
-    cd "$ROOT/build/$preset"
-    export NINJA_STATUS="[$preset %f/%t, %es] "
-    if [[ -t 1 ]]; then
-      ninja "$@"
-    else
-      ninja "$@" | sed -u '/^ninja: no work to do\.$/d'
-    fi
-  ) || fail "the build failed (preset $preset); its output above says why."
+  configure "$1"
+  (cd "$ROOT/build/$1" && python3 -B "$ROOT/cmake/progress.py" "$@") ||
+    fail "the build failed (preset $1); its output above says why."
 }

@@ -84,6 +84,7 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/commands/generate_command.cc", {"file"}, "writes the manual pages"),
     Exemption("sql/types/zone_list.cc", {"environment", "file"}, "lists the tz database's zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
+    Exemption("cli/commands/bench_launcher.cc", {"file", "thread"}, "starts another executable"),
     Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
     Exemption("cli/client/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
     Exemption(
