@@ -26,7 +26,7 @@ using runtime::MessageKind;
 using runtime::NodeId;
 using runtime::Task;
 
-constexpr MessageKind kPing(1);
+constexpr MessageKind kPingMessage(1);
 constexpr off_t kFileBytes = 16 << 20;
 
 leveldb::Slice ToSlice(absl::string_view text) { return {text.data(), text.size()}; }
@@ -63,11 +63,11 @@ struct MessagePingPong::Nodes {
     here->network().SetPeer(NodeId(2), absl::StrCat("127.0.0.1:", there->port()));
     there->network().SetPeer(NodeId(1), absl::StrCat("127.0.0.1:", here->port()));
     answered = there->network().Receive(
-        kPing, &there->loop(0), [this](NodeId sender, std::string payload) {
-          CHECK(there->network().Send(sender, kPing, std::move(payload)).ok());
+        kPingMessage, &there->loop(0), [this](NodeId sender, std::string payload) {
+          CHECK(there->network().Send(sender, kPingMessage, std::move(payload)).ok());
         });
-    came_back =
-        here->network().Receive(kPing, &here->loop(0), [this](NodeId, std::string) { back.Set(); });
+    came_back = here->network().Receive(kPingMessage, &here->loop(0),
+                                        [this](NodeId, std::string) { back.Set(); });
   }
 
   static std::unique_ptr<real::RealWorld> MakeWorld(uint32_t node) {
@@ -85,7 +85,7 @@ struct MessagePingPong::Nodes {
     for (int i = 0; i < count; ++i) {
       const double begin = Now();
       nodes->back.Reset();
-      CHECK(nodes->here->network().Send(NodeId(2), kPing, std::string(bytes, 'x')).ok());
+      CHECK(nodes->here->network().Send(NodeId(2), kPingMessage, std::string(bytes, 'x')).ok());
       CHECK((co_await nodes->back.Wait()).ok());
       latencies->Add((Now() - begin) * 1e6);
     }

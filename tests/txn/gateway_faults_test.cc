@@ -27,7 +27,7 @@ using ::testing::Optional;
 
 NodeId Node(int node) { return NodeId(static_cast<uint32_t>(node)); }
 
-Task<absl::StatusOr<Timestamp>> Write(Gateway* gateway, Key key, std::string value) {
+Task<absl::StatusOr<Timestamp>> WriteOne(Gateway* gateway, Key key, std::string value) {
   const std::unique_ptr<Transaction> transaction = gateway->Begin();
   CO_RETURN_IF_ERROR(transaction->Put(key, value));
   co_return co_await transaction->Commit();
@@ -35,7 +35,7 @@ Task<absl::StatusOr<Timestamp>> Write(Gateway* gateway, Key key, std::string val
 
 Timestamp MustWrite(TransactionCluster& cluster, int node, const Key& key,
                     const std::string& value) {
-  const auto written = cluster.Await(node, Write(cluster.gateway(node), key, value));
+  const auto written = cluster.Await(node, WriteOne(cluster.gateway(node), key, value));
   CHECK(written && written->ok()) << written->status();
   return **written;
 }
@@ -101,7 +101,7 @@ Task<absl::Status> ReadTwice(Gateway* gateway) {
   const std::unique_ptr<ReadOnly> reads = gateway->BeginReadOnly(ReadBound::Strong());
   CO_RETURN_IF_ERROR((co_await reads->Get({"a"})).status());
   const std::optional<Timestamp> at = reads->timestamp();
-  CO_RETURN_IF_ERROR((co_await Write(gateway, "a", "later")).status());
+  CO_RETURN_IF_ERROR((co_await WriteOne(gateway, "a", "later")).status());
   CO_ASSIGN_OR_RETURN(const Values values, co_await reads->Get({"a", "z"}));
   EXPECT_THAT(values, ElementsAre(Optional(std::string("1")), std::nullopt));
   EXPECT_EQ(reads->timestamp(), at);

@@ -36,7 +36,7 @@ Task<absl::Status> PutRows(Transaction* transaction, NewRows rows) {
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<Timestamp>> Write(Gateway* gateway, NewRows rows) {
+Task<absl::StatusOr<Timestamp>> WriteRows(Gateway* gateway, NewRows rows) {
   const std::unique_ptr<Transaction> transaction = gateway->Begin();
   CO_RETURN_IF_ERROR(co_await PutRows(transaction.get(), std::move(rows)));
   co_return co_await transaction->Commit();
@@ -48,7 +48,7 @@ Task<absl::StatusOr<Values>> ReadNow(Gateway* gateway, std::vector<Key> keys) {
 }
 
 Timestamp MustWrite(TransactionCluster& cluster, int node, NewRows rows) {
-  const auto written = cluster.Await(node, Write(cluster.gateway(node), std::move(rows)));
+  const auto written = cluster.Await(node, WriteRows(cluster.gateway(node), std::move(rows)));
   CHECK(written && written->ok()) << written->status();
   return **written;
 }
