@@ -19,6 +19,9 @@ set(ISOCHRON_PRECOMPILED
 # Test code is not optimised, which halves its compile time. The code under test keeps its flags.
 set(ISOCHRON_TEST_OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
 
+# All that a tool needs before it can parse a source: the precompiled and the protobuf headers.
+add_custom_target(generated_headers)
+
 function(add_precompiled target)
   cmake_parse_arguments(PRECOMPILED "EXCEPTIONS" "" "HEADERS;LINK" ${ARGN})
   add_library(${target} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cc)
@@ -45,6 +48,7 @@ function(add_precompiled target)
   # A dependency on a custom target delays compilation; a dependency on a library does not.
   add_custom_target(${target}_ready)
   add_dependencies(${target}_ready ${target})
+  add_dependencies(generated_headers ${target}_ready)
 endfunction()
 
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cc "")

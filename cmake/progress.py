@@ -38,7 +38,7 @@ def planned_steps(targets: list[str]) -> list[str]:
 def compile_seconds(source: Path, command: str) -> float:
     gathered = re.findall(r'#include "(.*\.cc)"', source.read_text()) if source.exists() else []
     sources = [ROOT / name for name in gathered] or [source]
-    kilobytes = sum(path.stat().st_size for path in sources if path.exists()) / 1000
+    kilobytes: float = sum(path.stat().st_size for path in sources if path.exists()) / 1000
     optimised = re.findall(r" -O(\w)", " -O0" + command)[-1] != "0"
     seconds = HEADER_SECONDS + kilobytes * SECONDS_PER_KILOBYTE
     return seconds if optimised else seconds * UNOPTIMISED_SHARE

@@ -16,6 +16,11 @@ set_tests_properties(
 set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TIMEOUT 1800
                                                     RUN_SERIAL TRUE)
 
-# clang-tidy takes about half a minute for a source, so it checks only the newest changes.
-add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --recent 4)
+# clang-tidy checks all C++ that is new since the last release.
+add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy)
 set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 1800 RUN_SERIAL TRUE)
+add_test(NAME house_rules.tidy.deep COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --deep)
+set_tests_properties(house_rules.tidy.deep PROPERTIES LABELS "tidy;long" TIMEOUT 7200
+                                                      RUN_SERIAL TRUE)
+add_test(NAME house_rules.tidy.itself COMMAND ${Python3_EXECUTABLE} -B ${here}/tidy_test.py)
+set_tests_properties(house_rules.tidy.itself PROPERTIES LABELS tidy TIMEOUT 600)

@@ -60,6 +60,7 @@ class ScriptsTest(unittest.TestCase):
         self.refuses("fuzz", "--seconds", "-1")
         self.refuses("planted", "--only", "no-such-bug")
         self.refuses("tidy", "no_such_file.cc")
+        self.refuses("tidy", "--since", "no-such-commit")
 
     def test_setup_is_silent_when_there_is_nothing_to_do(self):
         done, _ = run(ROOT / "scripts" / "setup")

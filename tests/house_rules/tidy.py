@@ -1,0 +1,137 @@
+"""Runs clang-tidy for scripts/tidy, and reports the findings in the lines that are asked for.
+
+clang-tidy spends most of its time on headers. So the files that share a compile command are joined
+into one text and checked together. They are not included as in a unity file, because some checks
+look only at the main file.
+"""
+
+import argparse
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from new_code import LAST_RELEASE, ROOT, Lines, all_lines, new_lines
+
+Flags = tuple[str, ...]
+FINDING = re.compile(r"^(\S+?):(\d+):(\d+): (error|warning|note): (.*)", re.MULTILINE)
+# The static analyzer explores fewer paths of each function, and inlines only small functions.
+SHALLOW = ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow,max-nodes=10000")
+
+
+@dataclass
+class Batch:
+    """Files that are checked in one run of clang-tidy."""
+
+    flags: Flags
+    paths: list[str] = field(default_factory=list)
+
+    def join(self, root: Path) -> tuple[str, list[tuple[str, int]]]:
+        """Returns the joined text, and the path and line that each of its lines came from."""
+        text: list[str] = []
+        origins: list[tuple[str, int]] = []
+        included: set[str] = set()
+        for path in self.paths:
+            lines = ([f'#include "{path}"'] if path.endswith(".h")
+                     else (root / path).read_text().split("\n"))
+            includes = [line.split("//")[0].strip() * line.startswith("#include") for line in lines]
+            text += ["" if include in included else line for include, line in zip(includes, lines)]
+            included.update(filter(None, includes))
+            origins += [(path, number) for number in range(1, len(lines) + 1)]
+        return "\n".join(text), origins
+
+
+def compile_flags(root: Path, build: Path) -> dict[str, tuple[str, Flags]]:
+    """The object file and the compiler's flags for each source of the repository."""
+    found: dict[str, tuple[str, Flags]] = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        words = shlex.split(entry["command"])
+        output = words.index("-o")
+        source = Path(entry["file"])
+        paths = [os.path.relpath(source, root)]
+        if source.is_relative_to(build):
+            text = source.read_text() if source.exists() else ""
+            paths = re.findall(r'^#include "(.*\.cc)"', text, re.MULTILINE)
+        for path in paths:
+            found.setdefault(os.path.normpath(path), (words[output + 1], tuple(words[1:output])))
+    return found
+
+
+def make_batches(paths: list[str], known: dict[str, tuple[str, Flags]]) -> list[Batch]:
+    """Joins the sources that the build compiles together, so that their local names differ."""
+    batches: dict[str, Batch] = {}
+    for path in sorted(paths, key=lambda path: (path.endswith(".h"), path)):
+        key, flags = known[path if path in known else nearest_source(path, known)]
+        # A source that this build leaves out, such as a fuzzer, only borrows the flags.
+        alone = path not in known and not path.endswith(".h")
+        batches.setdefault(path if alone else key, Batch(flags)).paths.append(path)
+    return list(batches.values())
+
+
+def nearest_source(path: str, known: dict[str, tuple[str, Flags]]) -> str:
+    def nearness(other: str) -> tuple[int, int]:
+        folders = Path(os.path.commonpath([path, other])).parts
+        return len(folders), len(os.path.commonprefix([path, other]))
+    return max(sorted(known), key=nearness)
+
+
+def check(root: Path, build: Path, batch: Batch, wanted: Lines, extra: Flags) -> list[str]:
+    """Returns the batch's findings in the wanted lines, each with its notes."""
+    text, origins = batch.join(root)
+    joined = build / "tidy" / (batch.paths[0].replace("/", "-") + ".cc")
+    joined.parent.mkdir(exist_ok=True)
+    joined.write_text(text)
+    done = subprocess.run(
+        ["clang-tidy-19", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
+         f"--header-filter=^{re.escape(str(root))}/[a-z]*/[^.]*\\.h", joined, "--", *batch.flags,
+         "-Wno-error", *extra], cwd=build, check=False, capture_output=True, text=True)
+    findings: list[str] = []
+    shown = False
+    matches = FINDING.findall(done.stdout)
+    for name, number, column, kind, message in matches:
+        path, line = (origins[int(number) - 1] if Path(name) == joined
+                      else (os.path.relpath(build / name, root), int(number)))
+        report = f"{path}:{line}:{column}: {kind}: {message}"
+        if kind != "note":
+            # Code that does not compile is not checked, wherever the error is.
+            shown = line in wanted.get(path, ()) or "clang-diagnostic-error" in message
+            findings += [report] * shown
+        elif shown:
+            findings[-1] += "\n  " + report
+    if done.returncode < 0 or (done.returncode != 0 and not matches):
+        findings.append(f"clang-tidy failed on {', '.join(batch.paths)}:\n{done.stderr}")
+    return findings
+
+
+def find(root: Path, build: Path, wanted: Lines, deep: bool) -> list[str]:
+    batches = make_batches(list(wanted), compile_flags(root, build))
+    # The longest batches start first, so that the cores finish together.
+    batches.sort(key=lambda batch: -sum((root / path).stat().st_size for path in batch.paths))
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        results = pool.map(lambda batch: check(root, build, batch, wanted, () if deep else SHALLOW),
+                           batches)
+        return sorted({finding for findings in results for finding in findings})
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("build", type=Path)
+    parser.add_argument("files", nargs="*")
+    parser.add_argument("--since", default=LAST_RELEASE)
+    parser.add_argument("--deep", action="store_true")
+    options = parser.parse_intermixed_args()
+    wanted = ({path: all_lines(ROOT, path) for path in options.files}
+              or new_lines(ROOT, options.since, ["*.cc", "*.h"]))
+    findings = find(ROOT, options.build.resolve(), wanted, options.deep)
+    print(*findings, f"clang-tidy checked {sum(map(len, wanted.values()))} lines in "
+          f"{len(wanted)} files, and has {len(findings)} findings.", sep="\n")
+    return 1 if findings else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
