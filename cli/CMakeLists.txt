@@ -53,6 +53,10 @@ add_floor(
     terminal/terminal.cc
     terminal/timeline_chart.cc
     client/server_progress.cc
+    reference/functions_page.cc
+    reference/metrics_page.cc
+    reference/settings_page.cc
+    reference/views_page.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

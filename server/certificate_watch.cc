@@ -8,12 +8,16 @@
 
 namespace server {
 
+runtime::Gauge& CertificateExpiry(runtime::Metrics* metrics) {
+  return metrics->GetGauge("isochron_certificate_expiry_timestamp_seconds",
+                           "When the certificate in use expires", {});
+}
+
 runtime::Task<void> WatchCertificates(real::RealWorld* world, std::string host,
                                       std::vector<real::ClientListener*> listeners) {
   real::Keyring* const keyring = &world->keyring();
   real::Keyring::Keys used = keyring->Find(real::Protection::kCertificate);
-  runtime::Gauge& expiry = world->metrics().GetGauge(
-      "isochron_certificate_expiry_timestamp_seconds", "When the certificate in use expires", {});
+  runtime::Gauge& expiry = CertificateExpiry(&world->metrics());
   expiry.Set(static_cast<double>(used->files.expires));
   absl::Status logged;
   while ((co_await runtime::SleepFor(std::chrono::seconds(1))).ok()) {

@@ -8,11 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "runtime/metrics.h"
 #include "runtime/real/client_listener.h"
 #include "runtime/real/real_world.h"
 #include "runtime/task.h"
 
 namespace server {
+
+// Returns the gauge that WatchCertificates() keeps up to date.
+runtime::Gauge& CertificateExpiry(runtime::Metrics* metrics);
 
 // Runs on the listeners' loop until it is cancelled. Peers reach the node at `host`. Null listeners
 // are skipped.

@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "cluster/calls.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "server/cluster_functions.h"
 #include "server/transaction_rows.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/system_views.h"
@@ -127,6 +129,14 @@ Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest
 
 // --- Functions ---
 
+std::vector<std::string> ClusterFunctionUsages() {
+  std::vector<std::string> usages = shardmaster::ShardFunctions::Usages();
+  usages.insert(usages.end(),
+                {"isochron.set_epsilon(node, '7ms')", "isochron.set_offset(node, '60ms')",
+                 "isochron.cut_off(node, '20s')"});
+  return usages;
+}
+
 Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Call(std::string function, Row arguments,
                                                           const sql::SessionFacts* session) {
   return CallFunction(std::move(function), std::move(arguments), &session->catalog());
@@ -152,9 +162,7 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::CallFunction(std::string fu
         {.sqlstate = sql::sqlstate::kUndefinedFunction,
          .message = absl::StrCat("function ", function, " with ", texts.size(),
                                  " arguments does not exist"),
-         .hint = absl::StrCat("There are ", shardmaster::ShardFunctions::Usage(),
-                              ", isochron.set_epsilon(node, '7ms'), isochron.set_offset(node, "
-                              "'60ms') and isochron.cut_off(node, '20s').")});
+         .hint = absl::StrCat("There are ", absl::StrJoin(ClusterFunctionUsages(), ", "), ".")});
   }
   CO_RETURN_IF_ERROR(lines->status());
   Rows rows;

@@ -120,12 +120,10 @@ const std::vector<ShardFunctions::Entry>& ShardFunctions::Entries() {
   return *entries;
 }
 
-std::string ShardFunctions::Usage() {
-  std::string usage;
-  for (const Entry& entry : Entries()) {
-    absl::StrAppend(&usage, usage.empty() ? "" : ", ", "isochron.", entry.usage);
-  }
-  return usage;
+std::vector<std::string> ShardFunctions::Usages() {
+  std::vector<std::string> usages;
+  for (const Entry& entry : Entries()) usages.push_back(absl::StrCat("isochron.", entry.usage));
+  return usages;
 }
 
 Task<std::optional<absl::StatusOr<std::vector<std::string>>>> ShardFunctions::Call(

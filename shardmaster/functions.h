@@ -24,8 +24,8 @@ class ShardFunctions {
   // `master` must outlive this object.
   explicit ShardFunctions(ShardMaster* master) : master_(*master) {}
 
-  // Lists the functions with their arguments, one per line.
-  static std::string Usage();
+  // Returns a sample call of each function, such as "isochron.drain(node)".
+  static std::vector<std::string> Usages();
 
   // Returns one line per result row, or nullopt if no function has this name and argument count.
   runtime::Task<std::optional<absl::StatusOr<std::vector<std::string>>>> Call(

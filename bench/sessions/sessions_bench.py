@@ -1,4 +1,4 @@
-"""Measures how the sessions of one node share its cores (docs/threads.md).
+"""Measures how the sessions of one node share its cores (docs/performance.md).
 
 Usage: sessions_bench.py ISOCHRON [--only NAME,...] [--against OTHER_ISOCHRON]
 

@@ -1,15 +1,20 @@
-// isochron generate: derives the manual pages and the shell completion from the flags' definitions.
+// isochron generate: derives the manual pages and the shell completion from the flags' definitions,
+// and the manual's lists from the code's tables.
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "cli/command.h"
+#include "cli/reference/reference_pages.h"
+#include "runtime/status_macros.h"
 
 namespace cli {
 
@@ -59,9 +64,11 @@ std::string ManualPage(const CLI::App& app, const std::string& path) {
                       ".SH SEE ALSO\nThe manual in\n.IR share/doc/isochron .\n");
 }
 
+using TextsByPath = std::map<std::string, std::string>;
+
 // Both scripts choose their words by a `case` on the command line, with deeper commands first.
 struct GeneratedFiles {
-  std::map<std::string, std::string> by_path;
+  TextsByPath by_path;
   std::string bash_cases;
   std::string zsh_cases;
 
@@ -105,6 +112,30 @@ esac
 _describe argument known || _files
 )sh";
 
+TextsByPath ManualPagesAndCompletion(const CLI::App& app) {
+  GeneratedFiles files;
+  files.Add(app, "isochron");
+  files.by_path["bash-completion/completions/isochron"] =
+      absl::StrReplaceAll(kBashScript, {{"CASES\n", files.bash_cases}});
+  files.by_path["zsh/site-functions/_isochron"] =
+      absl::StrReplaceAll(kZshScript, {{"CASES\n", files.zsh_cases}});
+  return files.by_path;
+}
+
+absl::StatusOr<TextsByPath> ReferencePages() {
+  std::error_code error;
+  std::string scratch = std::filesystem::temp_directory_path(error) / "isochron-XXXXXX";
+  if (error || ::mkdtemp(scratch.data()) == nullptr)
+    return absl::FailedPreconditionError("cannot create a temporary directory");
+  const absl::StatusOr<std::string> metrics = MetricsPage(scratch);
+  std::filesystem::remove_all(scratch, error);
+  RETURN_IF_ERROR(metrics.status());
+  return TextsByPath{{"functions.md", FunctionsPage()},
+                     {"metrics.md", *metrics},
+                     {"settings.md", SettingsPage()},
+                     {"views.md", ViewsPage()}};
+}
+
 class GenerateCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
@@ -113,17 +144,16 @@ class GenerateCommand final : public Command {
         app->add_subcommand("generate", "Write the manual pages, and completion for bash and zsh");
     command->add_option("directory", directory_, "Where to write, such as ~/.local/share")
         ->required();
+    command->add_flag("--reference", reference_,
+                      "Write the lists of functions, settings, views and metrics instead");
     return command;
   }
 
   int Run() override {
-    GeneratedFiles files;
-    files.Add(*app_, "isochron");
-    files.by_path["bash-completion/completions/isochron"] =
-        absl::StrReplaceAll(kBashScript, {{"CASES\n", files.bash_cases}});
-    files.by_path["zsh/site-functions/_isochron"] =
-        absl::StrReplaceAll(kZshScript, {{"CASES\n", files.zsh_cases}});
-    for (const auto& [name, text] : files.by_path) {
+    const absl::StatusOr<TextsByPath> files =
+        reference_ ? ReferencePages() : ManualPagesAndCompletion(*app_);
+    if (!files.ok()) return Refuse(files.status());
+    for (const auto& [name, text] : *files) {
       const std::filesystem::path path = std::filesystem::path(directory_) / name;
       std::error_code ignored;  // The write below fails too.
       std::filesystem::create_directories(path.parent_path(), ignored);
@@ -136,6 +166,7 @@ class GenerateCommand final : public Command {
  private:
   const CLI::App* app_ = nullptr;
   std::string directory_;
+  bool reference_ = false;
 };
 
 }  // namespace

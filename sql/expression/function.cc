@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "sql/expression/function_tables.h"
 #include "sql/expression/registry.h"
 #include "sql/types/range.h"
 #include "sql/types/type_definition.h"
@@ -98,17 +99,8 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
 
 std::vector<Function> BuildFunctions() {
   std::vector<Function> functions = ComparisonOperators();
-  for (const FunctionEntries& entries :
-       {TextFunctions(),          TextFormatFunctions(), JsonBuildingFunctions(),
-        JsonReadingFunctions(),   JsonbFunctions(),      JsonPathFunctions(),
-        EnumFunctions(),          RangeFunctions(),      NetworkFunctions(),
-        BitFunctions(),           ExtensionFunctions(),  RegexFunctions(),
-        NumberFunctions(),        TimeFunctions(),       MomentTextFunctions(),
-        MomentReadingFunctions(), NumberTextFunctions(), ArrayFunctions(),
-        SystemFunctions(),        CatalogFunctions(),    PrivilegeFunctions(),
-        WaitingFunctions(),       RowIdFunctions(),      ComparisonFunctions(),
-        NumberOperators(),        TextOperators(),       TimeOperators()}) {
-    for (const FunctionEntry& entry : entries) {
+  for (const FunctionTable& table : FunctionTables()) {
+    for (const FunctionEntry& entry : table.entries) {
       std::vector<Function> some = FunctionsOf(entry);
       std::move(some.begin(), some.end(), std::back_inserter(functions));
     }
@@ -127,6 +119,38 @@ FunctionIndex IndexFunctions(bool operators) {
 }
 
 }  // namespace
+
+std::vector<FunctionTable> FunctionTables() {
+  return {
+      {"Strings", TextFunctions()},
+      {"Strings", TextFormatFunctions()},
+      {"JSON", JsonBuildingFunctions()},
+      {"JSON", JsonReadingFunctions()},
+      {"JSON", JsonbFunctions()},
+      {"JSON", JsonPathFunctions()},
+      {"Enums", EnumFunctions()},
+      {"Ranges", RangeFunctions()},
+      {"Network addresses", NetworkFunctions()},
+      {"Bits and bytes", BitFunctions()},
+      {"UUIDs and digests", ExtensionFunctions()},
+      {"Regular expressions", RegexFunctions()},
+      {"Numbers", NumberFunctions()},
+      {"Dates and times", TimeFunctions()},
+      {"Formatting", MomentTextFunctions()},
+      {"Formatting", MomentReadingFunctions()},
+      {"Formatting", NumberTextFunctions()},
+      {"Arrays", ArrayFunctions()},
+      {"Session and server", SystemFunctions()},
+      {"Catalog", CatalogFunctions()},
+      {"Privileges", PrivilegeFunctions()},
+      {"Sequences, locks, large objects and sizes", WaitingFunctions()},
+      {"Session and server", RowIdFunctions()},
+      {"Comparisons", ComparisonFunctions()},
+      {"Numbers", NumberOperators()},
+      {"Strings", TextOperators()},
+      {"Dates and times", TimeOperators()},
+  };
+}
 
 absl::Span<const TypeId> ElementTypes() { return kElementTypes; }
 

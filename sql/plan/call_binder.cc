@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/expression_binder.h"
+#include "sql/plan/function_signatures.h"
 #include "sql/plan/placement.h"
 #include "sql/plan/row_function.h"
 #include "sql/types/error.h"
@@ -23,14 +24,20 @@ struct WindowFunction {
   size_t arguments_min;
   size_t arguments_max;
   Type type;
+  const char* signature;  // The arguments and the result, as the manual shows them.
 };
 constexpr WindowFunction kWindowFunctions[] = {
-    {"row_number", 0, 0, kBigintType},   {"rank", 0, 0, kBigintType},
-    {"dense_rank", 0, 0, kBigintType},   {"percent_rank", 0, 0, kDoubleType},
-    {"cume_dist", 0, 0, kDoubleType},    {"ntile", 1, 1, kIntegerType},
-    {"lag", 1, 3, kUnknownType},         {"lead", 1, 3, kUnknownType},
-    {"first_value", 1, 1, kUnknownType}, {"last_value", 1, 1, kUnknownType},
-    {"nth_value", 2, 2, kUnknownType},
+    {"row_number", 0, 0, kBigintType, "() int8"},
+    {"rank", 0, 0, kBigintType, "() int8"},
+    {"dense_rank", 0, 0, kBigintType, "() int8"},
+    {"percent_rank", 0, 0, kDoubleType, "() float8"},
+    {"cume_dist", 0, 0, kDoubleType, "() float8"},
+    {"ntile", 1, 1, kIntegerType, "(int4) int4"},
+    {"lag", 1, 3, kUnknownType, "(T, int4?, T?) T"},
+    {"lead", 1, 3, kUnknownType, "(T, int4?, T?) T"},
+    {"first_value", 1, 1, kUnknownType, "(T) T"},
+    {"last_value", 1, 1, kUnknownType, "(T) T"},
+    {"nth_value", 2, 2, kUnknownType, "(T, int4) T"},
 };
 
 const WindowFunction* FindWindowFunction(std::string_view name) {
@@ -151,6 +158,14 @@ void MoveBehind(std::vector<T>* target, std::vector<T> source) {
 }
 
 }  // namespace
+
+std::vector<std::string> WindowFunctionSignatures() {
+  std::vector<std::string> signatures;
+  for (const WindowFunction& function : kWindowFunctions) {
+    signatures.push_back(std::string(function.name) + function.signature);
+  }
+  return signatures;
+}
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionCall& node,
                                                          int position) {

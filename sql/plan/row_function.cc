@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/function_signatures.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -16,9 +17,19 @@ constexpr Type kSeriesTimestamp{TypeId::kTimestamp};
 constexpr Type kTimestamptzType{TypeId::kTimestamptz};
 constexpr Type kIntervalType{TypeId::kInterval};
 
+// The set-returning functions that ResolveRowFunction() builds. It checks their arguments itself.
 constexpr std::string_view kRowFunctions[] = {
-    "generate_series", "unnest",          "generate_subscripts",   "regexp_split_to_table",
-    "string_to_table", "_pg_expandarray", "pg_partition_ancestors"};
+    "generate_series(int4, int4, int4?) setof int4",
+    "generate_series(int8, int8, int8?) setof int8",
+    "generate_series(numeric, numeric, numeric?) setof numeric",
+    "generate_series(timestamp, timestamp, interval) setof timestamp",
+    "generate_series(timestamptz, timestamptz, interval) setof timestamptz",
+    "unnest(T[]...) setof T",
+    "regexp_split_to_table(text, text, text?) setof text",
+    "string_to_table(text, text, text?) setof text",
+    "_pg_expandarray(T[]) setof x T, n int4",
+    "pg_partition_ancestors(regclass) setof regclass",
+};
 
 using CallArguments = std::vector<ExpressionPtr>;
 
@@ -165,8 +176,13 @@ absl::Status CheckPlainCall(const syntax::FunctionCall& node, int position) {
 
 bool IsRowFunction(const syntax::Name& name) {
   if (IsClusterFunction(name) || ReturnsSet(name.back())) return true;
-  return std::find(std::begin(kRowFunctions), std::end(kRowFunctions), name.back()) !=
-         std::end(kRowFunctions);
+  return std::ranges::any_of(kRowFunctions, [&](std::string_view signature) {
+    return signature.substr(0, signature.find('(')) == name.back();
+  });
+}
+
+std::vector<std::string> RowFunctionSignatures() {
+  return {std::begin(kRowFunctions), std::end(kRowFunctions)};
 }
 
 absl::StatusOr<std::string> FunctionName(const Binding& binding, const syntax::Name& name,
