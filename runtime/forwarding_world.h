@@ -22,6 +22,7 @@ class ForwardingWorld : public World {
   Log& log() override { return base_.log(); }
   Metrics& metrics() override { return base_.metrics(); }
   Experiments& experiments() override { return base_.experiments(); }
+  ClusterLevel& level() override { return base_.level(); }
   Random& random() override { return base_.random(); }
 
  private:

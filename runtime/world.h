@@ -21,6 +21,7 @@ namespace runtime {
 
 class Blocking;
 class Clocks;
+class ClusterLevel;
 class Datagrams;
 class Executor;
 class Experiments;
@@ -49,6 +50,8 @@ class World {
   virtual Log& log() = 0;
   virtual Metrics& metrics() = 0;
   virtual Experiments& experiments() = 0;
+  // Which formats the node may write and send.
+  virtual ClusterLevel& level() = 0;
 
   // The current executor's stream of random numbers.
   virtual Random& random() = 0;

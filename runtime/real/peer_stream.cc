@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/addressee.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/wire.h"
 #include "runtime/status_macros.h"
@@ -77,7 +78,17 @@ Hello Introduce(const Introduction& self) {
   hello.set_node(self.self.value());
   hello.set_cluster(self.cluster);
   hello.set_edition(self.edition);
+  hello.set_release(runtime::ReleaseNumber());
+  hello.set_newest_level(runtime::NumberOf(runtime::kNewestLevel));
   return hello;
+}
+
+// A joining node of any release gives up at once on INVALID_ARGUMENT, and prints the reason.
+absl::Status CheckRelease(const runtime::ClusterLevel& level, const Hello& caller) {
+  runtime::Release release{.newest = runtime::LevelOf(caller.newest_level())};
+  if (!level.is_set() || release.Reads(level.get())) return absl::OkStatus();
+  if (!caller.release().empty()) release.number = caller.release();
+  return absl::InvalidArgumentError(release.CheckReads(level.get(), "the cluster").message());
 }
 
 absl::Status CheckCaller(const Introduction& self, const Hello& caller) {
@@ -86,7 +97,9 @@ absl::Status CheckCaller(const Introduction& self, const Hello& caller) {
         absl::StrCat("node ", self.self.value(), " speaks version ", kVersion,
                      " of the protocol between nodes, and not ", caller.version()));
   }
-  return CheckCluster(self.self, self.cluster, runtime::NodeId(caller.node()), caller.cluster());
+  RETURN_IF_ERROR(
+      CheckCluster(self.self, self.cluster, runtime::NodeId(caller.node()), caller.cluster()));
+  return CheckRelease(*self.level, caller);
 }
 
 }  // namespace

@@ -34,6 +34,10 @@ namespace google::protobuf {
 class MessageLite;
 }
 
+namespace runtime {
+class ClusterLevel;
+}
+
 namespace real {
 
 // The TCP keepalive settings of connections between nodes.
@@ -47,6 +51,7 @@ struct Introduction {
   Stamps* stamps;
   const Keyring* keyring;
   uint32_t edition;
+  const runtime::ClusterLevel* level;
 };
 
 class PeerStream {
@@ -61,7 +66,7 @@ class PeerStream {
       const Introduction* self, runtime::Blocking* blocking, runtime::NodeId peer,
       std::string address);
   // Runs the accepting side of the handshake. If the caller belongs to another cluster, both sides
-  // get FAILED_PRECONDITION.
+  // get FAILED_PRECONDITION. If its release is too old for the cluster, they get INVALID_ARGUMENT.
   static runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> Answer(
       const Introduction* self, std::unique_ptr<SocketStream> socket);
 

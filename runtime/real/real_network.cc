@@ -69,8 +69,8 @@ RealNetwork::RealNetwork(const RealNetworkOptions& options, const RealNetworkWor
       keyring_(std::move(keyring)),
       metrics_(world.metrics),
       calls_{options.self, world.clocks, &stamps_, &metrics_, &outstanding_, options.cluster},
-      introduction_{options.self, options.cluster, world.clocks,
-                    &stamps_,     keyring_.get(),  options.edition},
+      introduction_{options.self,   options.cluster, world.clocks, &stamps_,
+                    keyring_.get(), options.edition, world.level},
       senders_{
           &introduction_,         &metrics_, world.log, world.blocking, options.queue_bytes_max,
           options.batch_bytes_max},

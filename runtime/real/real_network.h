@@ -55,6 +55,7 @@ struct RealNetworkWorld {
   runtime::Clocks* clocks;
   runtime::Log* log;
   runtime::Metrics* metrics;
+  const runtime::ClusterLevel* level;
 };
 
 class RealNetwork final : public runtime::Network {

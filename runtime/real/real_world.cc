@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/metrics.h"
 #include "runtime/real/chosen_experiments.h"
 #include "runtime/real/cores.h"
@@ -46,6 +47,7 @@ struct RealWorld::Parts {
 
   const RealWorldOptions options;
   runtime::Metrics metrics;
+  runtime::ClusterLevel level;
   HostClocks clocks;
   HostFiles files;
   LocalDatagrams datagrams;
@@ -108,7 +110,7 @@ class RootTask final : private runtime::internal::TaskObserver {
 
 absl::StatusOr<std::unique_ptr<RealNetwork>> RealWorld::MakeNetwork(Parts* parts) {
   RealNetworkWorld world{
-      {}, parts->helpers.get(), &parts->clocks, parts->log.get(), &parts->metrics};
+      {}, parts->helpers.get(), &parts->clocks, parts->log.get(), &parts->metrics, &parts->level};
   for (auto& loop : parts->loops) world.loops.push_back(loop.get());
   const RealWorldOptions& options = parts->options;
   world.loops.resize(world.loops.size() - static_cast<size_t>(options.session_loops));
@@ -176,6 +178,7 @@ runtime::Datagrams& RealWorld::datagrams() { return parts_->datagrams; }
 leveldb::Env& RealWorld::files() { return parts_->files; }
 runtime::Blocking& RealWorld::blocking() { return *parts_->helpers; }
 runtime::Log& RealWorld::log() { return *parts_->log; }
+runtime::ClusterLevel& RealWorld::level() { return parts_->level; }
 runtime::Metrics& RealWorld::metrics() { return parts_->metrics; }
 runtime::Experiments& RealWorld::experiments() { return *parts_->experiments; }
 runtime::Random& RealWorld::random() { return Loop::Current().random(); }

@@ -104,6 +104,7 @@ class RealWorld final : public runtime::World {
   runtime::Log& log() override;
   runtime::Metrics& metrics() override;
   runtime::Experiments& experiments() override;
+  runtime::ClusterLevel& level() override;
   runtime::Random& random() override;
 
  private:

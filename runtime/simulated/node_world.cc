@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/metrics.h"
 #include "runtime/simulated/simulated_blocking.h"
 #include "runtime/simulated/simulated_env.h"
@@ -45,6 +46,7 @@ struct NodeWorld::Incarnation {
   const uint64_t number;
   const std::vector<std::unique_ptr<SimulatedExecutor>> loops;
   runtime::Metrics metrics;
+  runtime::ClusterLevel level;
   SimulatedLog log;
   SimulatedNetwork network;
   SimulatedDatagrams datagrams;
@@ -94,6 +96,7 @@ runtime::Datagrams& NodeWorld::datagrams() { return alive().datagrams; }
 leveldb::Env& NodeWorld::files() { return alive().files; }
 runtime::Blocking& NodeWorld::blocking() { return alive().blocking; }
 runtime::Log& NodeWorld::log() { return alive().log; }
+runtime::ClusterLevel& NodeWorld::level() { return alive().level; }
 runtime::Metrics& NodeWorld::metrics() { return alive().metrics; }
 runtime::Experiments& NodeWorld::experiments() { return universe_.experiments(); }
 

@@ -8,8 +8,8 @@
 //
 // Crash:       destroys every task at its current co_await, then the program object, then the rest
 //              of the incarnation. The disk then loses or tears unsynced data.
-// Lifetime:    references to loop(), network(), files(), blocking(), datagrams(), log() and
-//              metrics() are valid for one incarnation. The rest lives as long as the universe.
+// Lifetime:    references to loop(), network(), files(), blocking(), datagrams(), log(), metrics()
+//              and level() are valid for one incarnation. The rest lives as long as the universe.
 // Control:     Crash() and the other faults may be requested at any time, even by the node's own
 //              code. They take effect between two events. Accessing an incarnation's parts while
 //              the node is down fails a CHECK.
@@ -73,6 +73,7 @@ class NodeWorld final : public runtime::World {
   runtime::Log& log() override;
   runtime::Metrics& metrics() override;
   runtime::Experiments& experiments() override;
+  runtime::ClusterLevel& level() override;
   runtime::Random& random() override;
 
   // Fault injection.

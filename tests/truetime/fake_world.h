@@ -103,6 +103,7 @@ class FakeWorld final : public runtime::World {
   FakeLog& log() override { return fake_log; }
   runtime::Metrics& metrics() override { return real_metrics; }
   FakeExperiments& experiments() override { return fake_experiments; }
+  runtime::ClusterLevel& level() override { Unused(); }
   runtime::Random& random() override { return fake_random; }
 
   runtime::InlineExecutor executor;
