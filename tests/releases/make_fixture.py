@@ -2,7 +2,7 @@
 
 Usage: PYTHONPATH=tests/cluster make_fixture.py ISOCHRON NAME
 
-ISOCHRON is the released executable and NAME its commit. Writes NAME.tar.xz beside this script: a
+ISOCHRON is the released executable and NAME its number. Writes NAME.tar.xz beside this script: a
 lone node and a cluster of three, each stopped in order and killed, and that release's answers.
 """
 
