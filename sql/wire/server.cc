@@ -144,6 +144,11 @@ Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session) {
     co_return absl::OkStatus();
   }
   if (std::ranges::count(aliases, "*") == 0) {
+    // A client that names no database sends the name of its role.
+    if (name == session->user) {
+      session->database = "isochron";
+      co_return absl::OkStatus();
+    }
     co_return SqlError({.sqlstate = sqlstate::kInvalidDatabase,
                         .message = absl::StrCat("database \"", name, "\" does not exist"),
                         .hint = "Connect to \"isochron\", where you can run CREATE DATABASE."});

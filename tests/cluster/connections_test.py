@@ -86,6 +86,15 @@ class Connections(unittest.TestCase):
             self.assertIn(b"server_version", self.log_in(name))
         self.assertIn(b'C3D000\0Mdatabase "app_test" does not exist', self.log_in("app_test"))
 
+    def test_the_name_of_the_role_leads_to_isochron_unless_a_database_has_it(self):
+        self.node.start()
+        self.node.sql("CREATE TABLE t AS SELECT 'row of ' || current_database()")
+        self.assertIn(b"row of isochron", self.run_in("ada", "TABLE t"))
+        self.assertEqual(["isochron"], self.node.sql("SELECT current_database()", user="grace"))
+        self.assertIn(b"C3D000", self.log_in("grace"))  # The role is ada.
+        self.assertIn(b"CREATE DATABASE", self.run_in("ada", "CREATE DATABASE ada"))
+        self.assertIn(b"C42P01", self.run_in("ada", "TABLE t"))
+
     def test_databases_are_separate(self):
         self.node.start("--database-names", "app")
         self.node.sql("CREATE DATABASE shop")
