@@ -9,6 +9,7 @@ add_floor(
     commands/check_command.cc
     commands/commit_wait_command.cc
     commands/demo_command.cc
+    commands/finalize_command.cc
     commands/generate_command.cc
     commands/import_command.cc
     commands/recover_command.cc

@@ -3,9 +3,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <string>
 #include <vector>
 
 #include "cli/command.h"
+#include "runtime/release.h"
 
 namespace cli {
 namespace {
@@ -24,7 +26,7 @@ int Main(int argc, char** argv) {
   UseBundledTimeZones();
   CLI::App app("Isochron: an externally consistent, sharded SQL database", "isochron");
   app.require_subcommand(0, 1);
-  app.set_version_flag("--version", "isochron 0.1.0");
+  app.set_version_flag("--version", std::string("isochron ") + runtime::ReleaseNumber());
 
   std::vector<std::unique_ptr<Command>> commands;
   commands.push_back(MakeDemoCommand());
@@ -32,6 +34,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeSqlCommand());
   commands.push_back(MakeImportCommand());
   commands.push_back(MakeShardsCommand());
+  commands.push_back(MakeFinalizeCommand());
   commands.push_back(MakeRecoverCommand());
   commands.push_back(MakeBankCommand());
   commands.push_back(MakeCommitWaitCommand());

@@ -15,6 +15,10 @@ add_floor(
     survivor.cc
     recovery.cc
     recovery_plan.cc
+    finalize.cc
+    level_keeper.cc
+    level_report.cc
+    level_row.cc
   PROTOS master.proto records.proto service.proto
   FLOORS runtime truetime storage paxos txn sql/catalog sql/rows
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)

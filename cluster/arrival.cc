@@ -108,7 +108,7 @@ Task<absl::StatusOr<Identity>> Found(runtime::World* world, ArrivalOptions optio
       &world->blocking(), [files = &world->files(), path = options.data, node, founding] {
         return MakeFoundingNode(files, path, node, founding);
       }));
-  co_return Identity{.cluster = founding.cluster, .node = node};
+  co_return Identity{.cluster = founding.cluster, .node = node, .levels = {founding.level}};
 }
 
 }  // namespace

@@ -13,6 +13,8 @@ inline constexpr runtime::Method<wire::CompareRequest, wire::CompareReply> kComp
     "/isochron.server.Node/Compare"};
 inline constexpr runtime::Method<wire::JoinRequest, wire::JoinReply> kJoin{
     "/isochron.server.Node/Join"};
+inline constexpr runtime::Method<wire::LevelRequest, wire::LevelReply> kLevel{
+    "/isochron.server.Node/Level"};
 inline constexpr runtime::Method<wire::LeadsRequest, wire::LeadsReply> kLeads{
     "/isochron.server.Node/Leads"};
 inline constexpr runtime::Method<wire::HealthRequest, wire::HealthReply> kHealth{

@@ -15,7 +15,8 @@
 namespace cluster {
 namespace {
 
-constexpr uint32_t kFormat = 1;
+// Format 2 adds the levels. Release 0.1.0 refuses it, so it is written only above level 1.
+constexpr uint32_t kFormat = 2;
 constexpr char kIdentity[] = "identity";
 constexpr char kFounded[] = "founded";
 constexpr char kDirectory[] = "directory";
@@ -43,13 +44,20 @@ absl::Status VerifyChecksum(absl::string_view file) {
 }
 
 uint32_t ChecksumOf(const wire::Identity& identity) {
-  return storage::Crc32c(
-      absl::StrCat(identity.format(), " ", identity.cluster(), " ", identity.node()));
+  std::string text = absl::StrCat(identity.format(), " ", identity.cluster(), " ", identity.node());
+  if (identity.format() > 1)
+    absl::StrAppend(&text, " ", identity.level(), " ", identity.promised_level());
+  return storage::Crc32c(text);
 }
 
 std::string IdentityText(const Identity& identity) {
   wire::Identity out;
-  out.set_format(kFormat);
+  out.set_format(1);
+  if (identity.levels != Levels()) {
+    out.set_format(kFormat);
+    out.set_level(runtime::NumberOf(identity.levels.current));
+    out.set_promised_level(runtime::NumberOf(identity.levels.promised));
+  }
   out.set_cluster(identity.cluster);
   out.set_node(identity.node.value());
   out.set_checksum(ChecksumOf(out));
@@ -96,7 +104,8 @@ absl::StatusOr<FoundedGroups> FoundedFromBytes(const std::string& bytes) {
 }  // namespace
 
 absl::StatusOr<std::optional<Identity>> DataDirectory::Read(leveldb::Env* files,
-                                                            const std::string& path) {
+                                                            const std::string& path,
+                                                            const runtime::Release& release) {
   ASSIGN_OR_RETURN(const std::optional<std::string> text,
                    storage::ReadWholeFile(files, absl::StrCat(path, "/", kIdentity)));
   if (!text) {
@@ -117,10 +126,13 @@ absl::StatusOr<std::optional<Identity>> DataDirectory::Read(leveldb::Env* files,
         absl::StrCat(path, " was written by a later version of isochron (format ", in.format(),
                      "; this one knows ", kFormat, ")"));
   }
-  if (in.has_checksum() && in.checksum() != ChecksumOf(in)) {
+  if ((in.has_checksum() || in.format() > 1) && in.checksum() != ChecksumOf(in)) {
     return Damaged(path, kIdentity, "its checksum does not match");
   }
-  return Identity{.cluster = in.cluster(), .node = runtime::NodeId(in.node())};
+  const Levels levels{runtime::LevelOf(in.level()), runtime::LevelOf(in.promised_level())};
+  RETURN_IF_ERROR(release.CheckReads(levels.promised, path));
+  RETURN_IF_ERROR(release.CheckReads(levels.current, path));
+  return Identity{.cluster = in.cluster(), .node = runtime::NodeId(in.node()), .levels = levels};
 }
 
 absl::StatusOr<Directory> DataDirectory::ReadKnown(leveldb::Env* files, const std::string& path) {
@@ -143,16 +155,16 @@ absl::Status DataDirectory::Make(leveldb::Env* files, const std::string& path,
   return storage::WriteWholeFile(files, path, kIdentity, IdentityText(identity));
 }
 
-absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(leveldb::Env* files,
-                                                                   const std::string& path) {
-  std::unique_ptr<DataDirectory> directory(new DataDirectory(files, path));
+absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(
+    leveldb::Env* files, const std::string& path, const runtime::Release& release) {
+  std::unique_ptr<DataDirectory> directory(new DataDirectory(files, path, release));
   ASSIGN_OR_RETURN(directory->lock_, storage::DirectoryLock::Take(files, path));
   RETURN_IF_ERROR(directory->ReadAll());
   return directory;
 }
 
 absl::Status DataDirectory::ReadAll() {
-  ASSIGN_OR_RETURN(const std::optional<Identity> identity, Read(&files_, path_));
+  ASSIGN_OR_RETURN(const std::optional<Identity> identity, Read(&files_, path_, release_));
   if (!identity) return absl::NotFoundError(absl::StrCat(path_, " has no identity file"));
   identity_ = *identity;
   ASSIGN_OR_RETURN(const std::optional<std::string> founded,
@@ -173,6 +185,11 @@ absl::Status DataDirectory::ReadAll() {
     storage::WriteWholeFile(&files_, path_, kIdentity, IdentityText(identity_)).IgnoreError();
   }
   return absl::OkStatus();
+}
+
+absl::Status DataDirectory::SaveLevels(Levels levels) {
+  return storage::WriteWholeFile(&files_, path_, kIdentity,
+                                 IdentityText({identity_.cluster, identity_.node, levels}));
 }
 
 absl::Status DataDirectory::SaveFounded(const FoundedGroups& groups) {

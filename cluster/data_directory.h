@@ -1,7 +1,7 @@
 // DataDirectory: the metadata files that a node keeps beside its log/ and store/ folders.
 //
-// identity:    format, cluster id and node number, as text. It is created last, so a directory
-//              without it is uninitialized.
+// identity:    format, cluster id, node number and levels, as text. It is created last, so a
+//              directory without it is uninitialized. Every release reads it before anything else.
 // founded:     the node's founding replicas. Each has an initial key range, used until the group
 //              has stored state (txn/leader/shard_server.h), and a flag that prevents it from being
 //              created twice (paxos/host.h).
@@ -21,13 +21,23 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/directory.h"
+#include "runtime/release.h"
 #include "storage/whole_file.h"
 
 namespace cluster {
 
+// A release may open a directory only if it reads both levels (UP-LEVEL).
+struct Levels {
+  runtime::Level current = runtime::Level::k1;  // The cluster has reached this level.
+  runtime::Level promised = current;            // It may have reached this one.
+
+  friend bool operator==(const Levels&, const Levels&) = default;
+};
+
 struct Identity {
   std::string cluster;
   runtime::NodeId node;
+  Levels levels = {};
 
   friend bool operator==(const Identity&, const Identity&) = default;
 };
@@ -35,8 +45,10 @@ struct Identity {
 class DataDirectory {
  public:
   // Returns the stored identity, or nullopt for a new directory. Fails with FAILED_PRECONDITION if
-  // the format is too new or the directory contains foreign files.
-  static absl::StatusOr<std::optional<Identity>> Read(leveldb::Env* files, const std::string& path);
+  // `release` cannot read the directory, or the directory contains foreign files.
+  static absl::StatusOr<std::optional<Identity>> Read(
+      leveldb::Env* files, const std::string& path,
+      const runtime::Release& release = runtime::ThisRelease());
   // Reads the cached list of nodes and shards.
   static absl::StatusOr<Directory> ReadKnown(leveldb::Env* files, const std::string& path);
   // Initializes a new node's directory. `founding` lists the shards with a founding replica on this
@@ -45,10 +57,14 @@ class DataDirectory {
                            const std::vector<ShardRecord>& founding, const Directory& known);
   // Fails with FAILED_PRECONDITION if another process holds the lock. `files` must outlive the
   // result.
-  static absl::StatusOr<std::unique_ptr<DataDirectory>> Open(leveldb::Env* files,
-                                                             const std::string& path);
+  static absl::StatusOr<std::unique_ptr<DataDirectory>> Open(
+      leveldb::Env* files, const std::string& path,
+      const runtime::Release& release = runtime::ThisRelease());
 
   const std::string& path() const { return path_; }
+  // The release that has opened the directory. Only simulations name another than this build's.
+  const runtime::Release& release() const { return release_; }
+  // The identity, as read by Open().
   const Identity& identity() const { return identity_; }
   // The cached nodes and shards, as read by Open().
   const Directory& known() const { return known_; }
@@ -63,15 +79,18 @@ class DataDirectory {
   // The founding replicas, as read by Open().
   const FoundedGroups& founded() const { return founded_; }
 
+  absl::Status SaveLevels(Levels levels);
   absl::Status SaveFounded(const FoundedGroups& groups);
   absl::Status SaveDirectory(const std::string& bytes);
 
  private:
-  DataDirectory(leveldb::Env* files, std::string path) : files_(*files), path_(std::move(path)) {}
+  DataDirectory(leveldb::Env* files, std::string path, runtime::Release release)
+      : files_(*files), path_(std::move(path)), release_(std::move(release)) {}
   absl::Status ReadAll();
 
   leveldb::Env& files_;
   const std::string path_;
+  const runtime::Release release_;
   std::unique_ptr<storage::DirectoryLock> lock_;
   Identity identity_;
   Directory known_;

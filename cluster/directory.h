@@ -13,6 +13,7 @@
 
 #include "paxos/kernel/configuration.h"
 #include "paxos/kernel/entry.h"
+#include "runtime/release.h"
 #include "runtime/strong_id.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
@@ -28,6 +29,7 @@ struct NodeRecord {
   std::string zone = {};
   // The node's last start time, by its own clock. The record with the later time wins a merge.
   runtime::Timestamp started = runtime::Timestamp::Min();
+  runtime::Release release = {};
 
   friend bool operator==(const NodeRecord&, const NodeRecord&) = default;
 };

@@ -4,8 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
+#include "cluster/level_row.h"
 #include "cluster/records.h"
 #include "cluster/row_numbers.h"
+#include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/log.h"
 #include "runtime/sleep.h"
@@ -33,12 +35,18 @@ Task<absl::Status> PutRowTask(txn::Transaction* transaction, NodeRecord node) {
   co_return PutRow(transaction, node);
 }
 
-// Allocates the next free node number above `used`, and reserves it by writing its row.
-Task<absl::Status> TakeNumber(txn::Transaction* transaction, NodeId used, NodeId* number) {
-  CO_ASSIGN_OR_RETURN(const uint64_t last,
-                      co_await LastNumber(transaction, sql::SystemRows::kNodes, used.value()));
-  *number = NodeId(static_cast<uint32_t>(last + 1));
-  co_return PutRow(transaction, {.node = *number});
+// Gives `joiner` the cluster's level and the next free node number, and reserves the number by
+// writing its row. `known` has the level and the highest number that the caller knows.
+Task<absl::Status> Admit(txn::Transaction* transaction, runtime::Release release, Identity known,
+                         Identity* joiner) {
+  CO_ASSIGN_OR_RETURN(const LevelRow row, co_await LockLevelRow(transaction, txn::LockMode::kShared,
+                                                                known.levels.current));
+  joiner->levels = {runtime::LevelOf(row.level())};
+  CO_RETURN_IF_ERROR(release.CheckReads(joiner->levels.current, "the cluster"));
+  CO_ASSIGN_OR_RETURN(const uint64_t last, co_await LastNumber(transaction, sql::SystemRows::kNodes,
+                                                               known.node.value()));
+  joiner->node = NodeId(static_cast<uint32_t>(last + 1));
+  co_return PutRow(transaction, {.node = joiner->node, .release = release});
 }
 
 }  // namespace
@@ -52,7 +60,7 @@ Enrolment::Enrolment(runtime::World* world, ShardDirectory* directory, txn::Gate
 void Enrolment::Start() {
   answering_ = runtime::Serve<wire::JoinRequest, wire::JoinReply>(
       &world_.network(), kJoin, &runtime::Executor::Current(),
-      [this](NodeId, const wire::JoinRequest&) { return Join(); });
+      [this](NodeId, const wire::JoinRequest& request) { return Join(Decode(request.release())); });
   scope_.Spawn(WriteOwnRow());
 }
 
@@ -70,31 +78,40 @@ Task<void> Enrolment::WriteOwnRow() {
   }
 }
 
-Task<absl::StatusOr<wire::JoinReply>> Enrolment::Join() {
+Task<absl::StatusOr<wire::JoinReply>> Enrolment::Join(runtime::Release release) {
   const auto& nodes = directory_.known().nodes();
-  const NodeId used = nodes.empty() ? NodeId() : nodes.rbegin()->first;
-  NodeId number;
-  const txn::Gateway::Body body = [used, &number](txn::Transaction* transaction) {
-    return TakeNumber(transaction, used, &number);
+  const Identity known{.cluster = directory_.cluster(),
+                       .node = nodes.empty() ? NodeId() : nodes.rbegin()->first,
+                       .levels = {world_.level().get()}};
+  Identity joiner;
+  const txn::Gateway::Body body = [&](txn::Transaction* transaction) {
+    return Admit(transaction, release, known, &joiner);
   };
   CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
-  world_.log().Write(runtime::Severity::kInfo, "server.node_joins", {{"node", number.value()}});
+  world_.log().Write(runtime::Severity::kInfo, "server.node_joins",
+                     {{"node", joiner.node.value()}});
   wire::JoinReply reply;
   reply.set_cluster(directory_.cluster());
-  reply.set_node(number.value());
+  reply.set_node(joiner.node.value());
+  reply.set_level(runtime::NumberOf(joiner.levels.current));
   Encode(directory_.known(), reply.mutable_directory());
   co_return reply;
 }
 
 Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, NodeId node,
-                                       runtime::Duration timeout) {
+                                       runtime::Duration timeout, runtime::Release release) {
+  wire::JoinRequest request;
+  Encode(release, request.mutable_release());
   CO_ASSIGN_OR_RETURN(const wire::JoinReply reply,
-                      co_await runtime::Call(network, kJoin, node, wire::JoinRequest(), timeout));
-  Joined joined{.identity = {.cluster = reply.cluster(), .node = NodeId(reply.node())},
+                      co_await runtime::Call(network, kJoin, node, std::move(request), timeout));
+  Joined joined{.identity = {.cluster = reply.cluster(),
+                             .node = NodeId(reply.node()),
+                             .levels = {runtime::LevelOf(reply.level())}},
                 .known = {}};
   if (reply.node() == 0 || reply.cluster().empty()) {
     co_return absl::DataLossError("the reply to the join request has no node number");
   }
+  CO_RETURN_IF_ERROR(release.CheckReads(joined.identity.levels.current, "the cluster"));
   CO_ASSIGN_OR_RETURN(joined.known, Decode(reply.directory()));
   co_return joined;
 }

@@ -1,7 +1,8 @@
 // Enrolment: maintains the node rows in the first shard and assigns numbers to joining nodes.
 //
 // Each node writes its own row at startup. Numbers are allocated in a transaction, so they are
-// unique no matter which node handles the request.
+// unique no matter which node handles the request. The same transaction refuses a release that
+// cannot read the cluster's level (UP-LEVEL).
 //
 // Place:       one per node, on the loop of its gateway, which outlives it.
 #ifndef CLUSTER_ENROLMENT_H_
@@ -35,7 +36,7 @@ class Enrolment {
 
  private:
   runtime::Task<void> WriteOwnRow();
-  runtime::Task<absl::StatusOr<isochron::server::JoinReply>> Join();
+  runtime::Task<absl::StatusOr<isochron::server::JoinReply>> Join(runtime::Release release);
 
   runtime::World& world_;
   ShardDirectory& directory_;
@@ -51,7 +52,8 @@ struct Joined {
 // Asks `node` for a new node number. Any node can allocate one while the first shard has a
 // majority.
 runtime::Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, runtime::NodeId node,
-                                                runtime::Duration timeout);
+                                                runtime::Duration timeout,
+                                                runtime::Release release = runtime::ThisRelease());
 
 }  // namespace cluster
 

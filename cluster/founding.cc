@@ -40,7 +40,7 @@ absl::Status MakeFoundingNode(leveldb::Env* files, const std::string& path, Node
     known.Merge(shard);
     if (shard.configuration.FindNode(node) != nullptr) own.push_back(shard);
   }
-  return DataDirectory::Make(files, path, {.cluster = founding.cluster, .node = node}, own, known);
+  return DataDirectory::Make(files, path, {founding.cluster, node, {founding.level}}, own, known);
 }
 
 }  // namespace cluster

@@ -23,6 +23,7 @@ struct Founding {
   std::string cluster;  // The cluster's unique id.
   std::vector<runtime::NodeId> nodes;
   std::vector<ShardRecord> shards;
+  runtime::Level level = runtime::kNewestLevel;
 };
 
 // Plans a cluster of nodes 1 to `nodes`, with min(`replicas`, `nodes`) replicas per shard. CHECKs

@@ -7,6 +7,17 @@
 
 namespace cluster {
 
+void Encode(const runtime::Release& release, wire::Release* out) {
+  out->set_number(release.number);
+  out->set_oldest_level(runtime::NumberOf(release.oldest));
+  out->set_newest_level(runtime::NumberOf(release.newest));
+}
+
+runtime::Release Decode(const wire::Release& in) {
+  if (in.number().empty()) return {};
+  return {in.number(), runtime::LevelOf(in.oldest_level()), runtime::LevelOf(in.newest_level())};
+}
+
 void Encode(const NodeRecord& node, wire::Node* out) {
   out->set_node(node.node.value());
   out->set_address(node.address);
@@ -14,6 +25,7 @@ void Encode(const NodeRecord& node, wire::Node* out) {
   out->set_http_address(node.http_address);
   out->set_zone(node.zone);
   out->set_started(node.started.nanoseconds());
+  Encode(node.release, out->mutable_release());
 }
 
 NodeRecord Decode(const wire::Node& in) {
@@ -22,7 +34,8 @@ NodeRecord Decode(const wire::Node& in) {
           .sql_address = in.sql_address(),
           .http_address = in.http_address(),
           .zone = in.zone(),
-          .started = runtime::Timestamp(in.started())};
+          .started = runtime::Timestamp(in.started()),
+          .release = Decode(in.release())};
 }
 
 void Encode(const ShardRecord& shard, wire::Shard* out) {

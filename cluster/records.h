@@ -13,6 +13,8 @@ namespace cluster {
 
 namespace wire = ::isochron::server;
 
+void Encode(const runtime::Release& release, wire::Release* out);
+runtime::Release Decode(const wire::Release& in);
 void Encode(const NodeRecord& node, wire::Node* out);
 NodeRecord Decode(const wire::Node& in);
 void Encode(const ShardRecord& shard, wire::Shard* out);

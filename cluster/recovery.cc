@@ -323,8 +323,12 @@ Task<absl::Status> Recovery::FinishTarget() {
                         storage::ReadWholeFile(files, absl::StrCat(options_.from[0], "/", name)));
     if (bytes) CO_RETURN_IF_ERROR(storage::WriteWholeFile(files, options_.to, name, *bytes));
   }
-  co_return DataDirectory::Make(files, options_.to, {founding.cluster, founding.nodes.front()}, {},
-                                known);
+  // A survivor may hold data of a level that it had only promised.
+  runtime::Level level = runtime::Level::k1;
+  for (const auto& one : survivors_)
+    level = std::max(level, one->data().identity().levels.promised);
+  co_return DataDirectory::Make(files, options_.to,
+                                {founding.cluster, founding.nodes.front(), {level}}, {}, known);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "cluster/calls.h"
+#include "cluster/finalize.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
@@ -38,9 +39,11 @@ constexpr Duration kNodeCallTimeout = 1s;
 }  // namespace
 
 ClusterViews::ClusterViews(runtime::World* world, cluster::ShardDirectory* directory,
-                           shardmaster::ShardMaster* master, NodeViews* own, Faults* faults)
+                           txn::Gateway* gateway, shardmaster::ShardMaster* master, NodeViews* own,
+                           Faults* faults)
     : world_(*world),
       directory_(*directory),
+      gateway_(*gateway),
       own_(*own),
       shard_views_(world, directory, master),
       shard_functions_(master),
@@ -132,8 +135,8 @@ Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest
 std::vector<std::string> ClusterFunctionUsages() {
   std::vector<std::string> usages = shardmaster::ShardFunctions::Usages();
   usages.insert(usages.end(),
-                {"isochron.set_epsilon(node, '7ms')", "isochron.set_offset(node, '60ms')",
-                 "isochron.cut_off(node, '20s')"});
+                {"isochron.finalize()", "isochron.set_epsilon(node, '7ms')",
+                 "isochron.set_offset(node, '60ms')", "isochron.cut_off(node, '20s')"});
   return usages;
 }
 
@@ -153,6 +156,11 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::CallFunction(std::string fu
   const std::string name(absl::StripPrefix(function, "isochron."));
   if (Faults::Has(name) && texts.size() == 2) {
     CO_ASSIGN_OR_RETURN(std::string result, co_await faults_.Call(name, texts[0], texts[1]));
+    co_return Rows{{Datum(std::move(result))}};
+  }
+  if (name == "finalize" && texts.empty()) {
+    CO_ASSIGN_OR_RETURN(std::string result,
+                        co_await cluster::Finalize(&world_, &directory_, &gateway_));
     co_return Rows{{Datum(std::move(result))}};
   }
   const std::optional<absl::StatusOr<std::vector<std::string>>> lines =

@@ -30,7 +30,7 @@ namespace server {
 
 class ClusterViews final : public sql::SystemViews {
  public:
-  ClusterViews(runtime::World* world, cluster::ShardDirectory* directory,
+  ClusterViews(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
                shardmaster::ShardMaster* master, NodeViews* own, Faults* faults);
   // Stops serving, and cancels requests in progress.
   void Close() { answering_.clear(); }
@@ -40,7 +40,7 @@ class ClusterViews final : public sql::SystemViews {
   // Reads a view without a session. `catalog` only gives keys their names, so it may be outdated.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> ReadView(const sql::Table* view,
                                                                 const sql::Catalog* catalog);
-  // Runs a function of experiments/faults.h or shardmaster/functions.h.
+  // Runs isochron.finalize(), or a function of experiments/faults.h or shardmaster/functions.h.
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Call(
       std::string function, sql::Row arguments, const sql::SessionFacts* session) override;
   runtime::Task<absl::StatusOr<std::vector<sql::Row>>> CallFunction(std::string function,
@@ -58,6 +58,7 @@ class ClusterViews final : public sql::SystemViews {
 
   runtime::World& world_;
   cluster::ShardDirectory& directory_;
+  txn::Gateway& gateway_;
   NodeViews& own_;
   ShardViews shard_views_;
   shardmaster::ShardFunctions shard_functions_;

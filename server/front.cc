@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "runtime/cluster_level.h"
 #include "runtime/world.h"
 #include "server/http/node_pages.h"
 
@@ -24,7 +25,8 @@ Front::Front(FrontBase base, FrontOptions options)
       options_(std::move(options)),
       own_views_(base_.world, base_.truetime, base_.shards),
       faults_(base_.network_switch, base_.truetime, base_.directory, options_.database.experiments),
-      cluster_views_(base_.world, base_.directory, base_.master, &own_views_, &faults_),
+      cluster_views_(base_.world, base_.directory, base_.gateway, base_.master, &own_views_,
+                     &faults_),
       database_(base_.world, base_.truetime, base_.gateway, &cluster_views_,
                 RecordingIn(&own_views_, options_.database)),
       loops_({.world = base_.world,
@@ -76,6 +78,9 @@ Task<std::string> Front::StatusPage() {
   nlohmann::ordered_json status = {
       {"cluster", base_.directory->cluster()},
       {"node", self.node.value()},
+      {"version", self.release.number},
+      {"level", runtime::NumberOf(base_.world->level().get())},
+      {"newest_level", runtime::NumberOf(self.release.newest)},
       {"zone", self.zone},
       {"address", self.address},
       {"sql_address", self.sql_address},
@@ -91,7 +96,8 @@ Task<std::string> Front::StatusPage() {
     nodes.push_back({{"node", node.value()},
                      {"address", record.address},
                      {"sql_address", record.sql_address},
-                     {"zone", record.zone}});
+                     {"zone", record.zone},
+                     {"version", record.address.empty() ? "" : record.release.number}});
   }
   nlohmann::ordered_json& shards = status["shards"] = nlohmann::ordered_json::array();
   for (const auto& [group, record] : base_.directory->known().shards()) {

@@ -46,6 +46,7 @@ constexpr Duration kServingPause = 20ms;
 cluster::NodeRecord OwnRecord(runtime::World* world, const cluster::DataDirectory& data,
                               cluster::NodeRecord self) {
   self.node = data.identity().node;
+  self.release = data.release();
   self.started = std::max(self.started, world->clocks().Realtime());
   const auto last = data.known().nodes().find(self.node);
   if (last != data.known().nodes().end()) {
@@ -89,6 +90,7 @@ Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
       shards_(&world_, &truetime_, &directory_,
               ShardOptionsWith([this](GroupId group) { PublishShard(group); }, options_.shards)),
       gateway_(&world_, &truetime_, &directory_, &shards_, options_.gateway),
+      level_keeper_(&world_, data_.get(), &directory_, &gateway_),
       founder_(&world_, data_.get()),
       shard_agent_(&world_),
       master_(&world_, &directory_, &gateway_, options_.master),
@@ -138,6 +140,7 @@ Task<absl::Status> Node::Open() {
   }
   scope_.Spawn(TellDirectory());
   enrolment_.Start();
+  level_keeper_.Start();
   shard_agent_.Start(host_.get(), &shards_, &truetime_);
   master_.Start(host_.get(), [this] { return front_.database().NewestCatalog(); });
   new_shards_.Start(host_.get());
@@ -208,6 +211,7 @@ Task<void> Node::Close(Leaving leaving) {
   row_counts_.Close();
   co_await shard_agent_.Close();
   co_await enrolment_.Close();
+  co_await level_keeper_.Close();
   co_await gateway_.Close();
   shards_.SetHost(nullptr);
   if (host_ != nullptr) co_await host_->Close();

@@ -21,6 +21,7 @@
 #include "cluster/data_directory.h"
 #include "cluster/enrolment.h"
 #include "cluster/founder.h"
+#include "cluster/level_keeper.h"
 #include "cluster/shard_directory.h"
 #include "paxos/host.h"
 #include "runtime/relay/relay_network.h"
@@ -115,6 +116,7 @@ class Node {
   cluster::ShardDirectory directory_;
   txn::ShardServer shards_;
   txn::Gateway gateway_;
+  cluster::LevelKeeper level_keeper_;
   cluster::Founder founder_;
   shardmaster::ShardAgent shard_agent_;
   shardmaster::ShardMaster master_;

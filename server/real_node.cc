@@ -228,11 +228,11 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   std::unique_ptr<RealNode> node(new RealNode(std::move(options), std::move(world), std::move(self),
                                               std::move(admission), budget));
   RETURN_IF_ERROR(node->Listen());
-  node->Warn();
+  node->Warn(identity.levels.current);
   return node;
 }
 
-void RealNode::Warn() {
+void RealNode::Warn(runtime::Level level) {
   const auto warn = [this](absl::string_view event, std::string text) {
     world_->log().Write(runtime::Severity::kWarning, event, {{"warning", text}});
     warnings_.push_back(std::move(text));
@@ -244,6 +244,12 @@ void RealNode::Warn() {
                      " can join this cluster, and read and change all its data. Run all nodes with "
                      "--join-secret or certificates, and without --allow-plain-nodes "
                      "(docs/operations.md)."));
+  }
+  if (level < runtime::kNewestLevel) {
+    warn("server.old_level",
+         absl::StrCat("the cluster is at ", runtime::DescribeLevel(level), ". Once all nodes run ",
+                      runtime::ReleaseNumber(),
+                      ", end the upgrade with isochron finalize (docs/upgrading.md)."));
   }
   if (std::cmp_less(budget_.sessions, options_.max_connections)) {
     warn("server.few_descriptors",

@@ -124,7 +124,7 @@ class RealNode {
  private:
   RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
            cluster::NodeRecord self, Admission admission, ConnectionBudget budget);
-  void Warn();
+  void Warn(runtime::Level level);
   absl::Status Listen();
   static runtime::Task<absl::Status> OpenNode(RealNode* node, cluster::Directory news);
   static runtime::Task<void> CloseNode(RealNode* node, Node::Leaving leaving);

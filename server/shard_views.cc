@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cluster/calls.h"
+#include "cluster/level_report.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "server/sql_values.h"
@@ -30,7 +32,6 @@ namespace {
 
 constexpr runtime::Duration kCallTimeout = std::chrono::seconds(1);
 constexpr storage::GroupId kMasterShard(1);
-constexpr char kVersion[] = "0.1.0";
 
 template <typename Number>
 Datum ToNumber(Number number) {
@@ -76,12 +77,14 @@ Row ToRow(const sql::Catalog& catalog, const wire::Operation& operation) {
 }  // namespace
 
 bool ShardViews::Has(const std::string& view) {
-  return view == "nodes" || view == "shards" || view == "placements" || view == "operations";
+  return view == "nodes" || view == "cluster_level" || view == "shards" || view == "placements" ||
+         view == "operations";
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Read(std::string view,
                                                         const sql::Catalog* catalog) {
   if (view == "nodes") co_return co_await Nodes();
+  if (view == "cluster_level") co_return Rows{ClusterLevel()};
   if (view == "shards") co_return co_await Shards(catalog);
   if (view == "placements") co_return co_await Placements(catalog);
   CHECK(view == "operations") << view;
@@ -129,11 +132,20 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
     }
     rows.push_back({ToNumber(node.node.value()), Datum(node.address), Datum(node.sql_address),
                     Datum(node.zone), Datum(seen.standing == Picture::Standing::kAlive),
-                    ToTimestamptz(node.started), Datum(kVersion), Datum(suspicions[node.node]),
-                    std::move(drained), Datum(replicas[node.node]), Datum(leads[node.node]),
-                    Datum(requests[node.node])});
+                    ToTimestamptz(node.started),
+                    node.address.empty() ? Datum() : Datum(node.release.number),
+                    Datum(suspicions[node.node]), std::move(drained), Datum(replicas[node.node]),
+                    Datum(leads[node.node]), Datum(requests[node.node])});
   }
   co_return rows;
+}
+
+Row ShardViews::ClusterLevel() const {
+  const cluster::LevelReport report = cluster::ReportLevel(world_.level().get(), directory_);
+  sql::Array behind;
+  for (const NodeId node : report.nodes_behind) behind.elements.push_back(ToNumber(node.value()));
+  return {ToNumber(report.level), TextOrNull(runtime::ReleaseOf(report.level)),
+          ToNumber(report.newest), Datum(std::move(behind)), TextOrNull(report.advice)};
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* catalog) {

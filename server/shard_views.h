@@ -1,5 +1,5 @@
-// ShardViews: the views nodes, shards, placements and operations of schema isochron. They show
-// where shards are placed and what the shard master is doing.
+// ShardViews: the views nodes, cluster_level, shards, placements and operations of schema isochron.
+// They show the members, where shards are placed and what the shard master is doing.
 //
 // Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef SERVER_SHARD_VIEWS_H_
@@ -32,6 +32,7 @@ class ShardViews {
   using Rows = std::vector<sql::Row>;
 
   runtime::Task<absl::StatusOr<Rows>> Nodes();
+  sql::Row ClusterLevel() const;
   runtime::Task<absl::StatusOr<Rows>> Shards(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Placements(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Operations(const sql::Catalog* catalog);

@@ -40,8 +40,8 @@ with an order also has `=`, `<>`, `<`, `<=`, `>` and `>=`. CASE, COALESCE, NULLI
 constexpr char kClusterFunctionsIntroduction[] = R"(
 ## Schema isochron
 
-These functions are Isochron's own, and return text. [Sharding](../sharding.md#by-hand) and
-[Experiments](../experiments.md#faults) explain them.
+These functions are Isochron's own, and return text. [Sharding](../sharding.md#by-hand),
+[Upgrading](../upgrading.md#finalize) and [Experiments](../experiments.md#faults) explain them.
 
 )";
 

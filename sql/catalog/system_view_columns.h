@@ -441,6 +441,8 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
     {15012, "isochron", "operations",
      "operation int8, kind text, shard int8, node int8, state text, began timestamptz, ended "
      "timestamptz, what text, reason text"},
+    {15032, "isochron", "cluster_level",
+     "level int8, release text, newest_level int8, nodes_behind int8[], advice text"},
     {15010, "isochron", "timeline",
      "step text, shard int8, began_ms float8, lasted_ms float8, beside bool, detail text"},
 };

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
+#include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/expression/registry.h"
@@ -24,7 +25,8 @@ namespace {
 // Drivers parse the version number after the word "PostgreSQL".
 std::string Version(const Evaluation& in) {
   return absl::StrCat("PostgreSQL ", in.session->Setting("server_version").value_or("15.0"),
-                      " (Isochron) on x86_64-pc-linux-gnu, 64-bit");
+                      " (Isochron) on x86_64-pc-linux-gnu, Isochron ", runtime::ReleaseNumber(),
+                      ", 64-bit");
 }
 
 std::string User(const Evaluation& in) { return in.session->user(); }

@@ -166,6 +166,7 @@ class LostDisks(unittest.TestCase):
         sound = {file: file.read_bytes() for file in (identity, founded, cache)}
         for file, damaged in [
             (identity, sound[identity].replace(b"node: 1", b"node: 3")),
+            (identity, sound[identity].replace(b"level: 2", b"level: 1")),
             (founded, sound[founded][:-1] + b"\0"),
             (founded, b""),
         ]:
@@ -174,10 +175,13 @@ class LostDisks(unittest.TestCase):
             file.write_bytes(sound[file])
 
         # Files in the format without checksums are accepted, and rewritten with checksums.
-        identity.write_bytes(sound[identity].split(b"checksum")[0])
+        unchecked = sound[identity].replace(b"format: 2", b"format: 1").split(b"checksum")[0]
+        identity.write_bytes(unchecked)
         for file in (founded, cache):
             file.write_bytes(sound[file][5:])
         node.start()
+        self.assertRegex(identity.read_bytes().removeprefix(unchecked), rb"^checksum: \d+\n$")
+        node.sql("SELECT isochron.finalize()")
         node.stop()
         self.assertEqual(sound[identity], identity.read_bytes())
         self.assertEqual(sound[founded], founded.read_bytes())

@@ -86,7 +86,7 @@ class OneNode(unittest.TestCase):
         path = os.path.join(self.node.data, "identity")
         with open(path) as file:
             identity = file.read()
-        self.change("identity", identity.replace("format: 1", "format: 9"))
+        self.change("identity", identity.replace("format: 2", "format: 9"))
         self.assertIn("was written by a later version of isochron", refusal(self.node.command()))
         self.change("identity", identity)
         self.node.start()

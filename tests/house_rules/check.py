@@ -26,6 +26,7 @@ from source import Source, Violation
 RULES = [
     floors.check_txn_rooms,
     floors.check_kernel_includes,
+    floors.check_level_readers,
     world.check_world,
     order.check_pointer_keys,
     order.check_printed_pointers,

@@ -127,6 +127,20 @@ def check_kernel_includes(source: Source) -> Iterator[Violation]:
             )
 
 
+def check_level_readers(source: Source) -> Iterator[Violation]:
+    """Code that applies log entries cannot ask for the cluster's present level (UP-LEVEL)."""
+    if not source.path.startswith(("txn/shard/", "txn/kernel/", "paxos/kernel/")):
+        return
+    for include in source.includes:
+        if include.path == "runtime/cluster_level.h":
+            yield Violation(
+                source.path,
+                include.line,
+                "level",
+                "replicas learn of a level at different times; put it into the log entry.",
+            )
+
+
 def check_libraries(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
     own = floor_of(source.path, floors)
     if own is None:

@@ -109,6 +109,11 @@ class FloorsTest(RuleTest):
         self.accepts(rule, '#include "shardmaster/kernel/order.h"\n', path=kernel)
         self.accepts(rule, '#include "shardmaster/master.h"\n', path="shardmaster/agent.cc")
 
+    def test_applying_an_entry_does_not_ask_for_the_level(self):
+        rule, text = floors.check_level_readers, '#include "runtime/cluster_level.h"\n'
+        self.refuses(rule, text, "level", path="txn/shard/shard_machine.cc")
+        self.accepts(rule, text, path="txn/leader/shard.cc")
+
     def test_strangers_do_not_know_each_other(self):
         self.assertEqual(["floors"], self.check("runtime/simulated/world.h", "runtime/real/loop.h"))
         self.assertEqual(["floors"], self.check("workload/bank.h", "server/node.h"))

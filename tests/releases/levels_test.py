@@ -1,0 +1,157 @@
+"""The release's number, the cluster's level, and isochron finalize.
+
+Usage: levels_test.py ISOCHRON VERSION [TEST...]
+"""
+
+import json
+import subprocess
+import sys
+import tarfile
+import tempfile
+import unittest
+import urllib.request
+from pathlib import Path
+
+from node_process import LIMIT, Node, until
+
+ISOCHRON, VERSION = sys.argv.pop(1), sys.argv.pop(1)
+LEVEL = "SELECT level, release, newest_level, nodes_behind FROM isochron.cluster_level"
+
+
+def run(*arguments):
+    done = subprocess.run(arguments, capture_output=True, text=True, timeout=LIMIT, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def finalize(node):
+    return run(ISOCHRON, "finalize", node.sql_address)
+
+
+def page(node, path):
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with direct.open(f"http://{node.host}:{node.ports[2]}{path}", timeout=LIMIT) as reply:
+        return reply.read().decode()
+
+
+def identity(node):
+    return Path(node.data, "identity").read_text()
+
+
+def write_levels(node, level, promised):
+    """Rewrites the file `identity` as docs/formats.md describes it."""
+    fields = dict(line.split(": ") for line in identity(node).splitlines())
+    crc = 0xFFFFFFFF
+    for byte in f"2 {fields['cluster'][1:-1]} {fields['node']} {level} {promised}".encode():
+        crc ^= byte
+        for _ in range(8):
+            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
+    fields.update(format=2, checksum=crc ^ 0xFFFFFFFF, level=level, promised_level=promised)
+    Path(node.data, "identity").write_text("".join(f"{k}: {v}\n" for k, v in fields.items()))
+
+
+class Levels(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+
+    def node(self, number, folder=""):
+        node = Node(ISOCHRON, f"{self.folder}/{folder}", number)
+        self.addCleanup(node.end)
+        return node
+
+    def old_nodes(self, size):
+        name = f"{size}-stopped"
+        with tarfile.open(Path(__file__).with_name("0.1.0.tar.xz")) as archive:
+            archive.extractall(self.folder, [one for one in archive if one.name.startswith(name)])
+        return [self.node(number, name) for number in range(1, size + 1)]
+
+    def check_level(self, node, level):
+        self.assertEqual([f"{level}|0.{level}.0|2|{{}}"], node.sql(LEVEL))
+        self.assertEqual(level, json.loads(page(node, "/status"))["level"])
+        self.assertIn(f"\nisochron_cluster_level {level}\n", page(node, "/metrics"))
+
+    def test_a_new_cluster_names_its_release_and_is_at_the_newest_level(self):
+        node = self.node(1)
+        node.start()
+        self.assertEqual((0, f"isochron {VERSION}\n"), run(ISOCHRON, "--version"))
+        self.assertRegex(node.sql("SELECT version()")[0],
+                         rf"^PostgreSQL 15\.\d+ \(Isochron\) on .* {VERSION}")
+        self.assertEqual([VERSION], node.sql("SELECT version FROM isochron.nodes"))
+        self.assertEqual(VERSION, json.loads(page(node, "/status"))["version"])
+        self.assertIn(f'isochron_build_info{{version="{VERSION}"}} 1', page(node, "/metrics"))
+        self.check_level(node, 2)
+        self.assertEqual((0, "the cluster is already at level 2 (release 0.2.0)\n"), finalize(node))
+        self.assertNotIn("finalize", Path(node.log).read_text())
+
+    def test_a_directory_of_a_later_level_is_refused(self):
+        node = self.node(1)
+        node.start()
+        node.stop()
+        for level, promised in ((3, 3), (2, 3)):
+            write_levels(node, level, promised)
+            for command in (node.command(), [ISOCHRON, "repair", "--data", node.data]):
+                status, output = run(*command)
+                self.assertEqual(2, status)
+                self.assertIn(f"is at level 3, which release {VERSION} cannot read", output)
+        write_levels(node, 2, 2)
+        node.start()
+
+    def test_an_old_cluster_keeps_its_level_until_all_members_confirm(self):
+        nodes = self.old_nodes(3)
+        before = [identity(node) for node in nodes]
+        nodes[0].launch()
+        nodes[1].launch("--join", nodes[0].address)
+        until("two nodes serve", lambda: "0.1.0|2|{3}" in "".join(self.ask(nodes[0], LEVEL)))
+        until("the first shard serves", lambda: self.ask(nodes[0], "TABLE parent"))
+        status, output = finalize(nodes[0])
+        self.assertEqual(1, status)
+        self.assertEqual(["node 3 at"], [f"node {n} at" for n in "123" if f"node {n} at" in output])
+
+        nodes[2].start("--join", nodes[0].address)
+        joiner = self.node(4)
+        joiner.start("--join", nodes[0].address)
+        for node in nodes:
+            until("the reminder", lambda: "server.not_finalized" in Path(node.log).read_text())
+            self.check_level(node, 1)
+        self.assertEqual(before, [identity(node) for node in nodes])
+        self.assertIn("format: 1\n", identity(joiner))
+
+        self.assertEqual((0, "the cluster is now at level 2 (release 0.2.0)\n"), finalize(nodes[1]))
+        self.assertEqual(["the cluster is already at level 2 (release 0.2.0)"],
+                         nodes[2].sql("SELECT isochron.finalize()"))
+        late = self.node(5)
+        late.start("--join", nodes[0].address)
+        for node in (*nodes, joiner, late):
+            self.check_level(node, 2)
+            self.assertIn("format: 2\n", identity(node))
+
+    def test_a_promise_without_a_finalize_is_withdrawn(self):
+        [node] = self.old_nodes(1)
+        before = identity(node)
+        write_levels(node, 1, 2)
+        node.start()
+        until("the way back is open", lambda: identity(node) == before)
+        self.check_level(node, 1)
+
+    def test_a_recovered_cluster_keeps_its_level(self):
+        [node] = self.old_nodes(1)
+        for level in (1, 2):
+            target = self.node(1 + level)
+            status, output = run(ISOCHRON, "recover", "--from", node.data, "--to", target.data,
+                                 "--accept-data-loss")
+            self.assertEqual(0, status, output)
+            target.start()
+            self.check_level(target, level)
+            self.assertEqual(0, finalize(target)[0])
+            target.stop()
+            node = target
+
+    @staticmethod
+    def ask(node, text):
+        try:
+            return node.sql(text)
+        except RuntimeError:
+            return []
+
+
+if __name__ == "__main__":
+    unittest.main()

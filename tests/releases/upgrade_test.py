@@ -1,0 +1,172 @@
+"""Follows docs/upgrading.md under the bank: three nodes go up, back and up, and are finalized.
+
+Usage: upgrade_test.py ISOCHRON FOLDER [TEST...]
+
+The previous release is built in FOLDER, unless it is there already or ISOCHRON_PREVIOUS_RELEASE
+names its executable. The test is skipped if it would have to build, and git lacks the commit.
+"""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+from pathlib import Path
+
+from node_process import LIMIT, Node, start_cluster, until
+
+PREVIOUS, COMMIT = "0.1.0", "487edb9"
+NEW, FOLDER = sys.argv.pop(1), Path(sys.argv.pop(1))
+REPOSITORY = Path(__file__).parents[2]
+SKIPPED = 77
+
+
+def previous_release():
+    if named := os.environ.get("ISOCHRON_PREVIOUS_RELEASE"):
+        return named
+    executable, source = FOLDER / f"isochron-{PREVIOUS}", FOLDER / COMMIT
+    if not executable.exists():
+        tree = subprocess.run(["git", "-C", REPOSITORY, "archive", COMMIT], capture_output=True)
+        if tree.returncode != 0:
+            print(f"skipped: no source of release {PREVIOUS}: {tree.stderr.decode()}")
+            sys.exit(SKIPPED)
+        source.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["tar", "-x"], input=tree.stdout, cwd=source, check=True)
+        for command in (["--preset", "release", "-DBUILD_TESTING=OFF"],
+                        ["--build", "build/release", "--target", "isochron",
+                         "--parallel", str(len(os.sched_getaffinity(0)))]):
+            subprocess.run(["cmake", *command], cwd=source, check=True)
+        (source / "build/release/cli/isochron").rename(executable)
+        shutil.rmtree(source)
+    return str(executable)
+
+
+def run(*arguments):
+    done = subprocess.run(arguments, capture_output=True, text=True, timeout=LIMIT, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def ready(node):
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with direct.open(f"http://{node.host}:{node.ports[2]}/readyz", timeout=LIMIT):
+            return True
+    except OSError:
+        return False
+
+
+def files_of(node):
+    return {path: path.read_bytes() for path in Path(node.data).rglob("*") if path.is_file()}
+
+
+class Upgrade(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.nodes = [self.node(OLD, number) for number in (1, 2, 3)]
+        start_cluster(self.nodes)
+        self.bank = self.enterContext(subprocess.Popen(
+            [OLD, "bank", "--at", ",".join(node.sql_address for node in self.nodes),
+             "--clients", "2", "--duration", "3600s"], stdout=subprocess.PIPE, text=True))
+        self.addCleanup(self.bank.kill)
+        self.wait_for_transfers(self.nodes[0])
+
+    def node(self, isochron, number):
+        node = Node(isochron, self.folder, number)
+        self.addCleanup(node.end)
+        return node
+
+    def wait_for_transfers(self, node):
+        def count():
+            self.assertIsNone(self.bank.poll(), "the bank has ended")
+            try:
+                return int(node.sql("SELECT count(*) FROM bank_transfers")[0])
+            except RuntimeError:
+                return 0
+        until("a transfer", count)
+        before = count()
+        until("more transfers", lambda: count() > before + 20)
+
+    def replace(self, node, isochron):
+        self.assertEqual(0, node.stop())
+        node.isochron = isochron
+        node.start()
+        until("the node is ready", lambda: ready(node))
+        until("all nodes are live", lambda: node.sql(
+            "SELECT node FROM isochron.nodes WHERE NOT live") == [])
+        self.wait_for_transfers(node)
+
+    def check_refusal(self, at, *in_the_way):
+        status, output = run(NEW, "finalize", at.sql_address)
+        self.assertEqual(1, status, output)
+        for node in self.nodes:
+            named = f"node {node.number} at {node.address} runs release {PREVIOUS}" in output
+            self.assertEqual(node in in_the_way, named, output)
+
+    def check_versions(self, at):
+        expected = [run(node.isochron, "--version")[1].split()[1] for node in self.nodes]
+        until(f"the versions {expected}",
+              lambda: at.sql("SELECT version FROM isochron.nodes ORDER BY node") == expected)
+
+    def check_old_release_is_locked_out(self):
+        first, _, last = self.nodes
+        last.stop()
+        before = files_of(last)
+        last.isochron = OLD
+        for command in (last.command(), [OLD, "repair", "--data", last.data]):
+            status, output = run(*command)
+            self.assertEqual(2, status)
+            self.assertIn("was written by a later version of isochron", output)
+        self.assertTrue(before == files_of(last), "the refused release changed the directory")
+        last.isochron = NEW
+        last.start()
+        status, output = run(*self.node(OLD, 5).command("--join", first.address))
+        self.assertEqual(2, status)
+        self.assertIn(f"which release {PREVIOUS} cannot read: install a later release", output)
+
+    def test_up_back_up_finalize(self):
+        first, second, third = self.nodes
+        self.assertIn(f"runs release {PREVIOUS}", run(NEW, "finalize", first.sql_address)[1])
+        self.replace(first, NEW)
+        self.check_versions(first)
+        self.check_refusal(first, second, third)
+        first.sql("CREATE TABLE mixed (id int PRIMARY KEY) WITH (split_at = '(5)')")
+        for node in (second, third):
+            self.replace(node, NEW)
+        self.check_versions(first)
+        third.sql("INSERT INTO mixed VALUES (1), (9); CREATE INDEX ON mixed ((-id))")
+
+        self.replace(third, OLD)
+        self.check_versions(first)
+        self.check_refusal(first, third)
+        for node in (second, first):
+            self.replace(node, OLD)
+        self.assertEqual(["9"], first.sql("SELECT id FROM mixed WHERE -id = -9"))
+
+        for node in self.nodes:
+            self.replace(node, NEW)
+        # The previous release can still join. While it is down, it blocks the finalize.
+        joiner = self.node(OLD, 4)
+        joiner.start("--join", first.address)
+        joiner.stop()
+        status, output = run(NEW, "finalize", first.sql_address)
+        self.assertEqual((1, True), (status, f"node 4 at {joiner.address}" in output), output)
+        first.sql("SELECT isochron.remove_node(4)")
+
+        status, output = run(NEW, "finalize", second.sql_address)
+        self.assertEqual((0, True), (status, "is now at level" in output), output)
+        for node in self.nodes:
+            self.assertEqual(["t"], node.sql(
+                "SELECT level = newest_level FROM isochron.cluster_level"))
+        self.check_old_release_is_locked_out()
+        self.wait_for_transfers(third)
+        self.bank.send_signal(signal.SIGINT)
+        report = self.bank.communicate(timeout=LIMIT)[0]
+        self.assertEqual(0, self.bank.returncode, report)
+
+
+if __name__ == "__main__":
+    OLD = previous_release()
+    unittest.main()

@@ -1,0 +1,35 @@
+// Tests the levels that releases read, and the check before a new format is used.
+#include "runtime/release.h"
+
+#include <gtest/gtest.h>
+
+#include "runtime/cluster_level.h"
+
+namespace runtime {
+namespace {
+
+TEST(ReleaseTest, AFeatureNamesTheLevelThatItNeeds) {
+  ClusterLevel level;
+  EXPECT_TRUE(level.Allows(kNewestLevel));
+  level.Set(Level::k1);
+  EXPECT_TRUE(level.Require(Level::k1, "INSERT").ok());
+  EXPECT_EQ(level.Require(Level::k2, "CREATE TRIGGER"),
+            absl::FailedPreconditionError(
+                "CREATE TRIGGER needs level 2 (release 0.2.0): run isochron finalize"));
+  level.Set(Level::k2);
+  EXPECT_TRUE(level.Require(Level::k2, "CREATE TRIGGER").ok());
+}
+
+TEST(ReleaseTest, AReleaseRefusesLevelsOutsideItsRange) {
+  const Release release{"0.3.0", Level::k2, LevelOf(3)};
+  EXPECT_TRUE(release.CheckReads(Level::k2, "it").ok());
+  EXPECT_TRUE(release.CheckReads(LevelOf(3), "it").ok());
+  EXPECT_EQ(release.CheckReads(LevelOf(99), "it").message(),
+            "it is at level 99, which release 0.3.0 cannot read: install a later release");
+  EXPECT_EQ(release.CheckReads(LevelOf(0), "it").message(),
+            "it is at level 1 (release 0.1.0), which release 0.3.0 cannot read: first run isochron "
+            "finalize with an earlier release");
+}
+
+}  // namespace
+}  // namespace runtime
