@@ -59,6 +59,7 @@ add_floor(
     steered/transaction_moments.cc
     leap_scenario.cc
     schema_leftovers.cc
+    upgrade_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb)

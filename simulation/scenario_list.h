@@ -38,6 +38,7 @@ void RunSqlAppendScenario(simulated::Universe* universe);
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
+Scenario SqlUpgradeScenario();
 
 // The scenarios of steered/, with their required probes.
 Scenario ReshapeScenario();

@@ -46,6 +46,7 @@ class ServerCluster {
   int nodes() const { return static_cast<int>(founding_.plan.nodes.size()); }
   // The drawn settings, which a scenario may change before Open().
   server::NodeOptions& node_options() { return node_options_; }
+  ServerFounding& founding() { return founding_; }
   // Waits until every node is serving.
   void Open();
   // Starts client work on the universe's loop. If it fails, UNAVAILABLE counts as a liveness

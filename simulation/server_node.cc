@@ -99,11 +99,7 @@ Task<absl::Status> ServerNode::Open() {
     if (report.cut) world_.experiments().Probe("simulation.recovered_to_earlier_time");
     if (report.in_doubt > 0) world_.experiments().Probe("simulation.recovered_in_doubt");
   }
-  CO_ASSIGN_OR_RETURN(
-      std::unique_ptr<cluster::DataDirectory> data,
-      co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files(), path] {
-        return cluster::DataDirectory::Open(files, path);
-      }));
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<cluster::DataDirectory> data, co_await OpenData(path));
   const auto old = founding_.replaces.find(world_.node());
   const runtime::NodeId machine = old == founding_.replaces.end() ? world_.node() : old->second;
   server::NodeOptions options = options_;
@@ -112,6 +108,24 @@ Task<absl::Status> ServerNode::Open() {
   node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),
                                          std::move(data), std::move(options));
   co_return co_await node_->Open();
+}
+
+Task<absl::StatusOr<std::unique_ptr<cluster::DataDirectory>>> ServerNode::OpenData(
+    const char* path) {
+  const runtime::Release own = runtime::ThisRelease();
+  ServerFounding::Releases& releases =
+      founding_.releases.try_emplace(world_.node(), ServerFounding::Releases{own, own})
+          .first->second;
+  const runtime::Release tried = releases.installed;
+  absl::StatusOr<std::unique_ptr<cluster::DataDirectory>> data =
+      co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files(), path, tried] {
+        return cluster::DataDirectory::Open(files, path, tried);
+      });
+  if (data.ok()) releases.opened = tried;
+  if (!absl::IsFailedPrecondition(data.status()) || tried == releases.opened) co_return data;
+  world_.experiments().Probe("simulation.release_refused");
+  releases.installed = releases.opened;
+  co_return absl::UnavailableError(data.status().message());
 }
 
 Task<void> ServerNode::Watch() {

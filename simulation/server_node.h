@@ -28,6 +28,12 @@ struct ServerFounding {
   std::map<runtime::NodeId, runtime::NodeId> replaces;
   // The majority is lost: the survivor recovers its data into a new cluster, and runs that.
   bool recovered = false;
+  // For nodes that run another release than this build's.
+  struct Releases {
+    runtime::Release installed;  // The next start tries this one.
+    runtime::Release opened;     // It is installed again if the directory refuses the other.
+  };
+  std::map<runtime::NodeId, Releases> releases;
 };
 
 class ServerNode final : public HostProgram {
@@ -55,6 +61,7 @@ class ServerNode final : public HostProgram {
  private:
   runtime::Task<void> Main();
   runtime::Task<absl::Status> Open();
+  runtime::Task<absl::StatusOr<std::unique_ptr<cluster::DataDirectory>>> OpenData(const char* path);
   // Returns when the node needs to stop.
   runtime::Task<void> Watch();
   // Simulates a process exit followed by a restart.
