@@ -15,16 +15,18 @@
 #include <vector>
 
 #include "sql/catalog/table.h"
+#include "sql/types/format.h"
 
 namespace sql {
 
-// What the names in a session's statements refer to.
+// What the names and the dates in a session's statements refer to.
 struct NameScope {
   TableId database = kInitialDatabase;
   // As the session lists them. Schemas that do not exist are skipped.
   std::vector<std::string> search_path = {"public"};
   // The session's temporary schema, for which "pg_temp" stands. It need not exist yet.
   std::string temporary_schema = {};
+  DateOrder date_order = DateOrder::kMdy;
 
   friend auto operator<=>(const NameScope&, const NameScope&) = default;
 };

@@ -131,6 +131,7 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
   if (editor->result().placement && passes.size() > 1) {
     return NotSupported("placing a table together with other changes", written.position);
   }
+  const Editor::InStoredText stored(editor);
   return passes.contains(Pass::kSetType) ? CheckNewTypes(*editor, table) : absl::OkStatus();
 }
 

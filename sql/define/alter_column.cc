@@ -59,6 +59,7 @@ absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
     return DefineGeneration(*editor, *table, column);
   }
   if (text.empty()) text = "NULL";
+  const Editor::InStoredText stored(editor);
   editor->Publish();  // The default may use a new sequence.
   ASSIGN_OR_RETURN(const StoredExpression value,
                    StoreExpression(*editor, text, nullptr, column->type));
@@ -120,8 +121,8 @@ absl::StatusOr<std::string> ConversionText(const Editor& editor, const AlterTabl
                    StoreExpression(editor, given ? action.using_text : column, &old, kUnknownType));
   ASSIGN_OR_RETURN(const syntax::ExpressionPtr parsed, syntax::ParseExpression(value.text));
   if (std::holds_alternative<syntax::Literal>(parsed->node)) {  // It takes the column's type.
-    RETURN_IF_ERROR(StoreExpression(editor, value.text, &old, type).status());
-    return value.text;
+    ASSIGN_OR_RETURN(const StoredExpression typed, StoreExpression(editor, value.text, &old, type));
+    return typed.text;
   }
   const Type& from = value.bound->type;
   if (!Resolver::CanCast(from, type, CastContext::kAssignment)) {

@@ -219,7 +219,11 @@ absl::Status DefineColumns(const syntax::CreateTable& written,
     }
   }
   for (Column& column : table->columns) {
-    if (column.generated()) RETURN_IF_ERROR(DefineGeneration(*editor, *table, &column));
+    if (!column.generated()) continue;
+    std::optional<Editor::InStoredText> copied;
+    const auto is_written = [&column](const auto& one) { return one.name == column.name; };
+    if (std::ranges::none_of(written.columns, is_written)) copied.emplace(editor);
+    RETURN_IF_ERROR(DefineGeneration(*editor, *table, &column));
   }
   return absl::OkStatus();
 }

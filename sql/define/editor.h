@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,6 +25,21 @@ class Editor {
   // `context` must outlive the editor.
   explicit Editor(const EditContext* context)
       : context_(*context), scope_(context->catalog->scope()) {}
+
+  // While this object lives, the editor is given stored texts, in which the month comes first.
+  class InStoredText {
+   public:
+    explicit InStoredText(Editor* editor)
+        : order_(editor->date_order_), outer_(std::exchange(order_, DateOrder::kMdy)) {}
+    ~InStoredText() { order_ = outer_; }
+    InStoredText(const InStoredText&) = delete;
+    InStoredText& operator=(const InStoredText&) = delete;
+
+   private:
+    DateOrder& order_;
+    const DateOrder outer_;
+  };
+  DateOrder date_order() const { return date_order_; }
 
   const EditContext& context() const { return context_; }
   const SessionFacts& session() const { return *context_.session; }
@@ -68,6 +84,7 @@ class Editor {
  private:
   const EditContext& context_;
   NameScope scope_;
+  DateOrder date_order_ = scope_.date_order;
   std::vector<std::shared_ptr<const Catalog>> published_;
   std::map<TableId, Table> edited_;
   std::set<TableId> removed_;

@@ -59,9 +59,11 @@ absl::StatusOr<std::string> FixLocalTimes(const Editor& editor, const std::strin
       return std::nullopt;
     }
     const Type type{TypeId::kTimestamptz};
-    const absl::StatusOr<Datum> value = FromText(type, found.name[0], editor.session().format());
+    FormatOptions format = editor.session().format();
+    format.date_order = DateOrder::kMdy;  // FixDates() has dealt with the session's order.
+    const absl::StatusOr<Datum> value = FromText(type, found.name[0], format);
     if (!value.ok()) return std::nullopt;
-    return QuoteLiteral(ToText(type, *value, editor.session().format()));
+    return QuoteLiteral(ToText(type, *value, format));
   });
 }
 
@@ -88,16 +90,30 @@ absl::StatusOr<std::string> QualifyTypesAndLiterals(const Editor& editor, const 
   return qualified;
 }
 
+absl::StatusOr<std::string> FixDates(const std::string& text, const LiteralDates& dates) {
+  return syntax::ReplaceNames(text, [&](const NameInText& found) -> std::optional<std::string> {
+    const auto iso = dates.rewritten.find(static_cast<int>(found.begin));
+    if (found.kind != NameInText::Kind::kString || iso == dates.rewritten.end())
+      return std::nullopt;
+    return QuoteLiteral(iso->second);
+  });
+}
+
 absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std::string& text,
                                                  const Table* table, const Type& type) {
-  absl::StatusOr<ExpressionPtr> bound = BindTableExpression(editor.catalog(), text, table, type);
+  LiteralDates dates{.order = editor.date_order()};
+  absl::StatusOr<ExpressionPtr> bound =
+      BindTableExpression(editor.catalog(), text, table, type, &dates);
   if (!bound.ok()) return Relocated(bound.status(), -1);
   std::string stored = text;
-  if (table != nullptr) {
-    ASSIGN_OR_RETURN(stored, FixLocalTimes(editor, text, *bound));
-    if (stored != text) bound = BindTableExpression(editor.catalog(), stored, table, type);
-    RETURN_IF_ERROR(bound.status());
-  }
+  const auto revise = [&](const absl::StatusOr<std::string>& revised) {
+    if (!revised.ok() || *revised == stored) return revised.status();
+    stored = *revised;
+    bound = BindTableExpression(editor.catalog(), stored, table, type);
+    return bound.status();
+  };
+  if (!dates.rewritten.empty()) RETURN_IF_ERROR(revise(FixDates(stored, dates)));
+  if (table != nullptr) RETURN_IF_ERROR(revise(FixLocalTimes(editor, stored, *bound)));
   bool whole_row = false;
   const auto unqualify = [&](const NameInText& found) -> std::optional<std::string> {
     whole_row |= found.kind == NameInText::Kind::kStar;

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/define/editor.h"
+#include "sql/expression/function.h"
 #include "sql/syntax/stored_text.h"
 
 namespace sql::define {
@@ -55,6 +56,8 @@ struct StoredExpression {
 // default. With kUnknownType, the expression keeps its own type.
 absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std::string& text,
                                                  const Table* table, const Type& type);
+// Replaces the literals that a binder has listed in `dates` by their ISO form.
+absl::StatusOr<std::string> FixDates(const std::string& text, const LiteralDates& dates);
 // Adds the schema to each user-defined type and regclass literal.
 absl::StatusOr<std::string> QualifyTypesAndLiterals(const Editor& editor, const std::string& text);
 // Checks that the text of a part still binds. The position of an error refers to `text`.

@@ -202,8 +202,15 @@ absl::Status RenameColumnInView(const Editor& editor, const Table& table, const 
 
 absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::QueryText& written,
                                           const std::vector<std::string>& names, bool is_view) {
-  const absl::StatusOr<QueryDescription> query =
-      DescribeQuery(editor.catalog(), written.text, editor.context().parameter_types);
+  const std::vector<Type>& parameters = editor.context().parameter_types;
+  LiteralDates dates{.order = editor.date_order()};
+  absl::StatusOr<QueryDescription> query =
+      DescribeQuery(editor.catalog(), written.text, parameters, &dates);
+  std::string source = written.text;
+  if (query.ok() && !dates.rewritten.empty()) {
+    ASSIGN_OR_RETURN(source, FixDates(source, dates));
+    query = DescribeQuery(editor.catalog(), source, parameters);
+  }
   if (!query.ok()) return Relocated(query.status(), written.position);
   if (names.size() > query->columns.size()) {
     return Error(sqlstate::kSyntaxError, "too many column names were specified");
@@ -220,11 +227,11 @@ absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::Qu
          .type = output.type.id == TypeId::kUnknown ? kTextType : output.type});
   }
   std::string& text = result.view.query_text;
-  ASSIGN_OR_RETURN(text, QualifyQuery(editor, written.text, query->uses, is_view));
+  ASSIGN_OR_RETURN(text, QualifyQuery(editor, source, query->uses, is_view));
   if (!is_view) return result;
   if (!DescribeQuery(editor.catalog(), text)
            .ok()) {  // A subquery hides the name of an outer table.
-    ASSIGN_OR_RETURN(text, QualifyQuery(editor, written.text, query->uses, /*with_columns=*/false));
+    ASSIGN_OR_RETURN(text, QualifyQuery(editor, source, query->uses, /*with_columns=*/false));
   }
   ASSIGN_OR_RETURN(text, NameOutputs(editor, text, result.columns));
   ASSIGN_OR_RETURN(const ColumnsByTable used, UsedBy(editor, text));

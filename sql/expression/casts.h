@@ -4,6 +4,7 @@
 #define SQL_EXPRESSION_CASTS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -72,6 +73,10 @@ std::string TextOf(const Type& type, const Datum& value, const Evaluation& in);
 // Whether `text` parses to the same value in every session and at any time. This is false for
 // 'today' and for a timestamptz without a zone.
 bool IsFixedText(const Type& type, absl::string_view text);
+// If the meaning of `text` depends on the date order, returns a text that has in every order the
+// meaning that `text` has in `order`. Fails if `text` is invalid in `order` only.
+absl::StatusOr<std::optional<std::string>> WithIsoDates(const Type& type, absl::string_view text,
+                                                        DateOrder order);
 
 }  // namespace sql
 

@@ -46,6 +46,9 @@ class SessionFacts {
   // outside a client's session.
   virtual const RolesAndComments* roles_and_comments() const { return nullptr; }
 
+  // True under session_replication_role = replica: writes then skip checks and actions.
+  virtual bool ignores_foreign_keys() const { return false; }
+
   // Changes a setting for set_config(). Without a value the setting is reset.
   using SettingWriter = std::function<absl::Status(
       const std::string& name, const std::optional<std::string>& value, bool local)>;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "absl/types/span.h"
 #include "sql/expression/expression.h"
 #include "sql/types/datum.h"
+#include "sql/types/format.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -141,6 +143,14 @@ struct BoundSubscript {
   ExpressionPtr upper = {};
 };
 
+// How to read the dates in the literals of a text. The catalog's texts are read month first in every
+// session, so a definition that is written in another order is stored with `rewritten`.
+struct LiteralDates {
+  DateOrder order = DateOrder::kMdy;
+  // The ISO form of each literal whose meaning depends on the order, by position.
+  std::map<int, std::string> rewritten = {};
+};
+
 // Builds bound expressions by PostgreSQL's type conversion rules (manual, chapter 10). It infers
 // the types of unknown literals and parameters, and inserts implicit casts.
 // Errors:      42883 (no match, listing the argument types), 42725 (ambiguous), 42804 (type
@@ -158,6 +168,8 @@ class Resolver {
   // Checks the constraints of all domains in the value's type. Cast() and Parameter() do so
   // themselves. This is for values that come from FromText() or FromBinary().
   absl::StatusOr<ExpressionPtr> WithDomainChecks(ExpressionPtr value);
+
+  LiteralDates& dates() { return dates_; }
 
   absl::StatusOr<ExpressionPtr> Parameter(int number, int position);
   absl::StatusOr<ExpressionPtr> MakeCall(absl::string_view name,
@@ -234,6 +246,7 @@ class Resolver {
 
   ParameterTypes& parameters_;
   CheckBinder check_binder_;
+  LiteralDates dates_;
 };
 
 bool IsAggregate(absl::string_view name);

@@ -151,6 +151,19 @@ absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Da
   return MakeExpression(to, Constant{*std::move(read)}, position);
 }
 
+// Like ReadLiteral(), but reads dates in the order of `dates`.
+absl::StatusOr<ExpressionPtr> ReadOrderedLiteral(const ExpressionPtr& literal, const Datum& value,
+                                                 const Type& to, int position,
+                                                 LiteralDates* dates) {
+  if (value.is_null()) return ReadLiteral(literal, value, to, position);
+  const absl::StatusOr<std::optional<std::string>> iso =
+      WithIsoDates(to, value.text(), dates->order);
+  if (!iso.ok()) return At(literal->position >= 0 ? literal->position : position, iso.status());
+  if (!iso->has_value()) return ReadLiteral(literal, value, to, position);
+  if (dates->order != DateOrder::kMdy) dates->rewritten[literal->position] = **iso;
+  return ReadLiteral(literal, Datum(**iso), to, position);
+}
+
 ExpressionPtr ModifierCall(ExpressionPtr operand, const Type& to, bool cut) {
   std::vector<ExpressionPtr> arguments = {std::move(operand),
                                           MakeConstant(kIntegerType, Datum(int64_t{to.modifier})),
@@ -262,7 +275,8 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
   base.modifier = to.modifier;
   const bool unknown = IsUnknown(operand->type);
   if (const auto* constant = As<Constant>(operand); unknown && constant != nullptr) {
-    ASSIGN_OR_RETURN(operand, ReadLiteral(operand, constant->value, base, position));
+    ASSIGN_OR_RETURN(operand,
+                     ReadOrderedLiteral(operand, constant->value, base, position, &dates_));
     ASSIGN_OR_RETURN(operand, FittedLiteral(operand, base, cut));
   } else if (const auto* parameter = As<ParameterRef>(operand); unknown && parameter != nullptr) {
     const Type& type = parameters_.types[parameter->index] = PlainTypeOf(to);

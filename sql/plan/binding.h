@@ -39,6 +39,21 @@ struct AttributeInfo {
 
 class Binding {
  public:
+  // While this object lives, the binding reads dates as in the catalog's texts: month first.
+  class InStoredText {
+   public:
+    explicit InStoredText(Binding* binding)
+        : order_(binding->resolver().dates().order),
+          outer_(std::exchange(order_, DateOrder::kMdy)) {}
+    ~InStoredText() { order_ = outer_; }
+    InStoredText(const InStoredText&) = delete;
+    InStoredText& operator=(const InStoredText&) = delete;
+
+   private:
+    DateOrder& order_;
+    const DateOrder outer_;
+  };
+
   // `sizes` supplies row counts and may be null.
   Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr);
   Binding(const Binding&) = delete;

@@ -109,6 +109,7 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
 
 absl::StatusOr<const Table*> ChangeTarget::ResolveViews() {
   using Option = ViewDefinition::CheckOption;
+  const Binding::InStoredText stored(binding_);
   const Table* relation = named_;
   for (bool cascaded = false; relation->kind == Table::Kind::kView;) {
     ASSIGN_OR_RETURN(const syntax::Select* const query, binding_->ParseView(*relation));
@@ -170,6 +171,7 @@ absl::StatusOr<ExpressionPtr> ChangeTarget::DefaultOf(size_t column) const {
 absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
                                                              const syntax::TableName& name,
                                                              Attribute first, Found* found) const {
+  const Binding::InStoredText stored(binding_);
   ViewScopes scopes;
   const Table* relation = &table();
   for (const View& view : views_) {
@@ -191,6 +193,7 @@ absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
 
 absl::StatusOr<logical::RelationPtr> ChangeTarget::Restrict(const ViewScopes& scopes,
                                                             logical::RelationPtr rows) const {
+  const Binding::InStoredText stored(binding_);
   for (size_t i = 0; i < views_.size(); ++i) {
     const syntax::ExpressionPtr& where = views_[i].query->where;
     if (where == nullptr) continue;
@@ -207,6 +210,7 @@ absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const 
                               .result = kBooleanType,
                               .evaluate = FailCheckOption,
                               .volatility = Volatility::kVolatile};
+  const Binding::InStoredText stored(binding_);
   std::vector<ExpressionPtr> checks;
   for (size_t i = 0; i < views_.size(); ++i) {
     const View& view = views_[i];

@@ -44,13 +44,17 @@ absl::StatusOr<QueryDescription> Describe(Binding* binding, const syntax::Select
 }  // namespace
 
 absl::StatusOr<QueryDescription> DescribeQuery(const Catalog& catalog, const std::string& text,
-                                               std::vector<Type> parameters) {
+                                               std::vector<Type> parameters, LiteralDates* dates) {
   ASSIGN_OR_RETURN(const std::vector<syntax::Statement> parsed, syntax::Parse(text));
   const auto* const select =
       parsed.size() == 1 ? std::get_if<syntax::Select>(&parsed[0].node) : nullptr;
   if (select == nullptr) return InternalError("the text of a definition is not a query");
   Binding binding(catalog, std::move(parameters));
-  return Guarded([&] { return Describe(&binding, *select); });
+  binding.resolver().dates().order = dates == nullptr ? DateOrder::kMdy : dates->order;
+  absl::StatusOr<QueryDescription> description =
+      Guarded([&] { return Describe(&binding, *select); });
+  if (dates != nullptr) *dates = binding.resolver().dates();
+  return description;
 }
 
 }  // namespace sql

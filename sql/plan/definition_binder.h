@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
+#include "sql/expression/function.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -44,13 +45,16 @@ struct QueryDescription {
   bool changes_rows = false;  // Its WITH clause has an INSERT, UPDATE or DELETE.
 };
 
+// Both functions take `dates` for a text as the user wrote it, and null for a stored text.
 absl::StatusOr<QueryDescription> DescribeQuery(const Catalog& catalog, const std::string& text,
-                                               std::vector<Type> parameters = {});
+                                               std::vector<Type> parameters = {},
+                                               LiteralDates* dates = nullptr);
 
 // Binds a default, a CHECK, a generated column or an index predicate, and casts it to `type` unless
 // that is kUnknownType. Column references become positions in `table`, which is null for a default.
 absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
-                                                  const Table* table, const Type& type);
+                                                  const Table* table, const Type& type,
+                                                  LiteralDates* dates = nullptr);
 
 }  // namespace sql
 

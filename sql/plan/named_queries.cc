@@ -136,6 +136,7 @@ absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int positi
   }
   ASSIGN_OR_RETURN(const syntax::Select* const select, binding->ParseView(view));
   open.push_back(view.id);
+  const Binding::InStoredText stored(binding);
   absl::StatusOr<Query> query = BindQuery(binding, *select, nullptr, nullptr);
   open.pop_back();
   if (!query.ok()) {

@@ -18,9 +18,11 @@
 namespace sql {
 
 absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
-                                                  const Table* table, const Type& type) {
+                                                  const Table* table, const Type& type,
+                                                  LiteralDates* dates) {
   ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
   Binding binding(catalog, {});
+  binding.resolver().dates().order = dates == nullptr ? DateOrder::kMdy : dates->order;
   Scope scope;
   Clause clause{.name = "DEFAULT expressions", .subqueries = false};
   if (table != nullptr) {
@@ -39,12 +41,13 @@ absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const 
   if (!binding.parameters().types.empty()) {
     return SqlError(sqlstate::kUndefinedParameter, "there is no parameter $1", written->position);
   }
-  if (type == kUnknownType && (*bound)->type != kUnknownType) return Fold(*bound);
-  ASSIGN_OR_RETURN(
-      ExpressionPtr cast,
-      binding.resolver().Cast(*std::move(bound), type == kUnknownType ? kTextType : type,
-                              CastContext::kAssignment, written->position));
-  return Fold(cast);
+  if (type != kUnknownType || (*bound)->type == kUnknownType) {
+    bound = binding.resolver().Cast(*bound, type == kUnknownType ? kTextType : type,
+                                    CastContext::kAssignment, written->position);
+    RETURN_IF_ERROR(bound.status());
+  }
+  if (dates != nullptr) *dates = binding.resolver().dates();
+  return Fold(*bound);
 }
 
 namespace {
@@ -171,6 +174,7 @@ absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std:
                                               const ExpressionPtr& value) {
   ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
   Binding binding(catalog, {});
+  const Binding::InStoredText stored(&binding);
   const Attribute attribute = binding.Add("value", value->type);
   binding.Define(attribute, value);
   Scope scope;

@@ -29,6 +29,7 @@ class SessionScope {
   // Empty until the session first creates a temporary object.
   const std::string& temporary_schema() const { return scope_.temporary_schema; }
   void set_temporary_schema(std::string name) { scope_.temporary_schema = std::move(name); }
+  void set_date_order(DateOrder order) { scope_.date_order = order; }
 
   // Returns `catalog` as the session sees it, given the value of search_path. The result lives as
   // long as `catalog`.

@@ -84,6 +84,7 @@ class Session::Core final : public SessionFacts {
   std::optional<std::string> Setting(absl::string_view name) const override;
   const Catalog& catalog() const override { return *VisibleCatalog(); }
   const RolesAndComments* roles_and_comments() const override { return &roles_and_comments_; }
+  bool ignores_foreign_keys() const override { return settings_.effects().replica; }
   const SettingWriter* setting_writer() const override { return &setting_writer_; }
 
  private:

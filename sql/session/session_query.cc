@@ -86,6 +86,7 @@ absl::Status Session::Core::CheckWritable(absl::string_view command) const {
 
 const std::shared_ptr<const Catalog>& Session::Core::VisibleCatalog() const {
   const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
+  scope_.set_date_order(settings_.effects().date_order);
   return scope_.Apply(catalog_, settings_.effects().search_path);
 }
 

@@ -74,6 +74,7 @@ void Session::Core::UpdateFormat() {
   format_.time_zone = &time_zone_;
   format_.names = &names_;
   format_.interval_style = effects.interval_style;
+  format_.date_order = effects.date_order;
   format_.bytea_escape = effects.bytea_escape;
   format_.extra_float_digits = effects.extra_float_digits;
 }

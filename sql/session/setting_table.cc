@@ -1,6 +1,7 @@
 #include "sql/session/setting_table.h"
 
 #include <algorithm>
+#include <cfloat>
 #include <cmath>
 #include <cstdint>
 
@@ -86,6 +87,16 @@ Checked Integer(const SettingDefinition& setting, const Values& values) {
                                "\" (", low, " .. ", high, ")"));
 }
 
+Checked Real(const SettingDefinition& setting, const Values& values) {
+  ASSIGN_OR_RETURN(const std::string value, One(setting, values));
+  double number = 0;
+  if (!absl::SimpleAtod(value, &number) || std::isnan(number)) return Invalid(setting, value);
+  if (number >= setting.low && number <= setting.high) return absl::StrCat(number);
+  return SqlError(sqlstate::kInvalidParameter,
+                  absl::StrCat(number, " is outside the valid range for parameter \"", setting.name,
+                               "\" (", setting.low, " .. ", setting.high, ")"));
+}
+
 // A setting that is a whole number of a base unit, and is shown in the largest unit that fits.
 struct Scale {
   absl::string_view name;
@@ -138,6 +149,14 @@ Checked Memory(const SettingDefinition& setting, const Values& values) {
   return Quantity(setting, values, kMemoryScales);
 }
 
+// A size whose base unit is PostgreSQL's page of 8 kB.
+Checked Pages(const SettingDefinition& setting, const Values& values) {
+  ASSIGN_OR_RETURN(const std::string value, One(setting, values));
+  int pages = 0;
+  return Memory(setting,
+                {absl::SimpleAtoi(value, &pages) ? absl::StrCat(int64_t{pages} * 8) : value});
+}
+
 Checked Zone(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(const std::string value, One(setting, values));
   absl::string_view offset = value;
@@ -165,16 +184,28 @@ Checked Encoding(const SettingDefinition& setting, const Values& values) {
   return NotSupported(absl::StrCat("the encoding ", value, " of clients"));
 }
 
-// The only date style is ISO, MDY: ISO 8601 output, and month first in input such as 1/2/2024.
+// Output is always ISO 8601. Returns "ISO" or "DEFAULT" if the values name no order for input: the
+// order then stays, or is reset.
 Checked DateStyle(const SettingDefinition& setting, const Values& values) {
-  const std::string value = absl::AsciiStrToUpper(absl::StrJoin(values, ","));
+  const std::string value = absl::StrJoin(values, ", ");
+  std::string order;
+  bool resets = false;
   for (const absl::string_view part : absl::StrSplit(value, ',')) {
-    const absl::string_view word = absl::StripAsciiWhitespace(part);
-    if (word != "ISO" && word != "MDY" && word != "US" && word != "DEFAULT") {
-      return NotSupported(absl::StrCat("the date style ", absl::StrJoin(values, ", ")));
+    std::string word = absl::AsciiStrToUpper(absl::StripAsciiWhitespace(part));
+    if (word == "SQL" || word == "GERMAN" || absl::StartsWith(word, "POSTGRES")) {
+      return NotSupported(absl::StrCat("the date style ", value));
     }
+    resets |= word == "DEFAULT";
+    if (word == "ISO" || word == "DEFAULT") continue;
+    if (absl::StartsWith(word, "EURO")) word = "DMY";
+    if (word == "US" || absl::StartsWith(word, "NONEURO")) word = "MDY";
+    if ((word != "MDY" && word != "DMY" && word != "YMD") || (!order.empty() && word != order)) {
+      return Invalid(setting, value, "Name one order of MDY, DMY and YMD.");
+    }
+    order = word;
   }
-  return std::string(setting.initial);
+  if (!order.empty()) return absl::StrCat("ISO, ", order);
+  return resets ? "DEFAULT" : "ISO";
 }
 
 // All levels are served as serializable.
@@ -226,6 +257,14 @@ Checked PastTimestamp(const SettingDefinition& setting, const Values& values) {
   return value;
 }
 
+// Drivers and tools set these to tune PostgreSQL's planner. They never change a query's result.
+constexpr absl::string_view kForPlanner = "No effect; tunes PostgreSQL's planner";
+
+constexpr SettingDefinition PlannerNumber(absl::string_view name, absl::string_view initial,
+                                          double low = 0, double high = DBL_MAX) {
+  return {name, initial, kForPlanner, Real, false, {}, low, high};
+}
+
 // Ordered by name, ignoring case.
 constexpr SettingDefinition kSettings[] = {
     {"application_name", "", "The name of the client application", Text, true},
@@ -234,7 +273,14 @@ constexpr SettingDefinition kSettings[] = {
     {"client_encoding", "UTF8", "Always UTF8", Encoding, true},
     {"client_min_messages", "notice", "The lowest severity of notices sent to the client",
      MessageLevel, false, "debug5, debug4, debug3, debug2, debug1, log, notice, warning, error"},
-    {"DateStyle", "ISO, MDY", "Dates are written by ISO 8601", DateStyle, true},
+    {"constraint_exclusion", "partition", kForPlanner, Choice, false, "partition, on, off"},
+    PlannerNumber("cpu_index_tuple_cost", "0.005"),
+    PlannerNumber("cpu_operator_cost", "0.0025"),
+    PlannerNumber("cpu_tuple_cost", "0.01"),
+    PlannerNumber("cursor_tuple_fraction", "0.1", 0, 1),
+    {"DateStyle", "ISO, MDY", "The order of month, day and year in input; output is ISO 8601",
+     DateStyle, true},
+    {"default_statistics_target", "100", kForPlanner, Integer<1, 10000>},
     {"default_tablespace", "", "The only tablespace is pg_default", Tablespace},
     {"default_table_access_method", "heap", "The only access method is heap", Fixed},
     {"default_transaction_deferrable", "off", "Snapshots never wait", Boolean},
@@ -243,9 +289,40 @@ constexpr SettingDefinition kSettings[] = {
     {"default_transaction_read_only", "off", "Whether new transactions are read-only", Boolean,
      true},
     {"default_with_oids", "off", "Rows have no OIDs", FixedBoolean},
+    {"effective_cache_size", "4GB", kForPlanner, Pages},
+    {"effective_io_concurrency", "1", kForPlanner, Integer<0, 1000>},
+    {"enable_async_append", "on", kForPlanner, Boolean},
+    {"enable_bitmapscan", "on", kForPlanner, Boolean},
+    {"enable_gathermerge", "on", kForPlanner, Boolean},
+    {"enable_hashagg", "on", kForPlanner, Boolean},
+    {"enable_hashjoin", "on", kForPlanner, Boolean},
+    {"enable_incremental_sort", "on", kForPlanner, Boolean},
+    {"enable_indexonlyscan", "on", kForPlanner, Boolean},
+    {"enable_indexscan", "on", kForPlanner, Boolean},
+    {"enable_material", "on", kForPlanner, Boolean},
+    {"enable_memoize", "on", kForPlanner, Boolean},
+    {"enable_mergejoin", "on", kForPlanner, Boolean},
+    {"enable_nestloop", "on", kForPlanner, Boolean},
+    {"enable_parallel_append", "on", kForPlanner, Boolean},
+    {"enable_parallel_hash", "on", kForPlanner, Boolean},
+    {"enable_partition_pruning", "on", kForPlanner, Boolean},
+    {"enable_partitionwise_aggregate", "off", kForPlanner, Boolean},
+    {"enable_partitionwise_join", "off", kForPlanner, Boolean},
+    {"enable_seqscan", "on", kForPlanner, Boolean},
+    {"enable_sort", "on", kForPlanner, Boolean},
+    {"enable_tidscan", "on", kForPlanner, Boolean},
     {"escape_string_warning", "on", "No effect while strings conform to the standard", Boolean},
     {"extra_float_digits", "1", "Above 0: floating-point numbers are written exactly",
      Integer<-15, 3>},
+    {"force_parallel_mode", "off", kForPlanner, Choice, false, "off, on, regress"},
+    {"from_collapse_limit", "8", kForPlanner, Integer<1, INT32_MAX>},
+    {"geqo", "on", kForPlanner, Boolean},
+    {"geqo_effort", "5", kForPlanner, Integer<1, 10>},
+    {"geqo_generations", "0", kForPlanner, Integer<0, INT32_MAX>},
+    {"geqo_pool_size", "0", kForPlanner, Integer<0, INT32_MAX>},
+    PlannerNumber("geqo_seed", "0", 0, 1),
+    PlannerNumber("geqo_selection_bias", "2", 1.5, 2),
+    {"geqo_threshold", "12", kForPlanner, Integer<2, INT32_MAX>},
     {"idle_in_transaction_session_timeout", "0",
      "How long a client may be idle within a transaction; 0 turns the limit off", Time},
     {"idle_session_timeout", "0",
@@ -269,7 +346,11 @@ constexpr SettingDefinition kSettings[] = {
      "Whether new serial and identity columns count from 1 or spread over shards", Choice, false,
      "sequence, spread"},
     {"isochron.transaction_id", "", "The ID of the current or last transaction", nullptr},
-    {"jit", "off", "Queries are not compiled to machine code", FixedBoolean},
+    {"jit", "off", "No effect: queries are not compiled to machine code", Boolean},
+    PlannerNumber("jit_above_cost", "100000", -1),
+    PlannerNumber("jit_inline_above_cost", "500000", -1),
+    PlannerNumber("jit_optimize_above_cost", "500000", -1),
+    {"join_collapse_limit", "8", kForPlanner, Integer<1, INT32_MAX>},
     {"lc_collate", "C", "Texts are compared by their bytes", nullptr},
     {"lc_ctype", "C.UTF-8", "The locale for character classes", nullptr},
     {"lc_messages", "C", "Messages are in English", Fixed},
@@ -279,16 +360,31 @@ constexpr SettingDefinition kSettings[] = {
     {"lock_timeout", "0", "How long a statement may wait for a lock; 0 turns the limit off", Time},
     {"max_identifier_length", "63", "The maximum length of a name in bytes", nullptr},
     {"max_index_keys", "32", "The maximum number of columns in an index", nullptr},
+    {"max_parallel_maintenance_workers", "2", kForPlanner, Integer<0, 1024>},
+    {"max_parallel_workers", "8", kForPlanner, Integer<0, 1024>},
+    {"max_parallel_workers_per_gather", "2", kForPlanner, Integer<0, 1024>},
     {"max_prepared_transactions", "0", "PREPARE TRANSACTION is not supported", nullptr},
+    {"min_parallel_index_scan_size", "512kB", kForPlanner, Pages},
+    {"min_parallel_table_scan_size", "8MB", kForPlanner, Pages},
+    {"parallel_leader_participation", "on", kForPlanner, Boolean},
+    PlannerNumber("parallel_setup_cost", "1000"),
+    PlannerNumber("parallel_tuple_cost", "0.1"),
     {"password_encryption", "scram-sha-256", "How passwords are kept", Fixed},
+    {"plan_cache_mode", "auto", kForPlanner, Choice, false,
+     "auto, force_generic_plan, force_custom_plan"},
+    PlannerNumber("random_page_cost", "4"),
+    PlannerNumber("recursive_worktable_factor", "10", 0.001, 1e6),
     {"role", "none", "All roles have the same privileges", Fixed},
     {"row_security", "off", "Row-level security is not supported", FixedBoolean},
     {"search_path", "\"$user\", public", "The schemas searched for unqualified table names",
      SchemaList},
+    PlannerNumber("seq_page_cost", "1"),
     {"server_encoding", "UTF8", "Always UTF8", nullptr, true},
     {"server_version", "15.8", "The PostgreSQL whose dialect and protocol this is", nullptr, true},
     {"server_version_num", "150008", "server_version as a number", nullptr},
     {"session_authorization", "", "The role that logged in", Text, true},
+    {"session_replication_role", "origin", "With replica, writes ignore foreign keys", Choice,
+     false, "origin, replica, local"},
     {"standard_conforming_strings", "on", "Backslashes in '...' are ordinary characters",
      FixedBoolean, true},
     {"statement_timeout", "0", "How long a statement may take; 0 turns the limit off", Time},
@@ -320,6 +416,10 @@ SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view val
   };
   if (setting.check == Time) return {count(kTimeScales), "integer", "ms"};
   if (setting.check == Memory) return {count(kMemoryScales), "integer", "kB"};
+  if (setting.check == Pages) {
+    return {absl::StrCat(MemoryBytesOf(value) >> 13), "integer", "8kB"};
+  }
+  if (setting.check == Real) return {std::string(value), "real"};
   if (!setting.choices.empty()) return {std::string(value), "enum"};
   if (setting.initial == "on" || setting.initial == "off") return {std::string(value), "bool"};
   int number = 0;

@@ -24,6 +24,8 @@ struct SettingDefinition {
                                        const std::vector<std::string>& values) = nullptr;
   bool reported = false;           // Each change is sent to the client as ParameterStatus.
   absl::string_view choices = {};  // The values of an enumeration, separated by ", ".
+  double low = 0;                  // The bounds of a real number.
+  double high = 0;
 };
 
 absl::Span<const SettingDefinition> SettingDefinitions();

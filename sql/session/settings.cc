@@ -38,6 +38,11 @@ IntervalStyle IntervalStyleOf(absl::string_view name) {
   return name == "postgres" ? IntervalStyle::kPostgres : IntervalStyle::kPostgresVerbose;
 }
 
+DateOrder DateOrderOf(absl::string_view style) {
+  if (style == "ISO, DMY") return DateOrder::kDmy;
+  return style == "ISO, YMD" ? DateOrder::kYmd : DateOrder::kMdy;
+}
+
 // The values must already have been validated.
 SettingEffects EffectsOf(const std::vector<std::string>& values) {
   SettingEffects effects;
@@ -51,6 +56,8 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.send_warnings = level != "error";
   effects.send_notices = effects.send_warnings && level != "warning";
   effects.interval_style = IntervalStyleOf(Known(values, "IntervalStyle"));
+  effects.date_order = DateOrderOf(Known(values, "DateStyle"));
+  effects.replica = Known(values, "session_replication_role") == "replica";
   effects.bytea_escape = Known(values, "bytea_output") == "escape";
   CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
   effects.read_only = Known(values, "default_transaction_read_only") == "on";
@@ -96,7 +103,12 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
       return SqlError("55P02", absl::StrCat("parameter \"", setting.name, "\" cannot be changed"));
     }
     if (to.has_value()) {
-      ASSIGN_OR_RETURN(values->known[*index], setting.check(setting, *to));
+      ASSIGN_OR_RETURN(std::string value, setting.check(setting, *to));
+      if (setting.name == "DateStyle") {
+        if (value == "ISO") value = values->known[*index];
+        if (value == "DEFAULT") value = reset.known[*index];
+      }
+      values->known[*index] = std::move(value);
     } else {
       values->known[*index] = reset.known[*index];
     }

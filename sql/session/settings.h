@@ -30,6 +30,8 @@ struct SettingEffects {
   bool send_warnings = true;
   bool bytea_escape = false;
   IntervalStyle interval_style = IntervalStyle::kPostgres;
+  DateOrder date_order = DateOrder::kMdy;
+  bool replica = false;  // The setting session_replication_role.
   int extra_float_digits = 1;
   bool read_only = false;  // The setting default_transaction_read_only.
   bool keep_timeline = false;

@@ -30,7 +30,8 @@ class MomentReader {
       : type_(type),
         text_(text),
         zone_(options.time_zone == nullptr ? TimeZone() : *options.time_zone),
-        now_(options.now) {}
+        now_(options.now),
+        order_(options.date_order) {}
 
   absl::StatusOr<int64_t> Read() {
     ASSIGN_OR_RETURN(tokens_, Tokenize(text_));
@@ -182,7 +183,7 @@ class MomentReader {
     return ReadDatePart(text, month_is_named_);
   }
 
-  // The fields seen so far decide what a number means. A short first number is the month.
+  // The fields seen so far and the date order decide what a number means.
   absl::Status ReadDatePart(absl::string_view text, bool month_is_named) {
     absl::string_view rest = text;
     ASSIGN_OR_RETURN(const int64_t value, TakeInteger(&rest));
@@ -195,11 +196,17 @@ class MomentReader {
       day_of_year_ = value;
       return Mark(kMonth | kDay);
     }
-    if (known == (kMonth | kDay) ||
-        (is_long && (known == 0 || (known == kMonth && month_is_named)))) {
+    const bool may_be_first = known == 0 || (known == kMonth && month_is_named);
+    if (known == (kMonth | kDay) || (may_be_first && (is_long || order_ == DateOrder::kYmd))) {
       short_year_ = !is_long;
       return Set(kYear, value);
     }
+    if (known == (kYear | kMonth) && month_is_named && is_long && short_year_) {
+      // In "08-Jan-1999" the first number was not the year after all.
+      short_year_ = false;
+      return Set(kDay, std::exchange(date_.year, value));
+    }
+    if (known == 0 && order_ == DateOrder::kDmy) return Set(kDay, value);
     if (known == (kYear | kDay)) return BadSyntax();
     return Set(Has(kMonth) ? kDay : kMonth, value);
   }
@@ -403,6 +410,7 @@ class MomentReader {
   TimeZone zone_;
   const TimeZone session_zone_ = zone_;
   const int64_t now_;
+  const DateOrder order_;
   std::vector<Token> tokens_;
   size_t index_ = 0;
 

@@ -27,6 +27,8 @@ class ObjectNames {
 };
 
 enum class IntervalStyle : uint8_t { kPostgres, kPostgresVerbose, kSqlStandard, kIso8601 };
+// The order of month, day and year in ambiguous input such as 01/02/03.
+enum class DateOrder : uint8_t { kMdy, kDmy, kYmd };
 
 // The session settings that affect text formats.
 struct FormatOptions {
@@ -37,6 +39,7 @@ struct FormatOptions {
   int64_t now = 0;
   const ObjectNames* names = nullptr;  // If null, the reg* types are plain numbers.
   IntervalStyle interval_style = IntervalStyle::kPostgres;
+  DateOrder date_order = DateOrder::kMdy;
 };
 
 // Formats a non-null value as text.

@@ -45,13 +45,15 @@ absl::Status ConstraintQueue::Add(const Subject& subject, Row key) {
 
 absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, const Row* after) {
   const Table& table = *rules.table;
+  const bool ignores_keys = context_.session->ignores_foreign_keys();
   for (const BoundReference& reference : rules.children) {
-    if (before != nullptr && !Keeps(table, reference.parent_columns, before, after))
+    if (!ignores_keys && before != nullptr &&
+        !Keeps(table, reference.parent_columns, before, after))
       RETURN_IF_ERROR(NoteParent(reference, *before, after));
   }
   if (after == nullptr) return absl::OkStatus();
   for (const BoundReference& reference : rules.parents) {
-    if (Keeps(table, reference.child_columns, before, after)) continue;
+    if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
     ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));
     if (key) RETURN_IF_ERROR(Add({Kind::kNewChild, &reference}, *std::move(key)));
   }
