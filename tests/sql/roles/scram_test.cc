@@ -67,6 +67,16 @@ TEST(Scram, PasswordsAreNormalized) {
   }
 }
 
+TEST(Scram, PasswordsAreCheckedBeforeTheyAreNormalizedAsInLibpq) {
+  // U+2135 runs from left to right, but its normal form U+05D0 from right to left.
+  EXPECT_EQ(SaslPrep("a\u2135"), "a\u05D0");
+  EXPECT_EQ(SaslPrep("\u21351"), "\u05D01");
+  EXPECT_EQ(SaslPrep("\u05D0\u2135\u05D0"), "\u05D0\u2135\u05D0");
+  EXPECT_EQ(SaslPrep("\u0340\u2168"), "\u0340\u2168");
+  // Unicode 4.0 corrected this character's normal form.
+  EXPECT_EQ(SaslPrep("\U0002F868"), "\u36FC");
+}
+
 TEST(Scram, ChannelBindingCannotBeDroppedOrChanged) {
   ScramExchange exchange(VerifierOf("pencil"), "s", "our certificate");
   EXPECT_TRUE(HasState(exchange.First("y,,n=,r=c").status(), sqlstate::kInvalidAuthorization));
