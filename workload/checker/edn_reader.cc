@@ -1,6 +1,8 @@
 #include "workload/checker/edn_reader.h"
 
+#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
@@ -92,9 +94,10 @@ class EdnReader {
     if (c == '#' && next == '{') return ReadCollection(Form::Kind::kSequence, 2, '}', depth);
     if (c == '#') return ReadTagged(depth);
     if (c == '"') return ReadString();
+    if (c == '\\') return ReadCharacter();
     if (IsDelimiter(c))
       return ErrorAt(text_, at_, absl::StrCat("'", Opening(at_), "' has no place here"));
-    if (c == '\\' || c == '^' || c == '@' || c == '\'' || c == '`' || c == '~') {
+    if (c == '^' || c == '@' || c == '\'' || c == '`' || c == '~') {
       return ErrorAt(text_, at_,
                      absl::StrCat("'", Opening(at_), "' begins nothing that a history holds"));
     }
@@ -123,10 +126,15 @@ class EdnReader {
     return absl::OkStatus();
   }
 
-  // Parses "#tag form", ignoring the tag.
+  // Parses "#tag form", ignoring the tag, or a number such as ##Inf.
   absl::Status ReadTagged(int depth) {
     const size_t begin = at_++;
     while (!AtEnd() && !IsDelimiter(text_[at_])) ++at_;
+    const absl::string_view tag = text_.substr(begin, at_ - begin);
+    if (tag == "##Inf" || tag == "##-Inf" || tag == "##NaN") {
+      tape_.Add(Form::Kind::kNumber, begin);
+      return absl::OkStatus();
+    }
     if (at_ == begin + 1) return ErrorAt(text_, begin, "'#' is followed by no tag");
     RETURN_IF_ERROR(SkipToForm(depth));
     if (AtEnd()) return ErrorAt(text_, begin, "a tag is followed by no value");
@@ -172,6 +180,32 @@ class EdnReader {
     } else {
       tape_.Add(Form::Kind::kKeyword, begin, 0, word.substr(1));
     }
+    return absl::OkStatus();
+  }
+
+  // Parses \c, \newline, \u00e9 and the like. A character counts as a string of length one.
+  absl::Status ReadCharacter() {
+    static constexpr std::pair<absl::string_view, char> kNamed[] = {
+        {"newline", '\n'}, {"return", '\r'},   {"space", ' '},
+        {"tab", '\t'},     {"formfeed", '\f'}, {"backspace", '\b'}};
+    const size_t begin = at_++;
+    if (!AtEnd()) ++at_;  // The character itself may be a delimiter.
+    while (!AtEnd() && !IsDelimiter(text_[at_]) && text_[at_] != '\\') ++at_;
+    const absl::string_view name = text_.substr(begin + 1, at_ - begin - 1);
+    string_.clear();
+    for (const auto& [known, meaning] : kNamed) {
+      if (name == known) string_.push_back(meaning);
+    }
+    const auto begins_character = [](char c) { return (static_cast<uint8_t>(c) & 0xc0) != 0x80; };
+    if (std::ranges::count_if(name, begins_character) == 1) string_ = std::string(name);
+    if (uint32_t code = 0; name.size() == 5 && name[0] == 'u' &&
+                           std::ranges::all_of(name.substr(1), absl::ascii_isxdigit) &&
+                           absl::SimpleHexAtoi(name.substr(1), &code)) {
+      AppendUtf8(code, &string_);
+    }
+    if (string_.empty())
+      return ErrorAt(text_, begin, absl::StrCat("'\\", name, "' is not a character"));
+    tape_.Add(Form::Kind::kString, begin, 0, string_);
     return absl::OkStatus();
   }
 

@@ -28,6 +28,15 @@ TEST(ReadHistory, AcceptsJepsensFormat) {
   EXPECT_EQ(history->transaction(0).end_time, 14);
 }
 
+TEST(ReadHistory, TakesCharactersAndSymbolicNumbers) {
+  const char* const kEdn = R"({:type :invoke :process 0 :value [[:w \é 1] [:w \space 2]]
+                               :other [\a\b \] \" \; \\ \newline \u00e9 ##Inf]})";
+  const absl::StatusOr<History> history = ReadHistory(kEdn, kAuto);
+  ASSERT_TRUE(history.ok()) << history.status();
+  EXPECT_EQ(KeyName(history->keys()[0]), "é");
+  EXPECT_EQ(KeyName(history->keys()[1]), " ");
+}
+
 TEST(ReadHistory, TakesOneVectorOfEvents) {
   const char* const kEdn =
       "[{:type :invoke :process 0 :value [[:w x 1]]} {:type :ok :process 0 :value [[:w x 1]]}]";
@@ -113,7 +122,9 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"{:process 0 :a \"\\q\"}", "an unknown escape"},
         Bad{"{:process 0 :a \"\\ud800\"}", "an unknown escape"},
         Bad{"{:process 0 :a 1x}", "'1x' is not a number"}, Bad{"{:process 0 : 1}", "not a keyword"},
-        Bad{"{:process 0 :a \\c}", "begins nothing that a history holds"},
+        Bad{"{:process 0 :a @c}", "begins nothing that a history holds"},
+        Bad{"{:process 0 :a \\cd}", "is not a character"},
+        Bad{"{:process 0 :a \\", "is not a character"},
         Bad{"{:process 0 :a #_}", "has no place here"},
         Bad{"{:process 0 #_", "'#_' has nothing to discard"},
         Bad{"{:process 0 :a \xFF}", "line 1, column 16: the text is not UTF-8"}));
