@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "runtime/json_text.h"
+
 namespace bench {
 namespace {
 
@@ -121,7 +123,7 @@ std::string Report::ToJson() const {
     }
     all.push_back(std::move(entry));
   }
-  return all.dump(2);
+  return runtime::JsonText(all, 2);
 }
 
 bool Report::WriteJson(const std::string& path) const {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/cluster_level.h"
+#include "runtime/json_text.h"
 #include "runtime/world.h"
 #include "server/http/node_pages.h"
 
@@ -108,7 +109,7 @@ Task<std::string> Front::StatusPage() {
     }
     shards.push_back({{"shard", group.value()}, {"nodes", std::move(on)}});
   }
-  co_return status.dump(2) + "\n";
+  co_return runtime::JsonText(status, 2) + "\n";
 }
 
 }  // namespace server

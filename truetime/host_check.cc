@@ -39,6 +39,7 @@ struct Settings {
     return leap_second_mode == "system" || leap_second_mode == "step";
   }
   std::optional<double> step_updates;  // The update limit of makestep; negative means unlimited.
+  bool leap_table = false;
   bool sync_rtc = false;
   bool local = false;
   bool combines = true;
@@ -72,6 +73,8 @@ void Apply(const Words& words, Settings* settings) {
     settings->max_slew_rate_ppm = NumberAt(words, 1);
   } else if (directive == "leapsecmode" && words.size() > 1) {
     settings->leap_second_mode = words[1];
+  } else if (directive == "leapsectz" || directive == "leapseclist") {
+    settings->leap_table = true;
   } else if (directive == "makestep") {
     settings->step_updates = NumberAt(words, 2);
   } else if (directive == "combinelimit") {
@@ -181,6 +184,11 @@ void WarnOfSteps(const Settings& settings, std::vector<std::string>* warnings) {
                                      ", so that the clock is a second wrong after a leap second: "
                                      "set leapsecmode slew."));
   }
+  if (!settings.leap_table) {
+    warnings->push_back(
+        "leapsectz is not set, so a leap second depends on what the sources announce: set "
+        "leapsectz right/UTC (or leapseclist, from chrony 4.6), unless all sources smear it.");
+  }
   if (!settings.step_updates.has_value()) return;
   if (*settings.step_updates < 0 || *settings.step_updates > kStepUpdatesMax) {
     warnings->push_back(
@@ -227,6 +235,15 @@ std::vector<std::string> Warnings(const Settings& settings) {
 }
 
 }  // namespace
+
+std::string FindChronyConf(leveldb::Env* files) {
+  constexpr const char* kPaths[] = {"/etc/chrony/chrony.conf", "/etc/chrony.conf",
+                                    "/usr/local/etc/chrony.conf"};
+  for (const char* const path : kPaths) {
+    if (files->FileExists(path)) return path;
+  }
+  return kPaths[0];
+}
 
 std::vector<std::string> CheckHost(leveldb::Env* files, const std::string& path) {
   Settings settings;

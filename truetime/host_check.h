@@ -18,11 +18,13 @@ class Env;
 
 namespace truetime {
 
-inline constexpr char kChronyConf[] = "/etc/chrony/chrony.conf";
+// Returns the path of chronyd's configuration: Debian's, or else the first of the other usual
+// ones that exists. Does blocking file I/O.
+std::string FindChronyConf(leveldb::Env* files);
 
 // Returns the warnings for chronyd's configuration at `path` and the files that it includes. Does
 // blocking file I/O.
-std::vector<std::string> CheckHost(leveldb::Env* files, const std::string& path = kChronyConf);
+std::vector<std::string> CheckHost(leveldb::Env* files, const std::string& path);
 
 // Returns the warnings for the text of a configuration that includes no other files.
 std::vector<std::string> CheckChronyConf(absl::string_view text);

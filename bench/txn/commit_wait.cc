@@ -14,6 +14,7 @@
 #include "bench/txn/workloads.h"
 #include "cli/command.h"
 #include "cli/commands/bench_command.h"
+#include "runtime/json_text.h"
 #include "runtime/status_macros.h"
 
 namespace bench {
@@ -100,7 +101,7 @@ std::string ToJson(const std::vector<Line>& lines) {
                    {"strong_read_us", line.measured.strong_read},
                    {"stale_read_us", line.measured.stale_read}});
   }
-  return all.dump(2);
+  return runtime::JsonText(all, 2);
 }
 
 absl::StatusOr<std::vector<Line>> Measure(const cli::CommitWaitBenchFlags& flags,

@@ -17,6 +17,7 @@
 #include "runtime/blocking.h"
 #include "runtime/deadline.h"
 #include "runtime/format.h"
+#include "runtime/json_text.h"
 #include "runtime/real/real_world.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -54,7 +55,7 @@ absl::StatusOr<ViewPlan> Understand(const TrueTimeFlags& flags) {
   }
   plan.chrony = flags.source == "chrony";
   if (!flags.chrony.empty()) plan.chrony_options.addresses = {flags.chrony};
-  plan.chrony_conf = flags.chrony_conf.empty() ? truetime::kChronyConf : flags.chrony_conf;
+  plan.chrony_conf = flags.chrony_conf;
   ASSIGN_OR_RETURN(plan.epsilon, ParseDuration(flags.epsilon));
   return plan;
 }
@@ -121,10 +122,10 @@ runtime::Task<absl::StatusOr<TrueTimePicture>> View(real::RealWorld* world, View
                                                     FullScreen* screen) {
   std::vector<std::string> warnings;
   if (plan.chrony) {
-    warnings = co_await runtime::RunBlocking(&world->blocking(),
-                                             [files = &world->files(), path = plan.chrony_conf] {
-                                               return truetime::CheckHost(files, path);
-                                             });
+    warnings = co_await runtime::RunBlocking(
+        &world->blocking(), [files = &world->files(), path = plan.chrony_conf] {
+          return truetime::CheckHost(files, path.empty() ? truetime::FindChronyConf(files) : path);
+        });
   }
   truetime::TrueTimeOptions options;
   options.poll_period = kPollPeriod;
@@ -213,7 +214,7 @@ int RunWait(const WaitFlags& flags) {
       PrintWaitRow(*figures);
     }
   }
-  if (flags.json) std::printf("%s\n", rows.dump(2).c_str());
+  if (flags.json) std::printf("%s\n", runtime::JsonText(rows, 2).c_str());
   return kExitOk;
 }
 

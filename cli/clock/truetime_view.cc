@@ -9,6 +9,7 @@
 #include "cli/parse.h"
 #include "cli/terminal/chart.h"
 #include "runtime/format.h"
+#include "runtime/json_text.h"
 
 namespace cli {
 namespace {
@@ -158,16 +159,15 @@ std::string DescribeOnce(const TrueTimePicture& picture) {
 }
 
 std::string ToJson(const TrueTimePicture& picture) {
-  return nlohmann::ordered_json{
-      {"earliest", picture.interval.earliest.nanoseconds()},
-      {"latest", picture.interval.latest.nanoseconds()},
-      {"epsilon", picture.interval.epsilon().count()},
-      {"state", std::string(truetime::ClockStateName(picture.state.state))},
-      {"source", picture.source},
-      {"since", picture.state.since.nanoseconds()},
-      {"why", picture.state.why},
-      {"warnings", picture.warnings}}
-      .dump();
+  return runtime::JsonText(
+      nlohmann::ordered_json{{"earliest", picture.interval.earliest.nanoseconds()},
+                             {"latest", picture.interval.latest.nanoseconds()},
+                             {"epsilon", picture.interval.epsilon().count()},
+                             {"state", std::string(truetime::ClockStateName(picture.state.state))},
+                             {"source", picture.source},
+                             {"since", picture.state.since.nanoseconds()},
+                             {"why", picture.state.why},
+                             {"warnings", picture.warnings}});
 }
 
 }  // namespace cli

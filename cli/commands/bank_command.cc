@@ -16,6 +16,7 @@
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/clocks.h"
+#include "runtime/json_text.h"
 #include "runtime/real/real_world.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -239,7 +240,7 @@ void BankCommand::Print(const absl::Status& done, double seconds, workload::SqlB
         {"total", total},
         {"ok", done.ok()},
         {"evidence", std::string(done.message())}};
-    std::printf("%s\n", result.dump(2).c_str());
+    std::printf("%s\n", runtime::JsonText(result, 2).c_str());
     return;
   }
   std::printf(

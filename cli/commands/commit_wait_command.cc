@@ -14,6 +14,7 @@
 #include "cli/command.h"
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
+#include "runtime/json_text.h"
 
 namespace cli {
 namespace {
@@ -66,7 +67,7 @@ std::string ToJson(const std::vector<CommitWaitLine>& lines) {
                    {"two_shards_ms", line.two_shards},
                    {"read_ms", line.read}});
   }
-  return all.dump(2);
+  return runtime::JsonText(all, 2);
 }
 
 int CommitWaitCommand::Run() {

@@ -457,6 +457,10 @@ class WordsTest(unittest.TestCase):
             [], self.check("// TODO(12): later\nsee network/home/page and ${DIR}/" + "work/x")
         )
 
+    def test_json_is_written_with_replacement(self):
+        self.assertEqual(["json"], rules_of(words.check_words("a.cc", "return all.dump(2);")))
+        self.assertEqual([], rules_of(words.check_words("a.cc", "a.dump(2, ' ', false, replace);")))
+
     def test_cited_protocol_rules_exist(self):
         stated = words.protocol_rules(
             "- **TT-BOUND** With chrony\n- **PX-LEASE**, **PX-ONE-VALUE**: and so on\nTT-PLAIN"

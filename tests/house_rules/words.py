@@ -12,6 +12,8 @@ _REGISTRIES = re.compile(
 )
 _PROMISE = re.compile(r"\b(?:TODO|FIXME|XXX|HACK)\b(?!\(#?\d+\))")
 
+_STRICT_JSON = re.compile(r"[.>]dump\((?!.*replace)")
+
 
 def check_words(path: str, text: str) -> Iterator[Violation]:
     for number, line in enumerate(text.splitlines(), 1):
@@ -23,6 +25,10 @@ def check_words(path: str, text: str) -> Iterator[Violation]:
                 number,
                 "registry",
                 "names a package registry; apt and its configuration know those.",
+            )
+        if path.endswith((".cc", ".h")) and _STRICT_JSON.search(line):
+            yield Violation(
+                path, number, "json", "dump() aborts on text that is not UTF-8; use JsonText()."
             )
         if _PROMISE.search(line):
             yield Violation(

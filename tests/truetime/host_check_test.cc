@@ -24,6 +24,7 @@ constexpr char kRecommended[] = R"(
 pool pool.example iburst maxpoll 6
 maxclockerror 50
 maxslewrate 1000
+leapsectz right/UTC
 leapsecmode slew
 makestep 1 3
 rtcsync
@@ -38,8 +39,8 @@ TEST(CheckChronyConf, DefaultsAreInsufficientForABound) {
   EXPECT_THAT(CheckChronyConf(""),
               ElementsAre(StartsWith("maxclockerror is 1 ppm (default)"),
                           StartsWith("maxslewrate is 83333.3 ppm (default)"),
-                          StartsWith("leapsecmode is system"), StartsWith("rtcsync is not set"),
-                          HasSubstr("names 0 time sources")));
+                          StartsWith("leapsecmode is system"), StartsWith("leapsectz is not set"),
+                          StartsWith("rtcsync is not set"), HasSubstr("names 0 time sources")));
 }
 
 struct Case {
@@ -73,11 +74,23 @@ TEST(CheckChronyConf, CommentsAndUnknownDirectivesAreIgnored) {
 
 TEST(CheckChronyConf, OneSourceIsTooFewUnlessItIsAReferenceClock) {
   const std::string rest =
-      "maxclockerror 50\nmaxslewrate 100\nleapsecmode slew\nrtcsync\ncombinelimit 0\n";
+      "maxclockerror 50\nmaxslewrate 100\nleapsecmode slew\nrtcsync\ncombinelimit 0\n"
+      "leapseclist /usr/share/zoneinfo/leap-seconds.list\n";
   EXPECT_THAT(CheckChronyConf(rest + "server a\n"), ElementsAre(HasSubstr("names 1 time source,")));
   EXPECT_THAT(CheckChronyConf(rest + "server a\nserver b\nserver c\n"), IsEmpty());
   EXPECT_THAT(CheckChronyConf(rest + "pool a maxsources 2\n"), ElementsAre(HasSubstr("names 2")));
   EXPECT_THAT(CheckChronyConf(rest + "refclock PHC /dev/ptp0\n"), IsEmpty());
+}
+
+TEST(FindChronyConf, KnowsThePathsOfOtherDistributions) {
+  struct OneFile final : leveldb::EnvWrapper {
+    OneFile() : EnvWrapper(leveldb::Env::Default()) {}
+    bool FileExists(const std::string& name) override { return name == path; }
+    std::string path;
+  } files;
+  EXPECT_EQ(FindChronyConf(&files), "/etc/chrony/chrony.conf");
+  files.path = "/etc/chrony.conf";
+  EXPECT_EQ(FindChronyConf(&files), "/etc/chrony.conf");
 }
 
 class CheckHostTest : public testing::Test {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/json_text.h"
 #include "runtime/status_macros.h"
 #include "workload/checker/edn_reader.h"
 #include "workload/checker/event_decoder.h"
@@ -140,7 +141,7 @@ std::string JsonEvent(const History& history, const EventOf& event, EventId inde
     number("read-timestamp", transaction.read_timestamp);
   }
   if (transaction.stale) json["stale"] = true;
-  return json.dump() + "\n";
+  return runtime::JsonText(json) + "\n";
 }
 
 }  // namespace

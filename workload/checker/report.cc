@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "runtime/json_text.h"
 #include "runtime/status_macros.h"
 
 namespace checker {
@@ -145,7 +146,7 @@ std::string FormatVerdictJson(const History& history, const Verdict& verdict) {
       {"dependencies", verdict.dependencies},
       {"undecided", verdict.undecided},
       {"anomalies", anomalies}};
-  return json.dump();
+  return runtime::JsonText(json);
 }
 
 absl::Status Judge(absl::string_view rule, const History& history, const CheckOptions& options) {
