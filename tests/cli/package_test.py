@@ -86,6 +86,32 @@ class Packages(unittest.TestCase):
         run("dpkg-deb", "--extract", self.deb, self.root)
         self.use("usr", with_dependencies(run("dpkg-deb", "--field", self.deb, "Depends")))
 
+    def check_licences(self, prefix, packages):
+        licences = prefix / "share/doc/isochron/licences"
+        sources = (licences / "SOURCES").read_text()
+        compiled_in = {"libcli11-dev", "nlohmann-json3-dev", "libboost1.81-dev", "libabsl-dev",
+                       "libtomlplusplus-dev", "libstdc++-12-dev"}
+        for package in compiled_in | packages:
+            self.assertEqual(Path(f"/usr/share/doc/{package}/copyright").read_bytes(),
+                             (licences / package).read_bytes())
+            source = run("dpkg-query", "-Wf", "${source:Package}=${source:Version}", package)
+            self.assertIn(f"\n{package}\n  apt-get source {source}\n  https://", sources)
+        self.assertTrue((licences / "common-licenses/LGPL-3").is_file())
+        self.assertFalse((licences / "libgtest-dev").exists())
+
+    def test_the_licences_of_the_deb(self):
+        run("dpkg-deb", "--extract", self.deb, self.root)
+        self.check_licences(self.root / "usr", set())
+
+    def test_the_licences_of_the_tarball(self):
+        run("tar", "-C", self.root, "-xf", self.tarball)
+        prefix = next(self.root.iterdir())
+        libraries = [f"*/{library.name}" for library in prefix.glob("lib/isochron/*")]
+        owners = run("dpkg-query", "-S", *libraries)
+        packages = set(re.findall(r"^([^:]+):.*x86_64-linux-gnu/[^/]+$", owners, re.M))
+        self.assertLessEqual({"libgmp10", "libmpfr6", "libgnutls30"}, packages)
+        self.check_licences(prefix, packages | {"tzdata"})
+
     def test_manual_completion_unit_and_configuration(self):
         run("dpkg-deb", "--extract", self.deb, self.root)
         usr = self.root / "usr"
@@ -95,8 +121,10 @@ class Packages(unittest.TestCase):
                 "bash", "-c", f"source {usr}/share/bash-completion/completions/isochron; "
                 f"COMP_WORDS=(isochron {typed}) COMP_CWORD={len(typed.split())}; "
                 "_isochron; echo ${COMPREPLY[*]}"))
-        self.assertIn("ExecStart=/usr/bin/isochron ",
-                      (usr / "lib/systemd/system/isochron.service").read_text())
+        unit = (usr / "lib/systemd/system/isochron.service").read_text()
+        for line in ("ExecStart=/usr/bin/isochron ", "ExecReload=/bin/kill -HUP $MAINPID",
+                     "RequiresMountsFor=/var/lib/isochron"):
+            self.assertIn("\n" + line, unit)
         flags = run(usr / "bin/isochron", "start", "--help")
         configuration = (self.root / "etc/isochron/isochron.toml").read_text()
         for key in re.findall(r"^#?([\w-]+) = ", configuration, re.M):
