@@ -1,6 +1,7 @@
 find_path(LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 find_library(LIBPQ pq REQUIRED)
 find_library(LIBEDIT edit REQUIRED)
+find_library(LIBTOML tomlplusplus REQUIRED)
 
 add_floor(
   cli EXCEPTIONS
@@ -58,10 +59,11 @@ add_floor(
     reference/metrics_page.cc
     reference/settings_page.cc
     reference/views_page.cc
+    config_file.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
-           ${LIBPQ} ${LIBEDIT})
+           ${LIBPQ} ${LIBEDIT} ${LIBTOML})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
 if(TARGET cli_headers)
   target_include_directories(cli_headers INTERFACE ${LIBPQ_INCLUDE})

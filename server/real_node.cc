@@ -11,7 +11,9 @@
 #include "runtime/deadline.h"
 #include "runtime/format.h"
 #include "runtime/real/connection_limit.h"
+#include "runtime/real/container_limits.h"
 #include "runtime/real/cores.h"
+#include "runtime/real/join_secret.h"
 #include "runtime/real/listen_address.h"
 #include "runtime/real/secret.h"
 #include "runtime/real/socket_address.h"
@@ -33,6 +35,18 @@ namespace {
 // How often options.stopped is polled.
 constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(40);
 constexpr int kSqlLoopsMax = 256;
+constexpr int kSqlMemoryMin = 16;
+
+// This node's share of its container's memory in MB, or a huge number if there is no limit.
+int MemoryLimit(const RealNodeOptions& options) {
+  const uint64_t bytes = real::ReadContainerLimits().memory_bytes.value_or(UINT64_MAX);
+  return static_cast<int>(std::min<uint64_t>((bytes >> 20) / options.nodes_in_process, INT32_MAX));
+}
+
+// Statements get half of what the store and the log leave.
+int DefaultSqlMemory(const RealNodeOptions& options) {
+  return std::clamp((MemoryLimit(options) - 256) / 2, kSqlMemoryMin, 1024);
+}
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
   truetime::ChronySourceOptions chrony;
@@ -76,9 +90,9 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(
         absl::StrCat("--max-connections must be at least 1, not ", options.max_connections));
   }
-  if (options.sql_memory < 16) {
+  if (options.sql_memory && *options.sql_memory < kSqlMemoryMin) {
     return absl::InvalidArgumentError(
-        absl::StrCat("--sql-memory must be at least 16 MB, not ", options.sql_memory));
+        absl::StrCat("--sql-memory must be at least 16 MB, not ", *options.sql_memory));
   }
   if (options.sql_loops < 0 || options.sql_loops > kSqlLoopsMax) {
     return absl::InvalidArgumentError(absl::StrCat("--sql-loops must be from 1 to ", kSqlLoopsMax,
@@ -170,6 +184,17 @@ absl::StatusOr<std::unique_ptr<real::ClientListener>> ListenForClients(const std
 
 }  // namespace
 
+absl::Status CheckOptions(const RealNodeOptions& options) {
+  RETURN_IF_ERROR(real::ParseHostAndPort(options.listen).status());
+  for (const std::string& one : {options.advertise, options.sql_listen, options.http_listen}) {
+    if (!one.empty()) RETURN_IF_ERROR(real::ParseHostAndPort(one).status());
+  }
+  if (!options.tls.join_secrets.empty()) {
+    RETURN_IF_ERROR(real::DeriveTlsFiles(options.tls.join_secrets).status());
+  }
+  return CheckSizes(options);
+}
+
 absl::StatusOr<std::unique_ptr<real::RealWorld>> MakeNobody(const real::TlsOptions& tls) {
   real::RealWorldOptions options;
   options.node = NodeId(0);
@@ -183,7 +208,8 @@ absl::StatusOr<std::unique_ptr<real::RealWorld>> MakeNobody(const real::TlsOptio
 absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions options) {
   ASSIGN_OR_RETURN(const real::HostAndPort listen, real::ParseHostAndPort(options.listen));
   ASSIGN_OR_RETURN(const std::string address, AddressToTell(options, listen.port));
-  RETURN_IF_ERROR(CheckSizes(options));
+  RETURN_IF_ERROR(CheckOptions(options));
+  if (!options.sql_memory) options.sql_memory = DefaultSqlMemory(options);
   // Check the addresses before any file is created.
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));
@@ -257,6 +283,16 @@ void RealNode::Warn(runtime::Level level) {
                       " SQL connections, not ", options_.max_connections,
                       ". Raise it (ulimit -Hn, or LimitNOFILE of systemd)."));
   }
+  const int sql_memory = options_.sql_memory.value_or(0);
+  if (const int limit = MemoryLimit(options_); sql_memory > limit) {
+    warn("server.little_memory",
+         absl::StrCat("--sql-memory is ", sql_memory, " MB, but the container allows only ", limit,
+                      " MB, so large statements may get the node killed. Lower it."));
+  }
+  world_->log().Write(runtime::Severity::kInfo, "server.resources",
+                      {{"cores", real::CoreCount()},
+                       {"sql_loops", world_->loop_count() - 1},
+                       {"sql_memory_mb", sql_memory}});
 }
 
 absl::Status RealNode::Listen() {
@@ -301,6 +337,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
+  size_t& cache_bytes = options.host.store.block_cache_bytes;
+  cache_bytes = std::min(cache_bytes, (static_cast<size_t>(MemoryLimit(node->options_)) << 20) / 8);
   options.host.store.compact_period = std::chrono::seconds(2);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.gateway.scratch = &node->scratch_;

@@ -69,8 +69,9 @@ struct RealNodeOptions {
   // The number of event loops for SQL sessions, or 0 for one per core.
   int sql_loops = 0;
   bool console = true;
-  // The memory that all statements together may buffer, in MB.
-  int sql_memory = 1024;
+  // The memory that all statements together may buffer, in MB. The default is 1024, or less in a
+  // container with little memory.
+  std::optional<int> sql_memory;
   // The directory for temporary files. If empty, it is "temporary" in the data directory.
   std::string temporary;
   // The number of nodes that share this process's file descriptors.
@@ -89,6 +90,9 @@ struct RealNodeOptions {
   // If empty, the log goes to standard error.
   std::string log_file;
 };
+
+// Checks each number, address and secret on its own, without I/O. Create() calls it too.
+absl::Status CheckOptions(const RealNodeOptions& options);
 
 // Creates a world without a node identity, for work that precedes a node's start.
 absl::StatusOr<std::unique_ptr<real::RealWorld>> MakeNobody(const real::TlsOptions& tls);
@@ -138,7 +142,7 @@ class RealNode {
   real::HostScratch scratch_{
       options_.temporary.empty() ? options_.data + "/temporary" : options_.temporary,
       budget_.temporary_files};
-  sql::Workspace workspace_{static_cast<size_t>(options_.sql_memory) << 20, &scratch_};
+  sql::Workspace workspace_{static_cast<size_t>(options_.sql_memory.value_or(0)) << 20, &scratch_};
   std::vector<std::string> warnings_;
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;

@@ -13,6 +13,7 @@
 #include "cli/shell/run_shell.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
+#include "runtime/real/server_process.h"
 #include "runtime/status_macros.h"
 #include "server/local_cluster.h"
 
@@ -112,6 +113,7 @@ int DemoCommand::Run() {
   const absl::StatusOr<runtime::Duration> epsilon = ParseDuration(epsilon_);
   if (!epsilon.ok()) return Refuse(epsilon.status());
   options_.epsilon = *epsilon;
+  real::SurviveBrokenStreams();
   WatchForInterrupts();
   const absl::StatusOr<std::vector<server::RealNodeOptions>> nodes =
       server::PrepareLocalCluster(options_);

@@ -1,10 +1,14 @@
 // isochron start: one node of a cluster, until Ctrl-C or SIGTERM.
 #include <CLI/CLI.hpp>
+#include <atomic>
 #include <cstdio>
 #include <memory>
+#include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -12,13 +16,17 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "cli/command.h"
+#include "cli/config_file.h"
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
+#include "runtime/real/output_queue.h"
+#include "runtime/real/server_process.h"
 #include "runtime/real/service_manager.h"
 #include "runtime/status_macros.h"
 #include "server/real_node.h"
 #include "sql/wire/access_rules.h"
+#include "workload/checker/utf8.h"
 
 namespace cli {
 
@@ -38,6 +46,16 @@ void TellSystemd(absl::string_view state) {
   if (!told.ok()) absl::FPrintF(stderr, "WARNING: %s\n", told.message());
 }
 
+ConfigType ConfigTypeOf(const CLI::Option& option) {
+  if (!option.empty()) return ConfigType::kOverridden;
+  if (option.get_items_expected_max() == 0) return ConfigType::kBoolean;
+  const std::string type = option.get_type_name();
+  if (type == "SECRET") return ConfigType::kTextOrList;
+  if (option.get_items_expected_max() > 1) return ConfigType::kList;
+  if (type == "PATH") return ConfigType::kPath;
+  return type == "INT" || type == "UINT" ? ConfigType::kInteger : ConfigType::kText;
+}
+
 class StartCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override;
@@ -47,17 +65,31 @@ class StartCommand final : public Command {
   void DescribeSecurity();
   // Reads the --config file. Flags take precedence over its settings.
   absl::Status ReadConfig();
+  absl::Status Apply(const ConfigSetting& setting);
+  // Release 0.1.0 misread some paths, such as "~/d". A node that it started must find its data.
+  void KeepEarlierData(const ConfigSetting& setting);
+  // Adds the line of the setting whose address or path an error names.
+  absl::Status WithConfigLine(const absl::Status& error) const;
+  absl::Status CheckSettings();
+  void EscapeZone();
   absl::Status ReadTime();
   absl::Status CheckPaths() const;
   std::string DescribeProtection(const server::Admission& admission) const;
   void PrintBanner(server::RealNode* node, bool serving) const;
+  // Returns when the node must stop.
+  absl::Status Serve(server::RealNode* node);
+  void Reload(runtime::Log* log) const;
 
   CLI::App* start_ = nullptr;
   server::RealNodeOptions options_;
   std::string time_ = "chrony";
   std::vector<std::string> allow_ = AccessRules::Defaults();
-  std::string config_;
   bool no_console_ = false;
+  std::string config_path_;
+  std::string config_text_;
+  std::vector<ConfigSetting> settings_;
+  std::vector<std::string> warnings_;
+  std::atomic<bool> running_ = false;  // A SIGHUP during the start waits until this is set.
 };
 
 CLI::App* StartCommand::Describe(CLI::App* app) {
@@ -86,7 +118,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--sql-loops", &options_.sql_loops,
       "Number of event loops for SQL sessions; 0: one per core");
   add("--sql-memory", &options_.sql_memory,
-      "Limit on the memory of all statements together, in MB");
+      "Limit on the memory of all statements together, in MB (default: 1024, or less in a small "
+      "container)");
   add("--temporary", &options_.temporary,
       "Directory for the temporary files of statements (default: in the data directory)");
   add("--max-connections", &options_.max_connections,
@@ -99,8 +132,13 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
   DescribeSecurity();
   start_->add_option(
-      "--config", config_,
+      "--config", config_path_,
       "TOML file with these settings, such as data = \"/var/lib/isochron\"; flags override it");
+  for (const char* const flag : {"--data", "--temporary", "--log", "--join-secret-file", "--ca",
+                                 "--certificate", "--key", "--config"}) {
+    start_->get_option(flag)->type_name("PATH");
+  }
+  start_->get_option("--join-secret")->type_name("SECRET");
   return start_;
 }
 
@@ -137,44 +175,93 @@ absl::Status StartCommand::CheckPaths() const {
   return absl::OkStatus();
 }
 
+absl::Status StartCommand::CheckSettings() {
+  RETURN_IF_ERROR(ReadTime());
+  RETURN_IF_ERROR(CheckPaths());
+  ASSIGN_OR_RETURN(options_.access, AccessRules::Parse(allow_));
+  return server::CheckOptions(options_);
+}
+
 absl::Status StartCommand::ReadConfig() {
-  if (config_.empty()) return absl::OkStatus();
-  if (IsDirectory(config_)) {
+  if (config_path_.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(config_text_, ReadConfigText(config_path_));
+  ConfigKeys keys;
+  for (const CLI::Option* const option : start_->get_options()) {
+    const std::string& key = option->get_lnames().front();
+    if (key != "config" && key != "help") keys[key] = ConfigTypeOf(*option);
+  }
+  ASSIGN_OR_RETURN(Config config, ParseConfig(config_path_, config_text_, keys));
+  warnings_ = std::move(config.warnings);
+  settings_ = std::move(config.settings);
+  for (const ConfigSetting& setting : settings_) {
+    const absl::Status applied = Apply(setting);
+    if (applied.ok()) continue;
     return absl::InvalidArgumentError(
-        absl::StrCat("--config ", config_, " is a directory, not a file"));
-  }
-  std::vector<CLI::ConfigItem> items;
-  try {
-    items = CLI::ConfigTOML().from_file(config_);
-  } catch (const CLI::Error& error) {
-    return absl::InvalidArgumentError(absl::StrCat("cannot read ", config_, ": ", error.what()));
-  }
-  for (const CLI::ConfigItem& item : items) {
-    if (!item.parents.empty()) {
-      return absl::InvalidArgumentError(absl::StrCat(config_, " has a section [",
-                                                     item.parents.front(),
-                                                     "]: write all settings at the top level"));
-    }
-    CLI::Option* const option = start_->get_option_no_throw("--" + item.name);
-    if (option == nullptr || item.name == "config") {
-      return absl::InvalidArgumentError(absl::StrCat(config_, " sets '", item.fullname(),
-                                                     "', which isochron start does not know"));
-    }
-    if (!option->empty()) continue;
-    try {
-      option->add_result(item.inputs);
-      option->run_callback();
-    } catch (const CLI::Error& error) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(config_, " sets '", item.name, "' to an invalid value: ", error.what()));
-    }
-    if (int number = 0; item.name == "data" && absl::SimpleAtoi(options_.data, &number) &&
-                        !IsDirectory(options_.data)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          config_, " sets 'data' to a number: write a path, such as \"./", number, "\""));
-    }
+        absl::StrCat(ConfigPlace(config_path_, setting.line), ": ", applied.message()));
   }
   return absl::OkStatus();
+}
+
+absl::Status StartCommand::Apply(const ConfigSetting& setting) {
+  CLI::Option* const option = start_->get_option("--" + setting.key);
+  if (setting.values.empty()) {
+    if (option->get_default_str().empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError(absl::StrCat("'", setting.key, "' cannot be an empty list"));
+  }
+  try {
+    option->add_result(setting.values);
+    option->run_callback();
+  } catch (const CLI::Error&) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", setting.key, "' cannot be '", absl::StrJoin(setting.values, ", "), "'"));
+  }
+  if (setting.key != "data") return CheckSettings();
+  if (int number = 0; !setting.is_string && absl::SimpleAtoi(options_.data, &number) &&
+                      !IsDirectory(options_.data)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("this sets 'data' to a number: write a path, such as \"./", number, "\""));
+  }
+  KeepEarlierData(setting);
+  return CheckSettings();
+}
+
+void StartCommand::KeepEarlierData(const ConfigSetting& setting) {
+  if (IsFile(options_.data + "/identity")) return;
+  std::istringstream text(config_text_);
+  for (const CLI::ConfigItem& item : CLI::ConfigTOML().from_config(text)) {
+    if (item.name != "data" || item.inputs.size() != 1) continue;
+    if (!IsFile(item.inputs.front() + "/identity")) return;
+    warnings_.push_back(absl::StrCat(
+        ConfigPlace(config_path_, setting.line), ": release 0.1.0 put this node's data in ./",
+        item.inputs.front(), ", so that is used. Stop the node and move it to ", options_.data));
+    options_.data = item.inputs.front();
+    return;
+  }
+}
+
+absl::Status StartCommand::WithConfigLine(const absl::Status& error) const {
+  const ConfigSetting* named = nullptr;
+  size_t longest = 1;
+  for (const ConfigSetting& setting : settings_) {
+    for (const std::string& value : setting.values) {
+      const bool is_place =
+          value.find_first_of("/:.") != std::string::npos || setting.key == "join";
+      if (!is_place || value.size() <= longest || !absl::StrContains(error.message(), value))
+        continue;
+      named = &setting;
+      longest = value.size();
+    }
+  }
+  if (named == nullptr) return error;
+  return {error.code(),
+          absl::StrCat(error.message(), " (", ConfigPlace(config_path_, named->line), ")")};
+}
+
+// Protocol Buffers and SQL carry only UTF-8.
+void StartCommand::EscapeZone() {
+  if (checker::FindInvalidUtf8(options_.zone) == absl::string_view::npos) return;
+  options_.zone = absl::CHexEscape(options_.zone);
+  warnings_.push_back(absl::StrCat("--zone is not UTF-8, so the zone is named ", options_.zone));
 }
 
 absl::Status StartCommand::ReadTime() {
@@ -221,29 +308,54 @@ void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
                  node->admission().join_secrets.front());
   }
   for (const std::string& warning : node->warnings()) absl::PrintF("\nWARNING: %s\n", warning);
+  for (const std::string& warning : warnings_) absl::PrintF("\nWARNING: %s\n", warning);
   if (!serving) absl::PrintF("\nSome shards do not answer yet. Waiting for the other nodes.\n");
   std::fflush(stdout);
 }
 
+// Writing to the log opens its file again, if that was renamed. Certificates are watched anyway.
+void StartCommand::Reload(runtime::Log* log) const {
+  log->Write(runtime::Severity::kInfo, "server.reloaded", {});
+  if (!ConfigHasChanged(config_path_, config_text_)) return;
+  log->Write(runtime::Severity::kWarning, "server.configuration",
+             {{"warning", config_path_ + " has changed; that takes effect at the next start"}});
+}
+
+absl::Status StartCommand::Serve(server::RealNode* node) {
+  running_ = true;
+  while (true) {
+    RETURN_IF_ERROR(node->WaitUntilStopped());
+    if (Interrupted()) return absl::OkStatus();
+    ClearReload();
+    Reload(&node->world().log());
+  }
+}
+
 int StartCommand::Run() {
-  absl::Status read = ReadConfig();
-  read.Update(ReadTime());
-  read.Update(CheckPaths());
-  const absl::StatusOr<AccessRules> access = AccessRules::Parse(allow_);
-  read.Update(access.status());
-  if (!read.ok()) return Refuse(read);
-  options_.access = *access;
+  real::SurviveBrokenStreams();
+  // The flags are checked first, so that a later error belongs to a line of the file.
+  if (const absl::Status flags = CheckSettings(); !flags.ok()) return Refuse(flags);
+  if (const absl::Status read = ReadConfig(); !read.ok()) return Refuse(read);
+  EscapeZone();
   options_.console = !no_console_;
-  WatchForInterrupts();
-  options_.stopped = &Interrupted;
+  const bool in_foreground = options_.log_file.empty() && UsesTerminal();
+  WatchForInterrupts(in_foreground ? HangUp::kInterrupts : HangUp::kAsksToReload);
+  real::QueueStandardStreams();
+  options_.stopped = [this] { return Interrupted() || (running_ && ReloadAsked()); };
   const absl::StatusOr<std::unique_ptr<server::RealNode>> node = server::RealNode::Create(options_);
-  if (!node.ok()) return Refuse(node.status());
+  if (!node.ok()) return Refuse(WithConfigLine(node.status()));
+  for (const std::string& warning : warnings_) {
+    (*node)->world().log().Write(runtime::Severity::kWarning, "server.configuration",
+                                 {{"warning", warning}});
+  }
   TellSystemd("STATUS=Waiting for the clock and opening the data");
   if (const absl::Status opened = (*node)->Open({}); !opened.ok()) return Refuse(opened);
-  PrintBanner(node->get(), (*node)->WaitUntilServing(kServingMax).ok());
+  const bool serving = (*node)->WaitUntilServing(kServingMax).ok();
+  real::FlushOutput();  // The log of the start precedes the banner.
+  PrintBanner(node->get(), serving);
   // Readiness does not depend on the other nodes, which may be started only after this one.
   TellSystemd("READY=1\nSTATUS=Running");
-  const absl::Status over = (*node)->WaitUntilStopped();
+  const absl::Status over = Serve(node->get());
   TellSystemd("STOPPING=1\nSTATUS=Stopping");
   (*node)->Close(over.ok() ? server::Node::Leaving::kHandsOver : server::Node::Leaving::kWithAll);
   return over.ok() ? kExitOk : Refuse(over);

@@ -29,7 +29,11 @@ absl::StatusOr<pid_t> Spawn(std::vector<std::string> arguments, int* output) {
   posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  sigset_t stop;  // SIGTERM must stop a child, even if the parent ignores it.
+  sigemptyset(&stop);
+  sigaddset(&stop, SIGTERM);
+  posix_spawnattr_setsigdefault(&attributes, &stop);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF);
   arguments.insert(arguments.begin(), "isochron");
   std::vector<char*> argv;
   for (std::string& argument : arguments) argv.push_back(argument.data());

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -13,11 +14,19 @@
 namespace cli {
 namespace {
 
-volatile std::sig_atomic_t interrupted = 0;
+std::atomic<bool> interrupted = false;
+std::atomic<bool> reload_asked = false;
 
 void OnSignal(int signal) {
-  interrupted = 1;
+  interrupted = true;
   std::signal(signal, SIG_DFL);
+}
+
+void OnReloadSignal(int /*signal*/) { reload_asked = true; }
+
+bool IsIgnored(int signal) {
+  struct sigaction action{};
+  return sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
 }
 
 winsize Size() {
@@ -51,18 +60,29 @@ std::string Cut(const std::string& line, int width) {
 
 bool IsTerminal() { return isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1; }
 
-void WatchForInterrupts() {
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, OnSignal);
+bool UsesTerminal() {
+  return isatty(STDIN_FILENO) == 1 || isatty(STDOUT_FILENO) == 1 || isatty(STDERR_FILENO) == 1;
 }
 
-bool Interrupted() { return interrupted != 0; }
+void WatchForInterrupts(HangUp hang_up) {
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    const bool reloads = signal == SIGHUP && hang_up == HangUp::kAsksToReload;
+    if (!IsIgnored(signal)) std::signal(signal, reloads ? OnReloadSignal : OnSignal);
+  }
+}
+
+bool Interrupted() { return interrupted; }
+
+bool ReloadAsked() { return reload_asked; }
+
+void ClearReload() { reload_asked = false; }
 
 bool Pause(runtime::Duration length) {
   // Omit SA_RESTART, so that Ctrl-C interrupts the sleep.
   struct sigaction action{};
   struct sigaction before{};
   action.sa_handler = [](int) {};
-  sigaction(SIGINT, &action, &before);
+  sigaction(SIGINT, IsIgnored(SIGINT) ? nullptr : &action, &before);
   const int ended = poll(nullptr, 0, static_cast<int>(length / std::chrono::milliseconds(1)));
   sigaction(SIGINT, &before, nullptr);
   return ended == 0;

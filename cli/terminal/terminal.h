@@ -13,10 +13,20 @@ namespace cli {
 // Whether standard input and output are both a terminal.
 bool IsTerminal();
 
+// Whether any of the standard streams is a terminal.
+bool UsesTerminal();
+
+// What SIGHUP asks of the process.
+enum class HangUp { kInterrupts, kAsksToReload };
+
 // True once Ctrl-C, SIGTERM or a hang-up asked the process to end. WatchForInterrupts() is called
-// first; the second interrupt ends the process at once.
-void WatchForInterrupts();
+// first; the second interrupt ends the process at once. A signal that is ignored, as under nohup,
+// stays ignored.
+void WatchForInterrupts(HangUp hang_up = HangUp::kInterrupts);
 bool Interrupted();
+// True after a SIGHUP under HangUp::kAsksToReload, until ClearReload().
+bool ReloadAsked();
+void ClearReload();
 // Waits for an interrupt or the timeout. Returns Interrupted().
 bool WaitForInterrupt(runtime::Duration at_most = runtime::Duration::max());
 

@@ -7,11 +7,12 @@ add_floor(
           served_method.cc served_stream.cc shared_call.cc socket_address.cc socket_listener.cc
           socket_stream.cc socket_watch.cc text_log.cc tls_errors.cc tls_files.cc tls_session.cc
           wire.cc connection_limit.cc join_secret.cc keyring.cc
-          host_scratch.cc cores.cc session_thread.cc service_manager.cc
+          host_scratch.cc cores.cc session_thread.cc service_manager.cc container_limits.cc
+          output_queue.cc server_process.cc
   PROTOS peer.proto
   FLOORS runtime
   PACKAGES absl::btree absl::flat_hash_map absl::synchronization gRPC::grpc gRPC::grpc++
-           OpenSSL::Crypto OpenSSL::SSL leveldb::leveldb spdlog::spdlog)
+           OpenSSL::Crypto OpenSSL::SSL leveldb::leveldb absl::time)
 
 # The thread sanitizer cannot see libgrpc++ pass objects between threads, so it must ignore gRPC's
 # inline code. Our own code is still checked (see hand_over.h). ccache does not read the ignore

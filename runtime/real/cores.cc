@@ -3,15 +3,26 @@
 #include <sched.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <thread>
 #include <utility>
 
-namespace real {
+#include "runtime/real/container_limits.h"
 
-int CoreCount() {
+namespace real {
+namespace {
+
+int AllowedCores() {
   cpu_set_t allowed;
   if (sched_getaffinity(0, sizeof(allowed), &allowed) == 0) return CPU_COUNT(&allowed);
   return static_cast<int>(std::max(1u, std::thread::hardware_concurrency()));
+}
+
+}  // namespace
+
+int CoreCount() {
+  static const uint64_t quota = ReadContainerLimits().cores.value_or(UINT64_MAX);
+  return static_cast<int>(std::min(static_cast<uint64_t>(AllowedCores()), quota));
 }
 
 void Cores::Claim::TakeTurn() {

@@ -16,7 +16,8 @@
 
 namespace real {
 
-// The number of cores that this process may run on.
+// The number of cores that this process may use: those of its affinity mask, or fewer under a
+// CPU quota.
 int CoreCount();
 
 class Cores {

@@ -17,6 +17,7 @@
 #include "runtime/real/session_thread.h"
 #include "runtime/real/socket_watch.h"
 #include "runtime/real/thread_name.h"
+#include "runtime/stack.h"
 
 namespace real {
 namespace {
@@ -157,7 +158,12 @@ absl::Status Loop::ReplaceResident() {
       return nullptr;
     };
     pthread_t thread{};
-    if (const int error = pthread_create(&thread, nullptr, run, this); error != 0) {
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, runtime::kLoopStackBytes);
+    const int error = pthread_create(&thread, &attributes, run, this);
+    pthread_attr_destroy(&attributes);
+    if (error != 0) {
       return absl::ResourceExhaustedError(absl::StrCat("cannot start a thread: ", strerror(error)));
     }
     threads_.push_back(thread);

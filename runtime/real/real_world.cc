@@ -1,6 +1,7 @@
 #include "runtime/real/real_world.h"
 
 #include <leveldb/env.h>
+#include <pthread.h>
 
 #include <random>
 
@@ -18,6 +19,7 @@
 #include "runtime/real/mutex.h"
 #include "runtime/real/real_network.h"
 #include "runtime/real/text_log.h"
+#include "runtime/stack.h"
 #include "runtime/status_macros.h"
 
 namespace real {
@@ -71,6 +73,16 @@ absl::StatusOr<std::unique_ptr<TextLog>> MakeLog(const RealWorldOptions& options
       return TextLog::ToFile(options.log_file, options.log_minimum);
   }
   return absl::InvalidArgumentError("no such log destination");
+}
+
+// glibc's default follows `ulimit -s`, and is only 2 MB if that is unlimited. The new default also
+// applies to the threads of libraries.
+void SetDefaultStackSize() {
+  pthread_attr_t attributes;
+  CHECK_EQ(pthread_attr_init(&attributes), 0);
+  CHECK_EQ(pthread_attr_setstacksize(&attributes, runtime::kOtherStackBytes), 0);
+  CHECK_EQ(pthread_setattr_default_np(&attributes), 0);
+  pthread_attr_destroy(&attributes);
 }
 
 uint64_t SeedFromSystem() {
@@ -129,8 +141,10 @@ absl::StatusOr<std::unique_ptr<RealWorld>> RealWorld::Create(RealWorldOptions op
     return absl::InvalidArgumentError(
         absl::StrCat("the number of helper threads cannot be ", options.helper_threads));
   }
+  SetDefaultStackSize();
   auto parts = std::make_unique<Parts>(std::move(options));
   ASSIGN_OR_RETURN(parts->log, MakeLog(parts->options));
+  parts->log->CountDroppedLinesIn(&parts->metrics);
   parts->experiments = std::make_unique<ChosenExperiments>(parts->options.without_rules);
   const int loops = LoopCount(parts->options);
   runtime::Random seeds(parts->options.seed.value_or(SeedFromSystem()));

@@ -2,8 +2,8 @@
 //
 //   2026-11-20T10:00:00.123456Z warning network.disconnected peer=2 reason="..."
 //
-// Times are in UTC. A line below the minimum severity costs one comparison. Write() flushes each
-// line to the operating system.
+// Times are in UTC. A line below the minimum severity costs one comparison. Write() never blocks:
+// output_queue.h says when lines are dropped, and how a file is rotated.
 #ifndef RUNTIME_REAL_TEXT_LOG_H_
 #define RUNTIME_REAL_TEXT_LOG_H_
 
@@ -13,11 +13,14 @@
 #include "absl/status/statusor.h"
 #include "runtime/log.h"
 
-namespace spdlog {
-class logger;
-}
+namespace runtime {
+class Counter;
+class Metrics;
+}  // namespace runtime
 
 namespace real {
+
+class OutputQueue;
 
 class TextLog final : public runtime::Log {
  public:
@@ -29,14 +32,18 @@ class TextLog final : public runtime::Log {
                                                          runtime::Severity minimum);
   ~TextLog() override;
 
+  // Call it before the first Write(). `metrics` must outlive the log.
+  void CountDroppedLinesIn(runtime::Metrics* metrics);
+
   void Write(runtime::Severity severity, absl::string_view event,
              std::initializer_list<runtime::LogField> fields) override;
 
  private:
-  TextLog(std::shared_ptr<spdlog::logger> logger, runtime::Severity minimum);
+  TextLog(std::shared_ptr<OutputQueue> queue, runtime::Severity minimum);
 
-  const std::shared_ptr<spdlog::logger> logger_;  // Null if all lines are discarded.
+  const std::shared_ptr<OutputQueue> queue_;  // Null if all lines are discarded.
   const runtime::Severity minimum_;
+  runtime::Counter* dropped_ = nullptr;
 };
 
 }  // namespace real

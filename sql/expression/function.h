@@ -143,8 +143,8 @@ struct BoundSubscript {
   ExpressionPtr upper = {};
 };
 
-// How to read the dates in the literals of a text. The catalog's texts are read month first in every
-// session, so a definition that is written in another order is stored with `rewritten`.
+// How to read the dates in the literals of a text. Stored texts are always read month first,
+// so a definition that is written in another order is stored with `rewritten`.
 struct LiteralDates {
   DateOrder order = DateOrder::kMdy;
   // The ISO form of each literal whose meaning depends on the order, by position.

@@ -13,6 +13,7 @@
 #include "sql/plan/type_name.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/stack_depth.h"
 
 namespace sql {
 namespace {
@@ -41,6 +42,7 @@ ExpressionPtr OrFalse(ExpressionPtr expression) {
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
+  RETURN_IF_ERROR(CheckStackDepth());
   return std::visit([&](const auto& node) { return BindNode(node, expression.position); },
                     expression.node);
 }

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/select_binder.h"
 #include "sql/types/error.h"
+#include "sql/types/stack_depth.h"
 
 namespace sql {
 namespace {
@@ -174,6 +175,7 @@ absl::Status SortByColumns(const syntax::Select& select, Query* query) {
 
 absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
                                 const CommonTables* with) {
+  RETURN_IF_ERROR(CheckStackDepth());
   RETURN_IF_ERROR(binding->CountQuery());
   RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
   const CommonTables own{

@@ -6,25 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/types/edit_distance.h"
 #include "sql/types/error.h"
 
 namespace sql {
 namespace {
-
-// Returns the Levenshtein distance. A result above `most` may be inexact.
-size_t EditDistance(std::string_view a, std::string_view b, size_t most) {
-  if (std::max(a.size(), b.size()) - std::min(a.size(), b.size()) > most) return most + 1;
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = std::exchange(row[0], i);
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = std::exchange(row[j], std::min({replaced, row[j] + 1, row[j - 1] + 1}));
-    }
-  }
-  return std::min(row.back(), most + 1);
-}
 
 absl::Status AmbiguousColumn(std::string_view column, int position) {
   return SqlError(sqlstate::kAmbiguousColumn,

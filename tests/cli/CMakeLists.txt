@@ -12,6 +12,7 @@ add_test(
 set_tests_properties(command_line PROPERTIES TIMEOUT 600 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
 
 add_node_test(cli.shell_session shell_session_test.py)
+add_node_test(cli.config config_test.py)
 add_node_test(cli.import import_test.py)
 if(NOT ISOCHRON_SANITIZE)
   add_node_test(cli.package package_test.py)

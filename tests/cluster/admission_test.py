@@ -85,7 +85,7 @@ class TwoMachines(Case):
         self.a.start()
         self.b.start(*self.join, "--allow", "all trust")
         self.assertEqual(["app"], self.b.sql("SELECT current_database()", user="app"))
-        self.assertIn("warning sql.unknown_database database=app", log_of(self.b))
+        until("the warning", lambda: "warning sql.unknown_database database=app" in log_of(self.b))
         self.assertIn("warning server.unprotected", log_of(self.b))
         self.assertIn("WARNING: any host", self.banner(self.b))
 

@@ -15,7 +15,7 @@ import tempfile
 import time
 import unittest
 
-from node_process import LIMIT, Node
+from node_process import LIMIT, Node, until
 
 ISOCHRON = sys.argv.pop(1)
 
@@ -120,7 +120,8 @@ class Connections(unittest.TestCase):
     def test_names_are_escaped_in_the_log(self):
         self.node.start("--database-names", "*")
         self.assertIn(b"server_version", self.log_in("\x1b[1m\x9b"))
-        self.assertIn(r'database="\033[1m\302\233"', pathlib.Path(self.node.log).read_text())
+        log = pathlib.Path(self.node.log)
+        until("the escaped name", lambda: r'database="\033[1m\302\233"' in log.read_text())
 
     def test_the_shutdown_error_waits_for_the_next_statement(self):
         # If 57P01 arrives together with the previous result, libpq takes it for a notice.

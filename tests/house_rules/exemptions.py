@@ -24,6 +24,7 @@ EXEMPTIONS: List[Exemption] = [
         {"randomness"},
         "an engine that is all seed; the seed comes from the World",
     ),
+    Exemption("runtime/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
     Exemption("runtime/task.h", {"detached-task"}, "where Task and its promise are made"),
     Exemption(
         "truetime/kernel/contradiction_detector.h",
@@ -85,6 +86,7 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("sql/types/zone_list.cc", {"environment", "file"}, "lists the tz database's zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
     Exemption("cli/commands/bench_launcher.cc", {"file", "thread"}, "starts another executable"),
+    Exemption("cli/config_file.cc", {"environment", "file"}, "reads --config, and expands ~ in it"),
     Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
     Exemption("cli/client/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
     Exemption(

@@ -25,7 +25,7 @@ LIBRARY_HOMES = [
     ("grpc++/", {"runtime/real", "server"}),
     ("boost/asio", {"runtime/real", "server"}),
     ("boost/beast", {"server/http"}),
-    ("spdlog/", {"runtime/real"}),
+    ("toml++/", {"cli"}),
     ("prometheus/", {"runtime"}),
     ("CLI/", {"cli"}),
     ("libpq-fe.h", {"cli"}),
