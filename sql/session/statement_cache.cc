@@ -32,6 +32,7 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
     if (made.plan->catalog->version() != catalog->version()) break;
     if (made.parameters == parameters &&
         made.plan->catalog->scope().database == catalog->scope().database &&
+        made.plan->catalog->scope().date_order == catalog->scope().date_order &&
         made.plan->catalog->lookup_path() == catalog->lookup_path()) {
       return made.plan;
     }
