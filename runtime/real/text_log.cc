@@ -28,7 +28,7 @@ absl::StatusOr<std::unique_ptr<TextLog>> TextLog::ToFile(const std::string& path
 }
 
 void TextLog::CountDroppedLinesIn(runtime::Metrics* metrics) {
-  dropped_ = &metrics->GetCounter("isochron_log_lines_dropped_total",
+  dropped_ = &metrics->GetCounter("isochron_dropped_log_lines_total",
                                   "Log lines that the log's reader or disk did not take", {});
 }
 

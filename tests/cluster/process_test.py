@@ -74,7 +74,7 @@ class Process(unittest.TestCase):
         pipe = self.full_pipe()
         process = self.start(log=False, stdout=pipe, stderr=pipe)
         self.cause_log_line("unheard")
-        self.assertIn("isochron_log_lines_dropped_total 0", self.page("/metrics"))
+        self.assertIn("isochron_dropped_log_lines_total 0", self.page("/metrics"))
         self.stop(process)
 
     def test_the_reader_goes_away(self):
@@ -82,7 +82,7 @@ class Process(unittest.TestCase):
         process.stderr.close()
         names = (f"name{number}" for number in range(1000))
         until("a dropped line", lambda: self.cause_log_line(next(names))
-              or re.search(r"^isochron_log_lines_dropped_total [1-9]", self.page("/metrics"), re.M))
+              or re.search(r"^isochron_dropped_log_lines_total [1-9]", self.page("/metrics"), re.M))
         self.stop(process)
 
     def test_closed_streams_do_not_become_data_files(self):
