@@ -34,12 +34,19 @@ add_floor(
     demo/supervisor.cc
     import/column_survey.cc
     import/delimited.cc
+    import/import_column.cc
     import/import_plan.cc
     import/json_rows.cc
     import/notations.cc
+    import/number_evidence.cc
     import/record_reader.cc
     import/run_import.cc
+    import/stored_value.cc
+    import/table_body.cc
+    import/table_sample.cc
     import/text_file.cc
+    import/totals.cc
+    import/value_changes.cc
     shell/completion.cc
     shell/line_editor.cc
     shell/run_shell.cc

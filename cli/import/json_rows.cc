@@ -1,14 +1,19 @@
-// Reads JSON objects as rows. The library validates each object. Its members are then cut from the
-// original text, because parsing would round numbers to double precision.
+// Reads JSON objects or arrays as rows. The library validates each row. Its members are then cut
+// from the original text, because parsing would round numbers to double precision.
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "cli/import/import_column.h"
+#include "cli/import/notations.h"
 #include "cli/import/sheet.h"
+#include "cli/import/text_file.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
@@ -57,66 +62,260 @@ Cell CellOfJson(absl::string_view value) {
           std::string(value)};
 }
 
-using KeyColumns = std::map<std::string, size_t>;
+bool IsValidJson(absl::string_view text) {
+  return nlohmann::json::accept(text.begin(), text.end());
+}
 
-absl::Status ReadObject(absl::string_view object, KeyColumns* columns, SheetRow* row) {
-  if (object[0] != '{' || !nlohmann::json::accept(object.begin(), object.end())) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("line ", row->line,
-                     " does not begin a valid JSON object; JSON allows no NaN, Infinity, single "
-                     "quotes or comma before a closing bracket"));
+// Returns the first character inside the brackets of an array, or 0 if `value` is not an array.
+char StartOfElements(absl::string_view value) {
+  if (!absl::ConsumePrefix(&value, "[")) return 0;
+  SkipComments(&value);
+  return value.empty() ? ']' : value[0];
+}
+
+struct JsonMember {
+  std::string key;
+  absl::string_view value;
+};
+
+// Returns the members of a valid object, or the elements of a valid array with empty keys.
+std::vector<JsonMember> MembersOf(absl::string_view container) {
+  const bool keyed = container[0] == '{';
+  container = container.substr(1, container.size() - 2);
+  std::vector<JsonMember> members;
+  for (SkipAny(&container, " \t\r\n"); !container.empty(); SkipAny(&container, ", \t\r\n")) {
+    JsonMember& member = members.emplace_back();
+    if (keyed) member.key = CellOfJson(TakeJsonValue(&container)).text;
+    SkipAny(&container, ": \t\r\n");
+    member.value = TakeJsonValue(&container);
   }
-  row->cells.assign(columns->size(), {});
-  for (SkipAny(&object, "{ \t\r\n"); object != "}"; SkipAny(&object, ", \t\r\n")) {
-    const absl::string_view key = TakeJsonValue(&object);
-    const size_t column = columns->try_emplace(CellOfJson(key).text, columns->size()).first->second;
-    row->cells.resize(columns->size());
-    if (!row->cells[column].empty()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("line ", row->line, " has the key ", key, " twice"));
+  return members;
+}
+
+// Lists the arrays in an object and in the objects within it, each under its keys: "data.items".
+void ListArrays(absl::string_view object, const std::string& prefix, int depth,
+                std::vector<JsonMember>* arrays) {
+  constexpr int kDepthMax = 16;
+  for (const JsonMember& member : MembersOf(object)) {
+    if (member.value[0] == '[') arrays->push_back({prefix + member.key, member.value});
+    if (member.value[0] == '{' && depth < kDepthMax)
+      ListArrays(member.value, absl::StrCat(prefix, member.key, "."), depth + 1, arrays);
+  }
+}
+
+std::string KeysOf(const std::vector<JsonMember>& members) {
+  return absl::StrJoin(members, ", ",
+                       [](std::string* out, const JsonMember& member) { *out += member.key; });
+}
+
+class JsonTable {
+ public:
+  JsonTable(absl::string_view text, LayoutOptions options, std::vector<std::string> whole_members)
+      : text_(text), options_(std::move(options)), whole_members_(std::move(whole_members)) {}
+
+  // Reads all rows once, and sets the sheet's format, headings and notes.
+  absl::Status Survey(Sheet* sheet) {
+    RETURN_IF_ERROR(FindRows(&sheet->notes));
+    of_arrays_ = absl::StartsWith(rows_, "[");
+    sheet->format = of_arrays_ ? "JSON arrays" : "JSON objects";
+    if (of_arrays_) return ReadFirstArray(sheet);
+    RETURN_IF_ERROR(ForEachRow([](const SheetRow&) { return absl::OkStatus(); }));
+    sheet->headings.resize(columns_.size());
+    for (const auto& [key, column] : columns_) sheet->headings[column] = key;
+    if (has_features_) {
+      sheet->notes.emplace_back(
+          "The properties of GeoJSON features become columns, and \"type\": \"Feature\" is "
+          "skipped.");
     }
-    SkipAny(&object, ": \t\r\n");
-    row->cells[column] = CellOfJson(TakeJsonValue(&object));
+    return absl::OkStatus();
   }
-  return absl::OkStatus();
-}
 
-// Adds unknown keys to `columns`.
-absl::Status ForEachObject(absl::string_view text, KeyColumns* columns, const RowVisitor& visit) {
-  const char line_end = absl::StrContains(text, '\n') ? '\n' : '\r';
-  const char* counted = text.data();
-  SkipComments(&text);
-  text = absl::StripAsciiWhitespace(absl::StripSuffix(absl::StripAsciiWhitespace(text), "```"));
-  if (absl::ConsumePrefix(&text, "[") && !absl::ConsumeSuffix(&text, "]")) {
-    return absl::InvalidArgumentError("the JSON array is not closed; the file may be cut short");
+  absl::Status ForEachRow(const RowVisitor& visit) {
+    const char line_end = absl::StrContains(text_, '\n') ? '\n' : '\r';
+    const char* counted = text_.data();
+    SheetRow row{.line = 1};
+    absl::string_view rest = rows_;
+    for (SkipComments(&rest); !rest.empty(); SkipComments(&rest)) {
+      row.line += std::count(counted, rest.data(), line_end);
+      counted = rest.data();
+      const absl::string_view value = TakeJsonValue(&rest);
+      if (value[0] != (of_arrays_ ? '[' : '{') || !IsValidJson(value)) {
+        return absl::InvalidArgumentError(absl::StrCat(
+            "line ", row.line, " does not begin a valid JSON ", of_arrays_ ? "array" : "object",
+            "; JSON allows no NaN, Infinity, single quotes or comma before a closing bracket"));
+      }
+      RETURN_IF_ERROR(of_arrays_ ? ReadArray(value, &row) : ReadObject(value, &row));
+      if (value.data() != header_) RETURN_IF_ERROR(visit(row));
+      SkipAny(&rest, ", \t\r\n");
+    }
+    return absl::OkStatus();
   }
-  SheetRow row{.line = 1};
-  for (SkipComments(&text); !text.empty(); SkipComments(&text)) {
-    row.line += std::count(counted, text.data(), line_end);
-    counted = text.data();
-    RETURN_IF_ERROR(ReadObject(TakeJsonValue(&text), columns, &row));
-    RETURN_IF_ERROR(visit(row));
-    SkipAny(&text, ", \t\r\n");
+
+ private:
+  bool IsWhole(absl::string_view key) const {
+    return std::ranges::count(whole_members_, SqlNameFor(key)) > 0;
   }
-  return absl::OkStatus();
-}
+
+  // Sets `rows_` to a sequence of values: the whole file, or the inside of an array.
+  absl::Status FindRows(std::vector<std::string>* notes) {
+    rows_ = text_;
+    SkipComments(&rows_);
+    rows_ = absl::StripAsciiWhitespace(absl::StripSuffix(absl::StripAsciiWhitespace(rows_), "```"));
+    absl::string_view rest = rows_;
+    const absl::string_view first = absl::StartsWith(rest, "{") ? TakeJsonValue(&rest) : "";
+    SkipComments(&rest);
+    if (options_.json_rows == ".") {
+      // The values at the top of the file are the rows.
+    } else if (!first.empty() && rest.empty() && IsValidJson(first)) {
+      RETURN_IF_ERROR(Unwrap(first, notes));
+    } else if (!options_.json_rows.empty()) {
+      return absl::InvalidArgumentError("--rows is for a file that is one valid JSON object");
+    }
+    if (const char start = StartOfElements(rows_); start == '{' || start == '[' || start == ']') {
+      if (!absl::ConsumePrefix(&rows_, "[") || !absl::ConsumeSuffix(&rows_, "]"))
+        return absl::InvalidArgumentError(
+            "the JSON array is not closed; the file may be cut short");
+      SkipComments(&rows_);
+    }
+    return absl::OkStatus();
+  }
+
+  // A file that is one object often wraps the rows, as in {"count": 2, "results": [...]}.
+  absl::Status Unwrap(absl::string_view object, std::vector<std::string>* notes) {
+    std::vector<JsonMember> arrays;
+    ListArrays(object, "", 0, &arrays);
+    const std::string& named = options_.json_rows;
+    std::vector<JsonMember> found;
+    for (const JsonMember& array : arrays) {
+      const bool has_rows =
+          StartOfElements(array.value) == '{' && !IsWhole(array.key.substr(0, array.key.find('.')));
+      if (named.empty() ? has_rows : array.key == named) found.push_back(array);
+    }
+    if (found.empty() && !named.empty())
+      return absl::InvalidArgumentError(absl::StrCat("the file has no array ", named));
+    if (found.size() > 1) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the file has several arrays of rows: ", KeysOf(found),
+                       "; choose one with --rows, or use --rows . for a single row"));
+    }
+    if (found.empty()) {
+      if (arrays.empty()) return absl::OkStatus();
+      notes->push_back(absl::StrCat("The file is one object, so it is one row. Its arrays (see ",
+                                    "--rows): ", KeysOf(arrays), "."));
+      return absl::OkStatus();
+    }
+    rows_ = found[0].value;
+    std::vector<JsonMember> others = MembersOf(object);
+    std::erase_if(others,
+                  [this](const JsonMember& one) { return one.value.data() == rows_.data(); });
+    notes->push_back(absl::StrCat("The rows are the elements of ", found[0].key, " (see --rows)."));
+    if (!others.empty())
+      absl::StrAppend(&notes->back(), " Everything else is skipped: ", KeysOf(others), ".");
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadFirstArray(Sheet* sheet) {
+    SheetRow first;
+    const absl::Status read = ForEachRow([&](const SheetRow& row) {
+      first = row;
+      return absl::CancelledError();
+    });
+    if (!absl::IsCancelled(read)) return read;
+    sheet->headings.resize(*(width_ = first.cells.size()));
+    if (options_.no_header) return absl::OkStatus();
+    for (size_t i = 0; i < first.cells.size(); ++i) {
+      const Cell& cell = first.cells[i];
+      sheet->headings[i] = cell.text;
+      if (options_.header_line == first.line || cell.empty() ||
+          (cell.kind == Cell::Kind::kString && FormOfValue(cell.text) <= ValueForm::kText))
+        continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat("the first array, in line ", first.line, ", should name the columns, but ",
+                       Excerpt(cell.text), " looks like data; use --no-header or --header-line"));
+    }
+    header_ = rows_.data();
+    absl::StrAppend(&sheet->format, ", of which the first is the header");
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadArray(absl::string_view array, SheetRow* row) const {
+    row->cells.clear();
+    for (const JsonMember& element : MembersOf(array))
+      row->cells.push_back(CellOfJson(element.value));
+    const size_t width = width_.value_or(row->cells.size());
+    if (row->cells.size() > width || (row->cells.size() < width && !options_.short_rows)) {
+      return absl::InvalidArgumentError(absl::StrCat("line ", row->line, " has an array with ",
+                                                     row->cells.size(), " of ", width, " values"));
+    }
+    row->cells.resize(width);
+    return absl::OkStatus();
+  }
+
+  // Replaces the members of a GeoJSON feature by its properties, its geometry and its id.
+  void OpenFeature(std::vector<JsonMember>* members) {
+    const auto type = std::ranges::find(*members, "type", &JsonMember::key);
+    const auto properties = std::ranges::find(*members, "properties", &JsonMember::key);
+    if (type == members->end() || type->value != "\"Feature\"" || properties == members->end() ||
+        (properties->value[0] != '{' && properties->value != "null") || IsWhole("properties"))
+      return;
+    has_features_ = true;
+    std::vector<JsonMember> opened;
+    if (properties->value != "null") opened = MembersOf(properties->value);
+    for (const JsonMember& member : *members) {
+      if (&member == &*type || &member == &*properties) continue;
+      opened.push_back(
+          {member.key == "geometry" ? member.key : "feature_" + member.key, member.value});
+    }
+    *members = std::move(opened);
+  }
+
+  // Adds unknown keys to `columns_`.
+  absl::Status ReadObject(absl::string_view object, SheetRow* row) {
+    std::vector<JsonMember> members = MembersOf(object);
+    OpenFeature(&members);
+    row->cells.assign(columns_.size(), {});
+    for (const JsonMember& member : members) {
+      const size_t column = columns_.try_emplace(member.key, columns_.size()).first->second;
+      row->cells.resize(columns_.size());
+      if (!row->cells[column].empty()) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("line ", row->line, " has the key ", Excerpt(member.key), " twice"));
+      }
+      row->cells[column] = CellOfJson(member.value);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::string_view text_;
+  LayoutOptions options_;
+  std::vector<std::string> whole_members_;
+  absl::string_view rows_;
+  bool of_arrays_ = false;
+  bool has_features_ = false;
+  std::map<std::string, size_t> columns_;  // For objects, the column of each key.
+  std::optional<size_t> width_;            // For arrays, the length of the first.
+  const char* header_ = nullptr;           // For arrays, the start of the one that is the header.
+};
 
 }  // namespace
 
 bool LooksLikeJson(absl::string_view text) {
   SkipComments(&text);
-  SkipAny(&text, "[ \t\r\n");
-  return absl::StartsWith(text, "{");
+  const char start = StartOfElements(text);
+  if (absl::StartsWith(text, "{") || start == '{' || start == '[') return true;
+  // A line such as [id],[name] is a header.
+  return start != 0 && IsValidJson(TakeJsonValue(&text)) && !absl::StartsWith(text, ",");
 }
 
-absl::StatusOr<Sheet> ReadJsonRows(absl::string_view text) {
-  KeyColumns columns;
-  RETURN_IF_ERROR(ForEachObject(text, &columns, [](const SheetRow&) { return absl::OkStatus(); }));
-  Sheet sheet{.format = "JSON objects", .json = true};
-  sheet.headings.resize(columns.size());
-  for (const auto& [key, column] : columns) sheet.headings[column] = key;
-  sheet.for_each_row = [text, columns](const RowVisitor& visit) mutable {
-    return ForEachObject(text, &columns, visit);
+absl::StatusOr<Sheet> ReadJsonRows(absl::string_view text, const LayoutOptions& options,
+                                   const std::vector<std::string>& whole_members) {
+  if (!options.skip_lines.empty())
+    return absl::InvalidArgumentError("--skip-lines is not for a JSON file");
+  JsonTable table(text, options, whole_members);
+  Sheet sheet{.format = "", .json = true};
+  RETURN_IF_ERROR(table.Survey(&sheet));
+  sheet.for_each_row = [table = std::move(table)](const RowVisitor& visit) mutable {
+    return table.ForEachRow(visit);
   };
   return sheet;
 }

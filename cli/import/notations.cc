@@ -10,7 +10,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "absl/types/span.h"
 
 namespace cli {
 
@@ -26,11 +28,84 @@ absl::string_view TakeDigits(absl::string_view* text) {
   return TakeWhile(text, absl::ascii_isdigit);
 }
 
-bool TakeGroupMark(absl::string_view* text, char decimal_mark) {
-  const std::array marks = {
-      decimal_mark == '.' ? "," : ".", " ", "'", "\u2019", "\u00A0", "\u202F"};
-  return std::ranges::any_of(marks,
-                             [text](const char* mark) { return absl::ConsumePrefix(text, mark); });
+// Removes the first of `choices` that `text` starts with, and returns it.
+absl::string_view TakeOneOf(absl::string_view* text, absl::Span<const absl::string_view> choices) {
+  if (text->empty() || absl::ascii_isdigit(text->front())) return {};
+  for (const absl::string_view choice : choices) {
+    if (absl::ConsumePrefix(text, choice)) return choice;
+  }
+  return {};
+}
+
+void TakeSpaces(absl::string_view* text) {
+  while (!TakeOneOf(text, {" ", "\u00A0", "\u202F"}).empty()) {
+  }
+}
+
+bool TakeMinus(absl::string_view* text) { return !TakeOneOf(text, {"-", "\u2212"}).empty(); }
+
+// Removes a currency or a percent sign, and the spaces around it.
+absl::string_view TakeUnit(absl::string_view* text) {
+  static constexpr absl::string_view kUnits[] = {
+      "$",   "€",   "£",   "¥",   "%",   "₹",   "₩",   "₽",   "₺",   "₪",   "₴",
+      "₫",   "฿",   "₱",   "₦",   "￥",  "円",  "US$", "R$",  "A$",  "C$",  "CA$",
+      "HK$", "NZ$", "zł",  "Kč",  "kr.", "kr",  "USD", "EUR", "GBP", "CHF", "JPY",
+      "CNY", "CAD", "AUD", "INR", "SEK", "NOK", "DKK", "PLN"};
+  // This spares most numbers and dates the search.
+  if (text->empty() || (text->front() >= '(' && text->front() <= ':')) return {};
+  absl::string_view rest = *text;
+  TakeSpaces(&rest);
+  const absl::string_view unit = TakeOneOf(&rest, kUnits);
+  if (unit.empty()) return unit;
+  // Letters directly before digits, as in CAD100, make a code.
+  if (absl::ascii_isalpha(unit.back()) && !rest.empty() && absl::ascii_isdigit(rest[0])) return {};
+  TakeSpaces(&rest);
+  *text = rest;
+  return unit;
+}
+
+// Removes digits that may be grouped in threes, or in the Indian way: 12,34,567.
+bool TakeWholePart(absl::string_view* text, char decimal_mark, WrittenNumber* number) {
+  const absl::string_view start = *text;
+  number->value = std::string(TakeDigits(text));
+  const size_t first = number->value.size();
+  size_t last = 0;
+  bool indian = false;
+  while (first >= 1 && first <= 3 && start[0] != '0') {
+    absl::string_view rest = *text;
+    const absl::string_view mark = TakeOneOf(
+        &rest, {decimal_mark == '.' ? "," : ".", " ", "'", "\u2019", "\u00A0", "\u202F", "\u2009"});
+    const absl::string_view group = TakeDigits(&rest);
+    if (mark.empty() || group.empty()) break;
+    if (last == 0) indian = mark == "," && first <= 2 && group.size() == 2;
+    if (last != 0 && (mark != number->group_mark || last != (indian ? 2 : 3))) return false;
+    number->group_mark = mark;
+    last = group.size();
+    absl::StrAppend(&number->value, group);
+    *text = rest;
+  }
+  number->whole = start.substr(0, start.size() - text->size());
+  number->whole_digits = static_cast<int>(number->value.size());
+  return last == 0 || last == 3;
+}
+
+// Removes a number without its sign and unit.
+bool TakeMagnitude(absl::string_view* text, char decimal_mark, WrittenNumber* number) {
+  if (!TakeWholePart(text, decimal_mark, number)) return false;
+  if (absl::ConsumePrefix(text, absl::string_view(&decimal_mark, 1))) {
+    number->fraction = TakeDigits(text);
+    if (number->fraction.empty()) return false;
+    absl::StrAppend(&number->value, ".", number->fraction);
+  }
+  if (number->value.empty()) return false;
+  if (int exponent = 0; absl::StartsWithIgnoreCase(*text, "e") && text->size() <= 5 &&
+                        !absl::StrContains(*text, ' ') &&
+                        absl::SimpleAtoi(text->substr(1), &exponent)) {
+    number->exponent = exponent;
+    absl::StrAppend(&number->value, "e", exponent);
+    *text = {};
+  }
+  return true;
 }
 
 // Returns -1 unless `digits` has one to four digits.
@@ -50,15 +125,29 @@ int MonthNamed(absl::string_view word) {
   return 0;
 }
 
+// Whether the marks between three numbers are those of a date. They are not in the list 1,2,2024
+// or in the version 2024.1.5.
+bool AreDateMarks(const std::array<absl::string_view, 3>& parts,
+                  const std::array<absl::string_view, 2>& marks) {
+  if (marks[0] != marks[1] || marks[0].empty() || absl::StrContains(marks[0], ',')) return false;
+  const bool padded = parts[1].size() == 2 && parts[2].size() >= 2;
+  return padded || (marks[0] != " " && (marks[0] != "." || parts[0].size() != 4));
+}
+
 std::optional<std::string> TakeDate(absl::string_view* text, DateOrder order, int first_year) {
+  const auto is_mark = [](unsigned char c) {
+    return absl::StrContains("-/., ", static_cast<char>(c));
+  };
   std::array<absl::string_view, 3> parts;
+  std::array<absl::string_view, 2> marks;
   for (size_t i = 0; i < parts.size(); ++i) {
-    if (i > 0)
-      TakeWhile(text,
-                [](unsigned char c) { return absl::StrContains("-/., ", static_cast<char>(c)); });
+    if (i > 0) marks[i - 1] = TakeWhile(text, is_mark);
     parts[i] = TakeDigits(text);
     if (parts[i].empty()) parts[i] = TakeWhile(text, absl::ascii_isalpha);
+    if (parts[i].empty()) return std::nullopt;
   }
+  if (MonthNamed(parts[0]) + MonthNamed(parts[1]) == 0 && !AreDateMarks(parts, marks))
+    return std::nullopt;
   auto& [day, month, year] = parts;
   if (MonthNamed(day) != 0) {
     std::swap(day, month);
@@ -80,6 +169,14 @@ std::optional<std::string> TakeDate(absl::string_view* text, DateOrder order, in
   return absl::StrFormat("%04d-%02d-%02d", y, m, d);
 }
 
+// Whether `text` is an offset from UTC, such as +05, +0530 or -03:30.
+bool IsUtcOffset(absl::string_view text) {
+  if (TakeOneOf(&text, {"+", "-"}).empty() || text.size() < 2) return false;
+  const int hours = SmallNumber(text.substr(0, 2));
+  return hours >= 0 && hours <= 15 &&
+         text.find_first_not_of("0123456789:") == absl::string_view::npos;
+}
+
 std::optional<std::string> ReadTimeAndZone(absl::string_view text) {
   int hour = SmallNumber(TakeDigits(&text));
   const int minute = absl::ConsumePrefix(&text, ":") ? SmallNumber(TakeDigits(&text)) : -1;
@@ -99,44 +196,49 @@ std::optional<std::string> ReadTimeAndZone(absl::string_view text) {
     return std::nullopt;
   if (fraction.size() > 6) return std::nullopt;  // A timestamp would round it.
   if (text == "Z" || text == "UTC" || text == "GMT") text = "+00";
-  const bool is_offset = text.size() >= 3 && (text[0] == '+' || text[0] == '-') &&
-                         text.find_first_not_of("0123456789:", 1) == absl::string_view::npos;
-  if (!text.empty() && !is_offset) return std::nullopt;
+  if (!text.empty() && !IsUtcOffset(text)) return std::nullopt;
   return absl::StrCat(absl::StrFormat("%02d:%02d:%02d", hour, minute, second),
                       fraction.empty() ? "" : ".", fraction, text.empty() ? "" : " ", text);
 }
 
+bool IsCodeForm(absl::string_view text) {
+  if (absl::StrContains(text, ' ')) return false;
+  const size_t at = text.find('@');
+  if (absl::StrContains(text, "://") || (at > 0 && text.find('.', at) != absl::string_view::npos))
+    return true;
+  const auto is_mark = [](char c) { return c == '.' || c == ':' || c == '-'; };
+  return std::ranges::all_of(text, [&](char c) { return is_mark(c) || absl::ascii_isxdigit(c); }) &&
+         std::ranges::any_of(text, absl::ascii_isdigit) &&
+         (std::ranges::count_if(text, is_mark) > 1 || absl::StrContains(text, ':'));
+}
+
 }  // namespace
 
-std::optional<std::string> ReadNumber(absl::string_view text, char decimal_mark, bool allow_codes) {
-  const bool negative = absl::ConsumePrefix(&text, "-") || absl::ConsumePrefix(&text, "\u2212");
-  const bool plus = !negative && absl::ConsumePrefix(&text, "+");
-  std::string number(TakeDigits(&text));
-  const bool may_group = !number.empty() && number.size() <= 3 && number[0] != '0';
-  while (may_group && !text.empty() && TakeGroupMark(&text, decimal_mark)) {
-    const absl::string_view group = TakeDigits(&text);
-    if (group.size() != 3) return std::nullopt;
-    absl::StrAppend(&number, group);
+std::optional<WrittenNumber> ReadNumber(absl::string_view text, char decimal_mark) {
+  using Sign = WrittenNumber::Sign;
+  if (std::ranges::none_of(text, absl::ascii_isdigit)) return std::nullopt;
+  WrittenNumber number;
+  const auto take_unit = [&] {
+    if (number.unit.empty()) number.unit = TakeUnit(&text);
+  };
+  take_unit();
+  const bool parenthesis = absl::ConsumePrefix(&text, "(");
+  if (parenthesis) {
+    number.sign = Sign::kAccounting;
+  } else if (TakeMinus(&text)) {
+    number.sign = Sign::kMinus;
+  } else if (absl::ConsumePrefix(&text, "+")) {
+    number.sign = Sign::kPlus;
   }
-  const bool is_code =
-      (number.size() > 1 && number[0] == '0') || (plus && number.size() > 6 && text.empty());
-  if (is_code && !allow_codes) return std::nullopt;
-  if (absl::ConsumePrefix(&text, absl::string_view(&decimal_mark, 1))) {
-    absl::StrAppend(&number, ".", TakeDigits(&text));
-  }
-  if (number.empty() || number.back() == '.') return std::nullopt;
-  if (absl::StartsWithIgnoreCase(text, "e")) {
-    // Text such as "12E3" is more often an identifier than a number.
-    const bool is_plain = !absl::StrContains(number, '.') && text.find_first_of("+-") != 1;
-    int exponent = 0;
-    if ((is_plain && !allow_codes) || text.size() > 5 ||
-        !absl::SimpleAtoi(text.substr(1), &exponent))
-      return std::nullopt;
-    absl::StrAppend(&number, "e", exponent);
-  } else if (!text.empty()) {
-    return std::nullopt;
-  }
-  return negative ? "-" + number : number;
+  take_unit();
+  if (!TakeMagnitude(&text, decimal_mark, &number)) return std::nullopt;
+  take_unit();
+  if (parenthesis && !absl::ConsumePrefix(&text, ")")) return std::nullopt;
+  if (number.sign == Sign::kNone && TakeMinus(&text)) number.sign = Sign::kAccounting;
+  take_unit();
+  if (!text.empty()) return std::nullopt;
+  if (number.sign == Sign::kMinus || number.sign == Sign::kAccounting) number.value.insert(0, "-");
+  return number;
 }
 
 std::optional<std::string> ReadMoment(absl::string_view text, DateOrder order, int first_year) {
@@ -148,10 +250,31 @@ std::optional<std::string> ReadMoment(absl::string_view text, DateOrder order, i
   return absl::StrCat(*date, " ", *time);
 }
 
-bool IsNumberOrDate(absl::string_view text) {
-  return ReadNumber(text, '.', true) || ReadNumber(text, ',', true) ||
-         ReadMoment(text, DateOrder::kDayFirst, 2000) ||
-         ReadMoment(text, DateOrder::kMonthFirst, 2000);
+std::optional<std::string> ReadTextFormula(absl::string_view text) {
+  if (!absl::ConsumePrefix(&text, "=\"") || !absl::ConsumeSuffix(&text, "\"")) return std::nullopt;
+  // A single quote inside belongs to a longer formula, such as ="a"&"b".
+  if (absl::StrContains(absl::StrReplaceAll(text, {{"\"\"", ""}}), '"')) return std::nullopt;
+  return absl::StrReplaceAll(text, {{"\"\"", "\""}});
+}
+
+bool IsNullMarker(absl::string_view text) {
+  static constexpr absl::string_view kMarkers[] = {"",     "null", "none", "na", "n/a",
+                                                   "#n/a", "nan",  "-",    "\\N"};
+  if (text.size() > 4 || (!text.empty() && absl::ascii_isdigit(text[0]))) return false;
+  return std::ranges::any_of(
+      kMarkers, [text](absl::string_view marker) { return absl::EqualsIgnoreCase(text, marker); });
+}
+
+ValueForm FormOfValue(absl::string_view text) {
+  text = absl::StripAsciiWhitespace(text);
+  if (IsNullMarker(text)) return ValueForm::kMissing;
+  if (ReadNumber(text, '.') || ReadNumber(text, ',')) return ValueForm::kNumber;
+  if (ReadMoment(text, DateOrder::kDayFirst, 2000) ||
+      ReadMoment(text, DateOrder::kMonthFirst, 2000))
+    return ValueForm::kDate;
+  if (absl::EqualsIgnoreCase(text, "true") || absl::EqualsIgnoreCase(text, "false"))
+    return ValueForm::kBoolean;
+  return IsCodeForm(text) ? ValueForm::kCode : ValueForm::kText;
 }
 
 }  // namespace cli

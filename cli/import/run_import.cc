@@ -33,7 +33,7 @@ std::string TableNameFor(absl::string_view path) {
 // Appends a row in the text format of COPY.
 void AppendCopyRow(const ImportPlan& plan, const SheetRow& row, std::string* out) {
   for (const ImportColumn& column : plan.columns) {
-    std::optional<std::string> value = ImportedValue(column, row);
+    std::optional<std::string> value = column.ValueIn(row);
     if (value && value->find_first_of("\\\t\r\n") != std::string::npos) {
       absl::StrReplaceAll({{"\\", "\\\\"}, {"\t", "\\t"}, {"\r", "\\r"}, {"\n", "\\n"}}, &*value);
     }
@@ -51,11 +51,15 @@ class Import {
 
   absl::Status Run() {
     ASSIGN_OR_RETURN(file_, TextFile::Open(options_.file, options_.encoding));
-    const bool json = !options_.delimited.separator && LooksLikeJson(file_->text());
-    ASSIGN_OR_RETURN(sheet_, json ? ReadJsonRows(file_->text())
-                                  : ReadDelimited(file_->text(), options_.delimited));
     RETURN_IF_ERROR(ReadTable());
+    std::vector<std::string> names;
+    names.reserve(existing_.size());
+    for (const ImportColumn& column : existing_) names.push_back(SqlNameFor(column.name));
+    const bool json = !options_.layout.separator && LooksLikeJson(file_->text());
+    ASSIGN_OR_RETURN(sheet_, json ? ReadJsonRows(file_->text(), options_.layout, names)
+                                  : ReadDelimited(file_->text(), options_.layout));
     ASSIGN_OR_RETURN(plan_, PlanImport(sheet_, existing_, options_.choices));
+    if (existing_.empty()) RETURN_IF_ERROR(NoteNamesThatNeedQuotes());
     std::fputs(Printable(Describe()).c_str(), stdout);
     std::fflush(stdout);
     if (options_.dry_run) return absl::OkStatus();
@@ -77,16 +81,56 @@ class Import {
  private:
   absl::Status ReadTable() {
     if (table_ == QuotedName("")) return absl::InvalidArgumentError("name the table with --table");
-    ASSIGN_OR_RETURN(const ResultTable columns,
-                     client_.Ask(absl::StrCat(
-                         "SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE "
-                         "attnum > 0 AND NOT attisdropped AND attrelid = to_regclass(",
-                         QuotedText(table_), ") ORDER BY attnum")));
-    for (const auto& row : columns.rows)
-      existing_.push_back({.name = row[0].value_or(""), .type = row[1].value_or("")});
+    ASSIGN_OR_RETURN(
+        const ResultTable columns,
+        client_.Ask(absl::StrCat("SELECT attname, format_type(atttypid, atttypmod), atttypid, "
+                                 "atttypmod FROM pg_attribute WHERE attnum > 0 AND NOT "
+                                 "attisdropped AND attrelid = to_regclass(",
+                                 QuotedText(table_), ") ORDER BY attnum")));
+    for (const auto& row : columns.rows) {
+      ASSIGN_OR_RETURN(sql::Type base, BaseType(row[2].value_or(""), row[3].value_or("")));
+      existing_.push_back(
+          {.name = row[0].value_or(""), .type = row[1].value_or(""), .base_type = std::move(base)});
+    }
     if (existing_.empty() || options_.primary_key.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError(
         absl::StrCat("--primary-key is for a new table, but ", table_, " exists"));
+  }
+
+  // Looks through domains, and arrays of them, for the built-in type that reads the values.
+  absl::StatusOr<sql::Type> BaseType(const std::string& oid_text, const std::string& modifier) {
+    uint32_t oid = 0;
+    if (!absl::SimpleAtoi(oid_text, &oid) || oid == 0) return sql::kTextType;
+    if (std::optional<sql::Type> type = sql::TypeOfOid(oid)) {
+      if (!sql::IsVector(*type) && !absl::SimpleAtoi(modifier, &type->modifier))
+        type->modifier = -1;
+      return *std::move(type);
+    }
+    ASSIGN_OR_RETURN(const ResultTable found,
+                     client_.Ask(absl::StrCat(
+                         "SELECT typbasetype, typtypmod, typelem FROM pg_type WHERE oid = ", oid)));
+    if (found.rows.empty()) return sql::kTextType;
+    const auto& row = found.rows[0];
+    if (row[0] != "0") return BaseType(row[0].value_or(""), row[1].value_or(""));
+    ASSIGN_OR_RETURN(sql::Type element, BaseType(row[2].value_or(""), modifier));
+    if (element.array || element == sql::kTextType) return sql::kTextType;
+    return sql::ArrayTypeOf(element);
+  }
+
+  // Without quotes, `SELECT user` returns the session's user, and `SELECT 2022` a number.
+  absl::Status NoteNamesThatNeedQuotes() {
+    ASSIGN_OR_RETURN(const ResultTable reserved,
+                     client_.Ask("SELECT word FROM pg_get_keywords() WHERE catcode IN ('R', 'T')"));
+    std::vector<std::string> names;
+    for (const ImportColumn& column : plan_.columns) {
+      const auto is_name = [&](const auto& row) { return row[0] == column.name; };
+      if (absl::ascii_isdigit(column.name[0]) || std::ranges::any_of(reserved.rows, is_name))
+        names.push_back(QuotedName(column.name));
+    }
+    if (names.empty()) return absl::OkStatus();
+    plan_.notes.push_back(absl::StrCat(
+        "In SQL, these column names need their double quotes: ", absl::StrJoin(names, ", "), "."));
+    return absl::OkStatus();
   }
 
   // Returns the data row with this number, counted from 1.
@@ -107,12 +151,16 @@ class Import {
     ResultTable table{
         .columns = {{"heading"}, {"column"}, {"type"}, {"first value"}, {"read with"}}, .rows = {}};
     for (const ImportColumn& column : plan_.columns) {
-      const std::optional<std::string> value = ImportedValue(column, first);
+      const std::optional<std::string> value = column.ValueIn(first);
       table.rows.push_back({sheet_.headings[column.source], column.name, column.type,
                             value ? Excerpt(*value) : "NULL", column.remark});
     }
     std::string text = absl::StrCat(options_.file, ": ", file_->encoding(), ", ", sheet_.format,
                                     "\n\n", Draw(table, {.row_count = false}), "\n");
+    for (const LineRange& range : options_.layout.skip_lines) {
+      absl::StrAppend(&text, "Skipped by --skip-lines: ", range.first,
+                      range.last == range.first ? "" : absl::StrCat(" to ", range.last), ".\n");
+    }
     if (!file_->doubt().empty()) absl::StrAppend(&text, file_->doubt(), "\n");
     for (const std::string& note : sheet_.notes) absl::StrAppend(&text, note, "\n");
     for (const std::string& note : plan_.notes) absl::StrAppend(&text, note, "\n");

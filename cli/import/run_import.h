@@ -18,7 +18,7 @@ struct ImportOptions {
       table;  // An SQL name, which may have a schema. If empty, it comes from the file's name.
   std::vector<std::string> primary_key;
   std::string encoding;
-  DelimitedOptions delimited;
+  LayoutOptions layout;
   ImportChoices choices;
   bool dry_run = false;
   bool yes = false;

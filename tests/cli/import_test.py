@@ -88,7 +88,7 @@ class Import(unittest.TestCase):
                 self.assertEqual(EXPECTED, self.rows(
                     "id + 0, coalesce(full_name, 'null'), zip, born + 0, balance + 0"))
 
-    def test_ambiguous_values_need_a_flag_or_another_column(self):
+    def test_ambiguous_values_need_a_flag_or_evidence_in_their_column(self):
         for value, flags, result, certain in (
                 ("01/02/2024", ["--dates", "mdy"], "2024-01-02", "12/31/2024"),
                 ("1.234", ["--decimal", "comma"], "1234", "0,5")):
@@ -97,8 +97,9 @@ class Import(unittest.TestCase):
             self.assertIn(flags[0], error)
             self.load(f"a;b\n{value};x\n", *flags)
             self.assertEqual([result], self.rows("a"))
-            self.load(f"a;b\n{value};{certain}\n")
-            self.assertEqual([result], self.rows("a"))
+            self.assertIn(flags[0], self.load(f"a;b\n{value};{certain}\n", status=1))
+            self.load(f"b;a\nx;{value}\ny;{certain}\n")
+            self.assertEqual(f"x|{result}", self.rows("b, a")[0])
 
     def test_every_change_is_reported(self):
         shown = self.load("Report\na,b,c\n x,1,1\ny,n/a,2\nz,2,many\nTotal,3,\n")
@@ -113,10 +114,41 @@ class Import(unittest.TestCase):
     def test_a_value_that_does_not_fit_names_its_line(self):
         for kind, value in (("numeric(5,1)", "1.25"), ("int", "1.5"), ("smallint", "99999"),
                             ("date", "2024-01-01 10:00"), ("timestamp", "2024-01-01T10:00Z"),
-                            ("date", "1/2/24"), ("varchar(2)", "abc")):
+                            ("date", "1/2/24"), ("varchar(2)", "abc"),
+                            ("real", "7654321.98"), ("time", "10:00:00-03")):
             error = self.load(f'a,b\n"x\ny",\n\nz,{value}\n', columns=f"a text, b {kind}", status=1)
             self.assertIn("line 5, column b: ", error)
             self.assertEqual([], self.rows())
+
+    def test_a_domain_rounds_nothing(self):
+        self.node.sql("CREATE DOMAIN cents AS numeric(8,2)")
+        self.node.sql("CREATE DOMAIN price AS cents")
+        self.node.sql("CREATE TYPE mood AS ENUM ('calm')")
+        columns = "a price, b cents[], c mood"
+        for row, column in ("1.505,{1},calm", "a"), ("1,{1.505},calm", "b"), ("1,{1},sad", "c"):
+            error = self.load(f"a,b,c\n{row}\n", columns=columns, status=1)
+            self.assertIn(f"line 2, column {column}: ", error)
+        self.load("a,b,c\n$1.50,{2},calm\n", columns=columns)
+        self.assertEqual(["1.50|{2.00}|calm"], self.rows())
+
+    def test_a_report_keeps_its_codes_and_loses_its_totals(self):
+        shown = self.load('user,ip,phone,isbn,paid\n'
+                          'kim,10.200.130.140,612 345 678,="0012","$1,000.50"\n'
+                          'lee,10.200.130.141,698 765 432,="0345",($0.25)\n'
+                          'Total paid,,,,"$1,000.25"\nSource: our books\n')
+        self.assertEqual(["kim|10.200.130.140|612 345 678|0012|1000.50",
+                          "lee|10.200.130.141|698 765 432|0345|-0.25"], self.rows())
+        for note in ('line 3, column paid: "($0.25)" becomes "-0.25"', "without the sign $",
+                     "Line 4 is skipped", "Line 5 is skipped", 'double quotes: "user".'):
+            self.assertIn(note, shown)
+
+    def test_flags_overrule_what_is_detected(self):
+        self.load('a,b\nx,007\nnot\ndata\n"y,1\nTotal,8\n', "--number", "b", "--quotes", "none",
+                  "--skip-lines", "3-4", "--keep-totals")
+        self.assertEqual(['1|"y', "7|x", "8|Total"], self.rows("b, a"))
+        self.load('{"a": [{"n": 1}], "b": [{"n": 2}]}', "--rows", "b")
+        self.assertEqual(["2"], self.rows())
+        self.assertIn("--skip-lines takes", self.load("a\n1\n", "--skip-lines", "3-2", status=2))
 
     def test_a_failed_import_leaves_no_table(self):
         for contents, cause in (("", "no table"), ("a,b\n", "no rows"), ("1,2\n3,4\n", "no-header"),

@@ -1,0 +1,191 @@
+#include "cli/import/table_body.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "cli/import/notations.h"
+#include "cli/import/text_file.h"
+#include "cli/import/totals.h"
+#include "runtime/status_macros.h"
+
+namespace cli {
+
+namespace {
+
+using BodyLines = std::vector<TotalFinder::Line>;
+
+bool RepeatsHeader(const TableBody& body, const SheetRow& row) {
+  return body.width > 1 && std::ranges::equal(row.cells, body.headings, {}, &Cell::text);
+}
+
+// A value may start with # too, so the row must also differ from the data.
+bool IsCommentRow(const TableBody& body, const TableSample& sample, const SheetRow& row) {
+  if (!StartsLikeComment(row)) {
+    return row.cells.size() == 1 && body.width > 1 && !body.options.short_rows &&
+           !row.cells[0].quoted && row.cells[0].text.starts_with('#');
+  }
+  const TableSample::Likeness likeness = sample.LikenessOf(row);
+  if (row.cells.size() == body.width && likeness.alike > 0) return false;
+  return body.after_comments || row.cells.size() != body.width || likeness.unlike > 0;
+}
+
+// Whether the text reads like "Source: ...", "* estimated", "1) ...", a rule or a sentence.
+bool ReadsLikeFootnote(absl::string_view text) {
+  if (absl::StartsWith(text, "```") || std::ranges::none_of(text, absl::ascii_isalnum))
+    return std::ranges::all_of(text, absl::ascii_isascii);
+  const absl::string_view mark = text.substr(0, text.find(' '));
+  return absl::StrContains(text, ": ") || absl::EndsWith(text, ":") || text[0] == '*' ||
+         absl::StartsWith(text, "©") || std::ranges::count(text, ' ') >= 4 ||
+         (mark.size() <= 4 && mark != text && (mark.back() == ')' || mark.back() == ']')) ||
+         (text[0] == '(' && text.back() == ')');
+}
+
+// Collects the rows at the end of a table that are text about it.
+class FootnoteFinder {
+ public:
+  FootnoteFinder(const TableSample* sample, size_t width) : sample_(*sample), width_(width) {}
+
+  // Says that an empty row or a total has come, which may end the table.
+  void AddBreak() { after_break_ = true; }
+
+  // Returns true if the row is a footnote, provided that no data follows it.
+  bool Add(const SheetRow& row, absl::string_view text) {
+    const bool after_break = std::exchange(after_break_, false);
+    // Breaks say nothing in a file that has one after most rows.
+    if (IsFootnote(row, after_break && 2 * breaks_ < rows_)) {
+      lines_.push_back({row.line, text});
+      return true;
+    }
+    lines_.clear();
+    prose_ = 0;
+    breaks_ += after_break && rows_ > 0 ? 1 : 0;
+    ++rows_;
+    return false;
+  }
+
+  // Many short texts are more likely rows with one value.
+  BodyLines Finish() const { return lines_.size() <= 5 + (4 * prose_) ? lines_ : BodyLines(); }
+
+ private:
+  bool IsFootnote(const SheetRow& row, bool after_break) {
+    const std::string& first = row.cells[0].text;
+    const bool alone = row.filled() == 1;
+    if (width_ == 1) return first == "```";
+    if (rows_ == 0 || first.empty()) return false;
+    const bool prose = ReadsLikeFootnote(first);
+    if (!alone && !prose && lines_.empty()) return false;
+    if (FormOfValue(first) > ValueForm::kText && (alone || !prose)) return false;
+    const TableSample::Likeness likeness = sample_.LikenessOf(row);
+    const bool apart = after_break || !lines_.empty();
+    // In a row that has all its fields, a long text may well be the only value.
+    const bool marked = prose && (row.cells.size() < width_ || likeness.unlike > 0 ||
+                                  absl::StrContains(first, ": ") || !absl::ascii_isalpha(first[0]));
+    const bool found = alone ? apart || marked
+                             : likeness.alike == 0 && apart &&
+                                   (row.cells.size() != width_ || (prose && likeness.unlike > 0));
+    prose_ += found && prose ? 1 : 0;
+    return found;
+  }
+
+  const TableSample& sample_;
+  const size_t width_;
+  size_t rows_ = 0;
+  size_t breaks_ = 0;
+  size_t prose_ = 0;
+  bool after_break_ = false;
+  BodyLines lines_;
+};
+
+// Quotes the first lines, and counts the others.
+void NoteLines(const BodyLines& lines, absl::string_view predicate,
+               std::vector<std::string>* notes) {
+  constexpr size_t kQuotedMax = 10;
+  for (size_t i = 0; i < std::min(lines.size(), kQuotedMax); ++i) {
+    notes->push_back(
+        absl::StrCat("Line ", lines[i].number, " ", predicate, ": ", Excerpt(lines[i].text)));
+  }
+  if (lines.size() <= kQuotedMax) return;
+  notes->push_back(absl::StrCat("More such lines: ", lines.size() - kQuotedMax, ", from line ",
+                                lines[kQuotedMax].number, " to line ", lines.back().number, "."));
+}
+
+void NoteTrimmed(const RecordReader::Trimmed& trimmed, std::vector<std::string>* notes) {
+  if (trimmed.count == 0) return;
+  notes->push_back(
+      absl::StrCat("Values that lose the spaces around them (see --keep-spaces): ", trimmed.count,
+                   ". In line ", trimmed.first.line, ", ", Excerpt(trimmed.first.text), " becomes ",
+                   Excerpt(absl::StripAsciiWhitespace(trimmed.first.text)), "."));
+}
+
+}  // namespace
+
+absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std::string>* notes) {
+  RecordReader reader = start;
+  reader.TakeTrimmed();
+  TotalFinder totals(width > 1 ? headings.size() : 0);
+  FootnoteFinder footnotes(&sample, width);
+  BodyLines comments;
+  BodyLines headers;
+  size_t empty_rows = 0;
+  RecordReader::Trimmed trimmed;
+  for (SheetRow row; !reader.at_end();) {
+    RETURN_IF_ERROR(reader.Read(&row));
+    const absl::string_view text = reader.record_text();
+    RecordReader::Trimmed in_row = reader.TakeTrimmed();
+    const bool may_skip = !options.keep_rows;
+    if (row.filled() == 0) {
+      ++empty_rows;
+      footnotes.AddBreak();
+    } else if (RepeatsHeader(*this, row)) {
+      headers.push_back({row.line, text});
+    } else if (may_skip && IsCommentRow(*this, sample, row)) {
+      comments.push_back({row.line, text});
+    } else if (!skipped_lines.contains(row.line)) {
+      if (trimmed.count == 0) trimmed.first = std::move(in_row.first);
+      trimmed.count += in_row.count;
+      if (may_skip && !footnotes.Add(row, text) && totals.Add(row, text)) footnotes.AddBreak();
+    }
+  }
+  const auto skip = [&](const BodyLines& lines, absl::string_view predicate) {
+    for (const TotalFinder::Line& line : lines) skipped_lines.insert(line.number);
+    NoteLines(lines, predicate, notes);
+  };
+  const TotalFinder::Findings found = totals.Finish();
+  skip(headers, "is skipped, since it repeats the header");
+  skip(comments, "is skipped as a comment (see --keep-rows)");
+  skip(found.totals, "is skipped as a total of other rows (see --keep-rows)");
+  skip(footnotes.Finish(), "is skipped as a footnote (see --keep-rows)");
+  NoteLines(found.only_sum, "is imported, although it is the sum of other rows (see --skip-lines)",
+            notes);
+  NoteLines(found.only_word,
+            "is imported, since it is not the sum of other rows (see --skip-lines)", notes);
+  if (empty_rows > 0)
+    notes->push_back(absl::StrCat("Empty rows that are skipped: ", empty_rows, "."));
+  NoteTrimmed(trimmed, notes);
+  return absl::OkStatus();
+}
+
+absl::Status TableBody::ForEachRow(const RowVisitor& visit) const {
+  RecordReader reader = start;
+  for (SheetRow row; !reader.at_end();) {
+    RETURN_IF_ERROR(reader.Read(&row));
+    if (row.filled() == 0 || skipped_lines.contains(row.line)) continue;
+    while (row.cells.size() > headings.size() && row.cells.back().empty()) row.cells.pop_back();
+    const bool is_short = row.cells.size() < width && !options.short_rows;
+    if (is_short || row.cells.size() > headings.size()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("line ", row.line, " has ", row.cells.size(), " of ", width,
+                       " fields; if it is not data, use --skip-lines; ",
+                       is_short ? "if its last values are missing, use --short-rows"
+                                : "a value that contains the separator needs quotes"));
+    }
+    row.cells.resize(headings.size());
+    RETURN_IF_ERROR(visit(row));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace cli
