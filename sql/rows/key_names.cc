@@ -1,5 +1,7 @@
 #include "sql/rows/key_names.h"
 
+#include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -174,11 +176,34 @@ std::string NameKeys(const Catalog& catalog, const KeyRange& range) {
   return bounds.empty() ? absl::StrCat("all of ", start.owner) : absl::StrCat(start.owner, bounds);
 }
 
+std::string NameTablesIn(const Catalog& catalog, const KeyRange& range) {
+  constexpr size_t kNamesMax = 3;
+  std::vector<std::string> names;
+  if (TableOf(range.start) == TableId(0)) names.emplace_back("the system's rows");
+  size_t others = 0;
+  for (const std::shared_ptr<const Table>& table : catalog.tables()) {
+    const KeyRange all = TableRange(table->id);
+    const KeyRange part{.start = std::max(range.start, all.start),
+                        .end = range.end.empty() ? all.end : std::min(range.end, all.end)};
+    if (table->interleave_in || part.end <= part.start) continue;
+    if (names.size() == kNamesMax) {
+      ++others;
+    } else {
+      names.emplace_back(absl::StripPrefix(NameKeys(catalog, part), "all of "));
+    }
+  }
+  if (others > 0) names.push_back(absl::StrCat("and ", others, " more"));
+  return names.empty() ? "keys of no committed table" : absl::StrJoin(names, ", ");
+}
+
 std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence) {
   std::string named;
   while (!sentence.empty()) {
     if (const std::optional<KeyRange> range = TakeKeys(&sentence)) {
-      absl::StrAppend(&named, NameKeys(catalog, *range));
+      const TableId table = TableOf(range->start);
+      const bool in_one_table = catalog.FindTable(table) != nullptr && !range->end.empty() &&
+                                range->end <= TableRange(table).end;
+      named += in_one_table ? NameKeys(catalog, *range) : NameTablesIn(catalog, *range);
     } else {
       named.push_back(sentence.front());
       sentence.remove_prefix(1);

@@ -19,6 +19,9 @@ namespace sql {
 std::string NameKey(const Catalog& catalog, absl::string_view key);
 std::string NameKeys(const Catalog& catalog, const storage::KeyRange& range);
 
+// Names a range that may cover several tables or none, as a shard's does.
+std::string NameTablesIn(const Catalog& catalog, const storage::KeyRange& range);
+
 // Replaces the raw keys that txn::PrintKeys() wrote into a message with readable names. The
 // transaction layer cannot do this, because it does not know tables.
 std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence);

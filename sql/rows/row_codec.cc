@@ -170,7 +170,7 @@ absl::StatusOr<std::optional<Row>> IndexCodec::Decode(absl::string_view key,
 absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<const size_t> slots,
                                            Row* row) const {
   if (!absl::StartsWith(key, prefix_)) {
-    return absl::DataLossError(absl::StrCat("a key is not in table ", table_.id.value()));
+    return absl::DataLossError(absl::StrCat("a key is not in table ", table_.name));
   }
   storage::KeyReader reader(key.substr(prefix_.size()));
   auto mark = marks_.begin();

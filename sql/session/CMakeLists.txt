@@ -11,6 +11,7 @@ add_floor(
           session_do.cc
           session_temporary.cc temporary_schemas.cc
           channels.cc large_object.cc large_object_calls.cc cluster_sessions.cc session_scroll.cc
+          error_names.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
   PACKAGES absl::span absl::status absl::statusor absl::strings)

@@ -15,9 +15,6 @@ namespace sql {
 
 using runtime::Task;
 
-namespace {
-
-// Returns some columns of a view of schema isochron, for the rows in which none of them is null.
 Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
                                                          std::vector<std::string> columns,
                                                          Database::Core* database,
@@ -37,6 +34,8 @@ Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
   }
   co_return selected;
 }
+
+namespace {
 
 Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(Database::Core* database,
                                                     const SessionFacts* session) {

@@ -4,14 +4,22 @@
 #define SQL_SESSION_CLUSTER_SESSIONS_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/task.h"
 #include "sql/expression/evaluate.h"
 #include "sql/session/database.h"
 
 namespace sql {
+
+// Returns some columns of a view of schema isochron, for the rows in which none of them is null.
+runtime::Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
+                                                                  std::vector<std::string> columns,
+                                                                  Database::Core* database,
+                                                                  const SessionFacts* session);
 
 // Runs until it is cancelled, while `session` waits for an advisory lock under `wait`. Cancels
 // `wait` with 40P01 if the session is in a cycle that includes a wait for a row lock.

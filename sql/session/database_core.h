@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/metrics.h"
 #include "runtime/time.h"
@@ -89,6 +90,17 @@ class Database::Core {
   // Returns this node's sessions as rows of isochron.sessions.
   runtime::Task<std::vector<Row>> ReadSessions();
 
+  // Whether an error may look up the session that caused it. That asks other loops and nodes, so
+  // only ten errors a second do.
+  bool MayLookUpBlocker() {
+    const runtime::MonotonicTime now = runtime::Now();
+    if (now >= lookups_renewed_ + std::chrono::seconds(1)) {
+      lookups_renewed_ = now;
+      lookups_ = 0;
+    }
+    return ++lookups_ <= 10;
+  }
+
   // Lists a session of this loop, and returns its new process id.
   int32_t Register(const SessionRecord* session) {
     return own_part_.sessions.emplace(shared_->NewProcessId(), session).first->first;
@@ -115,6 +127,8 @@ class Database::Core {
   std::optional<Coordination> own_coordination_;
   TemporarySchemas temporary_schemas_;
   runtime::Counter& internal_errors_;
+  runtime::MonotonicTime lookups_renewed_ = runtime::Now();
+  int64_t lookups_ = 0;
 };
 
 }  // namespace sql

@@ -7,7 +7,7 @@
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/object_lookup.h"
-#include "sql/rows/key_names.h"
+#include "sql/session/error_names.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/session/timeout_scope.h"
@@ -178,6 +178,9 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
                       .sqlstate = sqlstate::kQueryCancelled,
                       .message = "canceling statement due to statement timeout"});
   lock_waited_ = {};
+  const FailingSession session{&database_, this, &record_, &catalog_};
+  if (const std::optional<runtime::Duration> timeout = settings_.effects().lock_timeout)
+    statement = ExplainingLockTimeout(std::move(statement), *timeout, session);
   runtime::CancelScope* const outer = std::exchange(running_, &scope);
   absl::Status status = co_await runtime::Under(&scope, std::move(statement));
   running_ = outer;
@@ -185,15 +188,13 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
   if (!status.ok() && scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
-  co_return WithProgress(ForPeople(std::move(status)));
+  if (status.ok()) co_return status;
+  co_return WithProgress(co_await WithBlocker(ForPeople(std::move(status)), session));
 }
 
-// Errors from the transaction layer (TX-WHY) contain raw keys. SQL's own errors contain none.
 absl::Status Session::Core::ForPeople(absl::Status error) const {
-  bool is_own = false;
-  error.ForEachPayload([&is_own](absl::string_view, const absl::Cord&) { is_own = true; });
-  if (error.ok() || is_own || catalog_ == nullptr) return error;
-  return absl::Status(error.code(), NameKeysIn(*catalog_, error.message()));
+  if (catalog_ == nullptr) return error;
+  return WithTableNames(std::move(error), *catalog_, database_.gateway().map());
 }
 
 absl::Status Session::Core::WithProgress(absl::Status error) const {

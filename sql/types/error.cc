@@ -1,14 +1,17 @@
 #include "sql/types/error.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/types/optional.h"
 #include "runtime/check.h"
 #include "sql/types/utf8.h"
@@ -109,6 +112,51 @@ constexpr Meaning kMeanings[] = {
     {absl::StatusCode::kUnauthenticated, sqlstate::kInvalidAuthorization, "", ""},
 };
 
+// Lower layers speak from the view of one replica, which a client does not know.
+constexpr std::pair<absl::string_view, absl::string_view> kPlainPhrases[] = {
+    {" is not led here, and it is not known where", " has no leader at the moment"},
+    {" is not led here; ask node ", " is changing its leader to node "},
+    {" has no replica here", " is moving between nodes"},
+};
+
+// Rewrites a lower layer's message: a Paxos group is a shard, a shard is named once in a row, and
+// the path of a remote call is "a request". Quoted values stay.
+std::string InPlainWords(absl::string_view text) {
+  std::string plain;
+  absl::string_view last_shard;
+  const auto take = [&text](size_t length) {
+    const absl::string_view taken = text.substr(0, length);
+    text.remove_prefix(taken.size());
+    return taken;
+  };
+  while (!text.empty()) {
+    const bool starts_word = plain.empty() || plain.back() == ' ' || plain.back() == '(';
+    const auto* const phrase = std::ranges::find_if(
+        kPlainPhrases, [&](const auto& one) { return absl::StartsWith(text, one.first); });
+    if (phrase != std::end(kPlainPhrases)) {
+      take(phrase->first.size());
+      absl::StrAppend(&plain, phrase->second);
+    } else if (starts_word && (text[0] == '\'' || text[0] == '"')) {
+      absl::StrAppend(&plain, take(std::min(text.find(text[0], 1), text.size()) + 1));
+    } else if (starts_word && absl::StartsWith(text, "/isochron.")) {
+      take(text.find_first_of(" :,"));
+      plain += "a request";
+    } else if (starts_word &&
+               (absl::StartsWith(text, "group ") || absl::StartsWith(text, "shard ")) &&
+               text.size() > 6 && absl::ascii_isdigit(text[6])) {
+      const absl::string_view number = take(text.find_first_not_of("0123456789", 6)).substr(6);
+      if (number != std::exchange(last_shard, number)) {
+        absl::StrAppend(&plain, "shard ", number);
+      } else if (!plain.ends_with(": ") || !absl::ConsumePrefix(&text, ": ")) {
+        plain += "the shard";
+      }
+    } else {
+      absl::StrAppend(&plain, take(1));
+    }
+  }
+  return plain;
+}
+
 }  // namespace
 
 absl::Status SqlError(ErrorReport report) {
@@ -134,7 +182,7 @@ ErrorReport ReportOf(const absl::Status& error) {
   if (const absl::optional<absl::Cord> payload = error.GetPayload(kPayload)) {
     return Decode(error.message(), std::string(*payload));
   }
-  const std::string sentence(error.message());
+  const std::string sentence = InPlainWords(error.message());
   if (storage::IsDiskFull(error)) {
     return {.sqlstate = sqlstate::kDiskFull,
             .message = "disk full",

@@ -75,6 +75,14 @@ TEST_F(KeyNamesTest, Ranges) {
             "index accounts_name_idx after ('a') to ('b')");
 }
 
+TEST_F(KeyNamesTest, AShardsRangeNamesTablesAndNoIds) {
+  const storage::Key middle = rows_.KeyOf({Int(7), Datum("ada")});
+  const storage::Key beyond = TableRange(TableId(30'000)).start;
+  EXPECT_EQ(NameTablesIn(catalog_, {"", middle}), "the system's rows, accounts to before (7)");
+  EXPECT_EQ(NameKeysIn(catalog_, txn::PrintKeys({middle, beyond})), "accounts from (7)");
+  EXPECT_EQ(NameKeysIn(catalog_, txn::PrintKeys({beyond, ""})), "keys of no committed table");
+}
+
 TEST_F(KeyNamesTest, NamesKeysInTransactionMessages) {
   const std::string point = txn::PrintKeys(txn::PointRange(rows_.KeyOf({Int(7), Datum("ada")})));
   const std::string range = txn::PrintKeys(rows_.Between({}, IndexCodec::Bound{Int(34)}, {}));

@@ -1,4 +1,4 @@
-// An error says "Nothing was done" only when the session knows that.
+// An error says "Nothing was done" only when the session knows that, and names what a client knows.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -45,6 +45,20 @@ TEST(FailureHint, IsNotNeededForCopyWhichCommitsAllOrNothing) {
   const std::string count = cluster.Run("ada", "SELECT count(*) FROM t").TakeRows().at(0);
   EXPECT_EQ(count, "0");
   EXPECT_EQ(ReportOf(status).hint, "");
+}
+
+TEST(FailureDetail, NamesTheTablesOfAShardThatDoesNotAnswer) {
+  SqlCluster cluster;
+  cluster.client("ada", 4);
+  cluster.Run("ada", "CREATE TABLE accounts (id int PRIMARY KEY)");
+  cluster.Run("ada", "BEGIN; INSERT INTO accounts VALUES (1); SELECT * FROM accounts");
+  using runtime::NodeId;
+  cluster.cluster().universe().Partition({{NodeId(1), NodeId(2), NodeId(3)}, {NodeId(4)}});
+  const absl::Status status = cluster.Run("ada", "SELECT * FROM accounts FOR UPDATE").status();
+  ASSERT_FALSE(status.ok());
+  const std::string detail = ReportOf(status).detail;
+  EXPECT_THAT(detail, testing::ContainsRegex("shard [0-9]+ \\([^)]*accounts"));
+  EXPECT_THAT(detail, testing::Not(testing::ContainsRegex("group|/isochron")));
 }
 
 }  // namespace

@@ -65,5 +65,19 @@ TEST(ErrorTest, LowerLayerErrorsHaveASqlstateAndAMessage) {
   EXPECT_TRUE(absl::IsAborted(SqlError(sqlstate::kSerializationFailure, "again")));
 }
 
+TEST(ErrorTest, LowerLayerErrorsSpeakOfShardsAndRequests) {
+  const std::pair<const char*, const char*> details[] = {
+      {"group 1 did not answer in time: group 1 is not led here, and it is not known where",
+       "shard 1 did not answer in time: the shard has no leader at the moment"},
+      {"node 2 did not answer /isochron.txn.Shard/Read in time",
+       "node 2 did not answer a request in time"},
+      {"group 3: not now: shard 3: the leader's log is full",
+       "shard 3: not now: the leader's log is full"},
+      {"teams ('group 1') is in group 2", "teams ('group 1') is in shard 2"},
+  };
+  for (const auto& [raw, plain] : details)
+    EXPECT_EQ(ReportOf(absl::UnavailableError(raw)).detail, plain);
+}
+
 }  // namespace
 }  // namespace sql
