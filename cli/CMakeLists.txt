@@ -2,6 +2,7 @@ find_path(LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 find_library(LIBPQ pq REQUIRED)
 find_library(LIBEDIT edit REQUIRED)
 find_library(LIBTOML tomlplusplus REQUIRED)
+find_library(LIBXLSXWRITER xlsxwriter REQUIRED)
 
 add_floor(
   cli EXCEPTIONS
@@ -67,10 +68,20 @@ add_floor(
     reference/settings_page.cc
     reference/views_page.cc
     config_file.cc
+    client/cluster_pictures.cc
+    shell/command_arguments.cc
+    shell/describe.cc
+    shell/print_options.cc
+    shell/shell_session.cc
+    shell/sql_help.cc
+    shell/variables.cc
+    terminal/keyboard.cc
+    terminal/result_json.cc
+    terminal/workbook.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
-           ${LIBPQ} ${LIBEDIT} ${LIBTOML})
+           ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
 if(TARGET cli_headers)
   target_include_directories(cli_headers INTERFACE ${LIBPQ_INCLUDE})

@@ -156,8 +156,12 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* ca
   for (shardmaster::Placement& placement : shardmaster::ListPlacements(picture)) {
     whole[placement.group] = std::move(placement.whole);
   }
+  std::multimap<storage::Key, storage::GroupId> by_start;
+  for (const auto& [group, shard] : directory_.known().shards())
+    by_start.emplace(shard.descriptor.range.start, group);
   Rows rows;
-  for (const auto& [group, shard] : directory_.known().shards()) {
+  for (const auto& [start, group] : by_start) {
+    const cluster::ShardRecord& shard = directory_.known().shards().at(group);
     const storage::KeyRange& range = shard.descriptor.range;
     if (range.empty()) continue;  // The shard was merged into its neighbour.
     sql::Array nodes;

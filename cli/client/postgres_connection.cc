@@ -132,7 +132,8 @@ absl::Status ErrorOf(const PGresult* answer) {
                         .message = Field(answer, PG_DIAG_MESSAGE_PRIMARY),
                         .detail = Field(answer, PG_DIAG_MESSAGE_DETAIL),
                         .hint = Field(answer, PG_DIAG_MESSAGE_HINT),
-                        .position = position - 1});
+                        .position = position - 1,
+                        .context = Field(answer, PG_DIAG_CONTEXT)});
 }
 
 absl::Status ConnectionError(const std::string& message) {

@@ -13,17 +13,79 @@
 #include "absl/strings/str_replace.h"
 #include "cli/client/postgres_connection.h"
 #include "cli/client/server_progress.h"
+#include "cli/terminal/keyboard.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
 namespace {
 
-// The OIDs of the numeric types, which are right-aligned.
-constexpr Oid kNumbers[] = {20, 21, 23, 26, 700, 701, 1700};
+struct BuiltInType {
+  Oid oid;
+  Oid array;
+  ValueKind kind = ValueKind::kText;
+};
 
-bool IsNumber(Oid type) {
-  return std::find(std::begin(kNumbers), std::end(kNumbers), type) != std::end(kNumbers);
+// The OIDs of PostgreSQL's types, in their order, and of the arrays of these types.
+constexpr BuiltInType kTypes[] = {
+    {16, 1000, ValueKind::kBoolean},
+    {17, 1001},
+    {18, 1002},
+    {19, 1003},
+    {20, 1016, ValueKind::kExact},
+    {21, 1005, ValueKind::kExact},
+    {22, 1006},
+    {23, 1007, ValueKind::kExact},
+    {24, 1008},
+    {25, 1009},
+    {26, 1028, ValueKind::kExact},
+    {28, 1011},
+    {30, 1013},
+    {114, 199, ValueKind::kJson},
+    {650, 651},
+    {700, 1021, ValueKind::kFloat},
+    {701, 1022, ValueKind::kFloat},
+    {774, 775},
+    {829, 1040},
+    {869, 1041},
+    {1033, 1034},
+    {1042, 1014},
+    {1043, 1015},
+    {1082, 1182, ValueKind::kDate},
+    {1083, 1183},
+    {1114, 1115, ValueKind::kTimestamp},
+    {1184, 1185},
+    {1186, 1187},
+    {1266, 1270},
+    {1560, 1561},
+    {1562, 1563},
+    {1700, 1231, ValueKind::kExact},
+    {2202, 2207},
+    {2203, 2208},
+    {2204, 2209},
+    {2205, 2210},
+    {2206, 2211},
+    {2249, 2287},
+    {2950, 2951},
+    {3802, 3807, ValueKind::kJson},
+    {3904, 3905},
+    {3906, 3907},
+    {3908, 3909},
+    {3910, 3911},
+    {3912, 3913},
+    {3926, 3927},
+    {4072, 4073},
+    {4089, 4090},
+    {4096, 4097},
+};
+constexpr Oid kFirstUserOid = 16384;
+
+void SetKind(Oid type, ResultTable::Column* column) {
+  for (const BuiltInType& known : kTypes) {
+    if (type != known.oid && type != known.array) continue;
+    column->kind = known.kind;
+    column->array = column->array || type == known.array;
+  }
 }
 
 // The cancel handle of the running statement, or null. PQcancel() is safe in a signal handler.
@@ -74,27 +136,30 @@ const char* DefaultDatabase(const std::string& info) {
   return named ? nullptr : "isochron";
 }
 
-// If `password` is null, libpq takes it from the address or the environment.
-PGconn* Open(const std::string& address, const std::string& database, const char* password) {
-  const std::string info = ConnectionInfo(address);
-  // libpq expands the first dbname as a connection string; a second one overrides its database.
-  const char* const names[] = {"dbname", "dbname", "password", "fallback_application_name",
-                               nullptr};
-  const char* const values[] = {info.c_str(),
-                                database.empty() ? DefaultDatabase(info) : database.c_str(),
-                                password, "isochron sql", nullptr};
+PGconn* OpenTarget(const SqlTarget& target) {
+  const std::string info = ConnectionInfo(target.address);
+  // libpq expands the first dbname as a connection string. Later values override its parts, unless
+  // they are empty.
+  const char* const names[] = {
+      "dbname", "dbname", "user", "host", "port", "password", "fallback_application_name", nullptr};
+  const char* const values[] = {
+      info.c_str(),
+      target.database.empty() ? DefaultDatabase(info) : target.database.c_str(),
+      target.user.c_str(),
+      target.host.c_str(),
+      target.port.c_str(),
+      target.password.c_str(),
+      "isochron sql",
+      nullptr};
   return PQconnectdbParams(names, values, /*expand_dbname=*/1);
 }
 
-ResultTable::Column ColumnOf(const PGresult* result, int column) {
-  constexpr Oid kBoolean = 16;
-  constexpr Oid kJson = 114;
-  constexpr Oid kJsonb = 3802;
-  const Oid type = PQftype(result, column);
-  return {.name = PQfname(result, column),
-          .right = IsNumber(type),
-          .boolean = type == kBoolean,
-          .json = type == kJson || type == kJsonb};
+ResultTable::Column ColumnOf(const PGresult* result, int index) {
+  ResultTable::Column column{.name = PQfname(result, index), .type = PQftype(result, index)};
+  SetKind(column.type, &column);
+  column.right =
+      !column.array && (column.kind == ValueKind::kExact || column.kind == ValueKind::kFloat);
+  return column;
 }
 
 PGresult* AwaitResult(PGconn* pg, const SqlHearer& hearer) {
@@ -135,7 +200,7 @@ struct SqlClient::Connection {
   }
 
   PGconn* const pg;
-  std::string address;                // As the user gave it.
+  SqlTarget target;
   const SqlHearer* hearer = nullptr;  // The callbacks of the running statements.
   std::optional<ServerProgress> progress;
 };
@@ -145,14 +210,22 @@ SqlClient::~SqlClient() = default;
 
 absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string& address,
                                                               const std::string& database) {
-  auto connection = std::make_unique<Connection>(Open(address, database, nullptr));
-  if (PQconnectionNeedsPassword(connection->pg) != 0 && IsTerminal()) {
-    const std::string password =
-        AskSecretly(absl::StrCat("Password of ", PQuser(connection->pg), ": "));
-    connection = std::make_unique<Connection>(Open(address, database, password.c_str()));
+  return Connect(SqlTarget{.address = address, .database = database});
+}
+
+absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(SqlTarget target) {
+  if (target.prompt == SqlTarget::Prompt::kAlways && target.password.empty()) {
+    ASSIGN_OR_RETURN(target.password, AskSecretly("Password: "));
+  }
+  auto connection = std::make_unique<Connection>(OpenTarget(target));
+  if (PQconnectionNeedsPassword(connection->pg) != 0 && IsTerminal() &&
+      target.prompt == SqlTarget::Prompt::kIfNeeded) {
+    ASSIGN_OR_RETURN(target.password,
+                     AskSecretly(absl::StrCat("Password of ", PQuser(connection->pg), ": ")));
+    connection = std::make_unique<Connection>(OpenTarget(target));
   }
   if (PQstatus(connection->pg) != CONNECTION_OK) return connection->CannotConnect();
-  connection->address = address;
+  connection->target = std::move(target);
   PQsetNoticeProcessor(
       connection->pg,
       [](void* self, const char* text) {
@@ -163,12 +236,15 @@ absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string&
   return std::unique_ptr<SqlClient>(new SqlClient(std::move(connection)));
 }
 
+absl::Status SqlClient::Reconnect() {
+  if (PQstatus(connection_->pg) != CONNECTION_OK) PQreset(connection_->pg);
+  return PQstatus(connection_->pg) == CONNECTION_OK ? absl::OkStatus()
+                                                    : connection_->CannotConnect();
+}
+
 absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
   PGconn* const pg = connection_->pg;
-  if (PQstatus(pg) != CONNECTION_OK) {
-    PQreset(pg);
-    if (PQstatus(pg) != CONNECTION_OK) return connection_->CannotConnect();
-  }
+  RETURN_IF_ERROR(Reconnect());
   connection_->hearer = &hearer;
   const InterruptsCancel interrupts(pg);
   absl::Status error;
@@ -179,7 +255,11 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
   }
   connection_->hearer = nullptr;
   connection_->progress.reset();
-  if (error.ok() || PQstatus(pg) == CONNECTION_OK) return error;
+  return CheckConnection(std::move(error));
+}
+
+absl::Status SqlClient::CheckConnection(absl::Status error) const {
+  if (error.ok() || PQstatus(connection_->pg) == CONNECTION_OK) return error;
   return sql::SqlError(
       {.sqlstate = "08006",
        .message = absl::StrCat("the connection to ", address(),
@@ -189,19 +269,69 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
                "back."});
 }
 
-absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::ConnectToDatabase(
-    const std::string& database) const {
-  return Connect(connection_->address, database);
-}
-
 absl::StatusOr<ResultTable> SqlClient::Ask(const std::string& text) {
   ResultTable table;
   SqlHearer hearer;
-  hearer.answer = [&table](const SqlAnswer& answer) {
-    if (answer.table) table = *answer.table;
+  hearer.answer = [&table](SqlAnswer answer) {
+    if (answer.table) table = *std::move(answer.table);
   };
   RETURN_IF_ERROR(Run(text, hearer));
   return table;
+}
+
+absl::StatusOr<ResultTable> SqlClient::Describe(const std::string& statement) {
+  RETURN_IF_ERROR(Reconnect());
+  using Result = std::unique_ptr<PGresult, decltype(&PQclear)>;
+  Result result(PQprepare(connection_->pg, "", statement.c_str(), 0, nullptr), PQclear);
+  if (PQresultStatus(result.get()) == PGRES_COMMAND_OK)
+    result.reset(PQdescribePrepared(connection_->pg, ""));
+  if (PQresultStatus(result.get()) != PGRES_COMMAND_OK)
+    return CheckConnection(ErrorOf(result.get()));
+  if (PQnfields(result.get()) == 0) return ResultTable();
+  std::string rows;
+  for (int i = 0; i < PQnfields(result.get()); ++i) {
+    absl::StrAppend(&rows, i == 0 ? "(" : ", (", QuotedText(PQfname(result.get(), i)), ", ",
+                    PQftype(result.get(), i), "::oid, ", PQfmod(result.get(), i), ")");
+  }
+  return Ask(absl::StrCat(R"(SELECT n AS "Column", format_type(t, m) AS "Type" FROM (VALUES )",
+                          rows, ") columns (n, t, m)"));
+}
+
+absl::Status SqlClient::ResolveUserTypes(ResultTable* table) {
+  for (ResultTable::Column& column : table->columns) {
+    Oid type = column.type;
+    // Each step goes from an array to its elements, or from a domain to its base type.
+    while (type >= kFirstUserOid) {
+      ASSIGN_OR_RETURN(const ResultTable found,
+                       Ask(absl::StrCat("SELECT typtype <> 'd', CASE typtype WHEN 'd' THEN "
+                                        "typbasetype ELSE typelem END FROM pg_type WHERE oid = ",
+                                        type)));
+      if (found.rows.empty() || !absl::SimpleAtoi(found.rows[0][1].value_or(""), &type)) break;
+      if (type != 0 && found.rows[0][0] == "t") column.array = true;
+      SetKind(type, &column);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SqlClient::SetPassword(const std::string& role, const std::string& password) {
+  const std::unique_ptr<char, decltype(&PQfreemem)> verifier(
+      PQencryptPasswordConn(connection_->pg, password.c_str(), role.c_str(), "scram-sha-256"),
+      PQfreemem);
+  if (verifier == nullptr) return connection_->Broken();
+  return Run(
+      absl::StrCat("ALTER ROLE ", QuotedName(role), " PASSWORD ", QuotedText(verifier.get())), {});
+}
+
+std::vector<SqlNotification> SqlClient::TakeNotifications() {
+  // None arrive in a transaction. There, only a statement may find that the connection is lost.
+  if (PQtransactionStatus(connection_->pg) == PQTRANS_IDLE) PQconsumeInput(connection_->pg);
+  std::vector<SqlNotification> notifications;
+  while (PGnotify* const one = PQnotifies(connection_->pg)) {
+    notifications.push_back({one->relname, one->extra, one->be_pid});
+    PQfreemem(one);
+  }
+  return notifications;
 }
 
 std::string SqlClient::Progress() {
@@ -245,6 +375,7 @@ absl::Status SqlClient::CopyIn(const SqlHearer& hearer) {
     const int put = PQputCopyData(connection_->pg, data.data(), static_cast<int>(data.size()));
     return put == 1 ? absl::OkStatus() : connection_->Broken();
   });
+  if (absl::IsCancelled(sent)) cancel_requested = true;
   const char* const failure = sent.ok() && !cancel_requested ? nullptr : "canceled by the client";
   if (PQputCopyEnd(connection_->pg, failure) != 1) return connection_->Broken();
   return sent;
@@ -278,9 +409,19 @@ std::string SqlClient::server_version() const {
 }
 
 std::string SqlClient::database() const { return PQdb(connection_->pg); }
+std::string SqlClient::user() const { return PQuser(connection_->pg); }
+std::string SqlClient::host() const { return PQhost(connection_->pg); }
+std::string SqlClient::port() const { return PQport(connection_->pg); }
+std::string SqlClient::address() const { return absl::StrCat(host(), ":", port()); }
 
-std::string SqlClient::address() const {
-  return absl::StrCat(PQhost(connection_->pg), ":", PQport(connection_->pg));
+std::string SqlClient::tls() const {
+  if (PQsslInUse(connection_->pg) == 0) return "";
+  return absl::StrCat("protocol: ", PQsslAttribute(connection_->pg, "protocol"),
+                      ", cipher: ", PQsslAttribute(connection_->pg, "cipher"));
 }
+
+const SqlTarget& SqlClient::target() const { return connection_->target; }
+
+bool SqlClient::interrupted() { return cancel_requested; }
 
 }  // namespace cli

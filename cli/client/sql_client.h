@@ -3,10 +3,12 @@
 #ifndef CLI_CLIENT_SQL_CLIENT_H_
 #define CLI_CLIENT_SQL_CLIENT_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -26,7 +28,7 @@ using CopySender = std::function<absl::Status(const std::string& data)>;
 // Callbacks that receive the output of statements as it arrives. Only those for COPY are required,
 // and only for that statement.
 struct SqlHearer {
-  std::function<void(const SqlAnswer& answer)> answer;
+  std::function<void(SqlAnswer answer)> answer;
   // Notices and warnings: "NOTICE:  relation "t" already exists, skipping".
   std::function<void(const std::string& text)> notice;
   // Sends all data of COPY FROM STDIN. An error cancels the statement.
@@ -41,14 +43,31 @@ struct SqlHearer {
 std::string QuotedName(const std::string& name);
 std::string QuotedText(const std::string& text);
 
+// Where to connect, and as whom. The parts that are not empty override those of `address`.
+struct SqlTarget {
+  enum class Prompt : uint8_t { kIfNeeded, kAlways, kNever };
+
+  std::string address;  // See ConnectionInfo().
+  std::string database = {};
+  std::string user = {};
+  std::string host = {};
+  std::string port = {};
+  std::string password = {};
+  Prompt prompt = Prompt::kIfNeeded;  // When to ask for the password.
+};
+
+struct SqlNotification {
+  std::string channel;
+  std::string payload;
+  int process_id;
+};
+
 class SqlClient {
  public:
-  // `address`: see ConnectionInfo(). Fails with SQLSTATE 08001 and libpq's message. A nonempty
-  // `database` overrides the address's.
+  // Fails with SQLSTATE 08001 and libpq's message.
+  static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(SqlTarget target);
   static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address,
                                                             const std::string& database = "");
-  // Opens a connection to another database of the same node.
-  absl::StatusOr<std::unique_ptr<SqlClient>> ConnectToDatabase(const std::string& database) const;
   ~SqlClient();
   SqlClient(const SqlClient&) = delete;
   SqlClient& operator=(const SqlClient&) = delete;
@@ -58,6 +77,14 @@ class SqlClient {
   absl::Status Run(const std::string& text, const SqlHearer& hearer);
   // Runs `text` and returns its last result.
   absl::StatusOr<ResultTable> Ask(const std::string& text);
+  // Lists the names and types of the statement's result columns, without running it.
+  absl::StatusOr<ResultTable> Describe(const std::string& statement);
+  // Finds out which columns of user-defined types are arrays, and the kinds of their elements.
+  absl::Status ResolveUserTypes(ResultTable* table);
+  // Sends only the SCRAM verifier, so that the node never sees the password.
+  absl::Status SetPassword(const std::string& role, const std::string& password);
+  // Returns the notifications that have arrived since the last call.
+  std::vector<SqlNotification> TakeNotifications();
   // For use in SqlHearer::waiting. See ServerProgress::Poll().
   std::string Progress();
 
@@ -65,12 +92,24 @@ class SqlClient {
   char transaction_mark() const;
   std::string server_version() const;
   std::string database() const;
+  std::string user() const;
+  std::string host() const;
+  std::string port() const;
   // Returns "host:port".
   std::string address() const;
+  // Describes the encryption, or returns "" if there is none.
+  std::string tls() const;
+  // What this client connected to, with the password that the user typed.
+  const SqlTarget& target() const;
+  // Whether the user pressed Ctrl-C during the last statement.
+  static bool interrupted();
 
  private:
   struct Connection;
   explicit SqlClient(std::unique_ptr<Connection> connection);
+  absl::Status Reconnect();
+  // Turns `error` into 08006 if the connection is lost.
+  absl::Status CheckConnection(absl::Status error) const;
   absl::Status TakeAnswer(void* result, const SqlHearer& hearer);
   absl::Status CopyIn(const SqlHearer& hearer);
   absl::Status CopyOut(const SqlHearer& hearer);

@@ -75,11 +75,13 @@ void DemoCommand::PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
 }
 
 int DemoCommand::Serve(const std::string& address) const {
-  ShellOptions shell;
-  shell.echo = !script_.empty();
-  if (!script_.empty()) return RunShell({.address = address, .files = {script_}, .shell = shell});
+  if (!script_.empty()) {
+    return RunShell({.target = {.address = address},
+                     .scripts = {{.is_file = true, .text = script_}},
+                     .variables = {"ECHO=queries"}});
+  }
   if (shell_) {
-    const int status = RunShell({.address = address});
+    const int status = RunShell({.target = {.address = address}});
     absl::PrintF("The cluster stops. The next start continues with the data in %s.\n",
                  options_.data);
     return status;

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "cli/client/client_address.h"
+#include "cli/client/cluster_pictures.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
 #include "cli/terminal/printable.h"
@@ -17,28 +17,6 @@ namespace cli {
 namespace {
 
 constexpr runtime::Duration kWatchEvery = std::chrono::seconds(1);
-constexpr int kOperations = 6;
-
-absl::StatusOr<ResultTable> Ask(SqlClient* client, const std::string& query) {
-  ASSIGN_OR_RETURN(ResultTable table, client->Ask(query));
-  return Escaped(std::move(table));
-}
-
-absl::StatusOr<ShardTables> AskAll(SqlClient* client) {
-  ShardTables tables;
-  ASSIGN_OR_RETURN(tables.nodes, Ask(client,
-                                     "SELECT node, zone, live, drained, leads, requests "
-                                     "FROM isochron.nodes ORDER BY node"));
-  ASSIGN_OR_RETURN(tables.shards,
-                   Ask(client,
-                       "SELECT shard, tables, nodes, leader, bytes, requests, not_split "
-                       "FROM isochron.shards ORDER BY shard"));
-  ASSIGN_OR_RETURN(tables.operations,
-                   Ask(client, absl::StrCat("SELECT state, what, reason FROM isochron.operations "
-                                            "ORDER BY began DESC LIMIT ",
-                                            kOperations)));
-  return tables;
-}
 
 class ShardsCommand final : public Command {
  public:
@@ -63,10 +41,8 @@ class ShardsCommand final : public Command {
 
  private:
   static absl::Status Print(SqlClient* client) {
-    ASSIGN_OR_RETURN(const ShardTables tables, AskAll(client));
-    for (const std::string& line : DrawShards(tables, IsTerminal() ? TerminalWidth() : 1000)) {
-      std::printf("%s\n", line.c_str());
-    }
+    ASSIGN_OR_RETURN(const std::string picture, PictureOfShards(client));
+    std::fputs(picture.c_str(), stdout);
     return absl::OkStatus();
   }
 
@@ -74,7 +50,7 @@ class ShardsCommand final : public Command {
     WatchForInterrupts();
     FullScreen screen;
     do {
-      const absl::StatusOr<ShardTables> tables = AskAll(client);
+      const absl::StatusOr<ShardTables> tables = AskShardTables(client);
       // Show an error and keep polling, because the cluster may recover.
       if (tables.ok()) {
         screen.Show(DrawShards(*tables, screen.width()));

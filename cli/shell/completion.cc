@@ -76,8 +76,7 @@ std::vector<std::string> CompleteSql(absl::string_view before, const std::string
     offer_keywords(kObjectWords);
   } else if (earlier.size() == 1 && IsOneOf(earlier[0], "SET SHOW RESET")) {
     offer(names.settings);
-  } else if (IsOneOf(earlier.back(),
-                     "FROM JOIN INTO UPDATE TABLE VIEW TRUNCATE COPY REFERENCES \\d \\copy")) {
+  } else if (IsOneOf(earlier.back(), "FROM JOIN INTO UPDATE TABLE VIEW TRUNCATE COPY REFERENCES")) {
     for (const auto& [table, columns] : names.tables) {
       // The many system catalogs appear only on request.
       const bool system = table.starts_with("pg_") || table.starts_with("information_schema.");

@@ -1,6 +1,9 @@
 #include "cli/shell/line_editor.h"
 
 #include <editline/readline.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <clocale>
@@ -8,6 +11,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 
 namespace cli {
 namespace {
@@ -37,6 +44,19 @@ char** Complete(const char* word, int, int) {
   return completions.empty() ? nullptr : rl_completion_matches(word, NextFound);
 }
 
+// Encodes an entry as libedit does: one line, with octal escapes.
+std::string HistoryLine(const std::string& entry) {
+  std::string line;
+  for (const char c : entry) {
+    if (c == ' ' || c == '\\' || absl::ascii_iscntrl(c)) {
+      absl::StrAppendFormat(&line, "\\%03o", static_cast<int>(c));
+    } else {
+      line.push_back(c);
+    }
+  }
+  return line + "\n";
+}
+
 }  // namespace
 
 LineEditor::LineEditor(std::string history_file, Completer with)
@@ -50,13 +70,14 @@ LineEditor::LineEditor(std::string history_file, Completer with)
   rl_attempted_completion_function = Complete;
   using_history();
   stifle_history(kHistoryMax);
-  if (!history_file_.empty()) read_history(history_file_.c_str());
+  // Entries are only appended later. Start a new file here, or cut a long one.
+  if (read_history(history_file_.c_str()) != 0 || history_length >= kHistoryMax)
+    write_history(history_file_.c_str());
+  if (const HIST_ENTRY* const last = history_get(history_base + history_length - 1))
+    previous_entry_ = last->line;
 }
 
-LineEditor::~LineEditor() {
-  if (!history_file_.empty()) write_history(history_file_.c_str());
-  completer = nullptr;
-}
+LineEditor::~LineEditor() { completer = nullptr; }
 
 LineEditor::End LineEditor::Read(const std::string& prompt, std::string* line) {
   line_interrupted = 0;
@@ -73,12 +94,36 @@ LineEditor::End LineEditor::Read(const std::string& prompt, std::string* line) {
   return line_interrupted != 0 ? End::kInterrupted : End::kLine;
 }
 
-void LineEditor::Remember(const std::string& statement) {
-  std::string one_line = statement;
-  std::replace(one_line.begin(), one_line.end(), '\n', ' ');
-  const HIST_ENTRY* const last = history_get(history_base + history_length - 1);
-  if (last != nullptr && one_line == last->line) return;
-  add_history(one_line.c_str());
+void LineEditor::Remember(const std::string& line) {
+  if (entry_.empty() && absl::StripAsciiWhitespace(line).empty()) return;
+  absl::StrAppend(&entry_, entry_.empty() ? "" : "\n", line);
+  SaveEntry();
+}
+
+void LineEditor::EndEntry() {
+  if (!entry_.empty() && entry_ != previous_entry_) {
+    add_history(entry_.c_str());
+    previous_entry_ = entry_;
+  }
+  entry_.clear();
+  saved_from_ = saved_to_ = 0;
+}
+
+// The shell works without its history, so errors are not reported.
+void LineEditor::SaveEntry() {
+  const int file = open(history_file_.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
+  if (file < 0) return;
+  flock(file, LOCK_EX);
+  off_t end = lseek(file, 0, SEEK_END);
+  // If another shell has written since, the shorter version stays.
+  if (saved_from_ < saved_to_ && end == saved_to_ && ftruncate(file, saved_from_) == 0)
+    end = saved_from_;
+  const std::string line = entry_ == previous_entry_ ? "" : HistoryLine(entry_);
+  saved_from_ = end;
+  saved_to_ = end + write(file, line.data(), line.size());
+  // A part of an entry could be another statement, such as a DELETE without its WHERE.
+  if (saved_to_ - end != std::ssize(line) && ftruncate(file, end) == 0) saved_to_ = end;
+  close(file);
 }
 
 }  // namespace cli

@@ -1,49 +1,75 @@
 #include "cli/shell/run_shell.h"
 
 #include <cstdio>
-#include <cstdlib>
 #include <iostream>
-#include <memory>
-#include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "cli/command.h"
+#include "cli/shell/shell.h"
+#include "cli/shell/user_programs.h"
 #include "cli/terminal/terminal.h"
+#include "runtime/status_macros.h"
 
 namespace cli {
 namespace {
 
-std::string HistoryFile() {
-  const char* const home = std::getenv("HOME");
-  return home == nullptr ? "" : absl::StrCat(home, "/.isochron_history");
+absl::Status OpenSession(const RunShellOptions& options, ShellSession* session) {
+  if (options.single_transaction && session->interactive())
+    return absl::InvalidArgumentError("--single-transaction needs a script");
+  session->timing = options.timing;
+  // Unlike in psql, a script stops at its first error unless it asks to go on.
+  RETURN_IF_ERROR(session->variables.Set("ON_ERROR_STOP", session->interactive() ? "off" : "on"));
+  for (const std::string& assignment : options.variables) {
+    const size_t equals = assignment.find('=');
+    if (equals == std::string::npos) {
+      session->variables.Unset(assignment);
+      continue;
+    }
+    RETURN_IF_ERROR(
+        session->variables.Set(assignment.substr(0, equals), assignment.substr(equals + 1)));
+  }
+  for (const std::string& option : options.print_options)
+    RETURN_IF_ERROR(session->print.Assign(option));
+  RETURN_IF_ERROR(session->Connect(options.target));
+  return session->output.Redirect(options.output);
 }
 
-absl::Status RunAll(const RunShellOptions& options, Shell* shell) {
+absl::Status RunScripts(const RunShellOptions& options, ShellSession* session) {
+  Shell shell(session);
+  if (options.scripts.empty()) return shell.RunScript(&std::cin);
   absl::Status error;
-  const auto run = [&](const std::vector<std::string>& all, auto how) {
-    for (const std::string& one : all) {
-      if (error.ok() || options.shell.keep_going) error.Update((shell->*how)(one));
-    }
-  };
-  run(options.commands, &Shell::RunText);
-  run(options.files, &Shell::RunFile);
-  if (options.commands.empty() && options.files.empty()) error = shell->RunScript(&std::cin);
+  for (const ShellScript& script : options.scripts) {
+    error.Update(script.is_file ? shell.RunFile(script.text) : shell.RunText(script.text));
+    if (!error.ok() && session->variables.IsOn("ON_ERROR_STOP")) break;
+  }
   return error;
+}
+
+// Prints the error that it returns.
+absl::Status RunInOneTransaction(const RunShellOptions& options, ShellSession* session) {
+  absl::Status done = session->client().Run("BEGIN", {});
+  // After an error, the end of the connection rolls the transaction back.
+  if (done.ok()) RETURN_IF_ERROR(RunScripts(options, session));
+  if (done.ok()) done = session->client().Run("COMMIT", {});
+  session->Report(done);
+  return done;
 }
 
 }  // namespace
 
-int RunShell(RunShellOptions options) {
-  options.shell.interactive = options.commands.empty() && options.files.empty() && IsTerminal();
-  absl::StatusOr<std::unique_ptr<SqlClient>> client =
-      SqlClient::Connect(options.address, options.database);
-  if (!client.ok()) return Refuse(client.status());
-  const std::string address = (*client)->address();
-  Shell shell(*std::move(client), options.shell);
-  if (!options.shell.interactive) return RunAll(options, &shell).ok() ? kExitOk : kExitFailed;
-  std::printf("\nIsochron SQL at %s. \\? for help, \\q to leave.\n\n", address.c_str());
-  shell.Converse(HistoryFile());
-  return kExitOk;
+int RunShell(const RunShellOptions& options) {
+  ShellSession session(options.scripts.empty() && IsTerminal());
+  absl::Status done = OpenSession(options, &session);
+  if (!done.ok()) return Refuse(done);
+  if (session.interactive()) {
+    session.Tell("\nIsochron SQL at " + session.client().address() +
+                 ". \\? for help, \\q to leave.\n");
+    Shell(&session).Converse(ExpandHome("~/.isochron_history"));
+  } else {
+    done = (options.single_transaction ? RunInOneTransaction : RunScripts)(options, &session);
+  }
+  const absl::Status closed = session.output.Close();
+  session.Report(closed);
+  return done.ok() && closed.ok() ? kExitOk : kExitFailed;
 }
 
 }  // namespace cli

@@ -5,22 +5,30 @@
 #include <string>
 #include <vector>
 
-#include "cli/shell/shell.h"
+#include "cli/client/sql_client.h"
 
 namespace cli {
 
+struct ShellScript {
+  bool is_file;
+  std::string text;  // The script itself, or its file's name.
+};
+
 struct RunShellOptions {
-  std::string address;
-  std::string database = {};
-  // Commands and files to run in order. With neither, the shell reads standard input, interactively
-  // if that is a terminal.
-  std::vector<std::string> commands = {};
-  std::vector<std::string> files = {};
-  ShellOptions shell = {};
+  SqlTarget target;
+  // They run in order. Without any, the shell reads standard input, interactively if that is a
+  // terminal.
+  std::vector<ShellScript> scripts = {};
+  // Each is "name=value". They are applied in order, as by \set and \pset.
+  std::vector<std::string> variables = {};
+  std::vector<std::string> print_options = {};
+  std::string output = {};  // As for \o.
+  bool timing = false;
+  bool single_transaction = false;
 };
 
 // Returns the process's exit status.
-int RunShell(RunShellOptions options);
+int RunShell(const RunShellOptions& options);
 
 }  // namespace cli
 

@@ -1,73 +1,30 @@
 #include "cli/shell/shell.h"
 
-#include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <fstream>
 #include <iostream>
-#include <istream>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "cli/shell/line_editor.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "cli/shell/shell_commands.h"
+#include "cli/shell/user_programs.h"
 #include "cli/terminal/printable.h"
-#include "cli/terminal/progress_line.h"
-#include "cli/terminal/stopwatch.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
 namespace {
 
 constexpr int kDepthMax = 16;
-
-// The line of `text` that holds the character at `position`, and a mark under it.
-std::string ShowPlace(const std::string& text, int position) {
-  const auto at = std::min(static_cast<size_t>(position), text.size());
-  const size_t begin = at == 0 ? 0 : text.rfind('\n', at - 1) + 1;
-  const size_t end = std::min(text.find('\n', at), text.size());
-  const std::string before = text.substr(begin, at - begin);
-  return absl::StrCat(text.substr(begin, end - begin), "\n",
-                      std::string(static_cast<size_t>(CellsOf(before)), ' '), "^\n");
-}
-
-// The data of COPY FROM STDIN is the rest of the script, or else standard input.
-std::istream* OpenCopyData(std::istream* script) {
-  if (script != nullptr && script->peek() != EOF) return script;
-  if (script == nullptr) std::printf("Enter the rows, and then \\. on a line of its own.\n");
-  std::cin.clear();
-  std::clearerr(stdin);
-  return &std::cin;
-}
-
-// Sends the lines before the end marker. After an error it reads on, so that the remaining data is
-// not run as SQL.
-absl::Status SendLines(std::istream* input, const CopySender& send) {
-  absl::Status sent;
-  for (std::string line; std::getline(*input, line) && line != "\\." && line != "\\.\r";) {
-    if (sent.ok()) sent = send(input->eof() ? line : line + "\n");
-  }
-  return sent;
-}
-
-absl::Status SendFile(std::istream* file, const CopySender& send, ProgressLine* progress) {
-  std::string data(64 << 10, '\0');
-  for (size_t sent = 0; file->good(); sent += data.size()) {
-    data.resize(file->read(data.data(), std::ssize(data)).gcount());
-    RETURN_IF_ERROR(send(data));
-    progress->Show(absl::StrCat(sent >> 20, " MB sent"));
-  }
-  return file->bad() ? absl::FailedPreconditionError("the file could not be read")
-                     : absl::OkStatus();
-}
+constexpr absl::string_view kUtf8Mark = "\xEF\xBB\xBF";
 
 }  // namespace
-
-Shell::Shell(std::unique_ptr<SqlClient> client, ShellOptions options)
-    : client_(std::move(client)), options_(std::move(options)) {}
-Shell::~Shell() = default;
 
 // --- Scripts ---
 
@@ -77,191 +34,165 @@ absl::Status Shell::RunText(const std::string& text) {
 }
 
 absl::Status Shell::RunFile(const std::string& path) {
-  std::ifstream file(path);
-  if (!file || depth_ >= kDepthMax) {
-    absl::Status refused =
-        file ? absl::FailedPreconditionError("script files include each other too deeply")
-             : absl::NotFoundError(absl::StrCat("cannot read ", path));
-    PrintError(refused, "");
-    return refused;
+  if (path == "-") return RunScript(&std::cin);
+  std::ifstream file(ExpandHome(path));
+  file.peek();  // A directory can be opened, but not read.
+  absl::Status done;
+  if (file.fail()) {
+    done = absl::NotFoundError(
+        absl::StrCat("cannot read ", path, ": ", std::generic_category().message(errno)));
+  } else if (depth_ >= kDepthMax) {
+    done = absl::FailedPreconditionError("script files include each other too deeply");
+  } else {
+    ++depth_;
+    done = RunScript(&file, path);
+    --depth_;
+    return done;
   }
-  ++depth_;
-  const absl::Status done = RunScript(&file);
-  --depth_;
+  session_.Report(done);
   return done;
 }
 
-absl::Status Shell::RunScript(std::istream* script) {
-  std::istream* const before = std::exchange(script_, script);
+absl::Status Shell::RunScript(std::istream* script, const std::string& path) {
+  Source source{.script = script, .path = path};
+  Source* const outer = std::exchange(source_, &source);
   absl::Status error;
-  std::string line;
-  while (!leaving_ && std::getline(*script, line)) {
-    if (!TakeLine(line, &error)) break;
+  bool goes_on = !leaving_;
+  for (std::string line; goes_on && std::getline(*script, line);) {
+    if (++source.line == 1 && absl::StartsWith(line, kUtf8Mark)) line.erase(0, kUtf8Mark.size());
+    if (session_.variables.Get("ECHO") == "all" && !line.empty()) std::printf("%s\n", line.c_str());
+    goes_on = TakeLines(line, &error);
   }
-  if (!leaving_ && !splitter_.empty() && (error.ok() || options_.keep_going)) {
-    // The last statement of a script needs no semicolon.
-    error.Update(Run(splitter_.Take()));
+  // The last statement of a script needs no semicolon.
+  if (goes_on && !source.splitter.empty() && source.branches.active())
+    error.Update(session_.Run(source.splitter.Take(), {.script = script}));
+  if (goes_on && !source.branches.empty()) {
+    const absl::Status open = absl::InvalidArgumentError("the script ends without \\endif");
+    session_.Report(open);
+    error.Update(open);
   }
-  splitter_.Take();
-  script_ = before;
+  source_ = outer;
+  session_.set_place("");
   return error;
 }
 
-bool Shell::TakeLine(const std::string& line, absl::Status* error) {
-  const absl::string_view text = absl::StripAsciiWhitespace(line);
-  bool in_transaction = client_->transaction_mark() != '=';
-  const auto goes_on = [&](const absl::Status& done) {
-    error->Update(done);
-    // After a lost connection the rest of a transaction must not run without its beginning.
-    if (in_transaction && sql::HasState(done, "08006")) {
-      splitter_.Take();
-      leaving_ = !options_.interactive;
+bool Shell::TakeLines(const std::string& text, absl::Status* error) {
+  std::deque<std::string>& waiting = source_->waiting;
+  waiting = absl::StrSplit(text, '\n');
+  while (!waiting.empty()) {
+    std::string line = std::move(waiting.front());
+    waiting.pop_front();
+    if (!TakeLine(std::move(line), error)) {
+      source_->splitter.Take();
       return false;
     }
-    return !leaving_ && (done.ok() || options_.keep_going || options_.interactive);
-  };
-  const bool quoted = !absl::StrContains("=-(", splitter_.waits_for());
-  if (!quoted && absl::StartsWith(text, "\\")) return goes_on(Command(text));
-  if (options_.interactive && !quoted && (text == "help" || text == "quit" || text == "exit")) {
-    if (splitter_.empty()) return goes_on(Command(text == "help" ? "\\?" : "\\q"));
-    // The word may be a column's name, so it stays in the statement.
-    std::printf("A statement is unfinished: end it with ; or drop it with Ctrl-C. \\q quits.\n");
   }
-  const size_t command = splitter_.FindCommand(line);
-  for (const std::string& statement : splitter_.Add(line.substr(0, command))) {
-    if (!goes_on(Run(statement))) return false;
-    in_transaction = client_->transaction_mark() != '=';
-  }
-  return command == std::string::npos ||
-         goes_on(Command(absl::StripAsciiWhitespace(line.substr(command))));
+  return true;
 }
 
-// --- Statements ---
+bool Shell::TakeLine(std::string line, absl::Status* error) {
+  StatementSplitter& splitter = source_->splitter;
+  splitter.Feed(source_->script == nullptr ? TranslateTypedLine(line) : std::move(line));
+  while (true) {
+    const bool active = source_->branches.active();
+    const StatementSplitter::Found found = splitter.Next(active ? &session_.variables : nullptr);
+    if (found == StatementSplitter::Found::kEndOfLine) return true;
+    const bool in_transaction = session_.in_transaction();
+    session_.set_place(
+        source_->path.empty() ? "" : absl::StrCat(source_->path, ", line ", source_->line));
+    names_known_ = false;
+    absl::Status done;
+    if (found == StatementSplitter::Found::kCommand) {
+      done = Command();
+    } else if (const std::string statement = splitter.Take(); active) {
+      done = session_.Run(statement, {.script = source_->script});
+    }
+    error->Update(done);
+    // The rest of a transaction must not run without its beginning, and Ctrl-C ends a script.
+    if ((in_transaction && sql::HasState(done, "08006")) ||
+        (sql::HasState(done, "57014") && SqlClient::interrupted())) {
+      leaving_ = !session_.interactive();
+      return false;
+    }
+    if (leaving_ || (!done.ok() && session_.variables.IsOn("ON_ERROR_STOP"))) return false;
+  }
+}
 
-absl::Status Shell::Run(const std::string& statement, Redirection redirection) {
-  last_statement_ = statement;
-  if (options_.echo) std::printf("%s\n", statement.c_str());
-  const Stopwatch watch;
-  ShellOutput* const output = redirection.output != nullptr ? redirection.output : &output_;
-  ProgressLine progress;
-  double printing = 0;  // The time spent on output, which includes the pager.
-  SqlHearer hearer;
-  hearer.answer = [&](const SqlAnswer& answer) {
-    const Stopwatch print_watch;
-    progress.Erase();
-    Print(answer, output);
-    printing += print_watch.milliseconds();
-  };
-  hearer.notice = [&](const std::string& text) {
-    progress.Erase();
-    std::fputs(Styled(Printable(text), "33", stderr).c_str(), stderr);
-  };
-  hearer.copy_in = [&](const CopySender& send) {
-    if (redirection.copy_from != nullptr) return SendFile(redirection.copy_from, send, &progress);
-    return SendLines(OpenCopyData(script_), send);
-  };
-  hearer.copy_out = [&](const std::string& data) {
-    progress.Erase();
-    output->Write(data);
-  };
-  hearer.waiting = [&] {
-    const std::string state = progress.shown() ? client_->Progress() : "";
-    progress.Show(state.empty() ? "Running" : Printable(state));
-  };
-  absl::Status done = client_->Run(statement, hearer);
-  progress.Erase();
-  done.Update(output->Flush());
-  if (!done.ok()) PrintError(done, statement);
-  if (options_.timing) std::printf("Time: %.3f ms\n", watch.milliseconds() - printing);
+absl::Status Shell::Command() {
+  Source& source = *source_;
+  const bool was_active = source.branches.active();
+  absl::string_view line = source.splitter.rest();
+  const size_t length = line.size();
+  session_.ForgetPrinted();
+  absl::Status done = ShellCommands(this).Run(&line);
+  session_.Report(done);
   std::fflush(stdout);
+  source.splitter.Skip(done.ok() ? length - line.size() : length);
+  // The text of a false branch does not become part of a statement.
+  if (was_active && !source.branches.active()) source.before_skipping = source.splitter.buffer();
+  if (!was_active && source.branches.active()) source.splitter.Restore(source.before_skipping);
   return done;
-}
-
-void Shell::Print(const SqlAnswer& answer, ShellOutput* output) {
-  names_known_ = false;
-  const TableStyle& style = options_.style;
-  if (answer.table) {
-    output->WriteTable(*answer.table, style, options_.interactive && options_.pager);
-    if (options_.interactive && !output->redirected()) std::fputs("\n", stdout);
-  } else if (!style.only_rows) {
-    // A command tag would make CSV or JSON output invalid.
-    const bool for_programs =
-        style.layout == TableStyle::Layout::kCsv || style.layout == TableStyle::Layout::kJson;
-    std::fprintf(for_programs ? stderr : stdout, "%s\n", answer.tag.c_str());
-  }
-}
-
-void Shell::Report(const absl::Status& error) {
-  if (!error.ok() && error != last_printed_) PrintError(error, "");
-}
-
-void Shell::PrintError(const absl::Status& error, const std::string& statement) {
-  last_printed_ = error;
-  const sql::ErrorReport report = sql::ReportOf(error);
-  std::fflush(stdout);
-  std::fprintf(stderr, "%s  %s\n", Styled("ERROR:", "1;31", stderr).c_str(),
-               Printable(report.message).c_str());
-  if (report.position >= 0)
-    std::fputs(Printable(ShowPlace(statement, report.position)).c_str(), stderr);
-  if (!report.detail.empty())
-    std::fprintf(stderr, "DETAIL:  %s\n", Printable(report.detail).c_str());
-  if (!report.hint.empty()) std::fprintf(stderr, "HINT:  %s\n", Printable(report.hint).c_str());
-}
-
-absl::StatusOr<ResultTable> Shell::Ask(const std::string& query) {
-  ASSIGN_OR_RETURN(ResultTable table, client_->Ask(query));
-  return Escaped(std::move(table));
-}
-
-absl::Status Shell::Command(absl::string_view line) {
-  last_printed_ = absl::OkStatus();
-  return ShellCommands(this).Run(line);
 }
 
 // --- Interactive use ---
 
 void Shell::Converse(const std::string& history_file) {
-  Ask("SET isochron.keep_timeline = on").status().IgnoreError();
   LineEditor editor(history_file, [this](const auto&... parts) { return Complete(parts...); });
+  Source terminal;
+  source_ = &terminal;
+  editor_ = &editor;
   while (!leaving_) {
+    if (terminal.splitter.empty()) editor.EndEntry();
     std::string line;
-    switch (editor.Read(Prompt(), &line)) {
-      case LineEditor::End::kEnd:
-        std::printf("\n");
-        return;
-      case LineEditor::End::kInterrupted:
-        std::printf("\n");
-        splitter_.Take();
-        continue;
-      case LineEditor::End::kLine:
-        break;
-    }
-    const std::string before = last_statement_;
-    absl::Status error;
-    TakeLine(line, &error);
-    if (absl::StartsWith(line, "\\")) {
+    const LineEditor::End end = editor.Read(Prompt(), &line);
+    if (end == LineEditor::End::kLine) {
       editor.Remember(line);
-    } else if (last_statement_ != before) {
-      editor.Remember(last_statement_);
+      absl::Status error;
+      TakeLines(line, &error);
+      continue;
     }
+    std::printf("\n");
+    leaving_ = end == LineEditor::End::kEnd;
+    terminal = {};
   }
+  source_ = nullptr;
+  editor_ = nullptr;
+}
+
+std::string Shell::TranslateTypedLine(const std::string& line) const {
+  const StatementSplitter& splitter = source_->splitter;
+  if (splitter.buffer().inside != StatementSplitter::Inside::kNothing) return line;
+  const std::string text = absl::AsciiStrToLower(absl::StripAsciiWhitespace(line));
+  const absl::string_view word = absl::StripSuffix(text, ";");
+  if (word == "help" || word == "quit" || word == "exit") {
+    if (splitter.empty()) return word == "help" ? "\\?" : "\\q";
+    // The word may be a column's name, so it stays in the statement.
+    if (word == text)
+      std::printf("A statement is unfinished: end it with ; or drop it with Ctrl-C. \\q quits.\n");
+  }
+  // SQLite's commands have no semicolon, and no statement starts with a dot.
+  return splitter.empty() && text.starts_with('.') && !text.ends_with(';') ? line + ";" : line;
 }
 
 std::string Shell::Prompt() const {
-  const char mark = client_->transaction_mark();
-  return absl::StrCat(Printable(client_->database()), std::string(1, splitter_.waits_for()),
-                      mark == '=' ? "" : std::string(1, mark), "> ");
+  const char mark = session_.client().transaction_mark();
+  return absl::StrCat(
+      Printable(session_.client().database()),
+      std::string(1, source_->branches.active() ? source_->splitter.waits_for() : '@'),
+      mark == '=' ? "" : std::string(1, mark), "> ");
 }
 
 absl::Status Shell::LoadNames() {
   ASSIGN_OR_RETURN(
       const ResultTable columns,
-      Ask("SELECT c.oid::regclass::text, quote_ident(attname) FROM pg_class c JOIN pg_attribute ON "
+      session_.client().Ask(
+          "SELECT c.oid::regclass::text, quote_ident(attname) FROM pg_class c JOIN pg_attribute ON "
           "attrelid = c.oid WHERE relkind IN ('r', 'v', 'm') AND attnum > 0 AND NOT attisdropped"));
-  ASSIGN_OR_RETURN(const ResultTable settings, Ask("SELECT name FROM pg_settings"));
+  ASSIGN_OR_RETURN(const ResultTable settings,
+                   session_.client().Ask("SELECT name FROM pg_settings"));
   names_ = {};
   for (const auto& row : columns.rows)
-    names_.tables[row[0].value_or("")].push_back(row[1].value_or(""));
+    names_.tables[Printable(row[0].value_or(""))].push_back(Printable(row[1].value_or("")));
   for (const auto& row : settings.rows) names_.settings.push_back(row[0].value_or(""));
   return absl::OkStatus();
 }
@@ -274,10 +205,13 @@ std::optional<std::vector<std::string>> Shell::Complete(const std::string& befor
     std::erase_if(commands, [&](const std::string& name) { return !name.starts_with(word); });
     return commands;
   }
-  if (before.starts_with('\\') && before != "\\d " && before != "\\copy ") return std::nullopt;
+  const bool wants_table = before.starts_with("\\d") || before == "\\copy " || before == "\\sv ";
+  if (before.starts_with('\\') && !wants_table) return std::nullopt;
   // A query inside a transaction would become a part of it.
-  if (!names_known_ && client_->transaction_mark() == '=') names_known_ = LoadNames().ok();
-  return CompleteSql(absl::StrCat(splitter_.text(), " ", before), word, after, names_);
+  if (!names_known_ && session_.client().transaction_mark() == '=') names_known_ = LoadNames().ok();
+  return CompleteSql(
+      wants_table ? "TABLE " : absl::StrCat(source_->splitter.buffer().text, " ", before), word,
+      after, names_);
 }
 
 }  // namespace cli

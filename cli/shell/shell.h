@@ -1,87 +1,74 @@
-// Shell: runs SQL and backslash commands, interactively or from a script.
+// Shell: reads SQL and backslash commands, interactively or from a script, and runs them.
 //
-//   Shell shell(&client, {});
-//   absl::Status done = shell.RunScript(std::cin);
+//   Shell shell(&session);
+//   absl::Status done = shell.RunScript(&std::cin);
 #ifndef CLI_SHELL_SHELL_H_
 #define CLI_SHELL_SHELL_H_
 
+#include <deque>
 #include <iosfwd>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
-#include "cli/client/sql_client.h"
+#include "cli/shell/branches.h"
 #include "cli/shell/completion.h"
-#include "cli/shell/shell_output.h"
+#include "cli/shell/line_editor.h"
+#include "cli/shell/shell_session.h"
 #include "cli/shell/statement_splitter.h"
-#include "cli/terminal/result_table.h"
 
 namespace cli {
 
-struct ShellOptions {
-  TableStyle style;
-  bool timing = false;
-  bool pager = true;  // Applies to interactive use only.
-  // Show each statement before it runs.
-  bool echo = false;
-  // Continue a script after an error.
-  bool keep_going = false;
-  // Whether input comes from a user at a terminal.
-  bool interactive = false;
-};
-
 class Shell {
  public:
-  Shell(std::unique_ptr<SqlClient> client, ShellOptions options);
-  ~Shell();
+  // `session` is connected, and outlives the shell.
+  explicit Shell(ShellSession* session) : session_(*session) {}
 
-  // These return the first error, even if execution continued after it.
+  // These print all errors and return the first, even if execution continued after it.
   absl::Status RunText(const std::string& text);
-  absl::Status RunScript(std::istream* script);
+  absl::Status RunScript(std::istream* script, const std::string& path = "");
+  // The path "-" stands for standard input.
   absl::Status RunFile(const std::string& path);
-  // Prints an error returned by a Run method, unless it has been printed already.
-  void Report(const absl::Status& error);
   // Runs the interactive loop until the user quits.
   void Converse(const std::string& history_file);
 
  private:
   friend class ShellCommands;
 
-  // Replaces the usual source and destination of one statement's data.
-  struct Redirection {
-    std::istream* copy_from;
-    ShellOutput* output;
+  // A script or the terminal. Each has its own unfinished statement and \if blocks.
+  struct Source {
+    std::istream* script = nullptr;  // Null for the terminal.
+    std::string path = {};           // Empty unless the script is a file.
+    int line = 0;
+    std::deque<std::string> waiting = {};  // Lines from the history or the editor that come next.
+    StatementSplitter splitter = {};
+    Branches branches = {};
+    StatementSplitter::Buffer before_skipping = {};  // The statement when a false branch began.
   };
 
-  // Processes one input line. Returns false if execution should stop.
-  bool TakeLine(const std::string& line, absl::Status* error);
-  absl::Status Run(const std::string& statement, Redirection redirection = {});
-  // Runs the backslash command at the start of `line`.
-  absl::Status Command(absl::string_view line);
-  void Print(const SqlAnswer& answer, ShellOutput* output);
-  void PrintError(const absl::Status& error, const std::string& statement);
+  // These return false if the source should stop. They keep the first error in `*error`.
+  bool TakeLines(const std::string& text, absl::Status* error);
+  bool TakeLine(std::string line, absl::Status* error);
+  // Handles help, quit and the like at the prompt. Returns the line that should run instead.
+  std::string TranslateTypedLine(const std::string& line) const;
+  // Runs the backslash command at which the splitter has stopped.
+  absl::Status Command();
+
   std::string Prompt() const;
   std::optional<std::vector<std::string>> Complete(const std::string& before,
                                                    const std::string& word,
                                                    const std::string& after);
   absl::Status LoadNames();
-  // Runs an internal query and returns its rows without printing them.
-  absl::StatusOr<ResultTable> Ask(const std::string& query);
 
-  std::unique_ptr<SqlClient> client_;
-  ShellOptions options_;
-  StatementSplitter splitter_;
-  std::istream* script_ = nullptr;  // For COPY FROM STDIN.
-  std::string last_statement_;
-  absl::Status last_printed_;
-  ShellOutput output_;
+  ShellSession& session_;
+  Source* source_ = nullptr;
+  LineEditor* editor_ = nullptr;  // Null unless the shell is interactive.
   KnownNames names_;
   bool names_known_ = false;
   bool leaving_ = false;
-  int depth_ = 0;  // The nesting depth of included files.
+  std::optional<std::string> restricted_by_;  // The key of \restrict.
+  int depth_ = 0;                             // The nesting depth of included files.
 };
 
 }  // namespace cli

@@ -2,53 +2,98 @@
 #ifndef CLI_SHELL_SHELL_COMMANDS_H_
 #define CLI_SHELL_SHELL_COMMANDS_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "cli/shell/shell.h"
 
 namespace cli {
 
-class Shell;
-
+// An object runs one command.
 class ShellCommands {
  public:
-  explicit ShellCommands(Shell* shell) : shell_(*shell) {}
+  explicit ShellCommands(Shell* shell)
+      : shell_(*shell), session_(shell->session_), source_(*shell->source_) {}
 
-  // `line` holds the command and its argument. An error is printed as well as returned.
-  absl::Status Run(absl::string_view line);
+  // Removes the command and its arguments from the front of `line`, and runs it.
+  absl::Status Run(absl::string_view* line);
 
   static std::vector<std::string> Names();
 
  private:
   struct Command;
   static const std::vector<Command>& All();
+  absl::StatusOr<const Command*> Find() const;
+  absl::Status ReadArguments(const Command& command, absl::string_view* line);
+  std::optional<std::string> Argument(size_t index) const;
+  // The arguments from `first` on, with spaces between them.
+  std::string Joined(size_t first = 0) const;
 
-  absl::Status Help(const std::string& argument);
-  absl::Status Quit(const std::string& argument);
-  absl::Status Timing(const std::string& argument);
-  absl::Status Expanded(const std::string& argument);
-  absl::Status OnlyRows(const std::string& argument);
-  absl::Status Pager(const std::string& argument);
-  absl::Status Go(const std::string& argument);
-  absl::Status GoExpanded(const std::string& argument);
-  absl::Status Edit(const std::string& argument);
-  absl::Status Reset(const std::string& argument);
-  absl::Status Copy(const std::string& argument);
-  absl::Status Output(const std::string& argument);
-  absl::Status Watch(const std::string& argument);
-  absl::Status Include(const std::string& argument);
-  absl::Status Connect(const std::string& argument);
-  absl::Status Echo(const std::string& argument);
-  absl::Status Describe(const std::string& argument);
-  absl::Status Demo(const std::string& argument);
-  absl::Status Timeline(const std::string& argument);
+  // --- Statements ---
+  // Returns the unfinished statement, which it removes, or else the last one.
+  absl::StatusOr<std::string> TakeStatement();
+  std::string CurrentStatement() const;
+  absl::Status RunInto(const std::string& statement, const std::string& path,
+                       Redirection redirection);
+  absl::StatusOr<std::optional<ResultTable>> RunForRows();
+  absl::Status Go();
+  absl::Status GoSet();
+  absl::Status GoExecute();
+  absl::Status GoDescribe();
+  absl::Status Watch();
+  absl::Status Edit();
+  absl::Status ShowStatement();
+  absl::Status WriteStatement();
+  absl::Status Reset();
+  absl::Status Copy();
 
-  // Sets `*value` from "on" or "off", or toggles it if there is no argument.
-  absl::Status Switch(const std::string& argument, const char* what, bool* value);
+  // --- The catalog and the cluster ---
+  absl::Status Describe();
+  absl::Status ShowView();
+  absl::Status Shards();
+  absl::Status Timeline();
+  absl::Status TrueTime();
+  absl::Status Demo();
+
+  // --- Output ---
+  absl::Status SetPrintOption(const std::string& name, const std::optional<std::string>& value);
+  absl::Status PrintSet();
+  absl::Status Align();
+  absl::Status Timing();
+  absl::Status Output();
+  absl::Status Echo();
+
+  // --- Variables and scripts ---
+  absl::Status Set();
+  absl::Status Unset();
+  absl::Status Prompt();
+  absl::Status Include();
+  absl::Status Branch();
+  absl::Status Restrict();
+
+  // --- The connection and the system ---
+  absl::Status Connect();
+  absl::Status ConnectionInfo();
+  absl::Status Password();
+  absl::Status Encoding();
+  absl::Status ExplainError();
+  absl::Status System();
+  absl::Status Directory();
+  absl::Status GetEnv();
+  absl::Status SetEnv();
+  absl::Status Help();
+  absl::Status SqlHelp();
+  absl::Status Quit();
 
   Shell& shell_;
+  ShellSession& session_;
+  Shell::Source& source_;
+  std::string name_;
+  std::vector<std::string> arguments_;
 };
 
 }  // namespace cli

@@ -1,136 +1,156 @@
 #include "cli/shell/statement_splitter.h"
 
-#include <utility>
+#include <algorithm>
+#include <optional>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 
 namespace cli {
 namespace {
 
-bool IsNamePart(char c) {
-  return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_' || (c & 0x80) != 0;
+bool IsNameStart(char c) { return absl::ascii_isalpha(c) || c == '_' || (c & 0x80) != 0; }
+bool IsTagPart(char c) { return IsNameStart(c) || absl::ascii_isdigit(c); }
+bool IsNamePart(char c) { return IsTagPart(c) || c == '$'; }
+
+// Returns the index of the first character from `from` on for which `is_part` is false.
+size_t EndOfRun(absl::string_view text, size_t from, bool (*is_part)(char)) {
+  while (from < text.size() && is_part(text[from])) ++from;
+  return from;
 }
 
-// Returns the dollar quote tag at `i`, such as "$$" or "$body$", or "" if there is none.
-absl::string_view DollarTag(absl::string_view line, size_t i) {
-  if (i > 0 && IsNamePart(line[i - 1])) return "";
-  size_t end = i + 1;
-  while (end < line.size() && IsNamePart(line[end])) ++end;
-  const bool is_tag =
-      end < line.size() && line[end] == '$' &&
-      !(end > i + 1 && absl::ascii_isdigit(static_cast<unsigned char>(line[i + 1])));
-  return is_tag ? line.substr(i, end + 1 - i) : "";
+// Returns the dollar quote tag at the start of `text`, such as "$$" or "$body$", or "".
+absl::string_view DollarTag(absl::string_view text) {
+  const size_t end = text.size() > 1 && IsNameStart(text[1]) ? EndOfRun(text, 1, IsTagPart) : 1;
+  return end < text.size() && text[end] == '$' ? text.substr(0, end + 1) : "";
+}
+
+bool CreatesRoutine(absl::string_view opening) {
+  if (!absl::ConsumePrefix(&opening, "create ")) return false;
+  absl::ConsumePrefix(&opening, "or replace ");
+  return absl::StartsWith(opening, "function ") || absl::StartsWith(opening, "procedure ");
 }
 
 }  // namespace
 
-std::vector<std::string> StatementSplitter::Add(absl::string_view line) {
-  std::vector<std::string> statements;
-  size_t i = 0;
-  while (i < line.size()) {
-    const size_t next = Step(line, i);
-    text_.append(line.data() + i, next - i);
-    i = next;
-    if (std::exchange(ended_, false)) statements.push_back(Take());
-  }
-  if (!empty()) text_.push_back('\n');
-  return statements;
+void StatementSplitter::Feed(std::string line) {
+  if (!empty()) buffer_.text.push_back('\n');
+  line_ = std::move(line);
+  at_ = 0;
+  expanding_.clear();
 }
 
-size_t StatementSplitter::Step(absl::string_view line, size_t i) {
-  const absl::string_view rest = line.substr(i);
-  switch (inside_) {
-    case Inside::kNothing:
-      return StepOutside(line, i);
-    case Inside::kQuote:
-      // A doubled quote needs no special case: it closes the string and opens it again.
-      if (line[i] == '\'') inside_ = Inside::kNothing;
-      return i + 1;
+StatementSplitter::Found StatementSplitter::Next(const Variables* variables) {
+  while (at_ < line_.size()) {
+    const absl::string_view text = rest();
+    const bool outside = buffer_.inside == Inside::kNothing;
+    if (outside && text[0] == '\\') {
+      if (!absl::StartsWith(text, "\\;") && !absl::StartsWith(text, "\\:")) return Found::kCommand;
+      // These two stand for their second character, without its meaning to the shell.
+      if (text[1] == ';') buffer_.opening.clear();
+      buffer_.text.push_back(text[1]);
+      at_ += 2;
+      continue;
+    }
+    if (outside && text[0] == ':' && variables != nullptr && Substitute(*variables)) continue;
+    const size_t length = outside ? ScanOutside(text) : ScanInside(text);
+    const bool blank = absl::ascii_isspace(text[0]) || absl::StartsWith(text, "--");
+    if (!empty() || !blank) buffer_.text.append(text.data(), length);
+    at_ += length;
+    if (outside && text[0] == ';' && buffer_.parentheses == 0 && buffer_.blocks == 0)
+      return Found::kStatement;
+  }
+  return Found::kEndOfLine;
+}
+
+bool StatementSplitter::Substitute(const Variables& variables) {
+  const std::optional<VariableUse> use = variables.UseAt(rest());
+  if (!use) return false;
+  if (!use->plain) {
+    buffer_.text += use->value;
+    at_ += use->length;
+    return true;
+  }
+  // The value is read like typed text, but a variable is not replaced within its own value.
+  std::erase_if(expanding_, [this](const auto& one) { return rest().size() <= one.second; });
+  if (std::ranges::any_of(expanding_, [&](const auto& one) { return one.first == use->name; }))
+    return false;
+  expanding_.emplace_back(use->name, rest().size() - use->length);
+  line_.replace(at_, use->length, use->value);
+  return true;
+}
+
+size_t StatementSplitter::ScanInside(absl::string_view text) {
+  const auto closes_with = [&](absl::string_view end) -> size_t {
+    if (!absl::StartsWith(text, end)) return 1;
+    buffer_.inside = Inside::kNothing;
+    return end.size();
+  };
+  switch (buffer_.inside) {
     case Inside::kEscapeQuote:
-      if (line[i] == '\\' && rest.size() > 1) return i + 2;
-      if (line[i] == '\'') inside_ = Inside::kNothing;
-      return i + 1;
+      if (text[0] == '\\') return std::min<size_t>(2, text.size());
+      [[fallthrough]];
+    case Inside::kQuote:
+      return absl::StartsWith(text, "''") ? 2 : closes_with("'");
     case Inside::kName:
-      if (line[i] == '"') inside_ = Inside::kNothing;
-      return i + 1;
+      return closes_with("\"");
     case Inside::kDollar:
-      if (rest.substr(0, tag_.size()) != tag_) return i + 1;
-      inside_ = Inside::kNothing;
-      return i + tag_.size();
+      return closes_with(buffer_.tag);
     case Inside::kComment:
-      if (rest.substr(0, 2) == "/*") return ++comments_, i + 2;
-      if (rest.substr(0, 2) != "*/") return i + 1;
-      if (--comments_ == 0) inside_ = Inside::kNothing;
-      return i + 2;
+    case Inside::kNothing:
+      break;
   }
-  return i + 1;
+  if (!absl::StartsWith(text, "/*") && !absl::StartsWith(text, "*/")) return 1;
+  buffer_.comments += text[0] == '/' ? 1 : -1;
+  if (buffer_.comments == 0) buffer_.inside = Inside::kNothing;
+  return 2;
 }
 
-size_t StatementSplitter::StepOutside(absl::string_view line, size_t i) {
-  const absl::string_view rest = line.substr(i);
-  if (rest.substr(0, 2) == "--") return line.size();
-  if (rest.substr(0, 2) == "/*") {
-    inside_ = Inside::kComment;
-    comments_ = 1;
-    return i + 2;
+size_t StatementSplitter::ScanOutside(absl::string_view text) {
+  const auto opens = [this](Inside inside, size_t length) {
+    buffer_.inside = inside;
+    return length;
+  };
+  if (absl::StartsWith(text, "--")) return std::min(text.find_first_of("\r\n"), text.size());
+  if (absl::StartsWith(text, "::")) return 2;
+  if (absl::StartsWith(text, "/*")) {
+    buffer_.comments = 1;
+    return opens(Inside::kComment, 2);
   }
-  switch (line[i]) {
-    case '\'': {
-      const bool escapes = i > 0 && (line[i - 1] == 'e' || line[i - 1] == 'E') &&
-                           (i < 2 || !IsNamePart(line[i - 2]));
-      inside_ = escapes ? Inside::kEscapeQuote : Inside::kQuote;
-      break;
-    }
-    case '"':
-      inside_ = Inside::kName;
-      break;
-    case '$': {
-      const absl::string_view tag = DollarTag(line, i);
-      if (tag.empty()) break;
-      tag_ = std::string(tag);
-      inside_ = Inside::kDollar;
-      return i + tag.size();
-    }
-    case '(':
-      ++parentheses_;
-      break;
-    case ')':
-      if (parentheses_ > 0) --parentheses_;
-      break;
-    case ';':
-      ended_ = parentheses_ == 0;
-      break;
-    default:
-      break;
+  if (absl::StartsWithIgnoreCase(text, "e'")) return opens(Inside::kEscapeQuote, 2);
+  if (text[0] == '\'') return opens(Inside::kQuote, 1);
+  if (text[0] == '"') return opens(Inside::kName, 1);
+  if (text[0] == '$' && !DollarTag(text).empty()) {
+    buffer_.tag = std::string(DollarTag(text));
+    return opens(Inside::kDollar, buffer_.tag.size());
   }
-  return i + 1;
+  if (absl::ascii_isdigit(text[0])) return EndOfRun(text, 1, IsTagPart);
+  if (IsNameStart(text[0])) {
+    const size_t length = EndOfRun(text, 1, IsNamePart);
+    NoteWord(text.substr(0, length));
+    return length;
+  }
+  if (text[0] == '(') ++buffer_.parentheses;
+  if (text[0] == ')' && buffer_.parentheses > 0) --buffer_.parentheses;
+  return 1;
 }
 
-size_t StatementSplitter::FindCommand(absl::string_view line) const {
-  StatementSplitter scanner;
-  scanner.inside_ = inside_;
-  scanner.tag_ = tag_;
-  scanner.comments_ = comments_;
-  for (size_t i = 0; i < line.size(); i = scanner.Step(line, i)) {
-    if (line[i] == '\\' && scanner.inside_ == Inside::kNothing) return i;
-  }
-  return absl::string_view::npos;
-}
-
-bool StatementSplitter::empty() const {
-  return inside_ == Inside::kNothing && absl::StripAsciiWhitespace(text_).empty();
+void StatementSplitter::NoteWord(absl::string_view word) {
+  const std::string lower = absl::AsciiStrToLower(word);
+  if (std::ranges::count(buffer_.opening, ' ') < 4) absl::StrAppend(&buffer_.opening, lower, " ");
+  if (buffer_.parentheses > 0 || !CreatesRoutine(buffer_.opening)) return;
+  if (lower == "begin" || (lower == "case" && buffer_.blocks > 0)) ++buffer_.blocks;
+  if (lower == "end" && buffer_.blocks > 0) --buffer_.blocks;
 }
 
 std::string StatementSplitter::Take() {
-  inside_ = Inside::kNothing;
-  comments_ = 0;
-  parentheses_ = 0;
-  const std::string text = std::exchange(text_, "");
-  return std::string(absl::StripAsciiWhitespace(text));
+  return std::string(absl::StripTrailingAsciiWhitespace(std::exchange(buffer_, {}).text));
 }
 
 char StatementSplitter::waits_for() const {
-  switch (inside_) {
+  switch (buffer_.inside) {
     case Inside::kQuote:
     case Inside::kEscapeQuote:
       return '\'';
@@ -144,7 +164,7 @@ char StatementSplitter::waits_for() const {
       break;
   }
   if (empty()) return '=';
-  return parentheses_ > 0 ? '(' : '-';
+  return buffer_.parentheses > 0 ? '(' : '-';
 }
 
 }  // namespace cli

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <cwchar>
-#include <nlohmann/json.hpp>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/terminal/printable.h"
+#include "cli/terminal/result_json.h"
 
 namespace cli {
 namespace {
@@ -37,135 +38,180 @@ int WidthOf(const Lines& lines) {
   return width;
 }
 
-// Draws one row, which may span several lines. A + marks a value that continues on the next line.
-void DrawRow(const std::vector<Lines>& cells, const std::vector<int>& widths,
-             const ResultTable& table, std::string* out) {
-  size_t height = 1;
-  for (const Lines& lines : cells) height = std::max(height, lines.size());
-  for (size_t line = 0; line < height; ++line) {
-    std::string text;
-    for (size_t i = 0; i < cells.size(); ++i) {
-      if (i > 0) text += "|";
-      text += " ";
-      const bool there = line < cells[i].size();
-      Pad(there ? cells[i][line] : "", widths[i], table.columns[i].right, &text);
-      text += line + 1 < cells[i].size() ? "+" : " ";
-    }
-    const size_t last = text.find_last_not_of(' ');
-    absl::StrAppend(out, text.substr(0, last == std::string::npos ? 0 : last + 1), "\n");
-  }
-}
+// The lines of an aligned table, and the columns between them.
+class Grid {
+ public:
+  enum Place : uint8_t { kTop, kMiddle, kBottom };
 
-std::string DrawAligned(const ResultTable& table, const TableStyle& style) {
-  std::vector<int> widths;
-  for (const ResultTable::Column& column : table.columns) widths.push_back(CellsOf(column.name));
+  Grid(std::vector<int> widths, const TableStyle& style)
+      : widths_(std::move(widths)), border_(style.border), unicode_(style.unicode) {}
+
+  std::string Rule(Place place) const {
+    static constexpr const char* kJoints[][3] = {{"┌", "┬", "┐"}, {"├", "┼", "┤"}, {"└", "┴", "┘"}};
+    const auto joint = [&](int i) { return unicode_ ? kJoints[place][i] : "+"; };
+    Lines dashes;
+    for (const int width : widths_) {
+      std::string& dash = dashes.emplace_back();
+      for (int i = border_ == 0 ? 0 : -2; i < width; ++i) dash += unicode_ ? "─" : "-";
+    }
+    const std::string rule = absl::StrJoin(dashes, border_ == 0 ? " " : joint(1));
+    return border_ == 2 ? absl::StrCat(joint(0), rule, joint(2), "\n") : rule + "\n";
+  }
+  // The rule above or below the table, if it has a frame.
+  std::string Frame(Place place) const { return border_ == 2 ? Rule(place) : ""; }
+
+  std::string Header(const ResultTable& table) const {
+    std::string line;
+    for (size_t i = 0; i < widths_.size(); ++i) {
+      const std::string& name = table.columns[i].name;
+      line += Before(i);
+      Pad(std::string((widths_[i] - CellsOf(name)) / 2, ' ') + name, widths_[i], false, &line);
+      line += " ";
+    }
+    return absl::StrCat(line, border_ == 2 ? bar() : "", "\n");
+  }
+
+  // Draws one row, which may span several lines. A + marks a value that continues on the next line.
+  void AppendRow(const std::vector<Lines>& cells, const ResultTable& table,
+                 std::string* out) const {
+    size_t height = 1;
+    for (const Lines& lines : cells) height = std::max(height, lines.size());
+    for (size_t line = 0; line < height; ++line) {
+      std::string text;
+      for (size_t i = 0; i < cells.size(); ++i) {
+        text += Before(i);
+        Pad(line < cells[i].size() ? cells[i][line] : "", widths_[i], table.columns[i].right,
+            &text);
+        text += line + 1 < cells[i].size() ? "+" : " ";
+      }
+      if (border_ == 2) text += bar();
+      absl::StrAppend(out, text.substr(0, text.find_last_not_of(' ') + 1), "\n");
+    }
+  }
+
+ private:
+  const char* bar() const { return unicode_ ? "│" : "|"; }
+  std::string Before(size_t column) const {
+    if (border_ == 0) return "";
+    return absl::StrCat(column > 0 || border_ == 2 ? bar() : "", " ");
+  }
+
+  const std::vector<int> widths_;
+  const int border_;
+  const bool unicode_;
+};
+
+// Returns the lines of each value, and widens `widths` to hold them.
+std::vector<std::vector<Lines>> SplitValues(const ResultTable& table, const TableStyle& style,
+                                            std::vector<int>* widths) {
   std::vector<std::vector<Lines>> rows;
   rows.reserve(table.rows.size());
   for (const auto& row : table.rows) {
     std::vector<Lines>& cells = rows.emplace_back();
     for (size_t i = 0; i < row.size(); ++i) {
       cells.push_back(absl::StrSplit(TextOf(row[i], style), '\n'));
-      widths[i] = std::max(widths[i], WidthOf(cells.back()));
+      (*widths)[i] = std::max((*widths)[i], WidthOf(cells.back()));
     }
   }
+  return rows;
+}
+
+bool ShowsTitle(const TableStyle& style) { return !style.only_rows && !style.title.empty(); }
+
+std::string DrawAligned(const ResultTable& table, const TableStyle& style) {
+  std::vector<int> widths;
+  widths.reserve(table.columns.size());
+  for (const ResultTable::Column& column : table.columns) widths.push_back(CellsOf(column.name));
+  const std::vector<std::vector<Lines>> rows = SplitValues(table, style, &widths);
+  const Grid grid(std::move(widths), style);
   std::string out;
-  if (!style.only_rows) {
-    std::string rule;
-    for (size_t i = 0; i < widths.size(); ++i) {
-      const std::string& name = table.columns[i].name;
-      const auto spare = static_cast<size_t>(widths[i] - CellsOf(name));
-      absl::StrAppend(&out, i == 0 ? " " : "| ", std::string(spare / 2, ' '), name,
-                      std::string(spare - spare / 2, ' '), " ");
-      absl::StrAppend(&rule, i == 0 ? "" : "+",
-                      std::string(static_cast<size_t>(widths[i]) + 2, '-'));
-    }
-    absl::StrAppend(&out, "\n", rule, "\n");
+  if (ShowsTitle(style)) {
+    const int spare = WidestLine(grid.Rule(Grid::kMiddle)) - CellsOf(style.title);
+    absl::StrAppend(&out, std::string(std::max(0, spare / 2), ' '), Printable(style.title), "\n");
   }
-  for (const std::vector<Lines>& cells : rows) DrawRow(cells, widths, table, &out);
+  if (!style.only_rows)
+    absl::StrAppend(&out, grid.Frame(Grid::kTop), grid.Header(table), grid.Rule(Grid::kMiddle));
+  for (const std::vector<Lines>& cells : rows) grid.AppendRow(cells, table, &out);
+  out += grid.Frame(Grid::kBottom);
   if (!style.only_rows && style.row_count) absl::StrAppend(&out, RowCount(table.rows.size()), "\n");
   return out;
 }
 
-std::string DrawExpanded(const ResultTable& table, const TableStyle& style) {
-  int width = 0;
-  for (const ResultTable::Column& column : table.columns)
-    width = std::max(width, CellsOf(column.name));
-  std::string out;
-  for (size_t row = 0; row < table.rows.size(); ++row) {
-    if (!style.only_rows) absl::StrAppend(&out, "-[ RECORD ", row + 1, " ]", "\n");
-    for (size_t i = 0; i < table.columns.size(); ++i) {
-      Lines lines = absl::StrSplit(TextOf(table.rows[row][i], style), '\n');
-      for (size_t line = 0; line < lines.size(); ++line) {
-        Pad(line == 0 ? table.columns[i].name : "", width, false, &out);
-        absl::StrAppend(&out, " | ", lines[line], "\n");
-      }
-    }
-  }
-  if (table.rows.empty() && !style.only_rows) absl::StrAppend(&out, RowCount(0), "\n");
-  return out;
+// Returns a table of two columns: the name and the value of each of the row's columns.
+ResultTable RecordOf(const ResultTable& table, size_t row) {
+  ResultTable record{.columns = {{}, {}}, .rows = {}};
+  for (size_t i = 0; i < table.columns.size(); ++i)
+    record.rows.push_back({table.columns[i].name, table.rows[row][i]});
+  return record;
 }
 
-std::string DrawPlain(const ResultTable& table, const TableStyle& style) {
-  std::string out;
-  const auto add = [&](const Lines& values) {
-    absl::StrAppend(&out, absl::StrJoin(values, style.separator), "\n");
-  };
-  if (!style.only_rows) {
-    Lines names;
-    for (const ResultTable::Column& column : table.columns) names.push_back(column.name);
-    add(names);
+std::string DrawExpanded(const ResultTable& table, const TableStyle& style) {
+  std::string out = ShowsTitle(style) ? Printable(style.title) + "\n" : "";
+  const char* const bar = style.border == 0 ? " " : style.unicode ? " │ " : " | ";
+  for (size_t row = 0; row < table.rows.size(); ++row) {
+    if (!style.only_rows) absl::StrAppend(&out, "-[ RECORD ", row + 1, " ]", "\n");
+    const ResultTable record = RecordOf(table, row);
+    std::vector<int> widths = {0, 0};
+    const std::vector<std::vector<Lines>> values = SplitValues(record, style, &widths);
+    const Grid grid(widths, style);
+    out += grid.Frame(Grid::kTop);
+    for (size_t i = 0; i < values.size(); ++i) {
+      if (style.border == 2) {
+        grid.AppendRow(values[i], record, &out);
+        continue;
+      }
+      for (size_t line = 0; line < values[i][1].size(); ++line) {
+        Pad(line == 0 ? table.columns[i].name : "", widths[0], false, &out);
+        absl::StrAppend(&out, bar, values[i][1][line], "\n");
+      }
+    }
+    out += grid.Frame(Grid::kBottom);
   }
-  for (const auto& row : table.rows) {
-    Lines values;
-    for (const auto& value : row) values.push_back(TextOf(value, style));
-    add(values);
-  }
-  if (!style.only_rows) absl::StrAppend(&out, RowCount(table.rows.size()), "\n");
+  if (table.rows.empty() && !style.only_rows && style.row_count)
+    absl::StrAppend(&out, RowCount(0), "\n");
   return out;
 }
 
 // As in COPY, an empty text is quoted and NULL is not.
-void AppendCsvField(std::string* out, const std::optional<std::string>& value) {
-  if (!value) return;
-  if (value->empty() || value == "\\." || value->find_first_of(",\"\r\n") != std::string::npos ||
-      value->front() == ' ' || value->back() == ' ') {
-    absl::StrAppend(out, "\"", absl::StrReplaceAll(*value, {{"\"", "\"\""}}), "\"");
-  } else {
-    *out += *value;
-  }
+std::string CsvField(const std::string& value, const std::string& separator) {
+  const bool quoted = value.empty() || value == "\\." ||
+                      value.find_first_of(separator + "\"\r\n") != std::string::npos ||
+                      value.front() == ' ' || value.back() == ' ';
+  return quoted ? absl::StrCat("\"", absl::StrReplaceAll(value, {{"\"", "\"\""}}), "\"") : value;
 }
 
-std::string DrawCsv(const ResultTable& table, const TableStyle& style) {
-  const auto name = [](std::string* out, const ResultTable::Column& column) {
-    AppendCsvField(out, column.name);
+// Draws the plain layout or CSV.
+std::string DrawSeparated(const ResultTable& table, const TableStyle& style) {
+  const bool csv = style.layout == TableStyle::Layout::kCsv;
+  const bool expanded = style.expanded == TableStyle::Expanded::kOn;
+  const auto field = [&](std::string* out, const std::optional<std::string>& value) {
+    const std::string text = TextOf(value, style);
+    *out += csv && (value || !text.empty()) ? CsvField(text, style.csv_separator) : text;
   };
-  std::string out = style.only_rows ? "" : absl::StrJoin(table.columns, ",", name) + "\n";
-  for (const auto& row : table.rows)
-    absl::StrAppend(&out, absl::StrJoin(row, ",", AppendCsvField), "\n");
-  return out;
-}
-
-// Numbers keep all their digits. NaN and the infinities become strings.
-std::string JsonValueOf(const ResultTable::Column& column,
-                        const std::optional<std::string>& value) {
-  if (!value) return "null";
-  if (column.boolean) return value == "t" ? "true" : "false";
-  if (column.json || (column.right && value->find_first_of("NI") == std::string::npos))
-    return *value;
-  return nlohmann::json(*value).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
-
-std::string DrawJson(const ResultTable& table) {
-  std::string out = "[";
-  for (const auto& row : table.rows) {
-    out += out.size() == 1 ? "{" : ",\n {";
-    for (size_t i = 0; i < row.size(); ++i) {
-      absl::StrAppend(&out, i == 0 ? "" : ", ", JsonValueOf({}, table.columns[i].name), ": ",
-                      JsonValueOf(table.columns[i], row[i]));
-    }
-    out += "}";
+  Lines records;
+  const auto add = [&](const auto& values) {
+    records.push_back(absl::StrJoin(values, csv ? style.csv_separator : style.separator, field));
+  };
+  if (!csv && ShowsTitle(style)) records.push_back(style.title);
+  if (!expanded && !style.only_rows) {
+    Lines names;
+    for (const ResultTable::Column& column : table.columns) names.push_back(column.name);
+    add(names);
   }
-  return out + "]\n";
+  for (size_t row = 0; row < table.rows.size(); ++row) {
+    if (!expanded) {
+      add(table.rows[row]);
+      continue;
+    }
+    if (!csv && row > 0) records.emplace_back();
+    std::ranges::for_each(RecordOf(table, row).rows, add);
+  }
+  if (!csv && !expanded && !style.only_rows && style.row_count)
+    records.push_back(RowCount(table.rows.size()));
+  if (records.empty()) return "";
+  const std::string between = csv ? "\n" : style.record_separator;
+  // As in psql, the output ends in a line feed, unless zero bytes separate the records.
+  return absl::StrJoin(records, between) + (between == std::string(1, '\0') ? between : "\n");
 }
 
 }  // namespace
@@ -206,23 +252,14 @@ ResultTable Escaped(ResultTable table) {
 }
 
 std::string Draw(const ResultTable& table, const TableStyle& style) {
-  switch (style.layout) {
-    case TableStyle::Layout::kExpanded:
-      return DrawExpanded(Escaped(table), style);
-    case TableStyle::Layout::kPlain:
-      return DrawPlain(table, style);
-    case TableStyle::Layout::kCsv:
-      return DrawCsv(table, style);
-    case TableStyle::Layout::kJson:
-      return DrawJson(table);
-    case TableStyle::Layout::kAuto: {
-      std::string aligned = DrawAligned(Escaped(table), style);
-      return WidestLine(aligned) <= style.width ? aligned : DrawExpanded(Escaped(table), style);
-    }
-    case TableStyle::Layout::kAligned:
-      break;
-  }
-  return DrawAligned(Escaped(table), style);
+  if (style.layout == TableStyle::Layout::kJson) return DrawJson(table);
+  if (style.layout != TableStyle::Layout::kAligned) return DrawSeparated(table, style);
+  const ResultTable escaped = Escaped(table);
+  if (style.expanded == TableStyle::Expanded::kOn) return DrawExpanded(escaped, style);
+  std::string aligned = DrawAligned(escaped, style);
+  if (style.expanded == TableStyle::Expanded::kOff || WidestLine(aligned) <= style.width)
+    return aligned;
+  return DrawExpanded(escaped, style);
 }
 
 }  // namespace cli

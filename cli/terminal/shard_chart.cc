@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -49,6 +50,13 @@ std::string State(const Cells& node) {
   return Text(node, 3) == "t" ? "drained" : "";
 }
 
+// Returns a shard's bound as it follows `tables`, or "" if the bound lies between two tables.
+std::string Bound(const char* word, absl::string_view key, const std::string& tables) {
+  if (!absl::StrContains(key, " (") && !absl::StartsWith(key, "index ")) return "";
+  if (absl::StartsWith(key, tables + " (")) key.remove_prefix(tables.size() + 1);
+  return absl::StrCat(" ", word, " ", key);
+}
+
 std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
   std::string line = absl::StrFormat("shard %-6s", Text(shard, 0));
   std::string on = Text(shard, 2);
@@ -62,12 +70,20 @@ std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
     absl::StrAppend(&line, Middle(mark, kNodeWidth));
   }
   absl::StrAppend(&line, absl::StrFormat("%9s %7.0f/s  ", Size(Number(shard, 4)), Number(shard, 5)),
-                  Text(shard, 1));
+                  NameShardContents(Text(shard, 1), Text(shard, 7), Text(shard, 8)));
   const std::string whole = Text(shard, 6);
   return whole.empty() ? line : absl::StrCat(line, "  (whole: ", whole, ")");
 }
 
 }  // namespace
+
+std::string NameShardContents(const std::string& tables, const std::string& start_key,
+                              const std::string& end_key) {
+  const bool system = start_key == "the first key" || start_key == "the system's rows";
+  if (tables.empty()) return system ? "the system's rows" : "no tables";
+  return absl::StrCat(system ? "the system's rows, " : "", tables, Bound("from", start_key, tables),
+                      Bound("to before", end_key, tables));
+}
 
 std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
   std::vector<std::string> lines = {

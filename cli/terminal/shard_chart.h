@@ -12,10 +12,15 @@ namespace cli {
 
 // Rows from the views of schema isochron. Each table has the listed columns in that order.
 struct ShardTables {
-  ResultTable nodes;       // Columns: node, zone, live, drained, leads, requests.
-  ResultTable shards;      // Columns: shard, tables, nodes, leader, bytes, requests, not_split.
+  ResultTable nodes;  // Columns: node, zone, live, drained, leads, requests.
+  // Columns: shard, tables, nodes, leader, bytes, requests, not_split, start_key, end_key.
+  ResultTable shards;
   ResultTable operations;  // Running and recent operations. Columns: state, what, reason.
 };
+
+// Turns these columns of isochron.shards into text like "accounts from (10) to before (20)".
+std::string NameShardContents(const std::string& tables, const std::string& start_key,
+                              const std::string& end_key);
 
 // Truncates lines to `width` characters, but not below 40.
 std::vector<std::string> DrawShards(const ShardTables& tables, int width);

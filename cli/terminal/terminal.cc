@@ -88,23 +88,6 @@ bool Pause(runtime::Duration length) {
   return ended == 0;
 }
 
-std::string AskSecretly(const std::string& question) {
-  std::fputs(question.c_str(), stdout);
-  std::fflush(stdout);
-  termios shown{};
-  tcgetattr(STDIN_FILENO, &shown);
-  termios hidden = shown;
-  hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
-  tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-  std::string answer;
-  for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar()) {
-    answer.push_back(static_cast<char>(c));
-  }
-  tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
-  std::fputs("\n", stdout);
-  return answer;
-}
-
 int TerminalWidth() { return Size().ws_col; }
 
 int TerminalHeight() { return Size().ws_row; }

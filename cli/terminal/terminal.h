@@ -30,9 +30,6 @@ void ClearReload();
 // Waits for an interrupt or the timeout. Returns Interrupted().
 bool WaitForInterrupt(runtime::Duration at_most = runtime::Duration::max());
 
-// Prompts for input without echoing it, as for a password.
-std::string AskSecretly(const std::string& question);
-
 // Sleeps for `length`. Returns false if interrupted by Ctrl-C.
 bool Pause(runtime::Duration length);
 

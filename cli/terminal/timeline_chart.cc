@@ -5,17 +5,32 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 
 namespace cli {
 namespace {
 
 constexpr int kScaleMin = 20;
 
-// Draws a bar from `begin` to `end`, at least one cell wide.
-std::string DrawBar(int begin, int end, const char* full) {
-  std::string bar(static_cast<size_t>(begin), ' ');
-  for (int i = begin; i < std::max(end, begin + 1); ++i) bar += full;
-  return bar;
+// One line of the chart.
+struct TimelineLane {
+  const TimelineBar* first;
+  double lasted_ms = 0;
+  std::vector<std::string> cells = {};
+};
+
+TimelineLane* LaneOf(const TimelineBar& bar, std::vector<TimelineLane>* lanes) {
+  for (TimelineLane& lane : *lanes) {
+    if (lane.first->step == bar.step && lane.first->place == bar.place) return &lane;
+  }
+  return &lanes->emplace_back(TimelineLane{.first = &bar});
+}
+
+// Fills the cells from `begin` to `end`, and at least one.
+void FillLane(int begin, int end, const char* full, TimelineLane* lane) {
+  end = std::max(end, begin + 1);
+  if (std::ssize(lane->cells) < end) lane->cells.resize(end, " ");
+  std::fill(lane->cells.begin() + begin, lane->cells.begin() + end, full);
 }
 
 }  // namespace
@@ -23,41 +38,49 @@ std::string DrawBar(int begin, int end, const char* full) {
 std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width) {
   double total = 0;
   double client = 0;
-  size_t name_width = 5;
+  int name_width = 5;
+  int place_width = 0;
   for (const TimelineBar& bar : bars) {
     total = std::max(total, bar.began_ms + bar.lasted_ms);
     if (bar.client) client += bar.lasted_ms;
-    name_width = std::max(name_width, bar.step.size());
+    name_width = std::max<int>(name_width, std::ssize(bar.step));
+    place_width = std::max<int>(place_width, std::ssize(bar.place));
   }
+  const auto label = [&](const std::string& step, const std::string& place, double ms) {
+    return absl::StrFormat("%-*s  %-*s %8.3f ms ", name_width, step, place_width, place, ms);
+  };
   const bool leaves_out = client > total / 2;
   const double drawn_ms = leaves_out ? total - client : total;
-  const int scale = std::max(kScaleMin, width - static_cast<int>(name_width) - 38);
-  const auto place = [&](double ms) {
+  const int scale = std::max<int>(kScaleMin, width - std::ssize(label("", "", total)) - 1);
+  const auto cell = [&](double ms) {
     return drawn_ms <= 0 ? 0 : static_cast<int>(std::lround(ms / drawn_ms * scale));
   };
-  std::vector<std::string> lines;
+  std::vector<TimelineLane> lanes;
   double left_out = 0;
   for (const TimelineBar& bar : bars) {
-    std::string line =
-        absl::StrFormat("%-*s %8.3f ms", static_cast<int>(name_width), bar.step, bar.lasted_ms);
+    TimelineLane* const lane = LaneOf(bar, &lanes);
+    lane->lasted_ms += bar.lasted_ms;
     if (leaves_out && bar.client) {
       left_out += bar.lasted_ms;
-      lines.push_back(line + "  (the client's own time)");
+      lane->cells = {"(the client's own time)"};
       continue;
     }
     const double began = bar.began_ms - left_out;
-    const int begin = std::clamp(place(began), 0, scale - 1);
-    const int end = std::min(place(began + bar.lasted_ms), scale);
-    absl::StrAppend(&line, " ", DrawBar(begin, end, bar.beside ? "░" : "█"));
-    if (!bar.detail.empty()) {
-      const int drawn = std::max(end, begin + 1);
-      absl::StrAppend(&line, std::string(static_cast<size_t>(std::max(0, scale - drawn)), ' '),
-                      "  ", bar.detail);
-    }
-    lines.push_back(std::move(line));
+    FillLane(std::clamp(cell(began), 0, scale - 1), std::min(cell(began + bar.lasted_ms), scale),
+             bar.beside ? "░" : "█", lane);
   }
-  lines.push_back(absl::StrFormat("%-*s %8.3f ms", static_cast<int>(name_width),
-                                  leaves_out ? "rest" : "total", drawn_ms));
+  std::vector<std::string> lines;
+  lines.reserve(lanes.size());
+  for (const TimelineLane& lane : lanes) {
+    lines.push_back(label(lane.first->step, lane.first->place, lane.lasted_ms) +
+                    absl::StrJoin(lane.cells, ""));
+  }
+  lines.push_back(label("total", "", drawn_ms) + (leaves_out ? "(without the client's time)" : ""));
+  lines.emplace_back();
+  lines.emplace_back("█ adds to the total   ░ runs at the same time as other steps");
+  for (const TimelineBar& bar : bars) {
+    if (!bar.detail.empty()) lines.push_back(absl::StrCat(bar.step, ": ", bar.detail));
+  }
   return lines;
 }
 

@@ -16,10 +16,12 @@ struct TimelineBar {
   bool beside = false;
   // The transaction waited for its client.
   bool client = false;
+  std::string place = {};  // Where the step ran, such as "shard 2, node 1".
 };
 
-// Draws one line per bar on a common scale, `width` characters in all. Waits for the client are
-// left out of the scale if they would dwarf the rest, as a user's typing does.
+// Draws the bars on a common scale, with a total and a legend, in about `width` characters. Bars of
+// the same step and place share a line. Waits for the client are left out of the scale if they
+// would dwarf the rest, as a user's typing does.
 std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width);
 
 }  // namespace cli

@@ -3,10 +3,14 @@
 Usage: shell_session_test.py ISOCHRON [TEST...]
 """
 
+import csv
 import json
 import os
 import pty
+import re
 import select
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -14,7 +18,8 @@ import unittest
 
 from node_process import LIMIT, Node, until
 
-ISOCHRON = sys.argv.pop(1)
+ISOCHRON = os.path.abspath(sys.argv.pop(1))
+UP = "\x10"  # Ctrl-P, which is the arrow key of any terminal.
 
 
 class Shell(unittest.TestCase):
@@ -36,9 +41,10 @@ class Shell(unittest.TestCase):
         self.terminal, side = pty.openpty()
         process = subprocess.Popen([*self.shell, *flags], stdin=side, stdout=side, stderr=side,
                                    env={"HOME": self.folder, "TERM": "dumb", **variables})
-        for cleanup in (lambda: os.close(side), lambda: os.close(self.terminal), process.wait,
-                        process.kill):
-            self.addCleanup(cleanup)
+        for descriptor in (side, self.terminal):
+            self.addCleanup(os.close, descriptor)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
         self.read_until("=> ")
         return process
 
@@ -52,6 +58,159 @@ class Shell(unittest.TestCase):
     def type(self, line, prompt="=> "):
         os.write(self.terminal, f"{line}\n".encode())
         return self.read_until(prompt)
+
+    def test_the_history_returns_what_was_typed(self):
+        self.node.sql("INSERT INTO t VALUES ('old'), ('new')")
+        process = self.open_terminal()
+        self.type("DELETE FROM t -- the old ones", "-> ")
+        self.type("WHERE v = 'old';")
+        self.assertIn("DELETE 0", self.type(UP))
+        self.type("INSERT INTO t VALUES ('ü\\040", "'> ")
+        self.type("", "'> ")
+        self.type(" b'); SELECT 6 * 7; SELECT", "-> ")
+        self.type("8 * 8;")
+        os.write(self.terminal, b"SELECT pg_sleep(600);\n")
+        until("the statement runs", lambda: self.node.sql(
+            "SELECT 1 FROM isochron.sessions WHERE query LIKE 'SELECT pg_sleep%'"))
+        process.kill()
+        self.open_terminal()
+        self.assertRegex(self.type(UP * 2), r"(?s)INSERT 0 1.* 42\r.* 64\r")
+        self.assertIn("DELETE 0", self.type(UP * 4))
+        self.assertEqual(["3|2"], self.node.sql(
+            "SELECT count(*), count(*) FILTER (WHERE v = e'ü\\\\040\\n\\n b') FROM t"))
+
+    def test_the_history_of_an_older_release_loads(self):
+        with open(f"{self.folder}/.isochron_history", "w", encoding="utf-8") as history:
+            history.write("_HiStOrY_V2_\nSELECT\\040upper('ü'),\\0406\\040*\\0407;\n")
+        self.open_terminal()
+        self.assertRegex(self.type(UP), r"Ü +\| +42")
+
+    def test_ctrl_c_leaves_a_copy(self):
+        process = self.open_terminal()
+        self.type("COPY t FROM STDIN;", ">> ")
+        self.type("dropped", ">> ")
+        process.send_signal(signal.SIGINT)
+        self.assertIn("canceling statement", self.read_until("=> "))
+        self.type("COPY t FROM STDIN;", ">> ")
+        self.type("kept", ">> ")
+        self.assertIn("COPY 1", self.type("\\."))
+        self.assertEqual(["kept"], self.node.sql("TABLE t"))
+
+    def test_password_and_hints_at_the_prompt(self):
+        self.node.sql("CREATE ROLE ada LOGIN")
+        self.open_terminal()
+        self.type("\\password ADA", '"ada": ')
+        self.assertNotIn("secret", self.type("secret", "again: ") + self.type("secret"))
+        self.assertEqual(["t"], self.node.sql(
+            "SELECT rolpassword IS NOT NULL FROM pg_authid WHERE rolname = 'ada'"))
+        for typed, hint in ((".tables", "\\dt"), ("show tables;", "\\dt"), ("DESCRIBE t;", "\\d ")):
+            self.assertIn(f"HINT:  {hint}", self.type(typed))
+
+    def test_a_script_prints_what_psql_prints(self):
+        flags = ["-h", self.node.host, "-p", str(self.node.sql_port), "-U", "isochron", "-X",
+                 "-qAt", "-v", "given=it's", "-v", "ON_ERROR_STOP=off", "-c", "\\echo first",
+                 "-f", os.path.join(os.path.dirname(__file__), "psql_habits.sql"), "isochron"]
+        ours, psql = (
+            subprocess.run([*shell, *flags], capture_output=True, text=True, timeout=LIMIT,
+                           check=False, env={**os.environ, "HOME": self.folder})
+            for shell in ([ISOCHRON, "sql"], ["psql"]))
+        self.assertIn("the end", psql.stdout)
+        self.assertEqual(psql.stdout, ours.stdout, ours.stderr)
+        self.assertEqual(psql.stderr.count("ERROR:"), ours.stderr.count("ERROR:"), ours.stderr)
+
+    def test_what_is_missing_is_refused_by_name(self):
+        for line, name in (("\\crosstabview", "\\crosstabview"), ("\\pset format html", "html"),
+                           ("\\set FETCH_COUNT 9", "FETCH_COUNT"), ("\\dt a b", "\\dt takes"),
+                           ("\\copy t from program 'true'", "PROGRAM"), ("\\if 1", "\\endif")):
+            self.assertRegex(self.run_command(*self.shell, "-c", line),
+                             "^ERROR: .*" + re.escape(name))
+        self.assertIn("did you mean start?", self.run_command(ISOCHRON, "strat"))
+        self.assertIn("--username", self.run_command(ISOCHRON, "sql", "-h"))
+        self.assertIn("split_at", self.run_command(*self.shell, "-c", "\\h create table"))
+
+    def test_notifications_are_shown(self):
+        self.open_terminal()
+        shown = [self.type("LISTEN a; NOTIFY a, 'hello';")]
+        until("the notification", lambda: shown.append(self.type("SELECT;")) or
+              'notification "a" with payload "hello"' in "".join(shown))
+
+    def test_one_transaction_for_all_scripts(self):
+        insert = ["-1", "-c", "INSERT INTO t VALUES ('a')"]
+        self.run_command(*self.shell, *insert, "-c", "\\nothing")
+        self.run_command(*self.shell, *insert)
+        self.assertEqual(["a"], self.node.sql("TABLE t"))
+
+    def test_describing_with_patterns(self):
+        self.node.sql("""
+            CREATE SCHEMA s; CREATE TABLE s.acc (id serial PRIMARY KEY); CREATE TABLE "Acc" (n int);
+            CREATE TABLE accounts (id int REFERENCES s.acc, sum numeric(9, 2));
+            CREATE VIEW v AS TABLE t; CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN d AS int;
+            COMMENT ON TABLE accounts IS 'money'; COMMENT ON COLUMN accounts.sum IS 'euros'""")
+        for command, shown in {
+            "\\dt ACC*": "^public.accounts\n$", '\\dt "A"??': "^public.Acc\n$",
+            "\\dt *.acc": "^s.acc\n$", "\\dtv (t|v)": "^public.t.table\npublic.v.view\n$",
+            "\\dt+ acc*": "money", "\\d+ accounts": r"numeric\(9,2\).YES..euros",
+            "\\d s.*": "FOREIGN KEY", "\\d+ v": "SELECT|TABLE", "\\di+ s.*": "acc_pkey.s.acc",
+            "\\df+ length": "length.text.integer", "\\dT+": "mood.ok", "\\dD+": "d.integer",
+            "\\dn+ s": "^s.isochron", "\\l+ iso*": "^isochron.isochron.UTF8",
+            "\\du+": "^isochron.t", "\\dx+": "isochron", "\\dconfig+ work*": "^work_mem.4MB",
+            "\\dtS": "pg_catalog", "\\sv v": "^CREATE OR REPLACE VIEW public.v",
+        }.items():
+            with self.subTest(command):
+                output = self.run_command(*self.shell, "-At", "-c", command)
+                self.assertRegex(output, shown)
+                self.assertNotIn("ERROR", output)
+
+    def test_json_has_arrays_and_unique_keys(self):
+        self.node.sql("CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN d AS int")
+        query = r"""
+            SELECT '{{1,NULL},{3,4}}'::int[] a, ARRAY['NULL', 'x,"\', ''] a, '{}'::bool[] a_2,
+            '{ok}'::mood[] m, '{7}'::d[] d, ARRAY['{"k": [1]}'::jsonb] j, '{1}' t"""
+        self.assertEqual(
+            [{"a": [[1, None], [3, 4]], "a_3": ["NULL", 'x,"\\', ""], "a_2": [], "m": ["ok"],
+              "d": [7], "j": [{"k": [1]}], "t": "{1}"}],
+            json.loads(subprocess.check_output([*self.shell, "--json", "-c", query])))
+
+    @unittest.skipUnless(shutil.which("ssconvert"), "Gnumeric is not installed")
+    def test_a_spreadsheet_keeps_text_as_text(self):
+        texts = ["=1+1", "007", "12345678901234567890", "1-2", "+1", "ü\n<b>&"]
+        values = ", ".join(f"'{text}'" for text in texts)
+        query = f"SELECT {values}, 9007199254740993, 1.50, true, date '2024-02-29'"
+        self.assertEqual("", self.run_command(*self.shell, "--xlsx", "a.xlsx", "-c", query,
+                                              cwd=self.folder))
+        self.run_command("ssconvert", "-T", "Gnumeric_stf:stf_assistant", "-O", "format=raw",
+                         "a.xlsx", "a.csv", cwd=self.folder,
+                         env={**os.environ, "LC_ALL": "C.UTF-8"})
+        with open(f"{self.folder}/a.csv", encoding="utf-8", newline="") as sheet:
+            self.assertEqual([*texts, "9007199254740993", "1.5", "TRUE", "45351"],
+                             list(csv.reader(sheet))[1])
+        self.assertIn("32767 characters", self.run_command(
+            *self.shell, "-c", "SELECT repeat('x', 40000) \\g b.xlsx", cwd=self.folder))
+
+    def test_shards_and_timeline_name_tables_and_keys(self):
+        self.node.sql("CREATE TABLE a (id int PRIMARY KEY) WITH (split_at = '(20)')")
+        self.node.sql("SELECT isochron.split_at('a', '10')")
+        shards = ["a to before (10)", "a from (10) to before (20)", "a from (20)"]
+        until("the shards in key order", lambda: shards == re.findall(
+            r"/s  (a .*?\))(?:  .*)?$", self.run_command(*self.shell, "-c", "\\shards"), re.M))
+        shown = self.run_command(*self.shell, "-c", "SET isochron.keep_timeline = on",
+                                 "-c", "INSERT INTO a VALUES (1), (21)", "-c", "\\timeline")
+        for part in (r"replication +shard \d+, node 1", r"shard \d+: a from \(20\)", "░ runs"):
+            self.assertRegex(shown, part)
+
+    def test_a_lock_conflict_names_the_other_session(self):
+        self.node.sql("CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1), (2)")
+        self.open_terminal()
+        older = self.terminal
+        self.type("BEGIN; SELECT * FROM a WHERE id = 1 FOR UPDATE;", "*> ")
+        self.open_terminal()
+        younger = self.terminal
+        self.type("BEGIN; DELETE FROM a WHERE id = 2;", "*> ")
+        self.terminal = older
+        self.type("SELECT 'older' FROM a FOR UPDATE;", "*> ")
+        self.terminal = younger
+        self.assertRegex(self.type("COMMIT;"),
+                         r'user "isochron", in session \d+ on node 1.*SELECT .older. FROM a')
 
     def test_typed_letters_are_kept(self):
         self.open_terminal()

@@ -12,6 +12,15 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
+// Returns the statements that `line` completes.
+std::vector<std::string> Add(StatementSplitter* splitter, const std::string& line) {
+  std::vector<std::string> statements;
+  splitter->Feed(line);
+  while (splitter->Next(nullptr) == StatementSplitter::Found::kStatement)
+    statements.push_back(splitter->Take());
+  return statements;
+}
+
 TEST(StatementSplitterTest, StatementsEndAtTopLevelSemicolons) {
   const struct {
     const char* line;
@@ -33,21 +42,30 @@ TEST(StatementSplitterTest, StatementsEndAtTopLevelSemicolons) {
       {"select $1; select a$b;", {"select $1;", "select a$b;"}, '='},
       {"select (1;", {}, '('},
       {"  ", {}, '='},
+      {"-- only a comment", {}, '='},
+      {R"(select E'it''s \'; -- x';)", {R"(select E'it''s \'; -- x';)"}, '='},
+      {R"(select date'\'; select U&'\';)", {R"(select date'\';)", R"(select U&'\';)"}, '='},
+      {"select a$$b; select 1$$;$$;", {"select a$$b;", "select 1$$;$$;"}, '='},
+      {"select $a$;$a$$b$;$b$;", {"select $a$;$a$$b$;$b$;"}, '='},
+      {R"(select 1 \; select 2;)", {"select 1 ; select 2;"}, '='},
+      {"create function f() begin atomic select case when a then 1 end; end; begin;",
+       {"create function f() begin atomic select case when a then 1 end; end;", "begin;"},
+       '='},
   };
   for (const auto& [line, statements, waits_for] : kCases) {
     StatementSplitter splitter;
-    EXPECT_EQ(splitter.Add(line), statements) << line;
+    EXPECT_EQ(Add(&splitter, line), statements) << line;
     EXPECT_EQ(splitter.waits_for(), waits_for) << line;
   }
 }
 
 TEST(StatementSplitterTest, AStatementMayHaveManyLines) {
   StatementSplitter splitter;
-  EXPECT_THAT(splitter.Add("select 'a"), IsEmpty());
+  EXPECT_THAT(Add(&splitter, "select 'a"), IsEmpty());
   EXPECT_FALSE(splitter.empty());
-  EXPECT_THAT(splitter.Add("b';"), ElementsAre("select 'a\nb';"));
+  EXPECT_THAT(Add(&splitter, "b';"), ElementsAre("select 'a\nb';"));
   EXPECT_TRUE(splitter.empty());
-  EXPECT_THAT(splitter.Add("left"), IsEmpty());
+  EXPECT_THAT(Add(&splitter, "left"), IsEmpty());
   EXPECT_EQ(splitter.Take(), "left");
   EXPECT_TRUE(splitter.empty());
 }
@@ -76,27 +94,35 @@ TEST(ResultTableTest, ScriptsGetValuesOnly) {
 TEST(ResultTableTest, AWideRowHasALineForEachValue) {
   ResultTable table = Accounts();
   table.rows.resize(1);
-  EXPECT_EQ(Draw(table, {.layout = TableStyle::Layout::kExpanded}),
+  EXPECT_EQ(Draw(table, {.expanded = TableStyle::Expanded::kOn}),
             "-[ RECORD 1 ]\n"
             "id    | 1\n"
             "owner | Ada\n");
 }
 
-TEST(TimelineChartTest, BarsShareOneScale) {
-  EXPECT_THAT(DrawTimeline({{"read", 0, 1}, {"replication", 1, 3, "shard 2"}}, 60),
-              ElementsAre("read           1.000 ms █████",
-                          "replication    3.000 ms      ███████████████  shard 2",
-                          "total          4.000 ms"));
+constexpr char kTimelineLegend[] = "█ adds to the total   ░ runs at the same time as other steps";
+
+TEST(TimelineChartTest, BarsShareOneScaleAndRepeatedStepsOneLine) {
+  EXPECT_THAT(DrawTimeline({{.step = "read", .began_ms = 0, .lasted_ms = 1, .place = "shard 2"},
+                            {.step = "wait", .began_ms = 1, .lasted_ms = 2, .detail = "for Ada"},
+                            {.step = "disk", .began_ms = 1, .lasted_ms = 1, .beside = true},
+                            {.step = "read", .began_ms = 3, .lasted_ms = 1, .place = "shard 2"}},
+                           40),
+              ElementsAre("read   shard 2    2.000 ms █████          █████",
+                          "wait              2.000 ms      ██████████",
+                          "disk              1.000 ms      ░░░░░", "total             4.000 ms ",
+                          "", kTimelineLegend, "wait: for Ada"));
 }
 
 TEST(TimelineChartTest, LongClientTimeIsLeftOutOfTheScale) {
   EXPECT_THAT(
       DrawTimeline({{.step = "read", .began_ms = 0, .lasted_ms = 1},
                     {.step = "session", .began_ms = 1, .lasted_ms = 1000, .client = true},
-                    {.step = "read", .began_ms = 1001, .lasted_ms = 3}},
-                   60),
-      ElementsAre("read       1.000 ms █████", "session 1000.000 ms  (the client's own time)",
-                  "read       3.000 ms      ███████████████", "rest       4.000 ms"));
+                    {.step = "apply", .began_ms = 1001, .lasted_ms = 3}},
+                   40),
+      ElementsAre("read         1.000 ms █████", "session   1000.000 ms (the client's own time)",
+                  "apply        3.000 ms      ███████████████",
+                  "total        4.000 ms (without the client's time)", "", kTimelineLegend));
 }
 
 }  // namespace

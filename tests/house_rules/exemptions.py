@@ -74,6 +74,7 @@ EXEMPTIONS: List[Exemption] = [
     ),
     Exemption("cli/commands/recover_command.cc", {"file"}, "sets the umask of the process"),
     Exemption("cli/shell/shell*", {"file"}, "scripts, data and output files that the user names"),
+    Exemption("cli/shell/shell_output.cc", {"thread"}, "pipes results to the user's program"),
     Exemption(
         "cli/import/text_file.cc",
         {"file", "printed-pointer"},
@@ -92,11 +93,8 @@ EXEMPTIONS: List[Exemption] = [
     Exemption(
         "cli/shell/user_programs.cc", {"environment", "file", "thread"}, "runs pager and editor"
     ),
-    Exemption(
-        "cli/shell/run_shell.cc",
-        {"environment"},
-        "the history of the shell is in the person's home",
-    ),
+    Exemption("cli/shell/line_editor.cc", {"file"}, "appends to the history in the person's home"),
+    Exemption("cli/terminal/keyboard.cc", {"file", "sleep"}, "waits for what the person types"),
     Exemption("cli/terminal/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
     # Tests of the real runtime run outside the event loops that they observe.
     Exemption(

@@ -30,6 +30,7 @@ LIBRARY_HOMES = [
     ("CLI/", {"cli"}),
     ("libpq-fe.h", {"cli"}),
     ("editline/", {"cli"}),
+    ("xlsxwriter.h", {"cli"}),
 ]
 # Further floors that may include one header. World::files() returns a leveldb::Env, so code that
 # reads files needs that interface.

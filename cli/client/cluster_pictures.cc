@@ -1,0 +1,91 @@
+#include "cli/client/cluster_pictures.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/terminal/timeline_chart.h"
+#include "runtime/status_macros.h"
+
+namespace cli {
+namespace {
+
+absl::StatusOr<ResultTable> AskEscaped(SqlClient* client, const std::string& query) {
+  ASSIGN_OR_RETURN(ResultTable table, client->Ask(query));
+  return Escaped(std::move(table));
+}
+
+double MillisecondsOf(const std::optional<std::string>& text) {
+  double number = 0;
+  return absl::SimpleAtod(text.value_or(""), &number) ? number : 0;
+}
+
+}  // namespace
+
+absl::StatusOr<ShardTables> AskShardTables(SqlClient* client) {
+  ShardTables tables;
+  ASSIGN_OR_RETURN(tables.nodes, AskEscaped(client,
+                                            "SELECT node, zone, live, drained, leads, requests "
+                                            "FROM isochron.nodes ORDER BY node"));
+  ASSIGN_OR_RETURN(tables.shards,
+                   AskEscaped(client,
+                              "SELECT shard, tables, nodes, leader, bytes, requests, "
+                              "not_split, start_key, end_key FROM isochron.shards"));
+  ASSIGN_OR_RETURN(tables.operations,
+                   AskEscaped(client,
+                              "SELECT state, what, reason FROM "
+                              "isochron.operations ORDER BY began DESC LIMIT 6"));
+  return tables;
+}
+
+absl::StatusOr<std::string> PictureOfShards(SqlClient* client) {
+  ASSIGN_OR_RETURN(const ShardTables tables, AskShardTables(client));
+  return absl::StrJoin(DrawShards(tables, std::numeric_limits<int>::max()), "\n") + "\n";
+}
+
+absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width) {
+  ASSIGN_OR_RETURN(const ResultTable steps,
+                   AskEscaped(client,
+                              "SELECT step, began_ms, lasted_ms, detail, beside, shard "
+                              "FROM isochron.timeline WHERE lasted_ms >= 0.005"));
+  if (steps.rows.empty()) {
+    // Interactive sessions record timelines by default. A script has to enable them.
+    ASSIGN_OR_RETURN(const ResultTable kept, client->Ask("SHOW isochron.keep_timeline"));
+    return kept.rows.at(0).at(0) == "on"
+               ? "No transaction of this session has written anything yet.\n"
+               : "No timeline is kept: SET isochron.keep_timeline = on, and commit.\n";
+  }
+  std::vector<TimelineBar> bars;
+  for (const auto& row : steps.rows) {
+    bars.push_back({.step = row[0].value_or(""),
+                    .began_ms = MillisecondsOf(row[1]),
+                    .lasted_ms = MillisecondsOf(row[2]),
+                    .detail = row[3].value_or(""),
+                    .beside = row[4] == "t",
+                    .client = row[0] == "session",
+                    .place = row[5] ? "shard " + *row[5] : "this node"});
+  }
+  ASSIGN_OR_RETURN(const ResultTable shards,
+                   AskEscaped(client,
+                              "SELECT shard, leader, tables, start_key, end_key, "
+                              "array_to_string(nodes, ', ') FROM isochron.shards"));
+  std::string legend;
+  for (const auto& row : shards.rows) {
+    const std::string name = "shard " + row[0].value_or("");
+    if (std::ranges::find(bars, name, &TimelineBar::place) == bars.end()) continue;
+    for (TimelineBar& bar : bars) {
+      if (bar.place == name && row[1]) absl::StrAppend(&bar.place, ", node ", *row[1]);
+    }
+    absl::StrAppend(
+        &legend, name, ": ",
+        NameShardContents(row[2].value_or(""), row[3].value_or(""), row[4].value_or("")),
+        "; replicas on ", row[5].value_or(""), row[1] ? "; now led by node " + *row[1] : "", "\n");
+  }
+  return absl::StrCat(absl::StrJoin(DrawTimeline(bars, width), "\n"), "\n", legend);
+}
+
+}  // namespace cli

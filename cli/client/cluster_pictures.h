@@ -1,0 +1,22 @@
+// Reads the views of schema isochron, and draws them: the shards, and the last commit's timeline.
+#ifndef CLI_CLIENT_CLUSTER_PICTURES_H_
+#define CLI_CLIENT_CLUSTER_PICTURES_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/client/sql_client.h"
+#include "cli/terminal/shard_chart.h"
+
+namespace cli {
+
+// The shards are in the order of their keys.
+absl::StatusOr<ShardTables> AskShardTables(SqlClient* client);
+
+// These return lines of text. No line of the shards is cut off.
+absl::StatusOr<std::string> PictureOfShards(SqlClient* client);
+absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width);
+
+}  // namespace cli
+
+#endif  // CLI_CLIENT_CLUSTER_PICTURES_H_
