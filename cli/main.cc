@@ -1,5 +1,6 @@
 // isochron: the one binary. Finds the command, lets it read its flags, runs it.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -8,6 +9,7 @@
 
 #include "cli/command.h"
 #include "runtime/release.h"
+#include "sql/types/edit_distance.h"
 
 namespace cli {
 namespace {
@@ -20,6 +22,20 @@ void UseBundledTimeZones() {
   const fs::path bundled =
       fs::read_symlink("/proc/self/exe", error).parent_path() / "../share/isochron/zoneinfo";
   if (fs::exists(bundled, error)) setenv("TZDIR", bundled.c_str(), /*replace=*/0);
+}
+
+// Returns the command that differs least from `typed`, or "" if none is close.
+std::string NearestCommand(const std::vector<CLI::App*>& commands, const std::string& typed) {
+  if (typed == "shell" || typed == "psql") return "sql";
+  std::string nearest;
+  size_t least = 3;
+  for (const CLI::App* const command : commands) {
+    const size_t distance = sql::EditDistance(typed, command->get_name(), least);
+    if (distance >= std::min(least, typed.size())) continue;
+    least = distance;
+    nearest = command->get_name();
+  }
+  return nearest;
 }
 
 int Main(int argc, char** argv) {
@@ -51,6 +67,12 @@ int Main(int argc, char** argv) {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);  // Handles --help and --version.
+    if (app.get_subcommands().empty() && argc > 1 && argv[1][0] != '-') {
+      const std::string nearest = NearestCommand(parts, argv[1]);
+      return Refuse(absl::InvalidArgumentError(
+          std::string("there is no command ") + argv[1] +
+          (nearest.empty() ? "; see isochron --help" : "; did you mean " + nearest + "?")));
+    }
     std::fprintf(stderr, "isochron: %s; see isochron --help\n", error.what());
     return kExitUsage;
   }
