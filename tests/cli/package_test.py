@@ -95,7 +95,7 @@ class Packages(unittest.TestCase):
             self.assertEqual(Path(f"/usr/share/doc/{package}/copyright").read_bytes(),
                              (licences / package).read_bytes())
             source = run("dpkg-query", "-Wf", "${source:Package}=${source:Version}", package)
-            self.assertIn(f"\n{package}\n  apt-get source {source}\n  https://", sources)
+            self.assertIn(f"\n{package}\n  apt-get source {source}\n  debsnap ", sources)
         self.assertTrue((licences / "common-licenses/LGPL-3").is_file())
         self.assertFalse((licences / "libgtest-dev").exists())
 
