@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cluster/founding.h"
 #include "cluster/master.pb.h"
 #include "cluster/recovery_plan.h"
@@ -72,6 +73,7 @@ class Recovery {
   using Piece = RecoveryPlan::Piece;
 
   Task<absl::Status> OpenSurvivors();
+  std::vector<std::string> SetAside() const;
   // Reads one page of `*rest`, and leaves the remainder there.
   absl::StatusOr<std::vector<storage::Row>> NextPage(const Piece& piece, KeyRange* rest) const;
   absl::Status ReadSystemRows();
@@ -137,6 +139,14 @@ Task<absl::Status> Recovery::OpenSurvivors() {
   co_return absl::OkStatus();
 }
 
+std::vector<std::string> Recovery::SetAside() const {
+  std::vector<std::string> paths;
+  for (const auto& survivor : survivors_) {
+    paths.insert(paths.end(), survivor->set_aside().begin(), survivor->set_aside().end());
+  }
+  return paths;
+}
+
 absl::StatusOr<std::vector<storage::Row>> Recovery::NextPage(const Piece& piece,
                                                              KeyRange* rest) const {
   absl::StatusOr<storage::ScanResult> page =
@@ -155,9 +165,12 @@ absl::Status Recovery::ReadSystemRows() {
   for (const Piece& piece : plan_.pieces) {
     KeyRange rest = txn::Intersection(piece.range, sql::TableRange(sql::TableId(0)));
     if (!rest.empty() && piece.replica == nullptr) {
-      return absl::FailedPreconditionError(
-          "none of these directories has a replica of the system shard, which defines the tables: "
-          "add a directory that has one with --from");
+      const std::vector<std::string> set_aside = SetAside();
+      return absl::FailedPreconditionError(absl::StrCat(
+          "none of these directories has a replica of the system shard, which defines the tables",
+          set_aside.empty() ? "" : " (no intact one was found in what is set aside: ",
+          absl::StrJoin(set_aside, ", "), set_aside.empty() ? "" : ")",
+          ": add a directory that has one with --from"));
     }
     while (!rest.empty()) {
       ASSIGN_OR_RETURN(std::vector<storage::Row> rows, NextPage(piece, &rest));
@@ -188,6 +201,11 @@ absl::Status Recovery::AddSystemRow(storage::Row row) {
 RecoveryReport Recovery::Report() const {
   const sql::Catalog catalog(1, tables_);
   RecoveryReport report;
+  for (const auto& survivor : survivors_) {
+    for (const auto& [group, generation] : survivor->taken_back()) {
+      report.taken_back.emplace_back(group, generation);
+    }
+  }
   report.in_doubt = plan_.in_doubt.size();
   report.partial = plan_.partial.size();
   if (read_at_ != Timestamp::Max()) report.cut = read_at_;

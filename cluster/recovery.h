@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -46,6 +47,8 @@ struct RecoveryReport {
   };
 
   std::vector<Shard> shards;
+  // The replicas that were taken back, each with the generation in which it was set aside.
+  std::vector<std::pair<storage::GroupId, std::string>> taken_back;
   std::vector<std::string> lost;  // Key ranges without any surviving replica, by table and key.
   // The numbers of in-doubt and of partly surviving transactions; see RecoveryPlan.
   size_t in_doubt = 0;

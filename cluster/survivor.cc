@@ -4,10 +4,12 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "paxos/fall_back.h"
 #include "paxos/records.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "storage/generation.h"
+#include "storage/read_errors.h"
 
 namespace cluster {
 
@@ -22,6 +24,19 @@ constexpr size_t kLogPageBytes = 4 << 20;
 constexpr size_t kRecentOutcomes = 1024;
 
 Slot SlotAfter(Slot slot) { return Slot(slot.value() + 1); }
+
+// PX-PASSING: a replica that reads well in a generation that was set aside has survived too.
+absl::StatusOr<paxos::TakenBack> TakeBack(leveldb::Env* files, const std::string& directory,
+                                          const std::vector<storage::RecoveredGroup>& in_log) {
+  ASSIGN_OR_RETURN(const auto set_aside, storage::SetAsideGenerations(files, directory));
+  if (set_aside.empty()) return paxos::TakenBack();
+  RETURN_IF_ERROR(storage::ProbeDisk(files, directory));
+  paxos::ReplicaCensus census;
+  for (const storage::RecoveredGroup& found : in_log) RETURN_IF_ERROR(census.Add(found));
+  absl::StatusOr<paxos::TakenBack> taken = paxos::FallBack(files, {.directory = directory}, census);
+  if (!absl::IsDataLoss(taken.status())) return taken;
+  return absl::DataLossError(absl::StrCat(taken.status().message(), "; run isochron repair first"));
+}
 
 // Whether every outcome in `command` agrees with `state`. A disagreement means that an earlier
 // entry was accepted here but never chosen. ShardState would abort the process on it.
@@ -57,10 +72,13 @@ Task<absl::Status> Survivor::Open(runtime::World* world, std::string path) {
   CO_ASSIGN_OR_RETURN(data_, DataDirectory::Open(files, path));
   CO_ASSIGN_OR_RETURN(std::string log, storage::NewestGeneration(files, path + "/log"));
   CO_ASSIGN_OR_RETURN(log_, co_await storage::LogStore::Open(world, std::move(log), {}));
+  std::vector<storage::RecoveredGroup> in_log = log_->TakeRecovered();
+  CO_ASSIGN_OR_RETURN(taken_back_, TakeBack(files, path + "/store", in_log));
+  CO_ASSIGN_OR_RETURN(set_aside_, storage::SetAsideGenerations(files, path + "/store"));
   CO_ASSIGN_OR_RETURN(store_, co_await storage::Store::Open(world, {.directory = path + "/store"}));
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store_->Groups());
   if (!data_->known().shards().empty()) last_group_ = data_->known().shards().rbegin()->first;
-  for (storage::RecoveredGroup& group : log_->TakeRecovered()) {
+  for (storage::RecoveredGroup& group : in_log) {
     if (group.group == paxos::kGivenVotes) continue;
     last_group_ = std::max(last_group_, group.group);
     const auto at = std::ranges::find(stored, group.group, &storage::StoredGroup::group);

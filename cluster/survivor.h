@@ -1,8 +1,9 @@
 // Survivor: the data directory of a stopped node, read for recovery (recovery.h).
 //
 // Open() replays each replica's log from its last checkpoint, in memory. The replay includes
-// entries that the replica only accepted: the lost leader may have acknowledged them. No row, log
-// entry or vote in the directory changes.
+// entries that the replica only accepted: the lost leader may have acknowledged them. It first
+// takes back what reads well in generations that were set aside, as the node would. No other row,
+// and no log entry or vote in the directory changes.
 //
 // Concurrency: one loop, which it blocks on the disk. The world outlives it.
 #ifndef CLUSTER_SURVIVOR_H_
@@ -66,6 +67,10 @@ class Survivor {
   const DataDirectory& data() const { return *data_; }
   // Replicas that were waiting for a snapshot are left out.
   const std::vector<SurvivingReplica>& replicas() const { return replicas_; }
+  // The groups that Open() took back, each with its generation.
+  const std::map<storage::GroupId, std::string>& taken_back() const { return taken_back_; }
+  // The generations of the store that are set aside.
+  const std::vector<std::string>& set_aside() const { return set_aside_; }
   // The highest shard number that the node knows.
   storage::GroupId last_group() const { return last_group_; }
 
@@ -91,6 +96,8 @@ class Survivor {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::Store> store_;
   std::vector<SurvivingReplica> replicas_;
+  std::map<storage::GroupId, std::string> taken_back_;
+  std::vector<std::string> set_aside_;
   storage::GroupId last_group_;
   // Versions that the store may lack. A version without a value is a deletion.
   std::map<std::pair<storage::Key, runtime::Timestamp>, std::optional<std::string>> replayed_;

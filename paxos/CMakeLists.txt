@@ -38,6 +38,8 @@ add_floor(
     host_damage.cc
     host_space.cc
     store_rescue.cc
+    fall_back.cc
+    host_set_aside.cc
   PROTOS paxos.proto
   FLOORS runtime truetime storage
   PACKAGES absl::status absl::statusor absl::strings leveldb::leveldb)

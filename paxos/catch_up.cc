@@ -141,12 +141,15 @@ Task<absl::Status> RemoveRemains(Group* group, storage::KeyRange range) {
   co_return absl::OkStatus();
 }
 
-// Claims `range` for the group on this node, and then starts the install.
+// Claims `range` for the group on this node, and then starts the install. `had_state`: the replica
+// was installed when it asked for the snapshot.
 Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* group,
                                                                         storage::KeyRange range,
-                                                                        uint64_t snapshot) {
+                                                                        uint64_t snapshot,
+                                                                        bool had_state) {
   GroupHome& home = group->home();
   CO_ASSIGN_OR_RETURN(const Permits::Permit claim, co_await home.Claim(group->id(), range));
+  if (group->installed() && !had_state) co_return absl::AbortedError("the state was taken back");
   CO_RETURN_IF_ERROR(co_await group->BeginInstall(snapshot));
   CO_RETURN_IF_ERROR(co_await RemoveRemains(group, range));
   if (home.store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
@@ -156,6 +159,7 @@ Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* g
 // Installs a snapshot from `node` and returns its id. The caller must release it.
 Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   GroupHome& home = group->home();
+  const bool had_state = group->installed();
   CO_ASSIGN_OR_RETURN(const Permits::Permit permit, co_await home.installs().Take());
   CO_ASSIGN_OR_RETURN(wire::FetchSnapshotReply reply, co_await FetchFirst(group, node));
   CO_ASSIGN_OR_RETURN(const AppliedState state, DecodeAppliedState(reply.applied()));
@@ -165,7 +169,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
     co_return absl::FailedPreconditionError("the snapshot is older than this replica's state");
   }
   absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>> begun =
-      co_await Begin(group, state.range, reply.snapshot());
+      co_await Begin(group, state.range, reply.snapshot(), had_state);
   if (!begun.ok()) {
     // If the install never began, release the snapshot: the next attempt may be much later.
     if (group->begun_snapshot() == 0) co_await ReleaseSnapshot(group, node, reply.snapshot());

@@ -140,13 +140,12 @@ std::vector<std::shared_ptr<Group>> Host::Core::groups() const {
 absl::Status Host::Core::status() const {
   RETURN_IF_ERROR(log_->Check());
   if (!store_usable_) {
-    return absl::UnavailableError(
-        absl::StrCat("the store is being replaced: ", replacing_.message()));
+    return absl::UnavailableError(absl::StrCat("the store is out of use: ", out_of_use_.message()));
   }
   if (disk_full_) return absl::ResourceExhaustedError("the disk is full");
   RETURN_IF_ERROR(store_->status());
   const absl::Status lone = CheckLoneReplicas();
-  if (lone.ok()) return absl::OkStatus();
+  if (lone.ok()) return CheckLeaderlessReplicas();
   return absl::UnavailableError(absl::StrCat(lone.message(), "; see isochron repair"));
 }
 

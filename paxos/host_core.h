@@ -7,7 +7,8 @@
 //   host_merges.cc    merges
 //   host_renewals.cc  joint lease renewal
 //   host_upkeep.cc    store failures, log truncation, garbage collection
-//   host_damage.cc    a damaged store
+//   host_damage.cc    a store that cannot be read
+//   host_set_aside.cc the generations that were set aside
 //   host_space.cc     a full disk
 #ifndef PAXOS_HOST_CORE_H_
 #define PAXOS_HOST_CORE_H_
@@ -21,6 +22,7 @@
 
 #include "absl/container/btree_map.h"
 #include "paxos/codec.h"
+#include "paxos/fall_back.h"
 #include "paxos/group.h"
 #include "paxos/group_home.h"
 #include "paxos/host.h"
@@ -192,13 +194,38 @@ class Host::Core final : public GroupHome {
 
   // --- Damage (host_damage.cc) ---
   ReplicaCensus TakeCensus() const;
+  // Whether a file has been unreadable for too long. The first call starts the clock.
+  bool HasStayedUnreadable();
+  // Examines the closed store after `fault`, and sets it aside if it is damaged. OK means that it
+  // should be opened now. Never returns DATA_LOSS.
+  runtime::Task<absl::Status> Remedy(ReplicaCensus census, absl::Status fault, bool at_opening);
   runtime::Task<absl::Status> SetStoreAside(ReplicaCensus census, absl::Status damage);
+  // The caller goes on with CloseStore() and UseStoreAgain(), or with ReplaceStore().
+  void StopUsingStore(absl::Status why);
+  runtime::Task<void> CloseStore();
+  // Remedies `fault`, if there is one, and opens the store. Fails only if it is cancelled.
+  runtime::Task<absl::Status> UseStoreAgain(absl::Status fault);
   runtime::Task<void> ReplaceStore();
+  runtime::Task<void> HandOverAll();
+  // Acts on a store that stays out of use.
+  runtime::Task<void> WatchStore();
+
+  // --- What was set aside (host_set_aside.cc) ---
   // Returns DATA_LOSS if a group's only voter has lost data. The store must be usable.
   absl::Status CheckLoneReplicas() const;
+  // Returns UNAVAILABLE if a voter has no state, and its group has no leader.
+  absl::Status CheckLeaderlessReplicas() const;
+  // If the group has damaged rows, the slot after which a fall-back would need its log.
+  std::optional<Slot> OldestForFallBack(const Group& group) const;
   // Whether every replica has all of its state.
   bool IsRestored() const;
-  // Removes the generations that were set aside, once the store in use is restored.
+  runtime::Task<void> FallBackAtStart(ReplicaCensus census);
+  runtime::Task<absl::Status> FallBackWhileRunning();
+  // Writes `copies` into the closed store. Fails only if it is cancelled.
+  runtime::Task<absl::Status> WriteBack(SetAsideCopies copies);
+  // Like Store::Groups(), but fails unless the same store is still open on return.
+  runtime::Task<absl::StatusOr<std::vector<storage::StoredGroup>>> ReadStoredGroups();
+  runtime::Task<absl::Status> RemoveOldestSetAside();
   runtime::Task<void> WatchSetAside();
 
   // --- Space (host_space.cc) ---
@@ -216,6 +243,8 @@ class Host::Core final : public GroupHome {
   // --- Upkeep (host_upkeep.cc) ---
   void StoreStateChanged();
   runtime::Task<void> CutLogs();
+  // Where to truncate the group's log, if anywhere.
+  std::optional<Slot> CutPointOf(const Group& group) const;
   // The logs that can be truncated, each with its slot.
   std::vector<std::pair<std::shared_ptr<Group>, Slot>> FindCuts() const;
   runtime::Task<absl::Status> Cut(std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts);
@@ -232,11 +261,15 @@ class Host::Core final : public GroupHome {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::Store> store_;
   bool store_usable_ = false;
-  // While the store is unusable: its damage, or why the last replacement failed.
-  absl::Status replacing_;
+  absl::Status out_of_use_;  // Why the store is not usable.
+  std::optional<MonotonicTime> unreadable_since_;
+  // How often the store has reported damage and then read well, and when it last did.
+  int false_alarms_ = 0;
+  MonotonicTime false_alarm_at_;
+  bool may_have_set_aside_ = true;
   bool disk_full_ = false;
   std::map<runtime::NodeId, MonotonicTime> full_peers_;  // When each last announced a full disk.
-  // Damaged stores. They are closed, but kept because tasks may still point to them.
+  // Stores that were closed. They are kept because tasks may still point to them.
   std::vector<std::unique_ptr<storage::Store>> retired_stores_;
 
   absl::btree_map<storage::GroupId, std::shared_ptr<Group>> groups_;

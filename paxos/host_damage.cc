@@ -1,29 +1,46 @@
-// The host's handling of a damaged store (PX-CHECKSUM, PX-LAST-COPY).
-#include <algorithm>
+// The host's handling of a store that cannot be read (PX-CHECKSUM, PX-PASSING).
+//
+// A failed read is only a suspicion. The store is closed and examined. It is opened again if it
+// reads well, and is set aside only if the fault lasts while the rest of the disk works.
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "paxos/host_core.h"
 #include "runtime/blocking.h"
+#include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/log.h"
+#include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
-#include "storage/database.h"
-#include "storage/generation.h"
+#include "storage/read_errors.h"
 
 namespace paxos {
 namespace {
 
 using runtime::Task;
 
-// The delay between attempts to replace the store.
+// The delay between attempts to open or replace the store, and between looks at its state.
 constexpr Duration kRescuePause = std::chrono::milliseconds(500);
-// How often to check whether a generation that was set aside is still needed.
-constexpr Duration kSetAsidePause = std::chrono::seconds(1);
+// How long a file must stay unreadable before it counts as damaged.
+constexpr Duration kUnreadableMax = std::chrono::seconds(15);
+// How long the store may be out of use before the node hands its leaderships over.
+constexpr Duration kLeadingWithoutStoreMax = std::chrono::seconds(1);
+// A store that reads well when it is examined, but fails this often in use, counts as damaged.
+constexpr int kFalseAlarmsMax = 3;
+// The count starts again after this time without a false alarm.
+constexpr Duration kFalseAlarmLife = std::chrono::minutes(10);
+
+Task<absl::Status> HandOver(std::shared_ptr<Group> group, ReplicaId successor) {
+  co_return co_await runtime::WithTimeout(kLeadingWithoutStoreMax, group->Abdicate(successor));
+}
 
 }  // namespace
 
@@ -38,11 +55,43 @@ ReplicaCensus Host::Core::TakeCensus() const {
   return census;
 }
 
+// --- Judging a fault ---
+
+bool Host::Core::HasStayedUnreadable() {
+  if (!unreadable_since_) unreadable_since_ = executor_.Now();
+  return executor_.Now() - *unreadable_since_ >= kUnreadableMax;
+}
+
+Task<absl::Status> Host::Core::Remedy(ReplicaCensus census, absl::Status fault, bool at_opening) {
+  const bool unreadable = storage::UnreadableFile(fault).has_value();
+  if (!unreadable && !absl::IsDataLoss(fault)) co_return absl::OkStatus();
+  if (executor_.Now() - false_alarm_at_ > kFalseAlarmLife) false_alarms_ = 0;
+  Suspicion suspicion = Suspicion::kOpen;
+  if (unreadable && !HasStayedUnreadable()) suspicion = Suspicion::kTooEarly;
+  // The examination does not repeat the checks of an opening, so two failed openings are a proof.
+  if (!unreadable && false_alarms_ >= (at_opening ? 1 : kFalseAlarmsMax)) {
+    suspicion = Suspicion::kProven;
+  }
+  const absl::Status verdict = co_await runtime::RunBlocking(
+      &world_.blocking(), [files = &world_.files(), directory = options_.store.directory, fault,
+                           suspicion] { return ExamineStore(files, directory, fault, suspicion); });
+  if (absl::IsDataLoss(verdict)) co_return co_await SetStoreAside(std::move(census), fault);
+  if (verdict.ok() && !unreadable) {
+    ++false_alarms_;
+    false_alarm_at_ = executor_.Now();
+    world_.experiments().Probe("paxos.store_examined");
+    world_.log().Write(runtime::Severity::kWarning, "paxos.store_examined",
+                       {{"after", fault.message()}, {"found", "all tables read well"}});
+  }
+  co_return verdict;
+}
+
 Task<absl::Status> Host::Core::SetStoreAside(ReplicaCensus census, absl::Status damage) {
   world_.log().Write(
       runtime::Severity::kWarning, "paxos.store_damaged",
       {{"what", damage.message()},
        {"remedy", census.HasLone() ? "the log, and what is sound" : "snapshots from peers"}});
+  may_have_set_aside_ = true;
   const absl::StatusOr<std::string> set_aside = co_await runtime::RunBlocking(
       &world_.blocking(), [files = &world_.files(), options = options_.store,
                            census = std::move(census), find_vacant = options_.find_vacant_state] {
@@ -50,75 +99,79 @@ Task<absl::Status> Host::Core::SetStoreAside(ReplicaCensus census, absl::Status 
       });
   // Never DATA_LOSS, which would tell the host's owner that the log is damaged.
   if (!set_aside.ok()) co_return absl::UnavailableError(set_aside.status().message());
+  unreadable_since_.reset();
+  false_alarms_ = 0;
   world_.log().Write(runtime::Severity::kWarning, "paxos.store_set_aside", {{"path", *set_aside}});
   co_return absl::OkStatus();
 }
 
-Task<void> Host::Core::ReplaceStore() {
-  replacing_ = store_->status();
+// --- Closing and opening the store under running groups ---
+
+void Host::Core::StopUsingStore(absl::Status why) {
+  store_usable_ = false;
+  out_of_use_ = std::move(why);
+  shelf_.DropAll();
   for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
+}
+
+Task<void> Host::Core::CloseStore() {
   co_await store_->Close();
   retired_stores_.push_back(std::move(store_));
-  absl::Status damage = replacing_;
-  while (true) {
+}
+
+Task<absl::Status> Host::Core::UseStoreAgain(absl::Status fault) {
+  for (bool at_opening = false;;) {
     const MonotonicTime begin = executor_.Now();
-    if (!damage.ok()) replacing_ = co_await SetStoreAside(TakeCensus(), damage);
-    if (damage.ok() || replacing_.ok()) {
-      replacing_ = co_await OpenStore();
-      if (replacing_.ok()) break;
-      damage = absl::IsDataLoss(replacing_) ? replacing_ : absl::OkStatus();
+    absl::Status failed = co_await Remedy(TakeCensus(), fault, at_opening);
+    if (failed.ok()) {
+      failed = fault = co_await OpenStore();
+      if (failed.ok()) break;
+      at_opening = true;
     }
-    if (!(co_await runtime::SleepFor(kRescuePause + (executor_.Now() - begin))).ok()) co_return;
+    out_of_use_ = failed;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRescuePause + (executor_.Now() - begin)));
   }
   store_usable_ = true;
-  for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
-  if (!scope_.closed()) scope_.Spawn(WatchSetAside());
   // Changes of its state were ignored while the store was not usable.
-  if (store_->state() != storage::StoreState::kOpen) StoreStateChanged();
+  StoreStateChanged();
+  co_return absl::OkStatus();
 }
 
-absl::Status Host::Core::CheckLoneReplicas() const {
-  for (const auto& [id, group] : groups_) RETURN_IF_ERROR(group->CheckOnlyCopy());
-  ASSIGN_OR_RETURN(const std::shared_ptr<storage::Database> database, store_->database());
-  if (database->recorded_damage().empty()) return absl::OkStatus();
-  // No keys here: this text is shown over HTTP.
-  return storage::OnlyCopyDamaged(database->recorded_damage().front().file, "some rows");
+Task<void> Host::Core::ReplaceStore() {
+  co_await CloseStore();
+  (co_await UseStoreAgain(out_of_use_)).IgnoreError();
 }
 
-bool Host::Core::IsRestored() const {
-  if (!status().ok() || !unborn_.empty()) return false;
-  return std::ranges::all_of(groups_, [](const auto& one) {
-    const Group& group = *one.second;
-    // A lone replica serves only after it has replayed all of its log.
-    const bool lone = IsLone(group.replica().hard_state());
-    return group.current() && (lone ? group.leading().has_value() : group.applied() > Slot(0));
-  });
-}
+// --- A store that stays out of use ---
 
-Task<void> Host::Core::WatchSetAside() {
-  const size_t retired = retired_stores_.size();
-  const auto same_store = [&] { return store_usable_ && retired_stores_.size() == retired; };
-  bool reported = false;
-  while ((co_await runtime::SleepFor(kSetAsidePause)).ok() && same_store()) {
-    if (const absl::Status lone = CheckLoneReplicas(); absl::IsDataLoss(lone) && !reported) {
-      reported = true;
-      world_.log().Write(runtime::Severity::kError, "paxos.only_copy_damaged",
-                         {{"what", lone.message()}, {"remedy", "isochron repair"}});
+Task<void> Host::Core::HandOverAll() {
+  std::vector<Task<absl::Status>> tasks;
+  for (const auto& [id, group] : groups_) {
+    if (!group->replica().leading_ballot()) continue;
+    std::vector<ReplicaId> others;
+    for (const Member& member : group->replica().configuration().members()) {
+      if (member.voter && member.node != world_.node()) others.push_back(member.replica);
     }
-    if (!IsRestored()) continue;
-    const auto set_aside = co_await runtime::RunBlocking(
-        &world_.blocking(), [files = &world_.files(), directory = options_.store.directory] {
-          return storage::SetAsideGenerations(files, directory);
-        });
-    if (!set_aside.ok() || !same_store()) continue;
-    if (set_aside->empty()) break;
-    if (!(co_await store_->SyncApplied()).ok() || !same_store() || !IsRestored()) continue;
-    const std::string path = set_aside->front();
-    const absl::Status removed = co_await runtime::RunBlocking(
-        &world_.blocking(),
-        [files = &world_.files(), path] { return storage::RemoveSetAside(files, path); });
-    if (!removed.ok()) continue;
-    world_.log().Write(runtime::Severity::kInfo, "paxos.store_restored", {{"removed", path}});
+    if (others.empty()) continue;
+    // The successor is drawn, because its own store may fail too.
+    tasks.push_back(HandOver(group, others[world_.random().Next() % others.size()]));
+  }
+  co_await runtime::WhenAll(std::move(tasks));
+}
+
+Task<void> Host::Core::WatchStore() {
+  MonotonicTime worked_at = executor_.Now();
+  while ((co_await runtime::SleepFor(kRescuePause)).ok()) {
+    if (store_usable_ && store_->state() != storage::StoreState::kFailing) {
+      worked_at = executor_.Now();
+      unreadable_since_.reset();
+      continue;
+    }
+    if (store_usable_ && storage::UnreadableFile(store_->status()) && HasStayedUnreadable()) {
+      StopUsingStore(store_->status());
+      if (!scope_.closed()) scope_.Spawn(ReplaceStore());
+    }
+    if (executor_.Now() - worked_at > kLeadingWithoutStoreMax) co_await HandOverAll();
   }
 }
 

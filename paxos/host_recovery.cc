@@ -11,9 +11,11 @@
 #include "runtime/check.h"
 #include "runtime/log.h"
 #include "runtime/random.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "storage/generation.h"
+#include "storage/read_errors.h"
 
 namespace paxos {
 namespace {
@@ -22,6 +24,10 @@ using runtime::Task;
 
 // How much of a group's log is read at a time.
 constexpr size_t kReadBytesMax = 4 << 20;
+// The delay between attempts to open a store with an unreadable file.
+constexpr Duration kUnreadablePause = std::chrono::seconds(1);
+// A damaged store is examined, opened again, set aside, and the next one is opened.
+constexpr int kDamagedOpeningsMax = 3;
 
 }  // namespace
 
@@ -123,6 +129,7 @@ void Host::Core::StartServing() {
   scope_.Spawn(CutLogs());
   scope_.Spawn(CollectGarbage());
   scope_.Spawn(WatchSpace());
+  scope_.Spawn(WatchStore());
   scope_.Spawn(WatchSetAside());
 }
 
@@ -158,19 +165,30 @@ Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::OpenStoreAndRead(bool
 
 // The store is not usable before the end, so ReplaceStore() does not handle the same damage.
 Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::RecoverStore(ReplicaCensus census) {
-  absl::StatusOr<StoredGroups> stored = co_await OpenStoreAndRead(census.HasLone());
-  if (absl::IsResourceExhausted(stored.status())) {
-    SetDiskFull(true);
-    stored = co_await OpenStoreAndRead(census.HasLone());
+  // A lone replica without state would refuse its first reads. The others wait for their peers.
+  if (census.HasLone()) co_await FallBackAtStart(census);
+  int damaged_openings = 0;
+  while (true) {
+    absl::StatusOr<StoredGroups> stored = co_await OpenStoreAndRead(census.HasLone());
+    const absl::Status fault = stored.status();
+    if (absl::IsResourceExhausted(fault) && !disk_full_) {
+      SetDiskFull(true);
+      continue;
+    }
+    if (storage::UnreadableFile(fault)) {
+      if (!unreadable_since_) {
+        world_.log().Write(runtime::Severity::kWarning, "paxos.store_unreadable",
+                           {{"why", fault.message()}});
+      }
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kUnreadablePause));
+    } else if (!absl::IsDataLoss(fault)) {
+      store_usable_ = stored.ok();
+      co_return stored;
+    } else if (++damaged_openings == kDamagedOpeningsMax) {
+      co_return absl::UnavailableError(fault.message());
+    }
+    CO_RETURN_IF_ERROR(co_await Remedy(census, fault, /*at_opening=*/true));
   }
-  if (absl::IsDataLoss(stored.status())) {
-    CO_RETURN_IF_ERROR(co_await SetStoreAside(census, stored.status()));
-    stored = co_await OpenStoreAndRead(census.HasLone());
-  }
-  if (absl::IsDataLoss(stored.status()))
-    co_return absl::UnavailableError(stored.status().message());
-  store_usable_ = stored.ok();
-  co_return stored;
 }
 
 // --- A group ---

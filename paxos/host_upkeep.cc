@@ -29,7 +29,7 @@ void Host::Core::StoreStateChanged() {
   // Outgoing snapshots hold views, which would block the store from reopening.
   if (state != storage::StoreState::kOpen) shelf_.DropAll();
   if (state == storage::StoreState::kDamaged) {
-    store_usable_ = false;
+    StopUsingStore(store_->status());
     scope_.Spawn(ReplaceStore());
   } else if (state == storage::StoreState::kOpen) {
     for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
@@ -64,10 +64,15 @@ Task<void> Host::Core::CutLogs() {
   }
 }
 
+std::optional<Slot> Host::Core::CutPointOf(const Group& group) const {
+  const std::optional<Slot> for_fall_back = OldestForFallBack(group);
+  return group.CutPoint(for_fall_back ? for_fall_back : shelf_.OldestGiven(group.id()));
+}
+
 std::vector<std::pair<std::shared_ptr<Group>, Slot>> Host::Core::FindCuts() const {
   std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts;
   for (const auto& [id, group] : groups_) {
-    const std::optional<Slot> point = group->CutPoint(shelf_.OldestGiven(id));
+    const std::optional<Slot> point = CutPointOf(*group);
     if (point) cuts.emplace_back(group, *point);
   }
   return cuts;
@@ -80,7 +85,7 @@ Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>,
   std::vector<storage::LogWrite> writes;
   for (const auto& [group, before] : cuts) {
     // Skip a group whose truncation point moved back during the sync, or that is being erased.
-    if (group->CutPoint(shelf_.OldestGiven(group->id())) < before) continue;
+    if (CutPointOf(*group) < before) continue;
     if (leaving_.contains(group->id())) continue;
     writes.push_back({.group = group->id(), .truncate_before = before});
     group->WasCut(before);

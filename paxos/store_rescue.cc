@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "storage/generation.h"
 #include "storage/generation_writer.h"
+#include "storage/read_errors.h"
 
 namespace paxos {
 namespace {
@@ -21,6 +22,22 @@ bool MayStartEmpty(const ReplicaCensus& census) {
   });
 }
 
+// OK if what caused `fault` reads well now, and DATA_LOSS if it does not.
+absl::Status ReadAgain(leveldb::Env* files, const std::string& directory,
+                       const absl::Status& fault) {
+  ASSIGN_OR_RETURN(const std::string newest, storage::NewestGeneration(files, directory));
+  ASSIGN_OR_RETURN(const bool set_aside, storage::IsSetAside(files, newest));
+  if (set_aside) return absl::DataLossError(newest);
+  if (const std::optional<std::string> path = storage::UnreadableFile(fault)) {
+    const absl::Status read = storage::ReadThrough(files, *path);
+    return storage::UnreadableFile(read) ? absl::DataLossError(read.message()) : read;
+  }
+  // LevelDB does not say in which file a checksum was wrong.
+  absl::Status read = storage::CheckTables(files, newest);
+  if (read.ok()) read = storage::CheckWriteAheadLogs(files, newest);
+  return storage::UnreadableFile(read) ? absl::DataLossError(read.message()) : read;
+}
+
 // Copies the groups of a damaged generation into the next one.
 class Rescue {
  public:
@@ -31,13 +48,7 @@ class Rescue {
   // `is_first`: no older generation is set aside.
   absl::Status Run(const std::string& generation, bool is_first) {
     short_log_ = from_.bad_log().empty() ? generation : from_.bad_log();
-    ASSIGN_OR_RETURN(found_, from_.RecordedDamage());
-    for (const storage::DamagedRange& one : from_.damage()) {
-      // If the list from an earlier salvage is lost, any row may have been on it.
-      const bool hides = !is_first && one.stored.Contains(storage::MetaKey(storage::kDamageRecord));
-      found_.push_back(one);
-      if (hides) found_.push_back({storage::StoredData({}), one.file});
-    }
+    ASSIGN_OR_RETURN(found_, AllDamage(&from_, is_first));
     std::vector<storage::StoredGroup> groups;
     for (const auto& [id, replica] : census_.replicas) {
       ASSIGN_OR_RETURN(groups.emplace_back(), ReadStoredGroup(&from_, id));
@@ -159,6 +170,28 @@ absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage, 
     ASSIGN_OR_RETURN(record, storage::DecodeGroupRecord(*bytes));
   }
   return storage::StoredGroup{group, applied.value_or(""), record.horizon, record.install};
+}
+
+absl::StatusOr<Damage> AllDamage(storage::Salvage* salvage, bool is_first) {
+  ASSIGN_OR_RETURN(Damage found, salvage->RecordedDamage());
+  for (const storage::DamagedRange& one : salvage->damage()) {
+    // If the list from an earlier salvage is lost, any row may have been on it.
+    const bool hides = !is_first && one.stored.Contains(storage::MetaKey(storage::kDamageRecord));
+    found.push_back(one);
+    if (hides) found.push_back({storage::StoredData({}), one.file});
+  }
+  return found;
+}
+
+absl::Status ExamineStore(leveldb::Env* files, const std::string& directory,
+                          const absl::Status& fault, Suspicion suspicion) {
+  RETURN_IF_ERROR(storage::ProbeDisk(files, directory));
+  if (suspicion == Suspicion::kTooEarly) return absl::OkStatus();
+  if (suspicion == Suspicion::kProven) return absl::DataLossError(fault.message());
+  absl::Status read = ReadAgain(files, directory, fault);
+  // The disk may have begun to fail since the first probe.
+  if (!read.ok()) RETURN_IF_ERROR(storage::ProbeDisk(files, directory));
+  return read;
 }
 
 absl::StatusOr<std::string> RescueStore(leveldb::Env* files, const storage::StoreOptions& options,

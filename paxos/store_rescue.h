@@ -13,6 +13,7 @@
 #ifndef PAXOS_STORE_RESCUE_H_
 #define PAXOS_STORE_RESCUE_H_
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -50,6 +51,22 @@ struct ReplicaCensus {
 // Reads a group's applied state and GroupRecord, as far as they survive.
 absl::StatusOr<storage::StoredGroup> ReadStoredGroup(storage::Salvage* salvage,
                                                      storage::GroupId group);
+
+// The ranges that a generation cannot vouch for: its own damage, and what it has recorded of older
+// generations. `is_first`: no older generation is set aside.
+absl::StatusOr<storage::Damage> AllDamage(storage::Salvage* salvage, bool is_first);
+
+// What is known about a fault before the store is examined.
+enum class Suspicion : uint8_t {
+  kTooEarly,  // The fault may still pass. Only the disk is probed.
+  kOpen,
+  kProven,  // The store is damaged, unless the whole disk fails.
+};
+// Finds out whether `fault`, the error of a read or of an opening, lasts (PX-PASSING). The store
+// must be closed. Blocks on the disk, at most for as long as it takes to read the store.
+// OK: open the store again. DATA_LOSS: set it aside. Another error: the disk fails; ask again.
+absl::Status ExamineStore(leveldb::Env* files, const std::string& directory,
+                          const absl::Status& fault, Suspicion suspicion);
 
 // The store must be closed. Returns the generation that was set aside. Blocks on the disk, for as
 // long as it takes to copy the store. After an error or a crash it can be called again.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "cluster/data_directory.h"
+#include "paxos/fall_back.h"
 #include "paxos/store_rescue.h"
 #include "runtime/status_macros.h"
 #include "server/shard_repair.h"
@@ -19,6 +20,7 @@
 #include "storage/generation.h"
 #include "storage/generation_writer.h"
 #include "storage/key_encoding.h"
+#include "storage/read_errors.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/vacant_state.h"
 
@@ -74,14 +76,21 @@ class NodeRepair {
     const std::vector<storage::RecoveredGroup> groups = log_.TakeRecovered();
     for (const storage::RecoveredGroup& found : groups) CO_RETURN_IF_ERROR(census_.Add(found));
     CO_RETURN_IF_ERROR(CheckStore());
+    CO_RETURN_IF_ERROR(TakeBack());
     CO_ASSIGN_OR_RETURN(report_.set_aside, storage::SetAsideGenerations(&files_, store_.directory));
     for (const storage::RecoveredGroup& found : groups) {
-      CO_ASSIGN_OR_RETURN(const bool stranded, IsStranded(found.group));
-      if (!stranded) continue;
+      CO_ASSIGN_OR_RETURN(const bool lacks_state, LacksState(found.group));
+      if (!lacks_state) continue;
+      if (!census_.replicas.at(found.group).lone) {
+        report_.needs_peers.push_back(found.group.value());
+        continue;
+      }
       CO_ASSIGN_OR_RETURN(const StrandedReplica replica, co_await ReadReplica(found));
       CO_RETURN_IF_ERROR(Plan(replica));
     }
     CO_RETURN_IF_ERROR(DescribeLosses());
+    // PX-PASSING: nothing is given up for errors of a disk that fails as a whole.
+    CO_RETURN_IF_ERROR(storage::ProbeDisk(&files_, store_.directory));
     if (accept_data_loss && !report_.losses.empty()) CO_RETURN_IF_ERROR(Write());
     co_return std::move(report_);
   }
@@ -104,24 +113,34 @@ class NodeRepair {
   // Verifies the generation in use, and replaces it if it is damaged.
   absl::Status CheckStore() {
     ASSIGN_OR_RETURN(newest_, storage::NewestGeneration(&files_, store_.directory));
+    RETURN_IF_ERROR(storage::ProbeDisk(&files_, store_.directory));
     absl::Status sound = storage::CheckWriteAheadLogs(&files_, newest_);
-    if (storage::IsSetAside(&files_, newest_)) sound = absl::DataLossError(newest_);
+    ASSIGN_OR_RETURN(const bool set_aside, storage::IsSetAside(&files_, newest_));
+    if (set_aside) sound = absl::DataLossError(newest_);
     if (sound.ok()) sound = storage::GenerationWriter::Open(&files_, newest_, store_).status();
     if (sound.ok()) {
       ASSIGN_OR_RETURN(const Salvage* const salvage, Read(newest_));
       if (!salvage->damage().empty()) sound = absl::DataLossError(newest_);
     }
-    if (!absl::IsDataLoss(sound)) return sound;
+    if (!absl::IsDataLoss(sound) && !storage::UnreadableFile(sound)) return sound;
+    RETURN_IF_ERROR(storage::ProbeDisk(&files_, store_.directory));
     salvages_.clear();
     RETURN_IF_ERROR(paxos::RescueStore(&files_, store_, census_, txn::FindVacantState).status());
     ASSIGN_OR_RETURN(newest_, storage::NewestGeneration(&files_, store_.directory));
     return storage::GenerationWriter::Open(&files_, newest_, store_).status();
   }
 
-  // Whether the replica is its group's only voter and has no state from which to replay its log.
-  absl::StatusOr<bool> IsStranded(storage::GroupId group) {
+  absl::Status TakeBack() {
+    salvages_.clear();
+    ASSIGN_OR_RETURN(const paxos::TakenBack taken, paxos::FallBack(&files_, store_, census_));
+    for (const auto& [group, generation] : taken) report_.taken_back[group.value()] = generation;
+    return absl::OkStatus();
+  }
+
+  // Whether the replica has no state from which to replay its log.
+  absl::StatusOr<bool> LacksState(storage::GroupId group) {
     const auto replica = census_.replicas.find(group);
-    if (replica == census_.replicas.end() || !replica->second.lone) return false;
+    if (replica == census_.replicas.end()) return false;
     ASSIGN_OR_RETURN(Salvage* const newest, Read(newest_));
     ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(newest, group));
     if (stored.applied.empty()) return stored.install || !census_.HasWholeHistory(group);

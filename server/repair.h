@@ -1,12 +1,15 @@
 // Repair: abandons the damaged data of a stopped node's lone replicas, whose groups have no other
 // voter (PX-LAST-COPY).
 //
-// It checks every file of the store, and sets a damaged generation aside as the node would. With
-// the operator's consent it then makes the surviving data available. It deletes no damaged file,
-// and can be run again after a crash. It blocks its loop, so it needs its own World.
+// It checks every file of the store. As the node would, it sets a damaged generation aside, and
+// takes back what reads well in those that are set aside. With the operator's consent it then makes
+// the surviving data available. It deletes no damaged file, and can be run again after a crash. It
+// blocks its loop, so it needs its own World.
 #ifndef SERVER_REPAIR_H_
 #define SERVER_REPAIR_H_
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -23,7 +26,11 @@ struct RepairOptions {
 
 struct RepairReport {
   std::vector<std::string> losses;     // One sentence per loss; empty if no data is lost.
-  std::vector<std::string> set_aside;  // The directories with damaged files.
+  std::vector<std::string> set_aside;  // The directories that are set aside.
+  // The shards that were taken back whole, each with its directory.
+  std::map<uint64_t, std::string> taken_back;
+  // The shards whose replica here has no state, and that have other voters.
+  std::vector<uint64_t> needs_peers;
 };
 
 runtime::Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions options);

@@ -38,5 +38,7 @@ add_floor(
     bloom_filter.cc
     store_compaction.cc
     manifest_twins.cc
+    read_errors.cc
+    stored_groups.cc
   FLOORS runtime
-  PACKAGES absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)
+  PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

@@ -46,6 +46,14 @@ Damage DamageIn(const Damage& damage, const KeyRange& stored) {
   return found;
 }
 
+Damage DamageOutside(const Damage& damage, const KeyRange& stored) {
+  if (stored.empty()) return damage;
+  Damage found = DamageIn(damage, {"", stored.start});
+  const Damage after = DamageIn(damage, {stored.end, AllStoredKeys().end});
+  found.insert(found.end(), after.begin(), after.end());
+  return found;
+}
+
 KeyRange RowsIn(const KeyRange& stored) {
   const KeyRange versions{AsVersion(stored.start), AsVersion(stored.end)};
   absl::string_view start = absl::string_view(versions.start).substr(1);

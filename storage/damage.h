@@ -30,6 +30,8 @@ KeyRange OneStoredKey(const std::string& key);
 
 // The parts of `damage` that lie in `stored`.
 Damage DamageIn(const Damage& damage, const KeyRange& stored);
+// The parts of `damage` that lie outside `stored`.
+Damage DamageOutside(const Damage& damage, const KeyRange& stored);
 // Covers the rows that can have a version in `stored`, which lies within StoredData({}).
 KeyRange RowsIn(const KeyRange& stored);
 // OK, or DATA_LOSS that names the file and the damaged keys among `rows`.

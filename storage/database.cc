@@ -71,7 +71,9 @@ absl::Status CheckCurrent(leveldb::Env* files, const std::string& directory) {
 // LevelDB takes the damaged end of a MANIFEST for a torn write, and deletes the tables named there.
 absl::Status CheckManifest(leveldb::Env* files, const std::string& directory) {
   ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(files, directory));
-  if (!manifest.MissesFlush()) return absl::OkStatus();
+  // Without one intact record the disk may be returning wrong bytes, so no log must be cut.
+  const bool is_blank = manifest.records == 0 && files->FileExists(directory + "/CURRENT");
+  if (!is_blank && !manifest.MissesFlush()) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat("the store is damaged: records are missing in ", manifest.path));
 }
@@ -86,12 +88,15 @@ absl::Status FromLevelDb(const leveldb::Status& status) {
   if (absl::StrContains(lower, "no space left") || absl::StrContains(lower, "quota exceeded")) {
     return absl::ResourceExhaustedError(absl::StrCat("the disk of the store is full: ", text));
   }
+  if (absl::StrContains(lower, "already held by")) {
+    return absl::UnavailableError("the store waits for reads of its old files to end");
+  }
   return absl::UnavailableError(absl::StrCat("the disk of the store fails: ", text));
 }
 
 Database::Database(leveldb::Env* files, DatabaseOptions options)
     : overlay_(options.in_memory ? NewMemoryOverlay(files) : nullptr),
-      files_(options.in_memory ? *overlay_ : *files),
+      files_(options.in_memory ? overlay_.get() : files, options.read_failed),
       options_(std::move(options)),
       cache_(leveldb::NewLRUCache(options_.block_cache_bytes)),
       chain_(options_.write_buffer_bytes / kLinksPerBuffer) {}
@@ -108,11 +113,18 @@ Database::~Database() {
 absl::StatusOr<std::shared_ptr<Database>> Database::Open(leveldb::Env* files,
                                                          DatabaseOptions options) {
   const std::shared_ptr<Database> database(new Database(files, std::move(options)));
-  RETURN_IF_ERROR(database->OpenLevelDb());
-  RETURN_IF_ERROR(database->CheckFormat());
-  RETURN_IF_ERROR(database->CheckChain());
-  RETURN_IF_ERROR(database->UpgradeFormat());
+  if (const absl::Status opened = database->OpenAndCheck(); !opened.ok()) {
+    RETURN_IF_ERROR(database->files_.failure());
+    return opened;
+  }
   return database;
+}
+
+absl::Status Database::OpenAndCheck() {
+  RETURN_IF_ERROR(OpenLevelDb());
+  RETURN_IF_ERROR(CheckFormat());
+  RETURN_IF_ERROR(CheckChain());
+  return UpgradeFormat();
 }
 
 absl::Status Database::OpenLevelDb() {
@@ -271,14 +283,16 @@ absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, Group
 }
 
 absl::Status Database::Judge(absl::Status status) {
-  if (absl::IsDataLoss(status) && !damaged_.exchange(true) && options_.damage_found) {
-    options_.damage_found(status);
+  if (absl::IsUnavailable(status) || absl::IsDataLoss(status)) RETURN_IF_ERROR(files_.failure());
+  if (absl::IsDataLoss(status) && !damaged_.exchange(true) && options_.read_failed) {
+    options_.read_failed(status);
   }
   return status;
 }
 
 absl::Status Database::Readable() const {
   if (damaged()) return absl::DataLossError("the store is damaged");
+  RETURN_IF_ERROR(files_.failure());
   if (retired_.load(std::memory_order_acquire)) {
     return absl::UnavailableError("the store is being opened again");
   }

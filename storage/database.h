@@ -23,6 +23,7 @@
 #include "storage/damage.h"
 #include "storage/ids.h"
 #include "storage/manifest_twins.h"
+#include "storage/read_errors.h"
 #include "storage/stored_key.h"
 #include "storage/view.h"
 #include "storage/write_chain.h"
@@ -38,8 +39,8 @@ struct DatabaseOptions {
   std::string directory;
   size_t write_buffer_bytes = 0;
   size_t block_cache_bytes = 0;
-  // Called once, from any thread, when damage is first found.
-  std::function<void(const absl::Status&)> damage_found = {};
+  // Called from any thread when damage is first found, and when the disk first refuses a read.
+  std::function<void(const absl::Status&)> read_failed = {};
   // The files are only read, and all changes stay in memory.
   bool in_memory = false;
 };
@@ -84,7 +85,8 @@ class Database {
                                                         const std::string& stored_key);
   absl::StatusOr<GroupRecord> ReadGroupRecord(const leveldb::Snapshot* snapshot, GroupId group);
 
-  // Returns a read's result unchanged, and marks the database as damaged on DATA_LOSS.
+  // Returns a read's result, and marks the database as damaged on DATA_LOSS. If the disk has
+  // refused a read, that error replaces those that follow from it.
   absl::Status Judge(absl::Status status);
   template <typename T>
   absl::StatusOr<T> Judge(absl::StatusOr<T> result) {
@@ -95,7 +97,7 @@ class Database {
   bool damaged() const { return damaged_.load(std::memory_order_acquire); }
   // Makes reads through views fail, so that the store can close this database and reopen.
   void Retire() { retired_.store(true, std::memory_order_release); }
-  // Returns OK unless the database is retired or damaged.
+  // Returns OK unless the database is retired or damaged, or the disk has refused a read.
   absl::Status Readable() const;
 
   // The ranges that a salvage could not read. Refusing them does not make this database damaged.
@@ -110,6 +112,7 @@ class Database {
 
  private:
   Database(leveldb::Env* files, DatabaseOptions options);
+  absl::Status OpenAndCheck();
   absl::Status OpenLevelDb();
   absl::Status CheckFormat();
   absl::Status UpgradeFormat();
@@ -117,7 +120,7 @@ class Database {
   absl::Status ReadDamage();
 
   const std::unique_ptr<leveldb::Env> overlay_;  // Null unless in_memory().
-  leveldb::Env& files_;
+  WatchedReads files_;
   ManifestTwins twinned_files_{&files_};
   runtime::UnsyncedLogs leveldb_files_{&twinned_files_};
   const DatabaseOptions options_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -50,15 +51,16 @@ void RemoveGeneration(leveldb::Env* files, const std::string& path) {
 }
 
 void RemoveUnlessMarked(leveldb::Env* files, const std::string& path) {
-  if (IsSetAside(files, path) || files->FileExists(path + kKeptMarker)) return;
+  if (files->FileExists(path + kDamagedMarker) || files->FileExists(path + kKeptMarker)) return;
   RemoveGeneration(files, path);
 }
 
 absl::Status WriteMarker(leveldb::Env* files, const std::string& directory,
                          const std::string& path) {
-  if (!files->FileExists(path)) {
-    RETURN_IF_ERROR(FromLevelDb(leveldb::WriteStringToFile(files, "", path)));
-  }
+  // WriteStringToFile() would remove an existing marker after an error.
+  leveldb::WritableFile* opened = nullptr;
+  RETURN_IF_ERROR(FromLevelDb(files->NewWritableFile(path, &opened)));
+  RETURN_IF_ERROR(FromLevelDb(std::unique_ptr<leveldb::WritableFile>(opened)->Close()));
   return SyncDirectory(files, directory);
 }
 
@@ -113,8 +115,13 @@ absl::StatusOr<std::string> SetAside(leveldb::Env* files, const std::string& dir
   return generation;
 }
 
-bool IsSetAside(leveldb::Env* files, const std::string& generation) {
-  return files->FileExists(generation + kDamagedMarker);
+absl::StatusOr<bool> IsSetAside(leveldb::Env* files, const std::string& generation) {
+  // On a failing disk, FileExists() is true for every path.
+  if (!files->FileExists(generation + kDamagedMarker)) return false;
+  uint64_t size = 0;
+  const leveldb::Status found = files->GetFileSize(generation + kDamagedMarker, &size);
+  if (found.IsIOError()) return FromLevelDb(found);
+  return found.ok();
 }
 
 absl::StatusOr<std::vector<std::string>> SetAsideGenerations(leveldb::Env* files,
@@ -123,7 +130,8 @@ absl::StatusOr<std::vector<std::string>> SetAsideGenerations(leveldb::Env* files
   std::vector<std::string> paths;
   for (const uint64_t generation : generations) {
     std::string path = GenerationPath(directory, generation);
-    if (IsSetAside(files, path)) paths.push_back(std::move(path));
+    ASSIGN_OR_RETURN(const bool set_aside, IsSetAside(files, path));
+    if (set_aside) paths.push_back(std::move(path));
   }
   return paths;
 }

@@ -29,7 +29,7 @@ absl::Status FillNextGeneration(leveldb::Env* files, const std::string& director
 
 // Marks the generation in use as damaged, and returns its path. No store opens it any more.
 absl::StatusOr<std::string> SetAside(leveldb::Env* files, const std::string& directory);
-bool IsSetAside(leveldb::Env* files, const std::string& generation);
+absl::StatusOr<bool> IsSetAside(leveldb::Env* files, const std::string& generation);
 // The paths of the generations that are set aside, oldest first.
 absl::StatusOr<std::vector<std::string>> SetAsideGenerations(leveldb::Env* files,
                                                              const std::string& directory);

@@ -1,6 +1,9 @@
 #include "storage/generation_writer.h"
 
+#include <leveldb/iterator.h>
+
 #include "runtime/status_macros.h"
+#include "storage/stored_groups.h"
 
 namespace storage {
 
@@ -12,6 +15,22 @@ absl::StatusOr<GenerationWriter> GenerationWriter::Open(leveldb::Env* files,
                    Database::Open(files, {.directory = generation,
                                           .write_buffer_bytes = options.write_buffer_bytes}));
   return GenerationWriter(std::move(database), options.write_buffer_bytes / kBatchesPerBuffer);
+}
+
+absl::StatusOr<std::vector<StoredGroup>> GenerationWriter::Groups() const {
+  return ReadGroups(database_);
+}
+
+absl::Status GenerationWriter::DeleteRange(const KeyRange& stored) {
+  RETURN_IF_ERROR(Flush());
+  ASSIGN_OR_RETURN(View view,
+                   Database::NewView(database_, GroupId(), Database::Installing::kAllowed));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view.iterator(View::Caching::kLeave));
+  for (it->Seek(stored.start); it->Valid() && it->key().compare(stored.end) < 0; it->Next()) {
+    batch_.changes().Delete(it->key());
+    if (batch_.bytes() >= batch_bytes_) RETURN_IF_ERROR(Flush());
+  }
+  return view.IteratorStatus();
 }
 
 absl::Status GenerationWriter::Copy(Salvage* from, const KeyRange& stored) {

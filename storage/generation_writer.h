@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -25,10 +26,15 @@ class GenerationWriter {
   static absl::StatusOr<GenerationWriter> Open(leveldb::Env* files, const std::string& generation,
                                                const StoreOptions& options);
 
-  // Changes that no Copy() separates are written atomically.
+  // What the generation held when it was opened, as long as nothing has been written.
+  absl::StatusOr<std::vector<StoredGroup>> Groups() const;
+  const Damage& recorded_damage() const { return database_->recorded_damage(); }
+
+  // Changes that no Copy() or DeleteRange() separates are written atomically.
   void Put(const std::string& key, absl::string_view value) { batch_.PutStored(key, value); }
   void Delete(const std::string& key) { batch_.changes().Delete(key); }
   absl::Status Copy(Salvage* from, const KeyRange& stored);
+  absl::Status DeleteRange(const KeyRange& stored);
   // Replaces the store's list of damaged ranges, and makes everything durable.
   absl::Status Finish(const Damage& damage);
 

@@ -70,13 +70,16 @@ class Fetch {
   // Fetches a single entry, trying both copies several times.
   FetchedEntry Insist(const PlacedEntry& entry) {
     FetchedEntry fetched;
+    absl::Status refused;  // A copy that the disk did not read may be intact.
     for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
       for (const uint64_t distance : {uint64_t{0}, uint64_t{entry.place.twin_distance}}) {
         fetched.bytes = FetchCopy(entry, distance);
         if (fetched.bytes.ok()) return fetched;
         fetched.first_copy_bad = absl::IsDataLoss(fetched.bytes.status());
+        if (!fetched.first_copy_bad) refused = fetched.bytes.status();
       }
     }
+    if (!refused.ok()) fetched.bytes = refused;
     return fetched;
   }
 

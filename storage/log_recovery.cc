@@ -81,6 +81,10 @@ class Recovery {
   absl::StatusOr<std::optional<LoadedSegment>> LoadTail(SegmentNumber segment) {
     absl::StatusOr<LoadedSegment> loaded = LoadSegment(files_, directory_, segment, std::nullopt);
     if (loaded.ok()) {
+      // PX-PASSING: wrong bytes from one read would pass for a torn write, and votes would be lost.
+      // They cannot add a batch, so the longer of two reads is right.
+      ASSIGN_OR_RETURN(LoadedSegment again, LoadSegment(files_, directory_, segment, std::nullopt));
+      if (again.scan.batches.size() > loaded->scan.batches.size()) loaded = std::move(again);
       if (loaded->scan.batches.empty()) {
         proven_sequence_ = std::max(proven_sequence_, loaded->scan.header.first_sequence);
         return std::optional<LoadedSegment>();
@@ -178,7 +182,10 @@ absl::StatusOr<LoadedSegment> LoadSegment(leveldb::Env* files, const std::string
 }
 
 absl::StatusOr<RecoveredLog> RecoverLog(leveldb::Env* files, const std::string& directory) {
-  return Recovery(files, directory).Run();
+  absl::StatusOr<RecoveredLog> log = Recovery(files, directory).Run();
+  // One wrong read of a header or of the directory must not count as damage.
+  if (absl::IsDataLoss(log.status())) return Recovery(files, directory).Run();
+  return log;
 }
 
 }  // namespace storage

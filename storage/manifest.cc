@@ -12,6 +12,7 @@
 #include "storage/coding.h"
 #include "storage/database.h"
 #include "storage/manifest_twins.h"
+#include "storage/read_errors.h"
 #include "storage/write_ahead_log.h"
 
 namespace storage {
@@ -63,9 +64,19 @@ std::map<uint64_t, std::string> NumberedFiles(const std::string& directory,
   return found;
 }
 
+// What a bad sector does to the reading of a file.
+enum class BadSector : uint8_t { kFails, kEndsFile };
+
 // Reads the copy whose name begins with `prefix`.
 absl::StatusOr<Manifest> ReadManifestCopy(leveldb::Env* files, const std::string& directory,
-                                          absl::string_view prefix) {
+                                          absl::string_view prefix, BadSector bad_sector) {
+  // Returns whether the file was read to its end.
+  const auto load = [&](const std::string& path, std::string* content) -> absl::StatusOr<bool> {
+    const leveldb::Status status = ReadWholeFile(files, path, content);
+    if (bad_sector == BadSector::kEndsFile && IsMediumError(status)) return false;
+    RETURN_IF_ERROR(FromRead(status, path));
+    return true;
+  };
   std::vector<std::string> names;
   RETURN_IF_ERROR(FromLevelDb(files->GetChildren(directory, &names)));
   Manifest manifest{.path = directory + "/MANIFEST",
@@ -73,7 +84,7 @@ absl::StatusOr<Manifest> ReadManifestCopy(leveldb::Env* files, const std::string
                     .log_files = NumberedFiles(directory, names, "", ".log")};
   std::string current;
   if (files->FileExists(directory + "/CURRENT")) {
-    RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, directory + "/CURRENT", &current)));
+    RETURN_IF_ERROR(load(directory + "/CURRENT", &current).status());
   }
   std::map<uint64_t, std::string> copies = NumberedFiles(directory, names, kManifestPrefix, "");
   copies.merge(NumberedFiles(directory, names, kTwinPrefix, ""));
@@ -83,10 +94,10 @@ absl::StatusOr<Manifest> ReadManifestCopy(leveldb::Env* files, const std::string
   }
   if (!files->FileExists(manifest.path)) return manifest;
   std::string content;
-  RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, manifest.path, &content)));
+  ASSIGN_OR_RETURN(const bool whole, load(manifest.path, &content));
   const IntactRecords edits = ReadIntactRecords(content);
   manifest.records = edits.prefix;
-  manifest.clean = edits.clean;
+  manifest.clean = whole && edits.clean;
   for (size_t i = 0; i < edits.prefix; ++i) ApplyEdit(edits.records[i], &manifest);
   return manifest;
 }
@@ -107,12 +118,14 @@ bool Manifest::IsUsable() const {
 }
 
 absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory) {
-  return ReadManifestCopy(files, directory, kManifestPrefix);
+  return ReadManifestCopy(files, directory, kManifestPrefix, BadSector::kFails);
 }
 
 absl::StatusOr<Manifest> ReadManifestOrTwin(leveldb::Env* files, const std::string& directory) {
-  ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(files, directory));
-  ASSIGN_OR_RETURN(Manifest twin, ReadManifestCopy(files, directory, kTwinPrefix));
+  ASSIGN_OR_RETURN(Manifest manifest,
+                   ReadManifestCopy(files, directory, kManifestPrefix, BadSector::kEndsFile));
+  ASSIGN_OR_RETURN(Manifest twin,
+                   ReadManifestCopy(files, directory, kTwinPrefix, BadSector::kEndsFile));
   if (twin.records > manifest.records) return twin;
   return manifest;
 }

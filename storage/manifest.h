@@ -40,7 +40,8 @@ struct Manifest {
 
 // Reads the MANIFEST that CURRENT names, or else the newest one. Fails only if the disk does.
 absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& directory);
-// Like ReadManifest(), but reads the twin instead if that has more intact records.
+// Like ReadManifest(), but reads the twin instead if that has more intact records. A bad sector
+// counts as damage.
 absl::StatusOr<Manifest> ReadManifestOrTwin(leveldb::Env* files, const std::string& directory);
 
 }  // namespace storage

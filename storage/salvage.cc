@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/database.h"
+#include "storage/read_errors.h"
 #include "storage/stored_key.h"
 #include "storage/write_ahead_log.h"
 #include "storage/write_chain.h"
@@ -22,10 +23,18 @@ constexpr int kTableReads = 3;
 // Beyond this, a table without an index counts as damaged as a whole.
 constexpr size_t kReindexedBytesMax = 256 << 20;
 
+// A bad sector counts as a bad record.
 absl::StatusOr<IntactRecords> ReadBatches(leveldb::Env* files, const std::string& path) {
   std::string content;
-  RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, path, &content)));
-  return ReadIntactRecords(content);
+  const leveldb::Status read = ReadWholeFile(files, path, &content);
+  if (!IsMediumError(read)) RETURN_IF_ERROR(FromLevelDb(read));
+  IntactRecords batches = ReadIntactRecords(content);
+  batches.clean = batches.clean && read.ok();
+  return batches;
+}
+
+std::string TablePath(const std::string& generation, uint64_t number) {
+  return absl::StrFormat("%s/%06d.ldb", generation, number);
 }
 
 }  // namespace
@@ -129,7 +138,7 @@ Salvage::~Salvage() {
 absl::Status Salvage::AddTables(const std::string& generation, const Manifest& manifest) {
   if (manifest.IsUsable()) {
     for (const auto& [number, keys] : manifest.tables) {
-      RETURN_IF_ERROR(AddTable(absl::StrFormat("%s/%06d.ldb", generation, number), keys));
+      RETURN_IF_ERROR(AddTable(TablePath(generation, number), keys));
     }
   } else {
     for (const auto& [number, path] : manifest.table_files) {
@@ -171,8 +180,8 @@ absl::Status Salvage::Reindex(const KeyRange& keys, Table* table) {
   if (reindexed_bytes_ > kReindexedBytesMax) return absl::OkStatus();
   if (reindexed_ == nullptr) reindexed_.reset(leveldb::NewMemEnv(&files_));
   std::string content;
-  // After an error, `content` holds the bytes read so far.
-  ReadWholeFile(&files_, table->path, &content);
+  const leveldb::Status read = ReadWholeFile(&files_, table->path, &content);
+  if (read.IsIOError() && !IsMediumError(read)) return FromLevelDb(read);
   reindexed_bytes_ += content.size();
   table->files = reindexed_.get();
   ASSIGN_OR_RETURN(const bool whole, ReindexTable(content, table->files, table->path));
@@ -230,12 +239,38 @@ absl::Status CheckWriteAheadLogs(leveldb::Env* files, const std::string& generat
   ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(files, generation));
   std::string bad;
   for (const auto& [number, path] : manifest.log_files) {
-    ASSIGN_OR_RETURN(const IntactRecords batches, ReadBatches(files, path));
+    std::string content;
+    RETURN_IF_ERROR(FromRead(ReadWholeFile(files, path, &content), path));
+    const IntactRecords batches = ReadIntactRecords(content);
     const size_t kept = bad.empty() ? batches.prefix : 0;
     if (bad.empty() && !batches.clean) bad = path;
     if (kept < batches.records.size()) {
       return absl::DataLossError(absl::StrCat("the store is damaged: ", bad, " has a bad record"));
     }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTables(leveldb::Env* files, const std::string& generation) {
+  // Compactions have ended once LevelDB has released its lock.
+  leveldb::FileLock* lock = nullptr;
+  RETURN_IF_ERROR(FromLevelDb(files->LockFile(generation + "/LOCK", &lock)));
+  files->UnlockFile(lock);
+  ASSIGN_OR_RETURN(const Manifest manifest, ReadManifest(files, generation));
+  if (!manifest.IsUsable()) {
+    return absl::DataLossError(absl::StrCat("the store is damaged: ", manifest.path));
+  }
+  for (const auto& [number, keys] : manifest.tables) {
+    const std::string path = TablePath(generation, number);
+    bool intact = false;
+    for (int read = 0; read < kTableReads && !intact; ++read) {
+      TableWalk walk(files, path, keys);
+      absl::StatusOr<std::optional<RawEntry>> entry = walk.Next();
+      while (entry.ok() && entry->has_value()) entry = walk.Next();
+      RETURN_IF_ERROR(entry.status());
+      intact = walk.gaps().empty();
+    }
+    if (!intact) return absl::DataLossError(absl::StrCat("the store is damaged: ", path));
   }
   return absl::OkStatus();
 }

@@ -86,6 +86,8 @@ class Salvage {
 // DATA_LOSS if a write-ahead log of the generation has intact batches after a bad one. Opening the
 // store would delete them.
 absl::Status CheckWriteAheadLogs(leveldb::Env* files, const std::string& generation);
+// Reads the tables of a closed generation, and returns DATA_LOSS at the first damaged one.
+absl::Status CheckTables(leveldb::Env* files, const std::string& generation);
 
 }  // namespace storage
 

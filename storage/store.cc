@@ -3,7 +3,6 @@
 #include <leveldb/env.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +15,8 @@
 #include "storage/database.h"
 #include "storage/generation.h"
 #include "storage/range_work.h"
+#include "storage/read_errors.h"
+#include "storage/stored_groups.h"
 
 namespace storage {
 namespace {
@@ -37,7 +38,8 @@ absl::StatusOr<std::shared_ptr<Database>> OpenNewest(leveldb::Env* files,
                                                      const std::string& directory,
                                                      DatabaseOptions options) {
   ASSIGN_OR_RETURN(options.directory, NewestGeneration(files, directory));
-  if (IsSetAside(files, options.directory)) {
+  ASSIGN_OR_RETURN(const bool set_aside, IsSetAside(files, options.directory));
+  if (set_aside) {
     return absl::DataLossError(absl::StrCat(options.directory, " is set aside as damaged"));
   }
   return Database::Open(files, std::move(options));
@@ -46,32 +48,6 @@ absl::StatusOr<std::shared_ptr<Database>> OpenNewest(leveldb::Env* files,
 StoreState StateAfter(const absl::Status& failure) {
   if (absl::IsDataLoss(failure)) return StoreState::kDamaged;
   return absl::IsResourceExhausted(failure) ? StoreState::kFull : StoreState::kFailing;
-}
-
-absl::StatusOr<std::vector<StoredGroup>> ReadGroups(const std::shared_ptr<Database>& database) {
-  ASSIGN_OR_RETURN(View view,
-                   Database::NewView(database, GroupId(), Database::Installing::kAllowed));
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view.iterator(View::Caching::kLeave));
-  std::map<GroupId, StoredGroup> groups;
-  for (const KeyRange& records : {StoredApplied(), StoredGroups()}) {
-    for (it->Seek(records.start); it->Valid() && it->key().compare(records.end) < 0; it->Next()) {
-      ASSIGN_OR_RETURN(const GroupId group,
-                       database->Judge(GroupOfStoredKey({it->key().data(), it->key().size()})));
-      groups[group].group = group;
-    }
-    RETURN_IF_ERROR(view.IteratorStatus());
-  }
-  std::vector<StoredGroup> found;
-  for (auto& [group, stored] : groups) {
-    ASSIGN_OR_RETURN(const std::optional<std::string> applied,
-                     database->ReadRecord(view.snapshot(), AppliedKey(group)));
-    ASSIGN_OR_RETURN(const GroupRecord record, database->ReadGroupRecord(view.snapshot(), group));
-    stored.applied = applied.value_or("");
-    stored.horizon = record.horizon;
-    stored.install = record.install;
-    found.push_back(std::move(stored));
-  }
-  return found;
 }
 
 }  // namespace
@@ -140,6 +116,8 @@ Task<absl::StatusOr<std::unique_ptr<Store>>> Store::Open(runtime::World* world,
   store->scope_.Spawn(store->RunWrites());
   store->scope_.Spawn(store->RunSyncs());
   store->compacted_.Set();
+  // A compaction may have failed before the store was listening.
+  if (opened = store->database_->Readable(); !opened.ok()) store->Failed(opened);
   if (store->options_.compact_period > Duration(0)) store->scope_.Spawn(store->RunCompactions());
   co_return store;
 }
@@ -157,10 +135,10 @@ Task<absl::Status> Store::OpenDatabase() {
   options.write_buffer_bytes = options_.write_buffer_bytes;
   options.block_cache_bytes = options_.block_cache_bytes;
   options.in_memory = medium_ == Medium::kMemory;
-  options.damage_found = [loop = &runtime::Executor::Current(),
-                          weak = std::weak_ptr<Link>(link_)](const absl::Status& damage) {
-    loop->Post([weak, damage] {
-      if (const std::shared_ptr<Link> link = weak.lock()) link->store->Failed(damage);
+  options.read_failed = [loop = &runtime::Executor::Current(),
+                         weak = std::weak_ptr<Link>(link_)](const absl::Status& why) {
+    loop->Post([weak, why] {
+      if (const std::shared_ptr<Link> link = weak.lock()) link->store->Failed(why);
     });
   };
   absl::StatusOr<std::shared_ptr<Database>> opened = co_await runtime::RunBlocking(
@@ -222,6 +200,8 @@ void Store::SetState(StoreState state, absl::Status status) {
 void Store::Failed(const absl::Status& why) {
   if (state_ == StoreState::kDamaged || state_ == StoreState::kClosed) return;
   if (epoch_ == StoreEpoch()) return;  // During the first opening, Open() returns the error.
+  // The errors that follow a failed read must not make the store forget which file it was.
+  if (UnreadableFile(status_) && !absl::IsDataLoss(why)) return;
   if (database_ != nullptr) database_->Retire();
   RefuseQueued(why);
   SetState(StateAfter(why), why);
@@ -344,9 +324,17 @@ Task<void> Store::RunSyncs() {
 Task<void> Store::Reopen() {
   co_await CloseDatabase();
   if (!retired_.expired()) co_return;  // A view still holds the old database.
+  if (std::optional<std::string> path = UnreadableFile(status_)) {
+    // PX-PASSING: opening reads few blocks, so its success would not show that the error is gone.
+    const absl::Status read = co_await runtime::RunBlocking(
+        &world_.blocking(),
+        [files = &world_.files(), path = *std::move(path)] { return ReadThrough(files, path); });
+    if (!read.ok()) co_return;
+  }
   const Medium medium = medium_;
-  const absl::Status opened = co_await OpenDatabase();
-  if (medium != medium_) co_return;
+  absl::Status opened = co_await OpenDatabase();
+  if (medium != medium_ || state_ == StoreState::kDamaged) co_return;
+  if (opened.ok()) opened = database_->Readable();
   if (opened.ok()) {
     epoch_ = StoreEpoch(epoch_.value() + 1);
     SetState(StoreState::kOpen, absl::OkStatus());

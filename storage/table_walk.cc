@@ -10,6 +10,7 @@
 #include "storage/crc32c.h"
 #include "storage/database.h"
 #include "storage/manifest.h"
+#include "storage/read_errors.h"
 #include "storage/stored_key.h"
 
 namespace storage {
@@ -153,7 +154,7 @@ absl::StatusOr<std::optional<RawEntry>> TableWalk::Next() {
   bool skipped = false;
   while (true) {
     const leveldb::Status status = iterator_->status();
-    if (status.IsIOError()) return FromLevelDb(status);
+    if (status.IsIOError() && !IsMediumError(status)) return FromLevelDb(status);
     skipped = skipped || !status.ok();
     if (!iterator_->Valid()) break;
     if (!status.ok()) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "storage/database.h"
+#include "storage/write_ahead_log.h"
 
 namespace storage {
 namespace {
@@ -28,7 +29,7 @@ absl::StatusOr<std::optional<std::string>> ReadWholeFile(leveldb::Env* files,
                                                          const std::string& path) {
   if (!files->FileExists(path)) return std::nullopt;
   std::string bytes;
-  RETURN_IF_ERROR(FromLevelDb(leveldb::ReadFileToString(files, path, &bytes)));
+  RETURN_IF_ERROR(FromLevelDb(ReadWholeFile(files, path, &bytes)));
   return bytes;
 }
 

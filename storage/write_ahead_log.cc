@@ -19,6 +19,8 @@ constexpr size_t kBlockBytes = 32 << 10;
 constexpr size_t kHeaderBytes = 7;
 enum RecordType : uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
+constexpr int kWholeReadsMax = 5;
+
 // Returns the size of the physical record at the start of `block`, or 0 if it is not intact.
 // `block` extends to the end of the block or file.
 size_t TakeRecord(absl::string_view block, uint8_t* type) {
@@ -42,6 +44,21 @@ leveldb::Status WriteWholeFile(leveldb::Env* files, const std::string& path,
   if (status.ok()) status = file->Sync();
   if (status.ok()) status = file->Close();
   return status;
+}
+
+leveldb::Status ReadOnce(leveldb::Env* files, const std::string& path, std::string* content) {
+  content->clear();
+  leveldb::SequentialFile* opened = nullptr;
+  leveldb::Status status = files->NewSequentialFile(path, &opened);
+  if (!status.ok()) return status;
+  const std::unique_ptr<leveldb::SequentialFile> file(opened);
+  std::string scratch(1 << 16, '\0');
+  while (true) {
+    leveldb::Slice read;
+    status = file->Read(scratch.size(), &read, scratch.data());
+    if (!status.ok() || read.empty()) return status;
+    content->append(read.data(), read.size());
+  }
 }
 
 }  // namespace
@@ -97,18 +114,15 @@ IntactRecords ReadIntactRecords(absl::string_view log) {
 }
 
 leveldb::Status ReadWholeFile(leveldb::Env* files, const std::string& path, std::string* content) {
-  content->clear();
-  leveldb::SequentialFile* opened = nullptr;
-  leveldb::Status status = files->NewSequentialFile(path, &opened);
-  if (!status.ok()) return status;
-  const std::unique_ptr<leveldb::SequentialFile> file(opened);
-  std::string scratch(1 << 16, '\0');
-  while (true) {
-    leveldb::Slice read;
-    status = file->Read(scratch.size(), &read, scratch.data());
-    if (!status.ok() || read.empty()) return status;
-    content->append(read.data(), read.size());
+  leveldb::Status status = ReadOnce(files, path, content);
+  std::string before;
+  for (int reads = 1; status.ok(); ++reads) {
+    if (reads == kWholeReadsMax) return leveldb::Status::IOError(path, "no two reads agree");
+    before.swap(*content);
+    status = ReadOnce(files, path, content);
+    if (*content == before) break;
   }
+  return status;
 }
 
 leveldb::Status CutWriteAheadLogs(leveldb::Env* files, const std::string& directory,

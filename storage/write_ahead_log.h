@@ -34,6 +34,8 @@ IntactRecords ReadIntactRecords(absl::string_view log);
 leveldb::Status CutWriteAheadLogs(leveldb::Env* files, const std::string& directory,
                                   uint64_t* dropped);
 
+// Reads until two reads agree, because wrong bytes could pass for a torn write (PX-PASSING). After
+// a read error, `content` holds the bytes before it.
 leveldb::Status ReadWholeFile(leveldb::Env* files, const std::string& path, std::string* content);
 
 }  // namespace storage

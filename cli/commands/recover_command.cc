@@ -25,6 +25,13 @@ std::string FormatLogTime(runtime::Timestamp time) {
 
 std::string DescribeLosses(const cluster::RecoveryReport& report) {
   std::string text;
+  for (const auto& [shard, path] : report.taken_back) {
+    absl::StrAppend(&text, "Shard ", shard.value(), " reads well in ", path,
+                    ", and was taken back.\n");
+  }
+  if (!report.taken_back.empty()) {
+    text += "If the old nodes still exist, start them instead: they then lose nothing.\n";
+  }
   for (const cluster::RecoveryReport::Shard& shard : report.shards) {
     absl::StrAppend(&text, "shard ", shard.group.value(), ": ",
                     absl::Utf8SafeCHexEscape(absl::StrJoin(shard.tables, ", ")), "\n  ",

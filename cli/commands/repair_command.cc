@@ -5,6 +5,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/command.h"
 #include "cli/terminal/printable.h"
 #include "server/real_node.h"
@@ -12,6 +14,22 @@
 
 namespace cli {
 namespace {
+
+std::string DescribeStore(const server::RepairReport& report) {
+  std::string text;
+  for (const std::string& path : report.set_aside) {
+    absl::StrAppend(&text, "The files that were set aside are kept in ", path, ".\n");
+  }
+  for (const auto& [shard, path] : report.taken_back) {
+    absl::StrAppend(&text, "Shard ", shard, " reads well in ", path, ", and was taken back.\n");
+  }
+  if (!report.needs_peers.empty()) {
+    absl::StrAppend(&text,
+                    "These shards have no usable copy here, and need one from another node: ",
+                    absl::StrJoin(report.needs_peers, ", "), ".\n");
+  }
+  return text;
+}
 
 class RepairCommand final : public Command {
  public:
@@ -30,11 +48,11 @@ class RepairCommand final : public Command {
     const absl::StatusOr<server::RepairReport> report =
         (*world)->RunUntilDone(server::Repair(world->get(), options_));
     if (!report.ok()) return Refuse(report.status());
-    for (const std::string& path : report->set_aside) {
-      std::printf("The damaged files are kept in %s.\n", path.c_str());
-    }
+    std::fputs(DescribeStore(*report).c_str(), stdout);
     if (report->losses.empty()) {
-      std::puts("Nothing has to be given up. Start the node.");
+      std::puts(report->needs_peers.empty()
+                    ? "Nothing has to be given up. Start the node."
+                    : "This node cannot repair them. Start it with the others.");
       return kExitOk;
     }
     std::puts(options_.accept_data_loss ? "The repair gave up:" : "A repair would give up:");

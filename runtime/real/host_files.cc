@@ -1,11 +1,13 @@
 #include "runtime/real/host_files.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstddef>
@@ -21,6 +23,9 @@
 
 namespace real {
 namespace {
+
+// The errors of a lookup that are about the path, and not about the disk or the kernel.
+constexpr std::array kNoSuchPath = {ENOENT, ENOTDIR, EACCES, ELOOP, ENAMETOOLONG};
 
 // A table file that a compaction writes. It yields the CPU and the disk to more urgent work.
 class TableFile final : public leveldb::WritableFile {
@@ -54,10 +59,7 @@ class TableFile final : public leveldb::WritableFile {
 
 leveldb::Status ReadFailure(const std::string& path, int error) {
   if (error == ENOENT) return leveldb::Status::NotFound(path, strerror(error));
-  // A bad sector, or a checksum of the file system that does not match.
-  const bool damage = error == EIO || error == EBADMSG || error == EUCLEAN;
-  return damage ? leveldb::Status::Corruption(path, strerror(error))
-                : leveldb::Status::IOError(path, strerror(error));
+  return leveldb::Status::IOError(path, strerror(error));
 }
 
 FileDescriptor OpenToRead(const std::string& path) {
@@ -122,6 +124,31 @@ leveldb::Status AllocateReserve(const std::string& path) {
 }
 
 }  // namespace
+
+bool HostFiles::FileExists(const std::string& path) {
+  if (access(path.c_str(), F_OK) == 0) return true;
+  const int error = errno;
+  return std::ranges::count(kNoSuchPath, error) == 0;
+}
+
+leveldb::Status HostFiles::GetChildren(const std::string& directory,
+                                       std::vector<std::string>* names) {
+  names->clear();
+  DIR* const listing = opendir(directory.c_str());
+  if (listing == nullptr) return ReadFailure(directory, errno);
+  while (true) {
+    errno = 0;
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this listing.
+    const dirent* const entry = readdir(listing);
+    if (entry == nullptr) break;
+    names->emplace_back(entry->d_name);
+  }
+  const int error = errno;
+  closedir(listing);
+  if (error == 0) return leveldb::Status::OK();
+  names->clear();
+  return ReadFailure(directory, error);
+}
 
 leveldb::Status HostFiles::NewRandomAccessFile(const std::string& path,
                                                leveldb::RandomAccessFile** file) {

@@ -9,6 +9,7 @@
 #include <leveldb/env.h>
 
 #include <string>
+#include <vector>
 
 #include "runtime/real/compaction_threads.h"
 
@@ -20,6 +21,12 @@ class HostFiles final : public leveldb::EnvWrapper {
   explicit HostFiles(int compactions_max, leveldb::Env* files = leveldb::Env::Default())
       : leveldb::EnvWrapper(files), threads_(compactions_max) {}
 
+  // True also if the disk does not answer, so that the next use of the file reports the error.
+  // LevelDB replaces a database whose file CURRENT seems to be missing with an empty one.
+  bool FileExists(const std::string& path) override;
+  // Reports an error of readdir, which LevelDB's own Env takes for the end of the directory.
+  leveldb::Status GetChildren(const std::string& directory,
+                              std::vector<std::string>* names) override;
   leveldb::Status NewWritableFile(const std::string& path, leveldb::WritableFile** file) override;
   leveldb::Status NewRandomAccessFile(const std::string& path,
                                       leveldb::RandomAccessFile** file) override;

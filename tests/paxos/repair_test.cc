@@ -452,12 +452,14 @@ TEST(RepairTest, AStoreDamagedAtRunTimeIsReplacedWhileVotingContinues) {
   const int damaged = cluster.AwaitLeader() % 3 + 1;
   const int other = 6 - damaged - cluster.AwaitLeader();
   // Report damage as a read of a corrupt block would.
-  const auto database = cluster.program(damaged)->host()->store()->database();
-  EXPECT_FALSE((*database)->Judge(absl::DataLossError("a bad block")).ok());
+  DamageStore(cluster.world(damaged).disk());
+  storage::Store* const store = cluster.program(damaged)->host()->store();
+  EXPECT_FALSE((*store->database())->Judge(absl::DataLossError("a bad block")).ok());
   cluster.world(other).Crash();
   cluster.Put("with its vote", "1");
   cluster.world(other).Restart();
   EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
+  EXPECT_TRUE(cluster.world(damaged).disk().Exists("store/000002"));
 }
 
 TEST(RepairTest, ANodeWhoseLogLostVotesStopsAndItsReplicaIsReplaced) {
