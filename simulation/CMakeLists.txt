@@ -60,6 +60,7 @@ add_floor(
     leap_scenario.cc
     schema_leftovers.cc
     upgrade_scenario.cc
+    passing_faults_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb)

@@ -34,6 +34,7 @@ void RunSqlBankScenario(simulated::Universe* universe);
 void RunSqlRebalanceScenario(simulated::Universe* universe);
 void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
+void RunSqlPassingFaultsScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);

@@ -31,7 +31,7 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
               reference,large,huge,hand-over,truetime-leap:1
               reshape,reshape-faults,forget,clocks,sql-clocks,sql-master:1
               sql-bank,sql-append,sql-schema,sql-migrate,sql-coordinate,sql-rebalance:1
-              last-copy,sql-broken-link,sql-replace,sql-recover:1)
+              last-copy,sql-broken-link,sql-replace,sql-recover,sql-passing-faults:1)
     set_tests_properties(
       sanitizer.same_in_every_build
       PROPERTIES LABELS "sanitizer;long" TIMEOUT 2400)

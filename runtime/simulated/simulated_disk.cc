@@ -44,6 +44,12 @@ leveldb::Status SimulatedDisk::Begin(Operation operation, absl::string_view path
   return leveldb::Status::IOError(std::string(path), "simulated I/O error");
 }
 
+leveldb::Status SimulatedDisk::CheckReadable(const std::string& path) {
+  if (!faults_.unreadable || !faults_.unreadable(path)) return leveldb::Status::OK();
+  ++counts_.errors;
+  return leveldb::Status::IOError(path, faults_.unreadable_error);
+}
+
 bool SimulatedDisk::DrawError(Operation operation) {
   if (faults_.fail_at > 0 && --faults_.fail_at == 0) return true;
   if (operation == Operation::kSync && std::exchange(faults_.fail_next_sync, false)) return true;
@@ -103,7 +109,8 @@ leveldb::Status SimulatedDisk::Create(const std::string& path, FilePtr* file) {
 }
 
 leveldb::Status SimulatedDisk::Open(const std::string& path, FilePtr* file) {
-  const leveldb::Status status = Begin(Operation::kRead, path);
+  leveldb::Status status = Begin(Operation::kRead, path);
+  if (status.ok()) status = CheckReadable(path);
   if (!status.ok()) return status;
   const auto found = names_.find(path);
   if (found == names_.end() || found->second == nullptr) return NoSuchFile(path);
@@ -196,12 +203,14 @@ Duration SimulatedDisk::DrawSyncTime() {
 leveldb::Status SimulatedDisk::Read(const std::string& path, const FilePtr& file, uint64_t offset,
                                     size_t size, char* scratch, size_t* read) {
   *read = 0;
-  const leveldb::Status status = Begin(Operation::kRead, path);
+  leveldb::Status status = Begin(Operation::kRead, path);
+  if (status.ok()) status = CheckReadable(path);
   if (!status.ok()) return status;
   if (offset >= file->data.size()) return leveldb::Status::OK();
   *read = std::min(size, file->data.size() - static_cast<size_t>(offset));
   std::memcpy(scratch, file->data.data() + offset, *read);
   cost_ += Duration(static_cast<int64_t>(*read) * 1'000'000'000 / options_.bytes_per_second);
+  if (faults_.reads_zeros && faults_.reads_zeros(path)) std::memset(scratch, 0, *read);
   if (*read > 0 && faults_.read_flip > 0 && random_.Chance(faults_.read_flip)) {
     const int64_t bit = random_.Uniform(0, static_cast<int64_t>(*read) * 8 - 1);
     scratch[bit / 8] = static_cast<char>(scratch[bit / 8] ^ (1 << (bit % 8)));

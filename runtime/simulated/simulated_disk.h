@@ -59,6 +59,11 @@ struct DiskFaults {
   uint64_t fail_at = 0;
   // The next sync fails.
   bool fail_next_sync = false;
+  // Selects the paths that cannot be opened, read or listed, and the text of their errno.
+  std::function<bool(const std::string&)> unreadable = nullptr;
+  std::string unreadable_error = "Input/output error";
+  // Is asked at each read whether it returns zeros. The file stays intact.
+  std::function<bool(const std::string&)> reads_zeros = nullptr;
 };
 
 struct DiskCounts {
@@ -141,6 +146,7 @@ class SimulatedDisk {
   leveldb::Status Create(const std::string& path, FilePtr* file);
   leveldb::Status Open(const std::string& path, FilePtr* file);
   bool Exists(const std::string& path) const { return names_.contains(path); }
+  leveldb::Status CheckReadable(const std::string& path);
   std::vector<std::string> Children(const std::string& directory) const;
   leveldb::Status Remove(const std::string& path);
   leveldb::Status Rename(const std::string& from, const std::string& to);

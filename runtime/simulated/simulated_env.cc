@@ -73,7 +73,8 @@ bool SimulatedEnv::FileExists(const std::string& path) {
 leveldb::Status SimulatedEnv::GetChildren(const std::string& directory,
                                           std::vector<std::string>* children) {
   children->clear();
-  const leveldb::Status status = state_->Check(directory);
+  leveldb::Status status = state_->Check(directory);
+  if (status.ok()) status = disk_.CheckReadable(directory);
   if (status.ok()) *children = disk_.Children(directory);
   return status;
 }

@@ -39,5 +39,13 @@ endif()
 add_cluster_test(process process_test.py)
 add_cluster_test(troubles troubles_test.py)
 add_cluster_test(disks disks_test.py)
+if(NOT ISOCHRON_SANITIZE)
+  # A sanitizer intercepts the same system calls.
+  add_library(failing_disk MODULE failing_disk.cc)
+  add_cluster_test(passing_faults passing_faults_test.py $<TARGET_FILE:failing_disk> ThreeNodes)
+  add_cluster_test(more_passing_faults passing_faults_test.py $<TARGET_FILE:failing_disk> NodeAlone
+                   BadSector)
+  set_property(TEST cluster.more_passing_faults APPEND PROPERTY LABELS long)
+endif()
 add_cluster_test(bank_while_nodes_are_killed chaos.py --harm kill --duration 15 --every 3)
 add_cluster_test(bank_while_nodes_are_cut chaos.py --harm cut --duration 20 --every 4)

@@ -25,6 +25,11 @@ EXEMPTIONS: List[Exemption] = [
         "an engine that is all seed; the seed comes from the World",
     ),
     Exemption("runtime/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
+    Exemption(
+        "tests/cluster/failing_disk.cc",
+        {"environment", "file"},
+        "replaces the system calls below the World of a real node",
+    ),
     Exemption("runtime/task.h", {"detached-task"}, "where Task and its promise are made"),
     Exemption(
         "truetime/kernel/contradiction_detector.h",

@@ -10,5 +10,6 @@ add_isochron_test(
     log_meter_test.cc
     renewals_test.cc
     repair_test.cc
+    passing_faults_test.cc
   LINK paxos runtime_simulated)
 add_subdirectory(kernel)

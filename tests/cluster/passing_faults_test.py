@@ -1,0 +1,254 @@
+"""Disk errors that pass, on real processes. A preloaded library makes their system calls fail.
+
+Usage: passing_faults_test.py ISOCHRON LIBRARY [unittest's arguments]
+"""
+
+import contextlib
+import errno
+import glob
+import os
+import pathlib
+import random
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+
+from node_process import LIMIT, Node, start_cluster, until
+
+ISOCHRON = sys.argv.pop(1)
+LIBRARY = os.path.abspath(sys.argv.pop(1))
+# The rows take 24 MB and a shard's log keeps 16 MB, so the log cannot restore the table.
+ROWS = 2400
+COUNT = "SELECT count(pad) FROM wide"
+
+
+def get(node, path):
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with direct.open(f"http://{node.host}:{node.ports[2]}/{path}", timeout=LIMIT) as page:
+            return page.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.read().decode()
+    except urllib.error.URLError:
+        return "not listening"
+
+
+def psql(node, statement, rows=None, timeout="30s"):
+    """Runs a statement and returns its result, or its error with the SQLSTATE."""
+    command = ["psql", "-XqAt", "-h", node.host, "-p", str(node.sql_port), "-U", "isochron"]
+    command += ["-v", "VERBOSITY=verbose", "-c", f"SET statement_timeout = '{timeout}'"]
+    done = subprocess.run(
+        [*command, "-c", statement],
+        input=rows, capture_output=True, text=True, timeout=LIMIT, check=False,
+    )
+    return (done.stdout + done.stderr).strip()
+
+
+def load(nodes):
+    nodes[0].sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
+    draw = random.Random(1)
+    for first in range(0, ROWS, 150):
+        rows = "".join(f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(first, first + 150))
+        said = psql(nodes[0], "COPY wide FROM STDIN", rows)
+        assert said == "", said
+
+    def log_bytes(node):
+        return float(re.search(r"(?m)^isochron_log_live_bytes (\S+)", get(node, "metrics"))[1])
+
+    until("logs without the first rows", lambda: all(log_bytes(node) < 20e6 for node in nodes))
+
+
+def generations(node):
+    return sorted(os.path.basename(path) for path in glob.glob(f"{node.data}/store/0*"))
+
+
+def set_aside(node):
+    """Leaves the directory as release 0.1.0 did after a read error."""
+    with open(f"{node.data}/store/000001.damaged", "w", encoding="ascii"):
+        os.mkdir(f"{node.data}/store/000002")
+
+
+class LoadedNodes(unittest.TestCase):
+    """Each test gets stopped nodes with a fresh copy of the table."""
+
+    COUNT_OF_NODES = 0
+
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.fault_file = f"{folder}/fault"
+        cls.prefix = ["env", f"LD_PRELOAD={LIBRARY}", f"ISOCHRON_DISK_FAULT={cls.fault_file}"]
+        cls.nodes = [
+            Node(ISOCHRON, folder, number + 1, prefix=cls.prefix)
+            for number in range(cls.COUNT_OF_NODES)
+        ]
+        for node in cls.nodes:
+            cls.addClassCleanup(node.end)
+        if len(cls.nodes) == 1:
+            cls.nodes[0].start("--shards", "1")
+        else:
+            start_cluster(cls.nodes, "--shards", "1")
+            plan = "SELECT isochron.plan_rebalance()"
+            until("three voters", lambda: "copied" not in psql(cls.nodes[0], plan))
+        load(cls.nodes)
+        for node in cls.nodes:
+            node.stop()
+            shutil.copytree(node.data, f"{node.data}.loaded")
+
+    def setUp(self):
+        for node in self.nodes:
+            self.addCleanup(node.end)
+            shutil.rmtree(node.data)
+            shutil.copytree(f"{node.data}.loaded", node.data)
+
+    @contextlib.contextmanager
+    def fault(self, calls, pattern, error=errno.EIO, offset=-1):
+        with open(f"{self.fault_file}.next", "w", encoding="utf-8") as file:
+            file.write(f"{calls} {error} {pattern} {offset}")
+        os.rename(f"{self.fault_file}.next", self.fault_file)
+        try:
+            yield
+        finally:
+            os.remove(self.fault_file)
+
+    def start(self):
+        for node in self.nodes:
+            node.start()
+
+    def run_command(self, *arguments):
+        done = subprocess.run(
+            [*self.prefix, ISOCHRON, *arguments],
+            capture_output=True, text=True, timeout=LIMIT, check=False,
+        )
+        return done.returncode, done.stdout + done.stderr
+
+    def read_until_readyz(self, text, nodes=None):
+        """Reads the table until /readyz of each node has `text`."""
+        for node in nodes or self.nodes:
+
+            def says(node=node):
+                psql(node, COUNT, timeout="300ms")
+                return text in get(node, "readyz")
+
+            until(f"'{text}' in /readyz of node {node.number}", says)
+
+    def expect_all_rows(self, generation):
+        for node in self.nodes:
+            until("all rows", lambda node=node: psql(node, COUNT) == str(ROWS))
+            until("ready", lambda node=node: get(node, "readyz").strip() == "ok")
+            until("one generation", lambda node=node: generations(node) == [generation])
+        self.nodes[0].sql("INSERT INTO wide VALUES (-1, NULL)")
+
+
+class ThreeNodes(LoadedNodes):
+    COUNT_OF_NODES = 3
+
+    def test_read_errors_on_all_nodes_pass(self):
+        self.start()
+        with self.fault("read", "*.ldb"):
+            self.read_until_readyz("Input/output error")
+        self.expect_all_rows("000001")
+
+    def test_nodes_that_all_lack_state_say_so_and_fall_back(self):
+        for node in self.nodes:
+            set_aside(node)
+        with self.fault("read", "*/000001/*.ldb"):
+            status, said = self.run_command("repair", "--data", self.nodes[0].data)
+            self.assertEqual(0, status, said)
+            self.assertIn("need one from another node", said)
+            status, said = self.run_command("recover", "--from", self.nodes[0].data)
+            self.assertIn(f"set aside: {self.nodes[0].data}/store/000001", said)
+            for node in self.nodes:
+                node.launch()
+            for node in self.nodes:
+                until("not ready", lambda node=node: "no leader" in get(node, "readyz"))
+        self.expect_all_rows("000002")
+
+    def test_repair_and_recover_take_back_what_was_set_aside(self):
+        first, second, _ = self.nodes
+        for node in self.nodes:
+            set_aside(node)
+        status, said = self.run_command("repair", "--data", first.data)
+        self.assertEqual(0, status, said)
+        self.assertIn(f"reads well in {first.data}/store/000001, and was taken back", said)
+        status, said = self.run_command("recover", "--from", second.data)
+        self.assertEqual(0, status, said)
+        self.assertIn("was taken back", said)
+        self.assertNotIn("LOST", said)
+        self.start()
+        self.expect_all_rows("000002")
+
+
+class NodeAlone(LoadedNodes):
+    COUNT_OF_NODES = 1
+
+    def test_read_errors_pass(self):
+        self.start()
+        with self.fault("read", "*.ldb"):
+            self.read_until_readyz("Input/output error")
+        self.expect_all_rows("000001")
+
+    def test_a_repair_gives_nothing_up_on_a_failing_disk(self):
+        with self.fault("read", "*.ldb"):
+            status, said = self.run_command(
+                "repair", "--data", self.nodes[0].data, "--accept-data-loss"
+            )
+        self.assertNotEqual(0, status)
+        self.assertIn("the disk of the store fails", said)
+        self.assertEqual(["000001"], generations(self.nodes[0]))
+
+    def test_errors_at_the_start_pass(self):
+        node = self.nodes[0]
+        for calls, pattern, error in [
+            ("readdir", "*/log/0*", errno.EIO),
+            ("readdir", "*/store/0*", errno.EIO),
+            ("read", "*.segment", errno.EIO),
+            ("read", "*/MANIFEST-0*", errno.ENOMEM),
+            ("sync", "*/store/*", errno.EIO),
+        ]:
+            with self.subTest(calls=calls, pattern=pattern), self.fault(calls, pattern, error):
+                node.launch()
+                try:
+                    until("the cause", lambda why=os.strerror(error): why in get(node, "readyz"))
+                finally:
+                    node.end()
+        # LevelDB replaces a database whose file CURRENT seems to be missing.
+        with self.fault("access,read", "*/CURRENT"):
+            node.launch()
+            log = pathlib.Path(node.log)
+            until("the cause", lambda: b"paxos.store_unreadable" in log.read_bytes())
+            node.end()
+        self.start()
+        self.expect_all_rows("000001")
+
+    def test_what_was_set_aside_is_served_from_the_start(self):
+        set_aside(self.nodes[0])
+        self.start()
+        self.assertEqual(str(ROWS), psql(self.nodes[0], COUNT))
+        self.expect_all_rows("000002")
+
+
+class BadSector(LoadedNodes):
+    """A node waits for a quarter of a minute before it takes a read error for damage."""
+
+    COUNT_OF_NODES = 3
+
+    def test_a_bad_sector_heals_from_peers(self):
+        self.start()
+        until("a leader", lambda: psql(self.nodes[0], "SELECT 1 FROM wide LIMIT 1") == "1")
+        leader = "SELECT leader FROM isochron.shards ORDER BY shard DESC LIMIT 1"
+        node = self.nodes[int(self.nodes[0].sql(leader)[0]) - 1]
+        with self.fault("read", f"{node.data}/store/000001/*.ldb", offset=1_000_000):
+            self.read_until_readyz("Input/output error", [node])
+            until("the other nodes serve", lambda: psql(node, COUNT) == str(ROWS))
+            until("a new generation", lambda: generations(node) == ["000002"])
+            until("ready", lambda: get(node, "readyz").strip() == "ok")
+
+
+if __name__ == "__main__":
+    unittest.main()
