@@ -32,17 +32,21 @@ absl::string_view TakeDigits(absl::string_view* text) {
 absl::string_view TakeOneOf(absl::string_view* text, absl::Span<const absl::string_view> choices) {
   if (text->empty() || absl::ascii_isdigit(text->front())) return {};
   for (const absl::string_view choice : choices) {
-    if (absl::ConsumePrefix(text, choice)) return choice;
+    if (text->front() == choice.front() && absl::ConsumePrefix(text, choice)) return choice;
   }
   return {};
 }
 
 void TakeSpaces(absl::string_view* text) {
-  while (!TakeOneOf(text, {" ", "\u00A0", "\u202F"}).empty()) {
+  static constexpr absl::string_view kSpaces[] = {" ", "\u00A0", "\u202F"};
+  while (!TakeOneOf(text, kSpaces).empty()) {
   }
 }
 
-bool TakeMinus(absl::string_view* text) { return !TakeOneOf(text, {"-", "\u2212"}).empty(); }
+bool TakeMinus(absl::string_view* text) {
+  static constexpr absl::string_view kSigns[] = {"-", "\u2212"};
+  return !TakeOneOf(text, kSigns).empty();
+}
 
 // Removes a currency or a percent sign, and the spaces around it.
 absl::string_view TakeUnit(absl::string_view* text) {
@@ -71,7 +75,8 @@ bool TakeWholePart(absl::string_view* text, char decimal_mark, WrittenNumber* nu
   const size_t first = number->value.size();
   size_t last = 0;
   bool indian = false;
-  while (first >= 1 && first <= 3 && start[0] != '0') {
+  while (first >= 1 && first <= 3 && start[0] != '0' && !text->empty() &&
+         text->front() != decimal_mark) {
     absl::string_view rest = *text;
     const absl::string_view mark = TakeOneOf(
         &rest, {decimal_mark == '.' ? "," : ".", " ", "'", "\u2019", "\u00A0", "\u202F", "\u2009"});
@@ -116,6 +121,7 @@ int SmallNumber(absl::string_view digits) {
 
 // Returns 0 unless `word` is the English name of a month, or at least three letters of it.
 int MonthNamed(absl::string_view word) {
+  if (word.empty() || !absl::ascii_isalpha(word[0])) return 0;
   constexpr std::array kMonths = {"january",   "february", "march",    "april",
                                   "may",       "june",     "july",     "august",
                                   "september", "october",  "november", "december"};
@@ -136,7 +142,7 @@ bool AreDateMarks(const std::array<absl::string_view, 3>& parts,
 
 std::optional<std::string> TakeDate(absl::string_view* text, DateOrder order, int first_year) {
   const auto is_mark = [](unsigned char c) {
-    return absl::StrContains("-/., ", static_cast<char>(c));
+    return c == '-' || c == '/' || c == '.' || c == ',' || c == ' ';
   };
   std::array<absl::string_view, 3> parts;
   std::array<absl::string_view, 2> marks;
@@ -219,7 +225,7 @@ std::optional<WrittenNumber> ReadNumber(absl::string_view text, char decimal_mar
   if (std::ranges::none_of(text, absl::ascii_isdigit)) return std::nullopt;
   WrittenNumber number;
   const auto take_unit = [&] {
-    if (number.unit.empty()) number.unit = TakeUnit(&text);
+    if (number.unit.empty() && !text.empty()) number.unit = TakeUnit(&text);
   };
   take_unit();
   const bool parenthesis = absl::ConsumePrefix(&text, "(");

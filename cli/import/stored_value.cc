@@ -79,6 +79,7 @@ const char* LostPartOfTime(TypeId id, absl::string_view text) {
     return id == TypeId::kTime && NamesZone(id, text) ? "the time zone" : nullptr;
   }
   if (id == TypeId::kDate) {
+    if (text.size() <= 10) return nullptr;  // There is room only for the date.
     const absl::StatusOr<sql::Datum> time = ParseAs(TypeId::kTime, text);
     if (absl::StrContains(text, ':') && time.ok() && time->integer() != 0) return "the time of day";
   }

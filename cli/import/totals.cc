@@ -71,7 +71,8 @@ TotalFinder::Candidate TotalFinder::Examine(const SheetRow& row, absl::string_vi
     if (amounts[0] || amounts[1]) continue;
     if (candidate.labels++ == 0) candidate.first_label = column;
     if (cell.size() > kLabelLengthMax) continue;
-    candidate.dated |= absl::ascii_isdigit(cell[0]) && FormOfValue(cell) == ValueForm::kDate;
+    candidate.dated |= std::ranges::any_of(cell, absl::ascii_isdigit);
+    if (std::ranges::all_of(cell, [](char c) { return c >= ' ' && c <= ':'; })) continue;
     const std::string label = absl::AsciiStrToLower(cell);
     for (const absl::string_view word :
          absl::StrSplit(label, absl::ByAnyChar(" :-_*()[],./="), absl::SkipEmpty())) {

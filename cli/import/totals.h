@@ -58,7 +58,7 @@ class TotalFinder {
     bool only_total_word = false;  // A cell has such a word and nothing else.
     bool mean_word = false;
     bool unlabelled = false;  // It has only numbers, and lacks the label before them.
-    bool dated = false;
+    bool dated = false;       // A label has digits, as a date or a code has.
   };
   // How a row's numbers compare with the sums of some rows.
   struct Match {
