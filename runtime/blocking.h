@@ -33,8 +33,11 @@ class Blocking {
   // while such work is observed to block.
   virtual Task<void> RunBriefly(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
 
-  // Like Run(), for long work such as a scan of many rows. It has its own threads, so log writes do
-  // not queue behind it. `work` should call GiveWay() periodically.
+  // Like Run(), for long work that a client waits for, such as a scan of many rows. It has its own
+  // threads, so log writes do not queue behind it. `work` should call GiveWay() periodically.
+  virtual Task<void> RunForClient(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
+
+  // Like RunForClient(), for background work such as garbage collection. It runs at low priority.
   virtual Task<void> RunLong(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
 };
 
@@ -52,10 +55,10 @@ struct BlockingWork {
 
 }  // namespace internal
 
-enum class Blocks : uint8_t { kOften, kSeldom, kLong };
+enum class Blocks : uint8_t { kOften, kSeldom, kForClient, kLong };
 
-// Runs `work` through `blocking` and returns its result. `blocks` selects Run(), RunBriefly() or
-// RunLong(). No other code may touch the captures of `work` meanwhile.
+// Runs `work` through `blocking` and returns its result. `blocks` selects Run(), RunBriefly(),
+// RunForClient() or RunLong(). No other code may touch the captures of `work` meanwhile.
 template <typename Work>
 Task<std::invoke_result_t<Work&>> RunBlocking(Blocking* blocking, Work work,
                                               Blocks blocks = Blocks::kOften) {
@@ -68,6 +71,9 @@ Task<std::invoke_result_t<Work&>> RunBlocking(Blocking* blocking, Work work,
       break;
     case Blocks::kSeldom:
       co_await blocking->RunBriefly(run);
+      break;
+    case Blocks::kForClient:
+      co_await blocking->RunForClient(run);
       break;
     case Blocks::kLong:
       co_await blocking->RunLong(run);

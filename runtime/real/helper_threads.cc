@@ -112,7 +112,10 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
 HelperThreads::HelperThreads(int count) {
   CHECK_GT(count, 0);
   for (int i = 0; i < count; ++i) StartThread(&line_, /*niceness=*/0);
-  for (int i = 0; i < (count + 1) / 2; ++i) StartThread(&long_line_, kLongNiceness);
+  for (int i = 0; i < (count + 1) / 2; ++i) {
+    StartThread(&client_line_, /*niceness=*/0);
+    StartThread(&long_line_, kLongNiceness);
+  }
 }
 
 void HelperThreads::StartThread(Line* line, int niceness) {
@@ -127,9 +130,9 @@ void HelperThreads::StartThread(Line* line, int niceness) {
 HelperThreads::~HelperThreads() {
   {
     MutexLock lock(&mutex_);
-    CHECK(line_.calls.empty() && long_line_.calls.empty());
+    CHECK(line_.calls.empty() && client_line_.calls.empty() && long_line_.calls.empty());
     stopping_ = true;
-    for (Line* const line : {&line_, &long_line_}) {
+    for (Line* const line : {&line_, &client_line_, &long_line_}) {
       for (Condition* const rested : std::exchange(line->resting, {})) rested->NotifyOne();
     }
   }
@@ -138,6 +141,10 @@ HelperThreads::~HelperThreads() {
 
 runtime::Task<void> HelperThreads::Run(absl::AnyInvocable<void()> work) {
   co_await Call(this, &line_, std::move(work));
+}
+
+runtime::Task<void> HelperThreads::RunForClient(absl::AnyInvocable<void()> work) {
+  co_await Call(this, &client_line_, std::move(work));
 }
 
 runtime::Task<void> HelperThreads::RunLong(absl::AnyInvocable<void()> work) {

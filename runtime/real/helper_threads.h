@@ -1,8 +1,8 @@
 // HelperThreads: the thread pool for blocking work.
 //
-// Work starts in request order on the most recently idle thread, which wakes fastest. Long work has
-// a separate queue and low-priority threads, so that a full scan does not delay the log write or
-// the event loop that a commit waits for.
+// Work starts in request order on the most recently idle thread, which wakes fastest. A client's
+// long work has its own queue and threads, so that a full scan does not delay the log write that a
+// commit waits for. Background work has a third queue, and threads of low priority.
 //
 // A queued call lives in its caller's coroutine frame, so the queue allocates nothing and is
 // bounded by the number of callers. Destroying the frame dequeues a call that has not started. It
@@ -25,7 +25,7 @@ namespace real {
 
 class HelperThreads final : public runtime::Blocking {
  public:
-  // Starts `count` threads, plus half as many for long work. CHECKs that count > 0.
+  // Starts `count` threads, and half as many for each kind of long work. CHECKs that count > 0.
   explicit HelperThreads(int count);
   // All tasks that use the pool must have been destroyed.
   ~HelperThreads() override;
@@ -33,6 +33,7 @@ class HelperThreads final : public runtime::Blocking {
   // These must be called on a loop.
   runtime::Task<void> Run(absl::AnyInvocable<void()> work) override;
   runtime::Task<void> RunBriefly(absl::AnyInvocable<void()> work) override;
+  runtime::Task<void> RunForClient(absl::AnyInvocable<void()> work) override;
   runtime::Task<void> RunLong(absl::AnyInvocable<void()> work) override;
 
  private:
@@ -59,6 +60,7 @@ class HelperThreads final : public runtime::Blocking {
   Condition ended_;               // Notified when a call finishes.
   std::deque<Condition> rested_;  // One condition variable per thread.
   Line line_ ABSL_GUARDED_BY(mutex_);
+  Line client_line_ ABSL_GUARDED_BY(mutex_);
   Line long_line_ ABSL_GUARDED_BY(mutex_);
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_;

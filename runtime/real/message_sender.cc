@@ -23,8 +23,6 @@ using runtime::Task;
 
 constexpr Duration kRetryDelayMin = std::chrono::milliseconds(20);
 constexpr Duration kRetryDelayMax = std::chrono::seconds(1);
-// Covers the whole handshake, from the DNS look-up to the peer's Hello.
-constexpr Duration kConnectTimeout = std::chrono::seconds(2);
 
 // Bytes charged per message or request, beyond its payload, for the queue entry and framing.
 constexpr size_t kMessageOverhead = 64;
@@ -159,13 +157,13 @@ Task<void> MessageSender::Run() {
 }
 
 Task<absl::Status> MessageSender::ConnectAndConverse(std::string address) {
-  absl::StatusOr<std::unique_ptr<PeerStream>> connected = co_await runtime::WithTimeout(
-      kConnectTimeout, PeerStream::Call(shared_->self, shared_->blocking, peer_, address));
-  if (absl::IsDeadlineExceeded(connected.status())) {
-    co_return absl::UnavailableError("it does not answer");
-  }
-  CO_ASSIGN_OR_RETURN(const std::unique_ptr<PeerStream> stream, std::move(connected));
+  std::vector<Task<absl::StatusOr<std::unique_ptr<PeerStream>>>> attempt;
+  attempt.push_back(PeerStream::Call(shared_->self, shared_->blocking, peer_, address));
+  attempt.push_back(FailCallsWhileOverdue(address));
+  auto connected = co_await runtime::WhenAny(std::move(attempt));
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<PeerStream> stream, std::move(connected.second));
   connected_ = true;
+  unreachable_.clear();
   protection_ = stream->protection();
   failures_ = 0;
   shared_->metrics->peers_connected.Add(1);
@@ -176,6 +174,17 @@ Task<absl::Status> MessageSender::ConnectAndConverse(std::string address) {
   both_ways.push_back(ReadReplies(stream.get()));
   const auto [first, reason] = co_await runtime::WhenAny(std::move(both_ways));
   co_return reason;
+}
+
+Task<absl::StatusOr<std::unique_ptr<PeerStream>>> MessageSender::FailCallsWhileOverdue(
+    std::string address) {
+  while (true) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kConnectTimeout));
+    // After a sign of life the calls wait, if necessary for the next attempt.
+    if (reconnect_now_.is_set()) continue;
+    unreachable_ = absl::StrCat("node ", peer_.value(), " at ", address, ": it does not answer");
+    FailCalls(unreachable_, /*unsent_too=*/true);
+  }
 }
 
 Task<absl::Status> MessageSender::WriteBatches(PeerStream* stream) {
@@ -268,25 +277,29 @@ void MessageSender::Ended(const std::string& address, const std::string& reason)
   // If the peer started or moved during the attempt, the next attempt may reach it.
   const bool unreached = !was_connected && !reconnect_now_.is_set();
   if (unreached) unreachable_ = lost;
-  Calls calls;
-  for (auto one = calls_.begin(); one != calls_.end();) {
-    // An unsent request can wait for the next connection.
-    if (!unreached && !one->second.sent) {
-      ++one;
-      continue;
-    }
-    one->second.call->result = absl::UnavailableError(lost);
-    calls.push_back(std::move(one->second.call));
-    one = calls_.erase(one);
-  }
-  DropWhatIsOver();
-  EndCalls(std::move(calls));
+  // An unsent request can wait for the next connection.
+  FailCalls(lost, /*unsent_too=*/unreached);
   if (was_connected) shared_->metrics->peers_connected.Add(-1);
   // Log only the first of consecutive failures.
   if (was_connected || failures_ == 1) {
     shared_->log->Write(runtime::Severity::kWarning, "network.disconnected",
                         {{"peer", peer_.value()}, {"address", address}, {"reason", reason}});
   }
+}
+
+void MessageSender::FailCalls(const std::string& why, bool unsent_too) {
+  Calls calls;
+  for (auto one = calls_.begin(); one != calls_.end();) {
+    if (!unsent_too && !one->second.sent) {
+      ++one;
+      continue;
+    }
+    one->second.call->result = absl::UnavailableError(why);
+    calls.push_back(std::move(one->second.call));
+    one = calls_.erase(one);
+  }
+  DropWhatIsOver();
+  EndCalls(std::move(calls));
 }
 
 void MessageSender::DropWhatIsOver() {

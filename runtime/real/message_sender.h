@@ -10,7 +10,8 @@
 // Calls:       a numbered request travels with the messages, and its reply returns on the same
 //              connection. A reply is thus lost only if the connection breaks, and then every call
 //              sent on it fails with UNAVAILABLE. A failed connection attempt fails all waiting
-//              calls, and all new calls until the next attempt.
+//              calls, and all new calls until the next attempt. So does an attempt that takes
+//              longer than kConnectTimeout, but it goes on: the peer may only be slow.
 // Loss:        messages stay queued until the handshake completes. Messages already written to a
 //              connection may be lost when it breaks.
 // Bound:       queued and in-flight bytes share one limit, beyond which Send() and Call() fail.
@@ -110,6 +111,9 @@ class MessageSender final {
   runtime::Task<void> Run();
   // Opens one connection and uses it until it fails. Returns the error.
   runtime::Task<absl::Status> ConnectAndConverse(std::string address);
+  // Runs beside a connection attempt, and fails the calls that have waited too long for it.
+  runtime::Task<absl::StatusOr<std::unique_ptr<PeerStream>>> FailCallsWhileOverdue(
+      std::string address);
   runtime::Task<absl::Status> WriteBatches(PeerStream* stream);
   runtime::Task<absl::Status> ReadReplies(PeerStream* stream);
 
@@ -119,6 +123,7 @@ class MessageSender final {
   void Replied(isochron::runtime::Batch* replies);
   // Fails the calls sent on a broken connection, or all calls after a failed connection attempt.
   void Ended(const std::string& address, const std::string& reason);
+  void FailCalls(const std::string& why, bool unsent_too);
   void DropWhatIsOver();
   // Whether `queued` belongs to a call that has already ended.
   bool IsOver(const Queued& queued) const;

@@ -92,10 +92,9 @@ Task<absl::Status> PeerListener::Serve(SocketListener::Accepted accepted,
   auto socket = std::make_unique<SocketStream>(std::move(accepted.socket), std::move(accepted.peer),
                                                SocketTls{}, std::move(slot));
   CO_RETURN_IF_ERROR(socket->status());
-  CO_ASSIGN_OR_RETURN(std::unique_ptr<PeerStream> stream,
-                      co_await runtime::WithTimeout(
-                          kGreetingTimeout,
-                          PeerStream::Answer(&options_.serving->introduction, std::move(socket))));
+  CO_ASSIGN_OR_RETURN(
+      std::unique_ptr<PeerStream> stream,
+      co_await PeerStream::Answer(&options_.serving->introduction, std::move(socket)));
   options_.connected(stream->caller());
   co_await ServedStream::Serve(std::make_shared<ServedStream>(options_.serving), std::move(stream));
   co_return absl::OkStatus();

@@ -12,6 +12,7 @@
 #include "runtime/addressee.h"
 #include "runtime/check.h"
 #include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/wire.h"
 #include "runtime/status_macros.h"
@@ -66,8 +67,12 @@ Task<absl::StatusOr<std::unique_ptr<SocketStream>>> ConnectToAny(
     std::vector<SocketAddress> addresses, SocketPeer peer, SocketTls tls) {
   absl::StatusOr<std::unique_ptr<SocketStream>> socket;
   for (const SocketAddress& address : addresses) {
-    socket = co_await SocketStream::Connect(address, peer, tls, kPeerSilence);
+    socket = co_await runtime::WithTimeout(kConnectTimeout,
+                                           SocketStream::Connect(address, peer, tls, kPeerSilence));
     if (socket.ok()) break;
+  }
+  if (absl::IsDeadlineExceeded(socket.status())) {
+    co_return absl::UnavailableError("it does not answer");
   }
   co_return std::move(socket);
 }
@@ -91,6 +96,11 @@ absl::Status CheckRelease(const runtime::ClusterLevel& level, const Hello& calle
   return absl::InvalidArgumentError(release.CheckReads(level.get(), "the cluster").message());
 }
 
+bool IsOfAnotherCluster(const Introduction& self, const Hello& caller) {
+  return !CheckCluster(self.self, self.cluster, runtime::NodeId(caller.node()), caller.cluster())
+              .ok();
+}
+
 absl::Status CheckCaller(const Introduction& self, const Hello& caller) {
   if (caller.version() != kVersion) {
     return absl::FailedPreconditionError(
@@ -105,7 +115,9 @@ absl::Status CheckCaller(const Introduction& self, const Hello& caller) {
 }  // namespace
 
 PeerStream::PeerStream(std::unique_ptr<SocketStream> socket)
-    : socket_(std::move(socket)), longest_(kHelloBytesMax) {}
+    : socket_(std::move(socket)), longest_(kHelloBytesMax) {
+  socket_->set_silence_max(kGreetingTimeout);
+}
 
 Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Call(const Introduction* self,
                                                                    runtime::Blocking* blocking,
@@ -131,9 +143,16 @@ Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Call(const Introdu
 Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Answer(
     const Introduction* self, std::unique_ptr<SocketStream> socket) {
   std::unique_ptr<PeerStream> stream(new PeerStream(std::move(socket)));
-  CO_RETURN_IF_ERROR(co_await stream->AnswerOffer(self->keyring));
+  const absl::Status secured = co_await stream->AnswerOffer(self->keyring);
+  if (absl::IsUnauthenticated(secured) && self->on_foreign_call) {
+    self->on_foreign_call(stream->socket_->peer(), runtime::NodeId());
+  }
+  CO_RETURN_IF_ERROR(secured);
   Hello caller;
   CO_RETURN_IF_ERROR(co_await stream->Read(&caller));
+  if (IsOfAnotherCluster(*self, caller) && !caller.by_address() && self->on_foreign_call) {
+    self->on_foreign_call(stream->socket_->peer(), runtime::NodeId(caller.node()));
+  }
   Hello answer = Introduce(*self);
   const absl::Status refusal = CheckCaller(*self, caller);
   answer.set_code(refusal.raw_code());
@@ -142,6 +161,7 @@ Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Answer(
   CO_RETURN_IF_ERROR(refusal);
   stream->caller_ = runtime::NodeId(caller.node());
   stream->socket_->MarkAuthenticated();
+  stream->socket_->set_silence_max(std::nullopt);
   stream->longest_ = kWireBytesMax;
   co_return std::move(stream);
 }
@@ -155,7 +175,8 @@ Task<absl::StatusOr<Protection>> PeerStream::Offer(Protection protection) {
 
 Task<absl::Status> PeerStream::Greet(const Introduction* self, runtime::NodeId peer) {
   if (protection_ != Protection::kPlain) CO_RETURN_IF_ERROR(co_await socket_->StartTls());
-  const Hello introduction = Introduce(*self);
+  Hello introduction = Introduce(*self);
+  introduction.set_by_address(peer >= runtime::PlaceholderNode(0));
   CO_RETURN_IF_ERROR(co_await Write(&introduction));
   Hello answer;
   CO_RETURN_IF_ERROR(co_await Read(&answer));
@@ -163,6 +184,7 @@ Task<absl::Status> PeerStream::Greet(const Introduction* self, runtime::NodeId p
     co_return absl::Status(static_cast<absl::StatusCode>(answer.code()), answer.reason());
   }
   peer_edition_ = answer.edition();
+  socket_->set_silence_max(std::nullopt);
   longest_ = kWireBytesMax;
   co_return runtime::CheckAddressee(peer, runtime::NodeId(answer.node()));
 }

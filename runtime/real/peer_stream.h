@@ -16,7 +16,9 @@
 #ifndef RUNTIME_REAL_PEER_STREAM_H_
 #define RUNTIME_REAL_PEER_STREAM_H_
 
+#include <chrono>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -43,6 +45,12 @@ namespace real {
 // The TCP keepalive settings of connections between nodes.
 inline constexpr SilenceLimits kPeerSilence = {.silence_seconds = 5, .unanswered_seconds = 10};
 
+// The time for opening a TCP connection, which needs only the peer's kernel.
+inline constexpr std::chrono::milliseconds kConnectTimeout{2'000};
+// A peer stream's handshake fails when the other side is silent for this long. It has no other
+// limit, since a busy machine may be slow at every step. gRPC's must be complete in this time.
+inline constexpr std::chrono::milliseconds kGreetingTimeout{10'000};
+
 // The identity, clock and keys that a node presents to its peers. It outlives all streams.
 struct Introduction {
   runtime::NodeId self;
@@ -52,6 +60,8 @@ struct Introduction {
   const Keyring* keyring;
   uint32_t edition;
   const runtime::ClusterLevel* level;
+  // See RealWorldOptions::on_foreign_call.
+  std::function<void(const std::string& address, runtime::NodeId caller)> on_foreign_call;
 };
 
 class PeerStream {

@@ -70,7 +70,7 @@ RealNetwork::RealNetwork(const RealNetworkOptions& options, const RealNetworkWor
       metrics_(world.metrics),
       calls_{options.self, world.clocks, &stamps_, &metrics_, &outstanding_, options.cluster},
       introduction_{options.self,   options.cluster, world.clocks, &stamps_,
-                    keyring_.get(), options.edition, world.level},
+                    keyring_.get(), options.edition, world.level,  options.on_foreign_call},
       senders_{
           &introduction_,         &metrics_, world.log, world.blocking, options.queue_bytes_max,
           options.batch_bytes_max},
@@ -95,13 +95,15 @@ RealNetwork::~RealNetwork() {
 }
 
 std::shared_ptr<grpc::Channel> RealNetwork::MakeChannel(const std::string& address,
-                                                        const PeerKeys& keys) {
+                                                        const PeerKeys& keys, bool patient) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kWireBytesMax);
   arguments.SetMaxSendMessageSize(kWireBytesMax);
   // Reconnect quickly to a restarted peer, and disconnect from a hung peer after some seconds.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 2000);
+  // In spite of its name, this argument limits one connection attempt with its handshake.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   static_cast<int>((patient ? kGreetingTimeout : kConnectTimeout).count()));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 5000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5000);
@@ -158,18 +160,24 @@ absl::StatusOr<MessageSender*> RealNetwork::FindSenderTo(runtime::NodeId peer) {
 std::shared_ptr<const ClientCallTarget> RealNetwork::TargetOf(runtime::NodeId peer,
                                                               const Keyring::Keys& keys) {
   std::string address;
+  bool patient = false;
   {
     MutexLock lock(&mutex_);
     const Peer& known = peers_[peer];
-    if (known.keys == keys && known.target->address == known.address) return known.target;
+    // While the shared lane is connected, a peer that is slow to answer is busy and not dead.
+    patient = known.sender->protection() != Protection::kUnknown;
+    if (known.keys == keys && known.patient == patient && known.target->address == known.address) {
+      return known.target;
+    }
     address = known.address;
   }
   // The new channel is made, and the old one destroyed, outside the lock.
   auto target = std::make_shared<const ClientCallTarget>(ClientCallTarget{
-      peer, address, keys->protection != Protection::kPlain, MakeChannel(address, *keys)});
+      peer, address, keys->protection != Protection::kPlain, MakeChannel(address, *keys, patient)});
   MutexLock lock(&mutex_);
   Peer& known = peers_[peer];
   known.keys = keys;
+  known.patient = patient;
   known.target.swap(target);
   return known.target;
 }

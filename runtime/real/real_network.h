@@ -15,6 +15,7 @@
 
 #include <grpcpp/security/credentials.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -46,6 +47,7 @@ struct RealNetworkOptions {
   uint64_t cluster;
   uint32_t edition;
   size_t connections_max;
+  std::function<void(const std::string& address, runtime::NodeId caller)> on_foreign_call;
 };
 
 // The parts of the world that the network uses; they outlive it.
@@ -90,6 +92,7 @@ class RealNetwork final : public runtime::Network {
     // The gRPC channel, made by the first call that needs it, and the keys that it uses.
     std::shared_ptr<const ClientCallTarget> target;
     Keyring::Keys keys;
+    bool patient = false;                   // Whether that channel allows for a slow handshake.
     std::shared_ptr<MessageSender> sender;  // Lives as long as the network.
   };
 
@@ -105,7 +108,7 @@ class RealNetwork final : public runtime::Network {
                                                           runtime::Duration timeout);
   std::shared_ptr<const ClientCallTarget> TargetOf(runtime::NodeId peer, const Keyring::Keys& keys);
   static std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
-                                                    const PeerKeys& keys);
+                                                    const PeerKeys& keys, bool patient);
   runtime::Task<absl::StatusOr<std::string>> CallPeer(runtime::NodeId peer, std::string method,
                                                       std::string request,
                                                       runtime::Duration timeout);

@@ -128,7 +128,7 @@ absl::StatusOr<std::unique_ptr<RealNetwork>> RealWorld::MakeNetwork(Parts* parts
   world.loops.resize(world.loops.size() - static_cast<size_t>(options.session_loops));
   return RealNetwork::Create({options.node, options.listen_address, options.tls, options.calls_max,
                               options.queue_bytes_max, options.batch_bytes_max, options.cluster,
-                              options.edition, options.connections_max},
+                              options.edition, options.connections_max, options.on_foreign_call},
                              world);
 }
 

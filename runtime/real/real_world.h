@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,6 +44,9 @@ struct RealWorldOptions {
   uint64_t cluster = 0;
   // Identifies the defaults that the cluster was founded with. Sent to connecting nodes.
   uint32_t edition = 0;
+  // Called on loop 0 when a node of another cluster connects to this one as to its member. `caller`
+  // is 0 if the two have no keys in common, so that the caller could be anyone.
+  std::function<void(const std::string& address, runtime::NodeId caller)> on_foreign_call;
 
   // The number of event loops; 0 means one per core.
   int loops = 0;

@@ -2,7 +2,6 @@
 #ifndef RUNTIME_REAL_SERVING_H_
 #define RUNTIME_REAL_SERVING_H_
 
-#include <chrono>
 #include <cstddef>
 
 #include "runtime/network.h"
@@ -13,9 +12,6 @@
 #include "runtime/real/peer_stream.h"
 
 namespace real {
-
-// A connection to the node port is closed unless it completes its handshake within this time.
-inline constexpr std::chrono::milliseconds kGreetingTimeout{10'000};
 
 struct Serving {
   Introduction introduction;

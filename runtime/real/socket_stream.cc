@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
@@ -152,11 +153,21 @@ Task<absl::Status> SocketStream::WriteTls(std::string bytes) {
 
 Task<absl::StatusOr<std::string>> SocketStream::Receive(size_t bytes_max) {
   while (true) {
-    CO_RETURN_IF_ERROR(co_await watch_->Readable());
+    bool overdue = false;
+    if (silence_max_) {
+      overdue = !(co_await runtime::WithTimeout(*silence_max_, WaitUntilReadable())).ok();
+      if (overdue) CO_RETURN_IF_ERROR(co_await runtime::Yield());  // Fails after a cancellation.
+    } else {
+      CO_RETURN_IF_ERROR(co_await watch_->Readable());
+    }
+    // If it was this node that stalled, the bytes are there in spite of the timeout.
     std::optional<absl::StatusOr<std::string>> received = TryReceive(bytes_max);
     if (received.has_value()) co_return *std::move(received);
+    if (overdue) co_return absl::UnavailableError("it does not answer");
   }
 }
+
+Task<absl::Status> SocketStream::WaitUntilReadable() { co_return co_await watch_->Readable(); }
 
 std::optional<absl::StatusOr<std::string>> SocketStream::TryReceive(size_t bytes_max) {
   std::array<char, kReceiveBytesMax> buffer;

@@ -61,6 +61,8 @@ class SocketStream final : public runtime::ByteStream {
   const absl::Status& status() const { return watch_->status(); }
   // Must be called before StartTls().
   void set_tls(SocketTls tls) { tls_ = std::move(tls); }
+  // While set, reads and StartTls() fail with UNAVAILABLE if no byte arrives for this long.
+  void set_silence_max(std::optional<runtime::Duration> limit) { silence_max_ = limit; }
 
   runtime::Task<absl::StatusOr<std::string>> Read(size_t bytes_max) override;
   runtime::Task<absl::Status> Write(std::string bytes) override;
@@ -82,6 +84,7 @@ class SocketStream final : public runtime::ByteStream {
  private:
   // Raw socket I/O, below TLS.
   runtime::Task<absl::StatusOr<std::string>> Receive(size_t bytes_max);
+  runtime::Task<absl::Status> WaitUntilReadable();
   runtime::Task<absl::Status> Send(std::string bytes);
   // Returns nullopt if no data is available yet.
   std::optional<absl::StatusOr<std::string>> TryReceive(size_t bytes_max);
@@ -97,6 +100,7 @@ class SocketStream final : public runtime::ByteStream {
   SocketTls tls_;
   std::optional<SocketWatch> watch_;  // Empty while the stream moves between loops.
   std::optional<TlsSession> session_;
+  std::optional<runtime::Duration> silence_max_;
   bool cut_off_ = false;  // Whether a write was interrupted part-way.
 };
 

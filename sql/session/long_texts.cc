@@ -71,7 +71,7 @@ Task<void> LongTexts::Run(std::string text, std::shared_ptr<Job> job) {
   };
   job->result = co_await runtime::Under(
       &job->scope,
-      runtime::RunBlocking(&world_.blocking(), std::move(parse), runtime::Blocks::kLong));
+      runtime::RunBlocking(&world_.blocking(), std::move(parse), runtime::Blocks::kForClient));
   job->ended.Set();
 }
 

@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <atomic>
 #include <functional>
@@ -208,6 +209,16 @@ Task<bool> BlockForLong(RealWorld* world) {
 TEST(HelperThreads, ShortWorkDoesNotWaitForLongWork) {
   auto world = TestWorld();
   EXPECT_TRUE(world->RunUntilDone(BlockForLong(world.get())));
+}
+
+TEST(HelperThreads, OnlyBackgroundWorkHasALowPriority) {
+  auto world = TestWorld();
+  const auto own_niceness = [] { return getpriority(PRIO_PROCESS, 0); };
+  const auto niceness_of = [&](runtime::Blocks blocks) {
+    return world->RunUntilDone(runtime::RunBlocking(&world->blocking(), own_niceness, blocks));
+  };
+  EXPECT_EQ(niceness_of(runtime::Blocks::kForClient), own_niceness());
+  EXPECT_GE(niceness_of(runtime::Blocks::kLong), 10);
 }
 
 Task<bool> BlockUnderACancelledScope(RealWorld* world) {

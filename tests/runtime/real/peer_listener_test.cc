@@ -2,6 +2,7 @@
 // shared_lane_test cover normal traffic.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -73,6 +74,39 @@ std::string HelloOfVersion(uint32_t version) {
   hello.set_version(version);
   hello.set_node(1);
   return Framed(hello.SerializeAsString());
+}
+
+// Reads from the socket until `text` has arrived. Returns false if the connection ends first.
+bool Hears(const FileDescriptor& socket, const std::string& text) {
+  std::string heard;
+  for (char byte = 0; !heard.ends_with(text); heard += byte) {
+    if (recv(socket.number(), &byte, 1, 0) != 1) return false;
+  }
+  return true;
+}
+
+TEST(SlowHandshakeTest, FailsTheWaitingCallsButGoesOn) {
+  const FileDescriptor port(socket(AF_INET, SOCK_STREAM, 0));
+  sockaddr_in address{
+      .sin_family = AF_INET, .sin_port = 0, .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
+  socklen_t size = sizeof(address);
+  ASSERT_EQ(bind(port.number(), reinterpret_cast<sockaddr*>(&address), size), 0);
+  ASSERT_EQ(listen(port.number(), 8), 0);
+  ASSERT_EQ(getsockname(port.number(), reinterpret_cast<sockaddr*>(&address), &size), 0);
+  const auto node = TestWorld(TestOptions(2));
+  node->network().SetPeer(NodeId(1), absl::StrCat("127.0.0.1:", ntohs(address.sin_port)));
+  ASSERT_TRUE(node->network().Send(NodeId(1), runtime::MessageKind(1), "patience").ok());
+  EXPECT_THAT(node->RunUntilDone(node->network().Call(NodeId(1), kSayBack, "", 100s, Lane::kShared))
+                  .status()
+                  .ToString(),
+              HasSubstr("it does not answer"));
+
+  // The peer gets round to the node's first connection only now.
+  const FileDescriptor first(accept(port.number(), nullptr, nullptr));
+  ASSERT_TRUE(Hears(first, "isochronP"));
+  const std::string answer = "P" + HelloOfVersion(1);
+  ASSERT_GT(send(first.number(), answer.data(), answer.size(), MSG_NOSIGNAL), 0);
+  EXPECT_TRUE(Hears(first, "patience"));
 }
 
 INSTANTIATE_TEST_SUITE_P(
