@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -33,6 +34,16 @@ std::string HeldBackBy(const txn::ShardMachine& machine, runtime::Timestamp paxo
   const auto first = std::ranges::min_element(
       entries, {}, [](const auto& entry) { return entry.second->timestamp; });
   return absl::StrCat("transaction ", ToText(first->first), ", which is prepared");
+}
+
+// Lists each waiting transaction once, although a long wait has two requests (TX-PATIENT).
+std::vector<txn::WaitView> WaitsIn(const txn::LockTable& table) {
+  std::vector<txn::WaitView> waits;
+  std::set<txn::TransactionId> listed;
+  for (txn::WaitView& wait : table.ListWaits(kWaitsMax, kWaitsForMax)) {
+    if (listed.insert(wait.transaction).second) waits.push_back(std::move(wait));
+  }
+  return waits;
 }
 
 }  // namespace
@@ -115,7 +126,7 @@ std::vector<Row> NodeViews::Locks() const {
                       Datum(txn::LockModeName(held.lock.mode)), Datum(ToText(held.transaction)),
                       Datum(true)});
     }
-    for (const txn::WaitView& wait : table.ListWaits(kWaitsMax, kWaitsForMax)) {
+    for (const txn::WaitView& wait : WaitsIn(table)) {
       for (const txn::Lock& lock : wait.wants) {
         rows.push_back({node(), GroupNumber(group), Datum(txn::PrintKeys(lock.range)),
                         Datum(txn::LockModeName(lock.mode)), Datum(ToText(wait.transaction)),
@@ -130,7 +141,7 @@ std::vector<Row> NodeViews::LockWaits() const {
   std::vector<Row> rows;
   const runtime::MonotonicTime now = runtime::Executor::Current().Now();
   ForEachLockTable([&](storage::GroupId group, const txn::LockTable& table) {
-    for (const txn::WaitView& wait : table.ListWaits(kWaitsMax, kWaitsForMax)) {
+    for (const txn::WaitView& wait : WaitsIn(table)) {
       const txn::Lock& first = wait.wants.front();
       for (const txn::TransactionId& holder : wait.waits_for) {
         rows.push_back({node(), GroupNumber(group), Datum(txn::PrintKeys(first.range)),

@@ -2,7 +2,9 @@
 
 #include <cstddef>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "txn/leader/shard.h"
 #include "txn/shard/shard_machine.h"
 
@@ -26,6 +28,13 @@ std::string PendingWorkOf(storage::GroupId group, const txn::ShardMachine* machi
   say(locks->transactions(), "have locks");
   say(locks->waiting(), "wait for locks");
   return text;
+}
+
+bool HasOnlyStagedParts(const std::string& work) {
+  for (const absl::string_view item : absl::StrSplit(work, ';', absl::SkipWhitespace())) {
+    if (!absl::EndsWith(item, "have staged parts")) return false;
+  }
+  return true;
 }
 
 }  // namespace simulation

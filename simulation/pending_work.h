@@ -17,6 +17,8 @@ namespace simulation {
 // pointers mean that the replica is missing, which is reported too.
 std::string PendingWorkOf(storage::GroupId group, const txn::ShardMachine* machine,
                           txn::Shard* shard);
+// Whether such lists name nothing but staged parts, which are kept longer than locks (TX-STAGE).
+bool HasOnlyStagedParts(const std::string& work);
 
 }  // namespace simulation
 

@@ -9,6 +9,7 @@
 #include "cluster/calls.h"
 #include "runtime/sleep.h"
 #include "simulation/drawn_options.h"
+#include "simulation/pending_work.h"
 #include "sql/types/error.h"
 #include "txn/gateway/lock_ledger.h"
 
@@ -161,8 +162,11 @@ void ServerCluster::DemandRest() {
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
                          2 * node_options_.host.replica.lease + 5s +
                          SnapshotMax(node_options_.host, frame_.distance());
-  frame_.Demand([this] { return PendingWork().empty(); }, limit,
+  frame_.Demand([this] { return HasOnlyStagedParts(PendingWork()); }, limit,
                 "locks, prepared transactions or outcomes stay when nothing goes on");
+  frame_.Demand([this] { return PendingWork().empty(); },
+                limit + shards.participant.parts_kept_for(),
+                "staged parts stay when nothing goes on");
 }
 
 void ServerCluster::ReplaceDisk(NodeId old) {

@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "simulation/drawn_options.h"
+#include "simulation/pending_work.h"
 #include "simulation/story/testimony.h"
 #include "storage/store.h"
 #include "workload/recorded.h"
@@ -332,7 +333,10 @@ void TransactionCluster::DemandRest() {
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
                          2 * lease() + 5s + LinkBacklog(options_) +
                          SnapshotMax(node_options_.of_host.host, frame_.distance());
-  if (!universe_.RunUntil([this] { return PendingWork().empty(); }, limit)) {
+  const auto rests = [this] { return PendingWork().empty(); };
+  if (!universe_.RunUntil(rests, limit) &&
+      !(HasOnlyStagedParts(PendingWork()) &&
+        universe_.RunUntil(rests, shards.participant.parts_kept_for()))) {
     return frame_.FailLiveness(
         "locks, prepared transactions or outcomes stay when nothing goes on");
   }

@@ -51,8 +51,13 @@ class DataKeyDecoder {
 // One scan over a LevelDB iterator, whose status the caller must check afterwards.
 class RangeScan {
  public:
-  RangeScan(leveldb::Iterator* iterator, const ScanRequest& request, RowVisitor visit)
-      : it_(*iterator), request_(request), visit_(visit), stored_(StoredData(request.range)) {}
+  RangeScan(leveldb::Iterator* iterator, const ScanRequest& request, RowVisitor visit,
+            size_t dead_keys_max)
+      : it_(*iterator),
+        request_(request),
+        visit_(visit),
+        dead_keys_max_(dead_keys_max),
+        stored_(StoredData(request.range)) {}
   // A row in pieces is returned without its value.
   absl::StatusOr<ScanResult> Run();
 
@@ -62,6 +67,7 @@ class RangeScan {
   // Processes one key, starting at its oldest version, and leaves the iterator before that key.
   absl::Status TakeKeyInReverse();
   absl::Status Take(absl::string_view stored_key, absl::string_view sealed);
+  absl::Status StopAfterCurrentKey();
   void StopAfter(absl::string_view key);
   // Whether the iterator is at a version of the current key, prefix_.
   bool AtPrefix() const;
@@ -74,10 +80,12 @@ class RangeScan {
   leveldb::Iterator& it_;
   const ScanRequest& request_;
   const RowVisitor visit_;
+  const size_t dead_keys_max_;
   const KeyRange stored_;
   std::string prefix_;  // The stored prefix of the current key.
   DataKeyDecoder keys_;
   ScanResult result_;
+  size_t keys_seen_ = 0;
   size_t rows_ = 0;
   size_t bytes_ = 0;
   int taken_ = 0;
@@ -117,6 +125,8 @@ absl::Status RangeScan::RunForward() {
         it_.Seek(StoredPieces(parts.prefix).end);
         continue;
       }
+      if (keys_seen_ - rows_ >= dead_keys_max_) return StopAfterCurrentKey();
+      ++keys_seen_;
       prefix_.assign(parts.prefix.data(), parts.prefix.size());
       found = false;
       skipped = 0;
@@ -176,6 +186,7 @@ absl::Status RangeScan::TakeKeyInReverse() {
     it_.Seek(prefix_);
     if (it_.Valid()) it_.Prev();
   }
+  if (!stopped_ && ++keys_seen_ - rows_ >= dead_keys_max_) return StopAfterCurrentKey();
   return absl::OkStatus();
 }
 
@@ -193,6 +204,12 @@ absl::Status RangeScan::Take(absl::string_view stored_key, absl::string_view sea
              bytes_ >= request_.bytes_max) {
     StopAfter(key);
   }
+  return absl::OkStatus();
+}
+
+absl::Status RangeScan::StopAfterCurrentKey() {
+  ASSIGN_OR_RETURN(const absl::string_view key, keys_.Decode(prefix_));
+  StopAfter(key);
   return absl::OkStatus();
 }
 
@@ -241,10 +258,11 @@ absl::Status WalkVersions(View* view, leveldb::Iterator* it, const KeyRange& sto
 
 }  // namespace
 
-absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit) {
+absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit,
+                                     size_t dead_keys_max) {
   RETURN_IF_ERROR(view->CheckHorizon(request.at));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kFill));
-  absl::StatusOr<ScanResult> scanned = RangeScan(it, request, visit).Run();
+  absl::StatusOr<ScanResult> scanned = RangeScan(it, request, visit, dead_keys_max).Run();
   // Check this first: an unreadable block is the likely cause of any other error.
   RETURN_IF_ERROR(view->IteratorStatus());
   ASSIGN_OR_RETURN(ScanResult result, view->database().Judge(std::move(scanned)));

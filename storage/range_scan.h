@@ -4,6 +4,8 @@
 #ifndef STORAGE_RANGE_SCAN_H_
 #define STORAGE_RANGE_SCAN_H_
 
+#include <cstddef>
+
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -17,9 +19,15 @@ namespace storage {
 using RowVisitor = absl::FunctionRef<bool(absl::string_view key, runtime::Timestamp timestamp,
                                           absl::string_view value)>;
 
-// Visits the rows up to the request's limits. A row that is stored in pieces ends the scan, and is
-// the only row of the result instead. After an error, discard all that the visitor has seen.
-absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit);
+// Passing this number of keys without a row takes about ten milliseconds.
+inline constexpr size_t kDeadKeysPerPage = 16'384;
+
+// Visits the rows up to the request's limits. The scan also ends, perhaps without any row, after
+// `dead_keys_max` keys that were deleted or not yet written at its timestamp. A row that is stored
+// in pieces ends the scan, and is the only row of the result instead. After an error, discard all
+// that the visitor has seen.
+absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit,
+                                     size_t dead_keys_max = kDeadKeysPerPage);
 
 // Takes one version of a key. The key's bytes are valid only during the call.
 using VersionVisitor = absl::FunctionRef<void(absl::string_view key, Version version)>;

@@ -125,12 +125,19 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
 }
 
 absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
+  constexpr size_t kDeadKeysOfBriefScan = 256;
   std::vector<Row> rows;
-  const auto keep = [&rows](absl::string_view key, runtime::Timestamp at, absl::string_view value) {
+  size_t bytes = 0;
+  const auto keep = [&](absl::string_view key, runtime::Timestamp at, absl::string_view value) {
+    bytes += key.size() + value.size();
     rows.push_back({Key(key), at, std::string(value)});
     return true;
   };
-  ASSIGN_OR_RETURN(ScanResult result, VisitRows(this, request, keep));
+  ASSIGN_OR_RETURN(ScanResult result, VisitRows(this, request, keep,
+                                                brief_ ? kDeadKeysOfBriefScan : kDeadKeysPerPage));
+  if (brief_ && result.rest && rows.size() < request.rows_max && bytes < request.bytes_max) {
+    return absl::DeadlineExceededError("the range has too many deleted rows for a brief read");
+  }
   for (Row& large : result.rows) rows.push_back(std::move(large));
   result.rows = std::move(rows);
   return result;

@@ -25,6 +25,7 @@ add_isochron_test(
     write_buffer_test.cc
     load_meter_test.cc
     failover_test.cc
+    slowness_test.cc
     staging_test.cc
     large_transaction_test.cc
     vacant_state_test.cc

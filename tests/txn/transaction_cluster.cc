@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "runtime/check.h"
+#include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "tests/txn/wide_source.h"
 
@@ -23,7 +24,16 @@ StaticShardMap ThreeShards() {
        {.group = GroupId(3), .range = {"p", ""}, .generation = 1, .nodes = nodes}});
 }
 
+Task<absl::Status> Sleep(runtime::Duration length) { co_return co_await runtime::SleepFor(length); }
+
 }  // namespace
+
+Task<void> ClientWork::RunForClient(absl::AnyInvocable<void()> work) {
+  ++jobs;
+  // Like work on a thread, the delay cannot be cancelled.
+  if (delay > 0s) (co_await runtime::Shielded(Sleep(delay))).IgnoreError();
+  co_await Run(std::move(work));
+}
 
 // --- TransactionNode ---
 
@@ -38,7 +48,8 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
                     universe, world, options->epsilon,
                     world->node() == NodeId(4) ? options->gateway_ahead : runtime::Duration()),
                 {}),
-      shards_(world, &truetime_, &map_, options->shards),
+      client_work_(world),
+      shards_(&client_work_, &truetime_, &map_, options->shards),
       gateway_(world, &truetime_, &map_, &shards_, options->gateway),
       scope_(world->loop(0)) {
   if (options_.gateway_ahead == runtime::Duration(0)) world_.network().SetClockStamper(&truetime_);

@@ -9,7 +9,9 @@
 #include <utility>
 
 #include "paxos/host.h"
+#include "runtime/blocking.h"
 #include "runtime/event.h"
+#include "runtime/forwarding_world.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"
 #include "truetime/truetime.h"
@@ -30,6 +32,22 @@ struct TransactionClusterOptions {
   GatewayOptions gateway = {};
 };
 
+// A world that counts the long work for clients, such as scans, and can slow it down.
+class ClientWork final : public runtime::ForwardingWorld, private runtime::Blocking {
+ public:
+  using ForwardingWorld::ForwardingWorld;
+  runtime::Blocking& blocking() override { return *this; }
+
+  runtime::Duration delay = {};
+  int jobs = 0;
+
+ private:
+  runtime::Task<void> Run(absl::AnyInvocable<void()> work) override {
+    return ForwardingWorld::blocking().Run(std::move(work));
+  }
+  runtime::Task<void> RunForClient(absl::AnyInvocable<void()> work) override;
+};
+
 class TransactionNode final : public simulated::NodeProgram {
  public:
   TransactionNode(simulated::Universe* universe, simulated::NodeWorld* world,
@@ -41,6 +59,7 @@ class TransactionNode final : public simulated::NodeProgram {
   Gateway* gateway() { return &gateway_; }
   ShardServer& shards() { return shards_; }
   truetime::TrueTime& truetime() { return truetime_; }
+  ClientWork& client_work() { return client_work_; }
   runtime::TaskScope& scope() { return scope_; }
 
  private:
@@ -51,6 +70,7 @@ class TransactionNode final : public simulated::NodeProgram {
   const TransactionClusterOptions& options_;
   StaticShardMap map_;
   truetime::TrueTime truetime_;
+  ClientWork client_work_;
   ShardServer shards_;
   std::unique_ptr<paxos::Host> host_;
   Gateway gateway_;

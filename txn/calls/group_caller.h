@@ -28,6 +28,7 @@
 #include "storage/ids.h"
 #include "txn/calls/calls.h"
 #include "txn/calls/leader_watch.h"
+#include "txn/calls/second_try.h"
 #include "txn/calls/shard_map.h"
 
 namespace txn {
@@ -61,6 +62,12 @@ class GroupCaller {
   runtime::Task<absl::StatusOr<Reply>> Call(runtime::Method<Request, Reply> method,
                                             storage::GroupId group, Request request,
                                             MonotonicTime deadline, Repeat repeat = Repeat::kSafe);
+  // Like Call(), for a request that may keep its leader busy for long. Its first try at the leader
+  // lasts until the deadline, and the later tries run beside it (TX-PATIENT).
+  template <typename Request, typename Reply>
+  runtime::Task<absl::StatusOr<Reply>> CallPatiently(runtime::Method<Request, Reply> method,
+                                                     storage::GroupId group, Request request,
+                                                     MonotonicTime deadline);
 
   // Returns the last known leader, or else any member; nullopt if the map lacks the group.
   std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
@@ -84,6 +91,12 @@ class GroupCaller {
     absl::Status last = {};
   };
 
+  // Sends the request until it is answered. Each try lasts at most `attempt_max`.
+  template <typename Request, typename Reply>
+  runtime::Task<absl::StatusOr<Reply>> Try(runtime::Method<Request, Reply> method,
+                                           storage::GroupId group, Request request,
+                                           MonotonicTime deadline, Repeat repeat,
+                                           runtime::Duration attempt_max);
   runtime::Task<Next> Judge(storage::GroupId group, runtime::NodeId asked, absl::Status error,
                             MonotonicTime deadline, Repeat repeat, Tries* tries);
   static absl::Status Late(storage::GroupId group, const Tries& tries);
@@ -117,6 +130,26 @@ template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> GroupCaller::Call(runtime::Method<Request, Reply> method,
                                                        storage::GroupId group, Request request,
                                                        MonotonicTime deadline, Repeat repeat) {
+  return Try(method, group, std::move(request), deadline, repeat, options_.attempt_max);
+}
+
+template <typename Request, typename Reply>
+runtime::Task<absl::StatusOr<Reply>> GroupCaller::CallPatiently(
+    runtime::Method<Request, Reply> method, storage::GroupId group, Request request,
+    MonotonicTime deadline) {
+  auto first = Try(method, group, request, deadline, Repeat::kSafe, runtime::Duration::max());
+  auto second = [this, method, group, request = std::move(request), deadline]() mutable {
+    if (const std::optional<runtime::NodeId> silent = LeaderOf(group)) PassBy(group, *silent);
+    return Call(method, group, std::move(request), deadline);
+  };
+  return WithSecondTry(std::move(first), options_.attempt_max, std::move(second));
+}
+
+template <typename Request, typename Reply>
+runtime::Task<absl::StatusOr<Reply>> GroupCaller::Try(runtime::Method<Request, Reply> method,
+                                                      storage::GroupId group, Request request,
+                                                      MonotonicTime deadline, Repeat repeat,
+                                                      runtime::Duration attempt_max) {
   request.set_group(group.value());
   Tries tries{.backoff = options_.backoff_min};
   while (true) {
@@ -130,7 +163,7 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::Call(runtime::Method<Request, 
     internal::LimitWait(&request, left);
     absl::StatusOr<Reply> reply = co_await watch_.Run(
         group, *node,
-        CallNode(&world_.network(), method, *node, request, std::min(left, options_.attempt_max)));
+        CallNode(&world_.network(), method, *node, request, std::min(left, attempt_max)));
     if (reply.ok()) {
       Follow(group, *node);
       co_return reply;

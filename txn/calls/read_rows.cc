@@ -87,9 +87,9 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, S
     absl::StatusOr<RowsFound> found =
         co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kSeldom);
     if (!absl::IsDeadlineExceeded(found.status())) co_return found;
-    shared->first.view().set_brief(false);  // One of the rows is large.
+    shared->first.view().set_brief(false);  // One of the rows is large, or many are deleted.
   }
-  co_return co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kLong);
+  co_return co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kForClient);
 }
 
 }  // namespace txn

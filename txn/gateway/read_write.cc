@@ -204,7 +204,7 @@ absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
 Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
-  const MonotonicTime deadline = core_.Deadline();
+  MonotonicTime deadline = core_.Deadline();
   absl::Status status = FindWrites(&lookup);
   while (status.ok()) {
     std::map<GroupId, std::vector<size_t>> positions;
@@ -223,7 +223,7 @@ Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
       tasks.push_back(LookUpIn(group, std::move(its), &lookup, deadline));
     }
     status = co_await AllOrFirstError(std::move(tasks));
-    if (!status.ok()) status = co_await Recover(status, deadline);
+    if (!status.ok()) status = co_await Recover(status, &deadline);
   }
   SpendOnLocks(TimelineStep::Kind::kRead);
   if (!status.ok()) co_return Fail(status);
@@ -284,11 +284,11 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
         co_await Access(location->group, std::move(request), {{stretch, mode}}, deadline);
     SpendOnLocks(TimelineStep::Kind::kRead);
     if (!reply.ok()) {
-      const absl::Status recovered = co_await Recover(reply.status(), deadline);
+      const absl::Status recovered = co_await Recover(reply.status(), &deadline);
       if (!recovered.ok()) co_return Fail(recovered);
       continue;
     }
-    deadline = core_.Deadline();  // One page may pass over any number of deleted rows.
+    deadline = core_.Deadline();  // A page may need any number of requests over deleted rows.
     CO_RETURN_IF_ERROR(CheckOpen());
     std::vector<ScannedRow> rows;
     rows.reserve(static_cast<size_t>(reply->cells_size()));

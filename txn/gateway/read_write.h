@@ -146,8 +146,8 @@ class ReadWrite final : public Transaction {
   bool CanReclaim() const;
   bool MayRecoverFrom(const absl::Status& error) const;
   // Reclaims the locks after `error` if that can help, and returns OK if the request may be
-  // repeated (TX-RECLAIM).
-  runtime::Task<absl::Status> Recover(absl::Status error, MonotonicTime deadline);
+  // repeated (TX-RECLAIM). A large transaction's deadline moves by the time that this took.
+  runtime::Task<absl::Status> Recover(absl::Status error, MonotonicTime* deadline);
   runtime::Task<absl::Status> ReclaimAll();
   runtime::Task<absl::Status> Reclaim(storage::GroupId from, storage::GroupId at,
                                       std::vector<Lock> locks, LockLedger* reclaimed);

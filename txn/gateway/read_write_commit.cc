@@ -21,7 +21,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   // A session that sets a commit deadline has flushed before.
   if (NeedsStaging() || commit_by_ == Timestamp::Max()) CO_RETURN_IF_ERROR(co_await Flush());
   Spend(TimelineStep::Kind::kSession);
-  const MonotonicTime deadline = core_.Deadline();
+  MonotonicTime deadline = core_.Deadline();
   absl::StatusOr<Plan> plan;
   absl::StatusOr<Timestamp> committed;
   while (true) {
@@ -41,7 +41,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
     }
     // The shard refuses every request with the old ballot and generation, so nothing has begun.
     state_ = State::kOpen;
-    const absl::Status recovered = co_await Recover(committed.status(), deadline);
+    const absl::Status recovered = co_await Recover(committed.status(), &deadline);
     if (!recovered.ok() || state_ != State::kOpen) co_return Fail(recovered);
   }
   Spend(TimelineStep::Kind::kWay);
@@ -166,7 +166,7 @@ Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
     absl::Status locked = co_await AllOrFirstError(std::move(tasks));
     SpendOnLocks(TimelineStep::Kind::kLock);
     if (locked.ok()) co_return CheckOpen();
-    locked = co_await Recover(locked, deadline);
+    locked = co_await Recover(locked, &deadline);
     absl::StatusOr<Plan> again = locked.ok() ? MakePlan() : locked;
     if (!again.ok()) co_return Fail(again.status());
     *plan = *std::move(again);

@@ -34,7 +34,7 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   wire::Encode(locks, request.mutable_locks());
   request.set_timed(timeline_.has_value());
   absl::StatusOr<proto::AccessReply> reply =
-      co_await core_.caller().Call(kAccess, group, std::move(request), deadline);
+      co_await core_.caller().CallPatiently(kAccess, group, std::move(request), deadline);
   if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
 
   active_at_ = GatewayCore::Now();
@@ -81,7 +81,7 @@ Task<absl::Status> ReadWrite::LockAll(std::vector<Lock> locks, MonotonicTime dea
     for (auto& [group, its] : cut) tasks.push_back(LockIn(group, std::move(its), deadline));
     const absl::Status locked = co_await AllOrFirstError(std::move(tasks));
     if (locked.ok()) co_return locked;
-    CO_RETURN_IF_ERROR(co_await Recover(locked, deadline));
+    CO_RETURN_IF_ERROR(co_await Recover(locked, &deadline));
   }
 }
 
@@ -103,7 +103,7 @@ Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> commits_at,
     }
     const absl::Status confirmed = co_await AllOrFirstError(std::move(tasks));
     if (confirmed.ok()) break;
-    CO_RETURN_IF_ERROR(co_await Recover(confirmed, deadline));
+    CO_RETURN_IF_ERROR(co_await Recover(confirmed, &deadline));
   }
   active_at_ = GatewayCore::Now();
   must_reclaim_ = false;
@@ -147,9 +147,12 @@ bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
   return refusal->kind == Refusal::Kind::kWrongRange || (refusal->locks_lost && IsLarge());
 }
 
-Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime deadline) {
-  while (state_ != State::kEnded && MayRecoverFrom(error) && GatewayCore::Now() < deadline) {
+Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadline) {
+  while (state_ != State::kEnded && MayRecoverFrom(error) && GatewayCore::Now() < *deadline) {
+    const MonotonicTime begin = GatewayCore::Now();
     error = co_await ReclaimAll();
+    // Checking the keys of a large transaction can take longer than a whole call may.
+    if (error.ok() && IsLarge()) *deadline = *deadline + (GatewayCore::Now() - begin);
     if (error.ok()) break;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(core_.options().backoff_min));
   }
@@ -180,7 +183,8 @@ Task<bool> ReadWrite::Reopen() {
   core_.Add(this);
 
   absl::Status reclaimed = co_await ReclaimAll();
-  if (!reclaimed.ok()) reclaimed = co_await Recover(reclaimed, core_.Deadline());
+  MonotonicTime deadline = core_.Deadline();
+  if (!reclaimed.ok()) reclaimed = co_await Recover(reclaimed, &deadline);
   Spend(TimelineStep::Kind::kLock);
   if (!reclaimed.ok()) Fail(aborted).IgnoreError();
   co_return state_ == State::kOpen;
@@ -220,7 +224,7 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   while (!request.locks().empty()) {
     const MonotonicTime deadline = core_.Deadline();
     absl::StatusOr<proto::ReclaimReply> reply =
-        co_await core_.caller().Call(kReclaim, at, request, deadline);
+        co_await core_.caller().CallPatiently(kReclaim, at, request, deadline);
     if (!reply.ok()) co_return co_await NoteMove(at, reply.status(), deadline);
     LockLedger::Group& known = reclaimed->At(at);
     if (known.ballot && (wire::Decode(*known.ballot) != wire::Decode(reply->ballot()) ||

@@ -80,7 +80,8 @@ Task<absl::Status> ReadWrite::SendPart(PartCutter::Part part, PartCutter* cutter
   request.mutable_stage()->set_part(part.bytes);
   const MonotonicTime deadline = core_.Deadline();
   const absl::Status staged =
-      (co_await core_.caller().Call(kStage, part.group, std::move(request), deadline)).status();
+      (co_await core_.caller().CallPatiently(kStage, part.group, std::move(request), deadline))
+          .status();
   if (staged.ok()) cutter->Acknowledged(part);
   if (!IsWrongRange(staged)) co_return staged;
   cutter->GiveBack(part);

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "txn/calls/call_parts.h"
+#include "txn/calls/second_try.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {
@@ -104,6 +105,7 @@ Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event-
 // The state of one round of hedged requests. Lives in the frame of Hedged().
 struct ReplicaCaller::Race {
   ReplicaRead read;
+  Duration attempt_max;
   std::optional<absl::StatusOr<ReplicaRows>> won = {};  // The first success or final error.
   absl::Status last = {};
   size_t running = 0;
@@ -118,9 +120,17 @@ bool ReplicaCaller::Leads(GroupId group) const {
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
-  if (read.at == ReplicaRead::At::kNewest) {
-    co_return co_await ReadNewest(std::move(read), deadline);
-  }
+  if (read.at == ReplicaRead::At::kNewest) return ReadNewest(std::move(read), deadline);
+  Task<absl::StatusOr<ReplicaRows>> first = ReadInRounds(read, deadline, Duration::max());
+  auto second = [this, read = std::move(read), deadline]() mutable {
+    return ReadInRounds(std::move(read), deadline, options_.attempt_max);
+  };
+  return WithSecondTry(std::move(first), options_.attempt_max, std::move(second));
+}
+
+Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
+                                                              MonotonicTime deadline,
+                                                              Duration attempt_max) {
   Duration backoff = options_.backoff_min;
   absl::Status last = Refuse(Refusal::Kind::kNotNow,
                              absl::StrCat("no replica of group ", read.group.value(), " is known"));
@@ -129,7 +139,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
     if (const std::optional<ShardLocation> location = map_.FindGroup(read.group);
         location && !location->nodes.empty()) {
       absl::StatusOr<ReplicaRows> rows =
-          co_await Hedged(read, CandidatesFor(read, *location, !first), deadline);
+          co_await Hedged(read, CandidatesFor(read, *location, !first), deadline, attempt_max);
       if (rows.ok()) co_return rows;
       if (MeetsInstall(rows.status())) {
         deadline = Now() + options_.call_max;
@@ -180,7 +190,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
   }
   while (true) {
     absl::StatusOr<proto::ReadReply> reply =
-        co_await leaders_.Call(kRead, read.group, ToRequest(read), deadline);
+        co_await leaders_.CallPatiently(kRead, read.group, ToRequest(read), deadline);
     if (reply.ok()) co_return FromReply(read, *std::move(reply));
     if (!MeetsInstall(reply.status())) co_return reply.status();
     deadline = Now() + options_.call_max;
@@ -188,11 +198,12 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candidates candidates,
-                                                        MonotonicTime deadline) {
+                                                        MonotonicTime deadline,
+                                                        Duration attempt_max) {
   runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   const Duration patience =
       options_.hedge_after * (read.wanted.program != nullptr ? kProgramPatience : 1);
-  Race race{.read = std::move(read)};
+  Race race{.read = std::move(read), .attempt_max = attempt_max};
   runtime::TaskScope scope(Executor::Current(), cancel);
   size_t next = 0;
   while (!race.won && (cancel == nullptr || !cancel->cancelled())) {
@@ -223,7 +234,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
 
 Task<void> ReplicaCaller::Run(Race* race, Nearest::Candidate candidate, MonotonicTime deadline) {
   const MonotonicTime asked = Now();
-  const Duration timeout = std::min(deadline - asked, options_.attempt_max);
+  const Duration timeout = std::min(deadline - asked, race->attempt_max);
   ReplicaRead read = race->read;
   // The replica waits slightly less than the timeout, so that its refusal arrives in time.
   read.wait_max = std::min(candidate.wait, timeout - timeout / 16);

@@ -5,6 +5,7 @@
 // Hedging:     replicas are tried in the order given by Nearest. The next is asked when one fails
 //              or is silent for `hedge_after`, and the first success wins. The leader waits for the
 //              timestamp to become safe; a follower's wait is limited by its estimated lag.
+// Slowness:    the first request to each replica may last until the deadline (TX-PATIENT).
 // Errors:      kTooOld, kWrongRange and kInvalid are final. Other errors are retried until the
 //              deadline, which returns kNotNow with the last error.
 // Concurrency: one loop.
@@ -50,9 +51,13 @@ class ReplicaCaller {
   Candidates CandidatesFor(const ReplicaRead& read, const ShardLocation& location,
                            bool all_wait) const;
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadNewest(ReplicaRead read, MonotonicTime deadline);
+  // Asks the replicas in rounds, and gives each request at most `attempt_max`.
+  runtime::Task<absl::StatusOr<ReplicaRows>> ReadInRounds(ReplicaRead read, MonotonicTime deadline,
+                                                          runtime::Duration attempt_max);
   // One round: each candidate is asked once, until one has answered.
   runtime::Task<absl::StatusOr<ReplicaRows>> Hedged(ReplicaRead read, Candidates candidates,
-                                                    MonotonicTime deadline);
+                                                    MonotonicTime deadline,
+                                                    runtime::Duration attempt_max);
   runtime::Task<void> Run(Race* race, Nearest::Candidate candidate, MonotonicTime deadline);
   runtime::Task<absl::StatusOr<ReplicaRows>> Ask(runtime::NodeId node, ReplicaRead read,
                                                  runtime::Duration timeout);

@@ -27,6 +27,9 @@ namespace {
 
 using runtime::Now;
 
+// The distance between a leader's epochs. No election reaches a round that high.
+constexpr uint64_t kRoundsPerEpoch = uint64_t{1} << 32;
+
 LockTableOptions TableOptions(const ShardContext& context) {
   LockTableOptions options = context.options.participant.locks;
   options.without.wound_wait = context.world.experiments().Without("TX-LOCKS");
@@ -50,6 +53,7 @@ void Participant::Begin(Ballot ballot,
                         const std::map<TransactionId, PreparedTable::Entry>& prepared) {
   End();
   locks_.Begin(ballot, prepared);
+  epoch_ = ballot;
   for (const auto& [id, entry] : prepared) {
     open_.emplace(id,
                   Open{.heard_at = Now(), .age = entry->age, .ballot = ballot, .committing = true});
@@ -71,7 +75,7 @@ void Participant::HasEnded(const Ended& ended) {
   doubts_.erase(ended.id);
   // TX-STAGE: the locks stay until all rows are installed.
   if (!locks_.ballot() || ended.installing != nullptr) return;
-  Remember(ended.id, ended.outcome.committed ? "it committed" : ended.outcome.why);
+  Remember(ended.id, {ended.outcome.committed ? "it committed" : ended.outcome.why});
   // The gateway sends no release to a written group, and may never have heard of its children.
   ReleaseHeirs(ended.id, ended.outcome.committed.value_or(Timestamp::Min()));
   open_.erase(ended.id);
@@ -80,13 +84,32 @@ void Participant::HasEnded(const Ended& ended) {
 
 void Participant::GiveUp(const TransactionId& id, const std::string& why) {
   if (!locks_.ballot()) return;
-  Remember(id, why);
+  Remember(id, {why});
   open_.erase(id);
   locks_.Release(id);
 }
 
-void Participant::Remember(const TransactionId& id, const std::string& why) {
-  if (!ended_.try_emplace(id, why).second) return;
+void Participant::Expire(const TransactionId& id, const std::string& why) {
+  // This leader may refuse a commit without logging that, so the end must be final (TX-ONCE).
+  if (open_.at(id).asked_to_commit) return GiveUp(id, why);
+  Remember(id, {.why = why, .by_silence = true});
+  open_.erase(id);
+  locks_.Release(id);
+  epoch_.round += kRoundsPerEpoch;
+}
+
+bool Participant::HasExpired(const TransactionId& id) const {
+  const auto ended = ended_.find(id);
+  return ended != ended_.end() && ended->second.by_silence;
+}
+
+bool Participant::HasEndedRecently(const TransactionId& id) const {
+  return ended_.contains(id) && !HasExpired(id);
+}
+
+void Participant::Remember(const TransactionId& id, Ending ending) {
+  if (HasEndedRecently(id)) return;
+  if (!ended_.insert_or_assign(id, std::move(ending)).second) return;
   ended_order_.push_back(id);
   while (ended_order_.size() > context_.options.participant.ended_max) {
     ended_.erase(ended_order_.front());
@@ -105,16 +128,18 @@ absl::Status Participant::NotLeading(const GroupPtr& group) const {
 absl::Status Participant::CheckNotEnded(const TransactionId& id) const {
   const auto ended = ended_.find(id);
   if (ended == ended_.end()) return absl::OkStatus();
+  if (ended->second.by_silence) return IsOpen(id) ? absl::OkStatus() : LocksLost(id);
   return Refuse(Refusal::Kind::kAborted,
-                absl::StrCat("transaction ", ToText(id), " has ended: ", ended->second));
+                absl::StrCat("transaction ", ToText(id), " has ended: ", ended->second.why));
 }
 
 absl::Status Participant::LocksLost(const TransactionId& id) const {
-  return ToStatus(
-      {.kind = Refusal::Kind::kAborted,
-       .why = absl::StrCat("group ", group_.value(), " changed its leader, and transaction ",
-                           ToText(id), " lost the locks that it held there"),
-       .locks_lost = true});
+  std::string why =
+      HasExpired(id)
+          ? absl::StrCat("transaction ", ToText(id), " lost its locks: ", ended_.at(id).why)
+          : absl::StrCat("group ", group_.value(), " changed its leader, and transaction ",
+                         ToText(id), " lost the locks that it held there");
+  return ToStatus({.kind = Refusal::Kind::kAborted, .why = std::move(why), .locks_lost = true});
 }
 
 absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
@@ -123,15 +148,17 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
     if (locks_.ballot()) return Refuse(Refusal::Kind::kNotNow, "the lease is being renewed");
     return NotLeading(group);
   }
-  RETURN_IF_ERROR(CheckNotEnded(attempt.id));
+  // TX-ALIVE: an expired transaction comes back by a request that relies on no earlier lock.
+  if (attempt.ballot || !HasExpired(attempt.id)) RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   // TX-EPOCH: locks are valid only within one ballot, unless they were handed over.
   const auto found = open_.find(attempt.id);
-  const Ballot ballot = found != open_.end() ? found->second.ballot : *locks_.ballot();
+  const Ballot ballot = found != open_.end() ? found->second.ballot : epoch_;
+  // While locks are reclaimed, the keep-alives still name the old ballot.
+  if (found != open_.end()) found->second.heard_at = Now();
   if (checks_epoch_ && attempt.ballot && attempt.ballot != ballot) return LocksLost(attempt.id);
   RETURN_IF_ERROR(locks_.CheckNotWounded(attempt.id));
   if (found != open_.end()) {
     Open& open = found->second;
-    open.heard_at = Now();
     open.known_generation = std::max(open.known_generation, attempt.generation);
     if (open.suspended) {
       return Refuse(Refusal::Kind::kNotNow, "its keys are being given to another shard");
@@ -208,10 +235,10 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
   }
   context_.world.experiments().Probe("txn.wait.locks");
   const uint64_t changes = key_changes_;
-  CO_ASSIGN_OR_RETURN(const Duration waited,
-                      co_await locks_.Acquire(ballot, attempt.id, attempt.age, std::move(locks),
-                                              wait_max, waits_for, on_conflict));
-  if (changes != key_changes_) {
+  const absl::StatusOr<Duration> waited = co_await locks_.Acquire(
+      ballot, attempt.id, attempt.age, std::move(locks), wait_max, waits_for, on_conflict);
+  if (!waited.ok() && HasExpired(attempt.id)) CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
+  if (waited.ok() && changes != key_changes_) {
     context_.world.experiments().Probe("txn.keys_moved_during_lock_wait");
     co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
   }
@@ -316,16 +343,18 @@ void Participant::RunPeriodicWork(const GroupPtr& group) {
   if (!locks_.ballot()) return;
   const MonotonicTime now = Now();
   const ParticipantOptions& options = context_.options.participant;
-  std::vector<std::pair<TransactionId, std::string>> over;
+  std::vector<TransactionId> unguarded;
+  std::vector<std::pair<TransactionId, std::string>> silent;
   for (const auto& [id, open] : open_) {
     if (open.guarded_until && context_.truetime.After(*open.guarded_until)) {
-      over.emplace_back(id, "its read locks expired");
+      unguarded.push_back(id);
     } else if (!open.committing && now - open.heard_at > options.silence_max) {
-      over.emplace_back(id, absl::StrCat("its gateway sent no keep-alive for ",
-                                         runtime::FormatDuration(now - open.heard_at)));
+      silent.emplace_back(id, absl::StrCat("its gateway sent no keep-alive for ",
+                                           runtime::FormatDuration(now - open.heard_at)));
     }
   }
-  for (const auto& [id, why] : over) GiveUp(id, why);
+  for (const TransactionId& id : unguarded) GiveUp(id, "its read locks expired");
+  for (const auto& [id, why] : silent) Expire(id, why);
   for (const auto& [id, prepared] : MachineOf(group).prepared().entries()) {
     if (prepared->coordinator == group_) continue;  // This shard's Coordinator resolves it.
     if (prepared->committed) continue;

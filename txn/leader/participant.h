@@ -11,7 +11,8 @@
 //                             +------------------------------------------------------------+
 //
 // Late calls:  recently ended transactions are remembered with the reason, so that a late message
-//              does not reopen them.
+//              does not reopen them. Only one that ended by silence may come back, and its old
+//              requests are then refused as after a change of leader (TX-ALIVE).
 // Guards:      a read-only participant in a commit keeps the locks until Release(), or until its
 //              guard expires. Writes after that get a later timestamp (TX-READ-GUARD).
 // In doubt:    a prepared participant that receives no outcome asks the coordinator's group, also
@@ -135,7 +136,8 @@ class Participant {
   // Ends a transaction here that has no outcome in the log.
   void GiveUp(const TransactionId& id, const std::string& why);
   bool IsOpen(const TransactionId& id) const { return open_.contains(id); }
-  bool HasEndedRecently(const TransactionId& id) const { return ended_.contains(id); }
+  // Whether the transaction ended here recently, and cannot come back.
+  bool HasEndedRecently(const TransactionId& id) const;
   const std::optional<paxos::Ballot>& ballot() const { return locks_.ballot(); }
   // Returns the lower bound for a new write's timestamp: Now().latest, and above the commits of
   // earlier readers here, which other clocks timestamped (TX-READ-GUARD).
@@ -168,7 +170,7 @@ class Participant {
   struct Open {
     MonotonicTime heard_at;
     Age age;
-    // The ballot that its requests must name: the one in which it was opened, perhaps at a
+    // The ballot that its requests must name: the `epoch_` in which it was opened, perhaps at a
     // predecessor (TX-BEQUEST).
     paxos::Ballot ballot;
     // The generation in which some of its locked keys left the shard, and the newest generation
@@ -190,6 +192,10 @@ class Participant {
     isochron::txn::ReportRequest report = {};
     runtime::Event done = {};
   };
+  struct Ending {
+    std::string why;
+    bool by_silence = false;
+  };
   struct Doubt {
     MonotonicTime ask_at;
     bool asking = false;
@@ -210,7 +216,10 @@ class Participant {
   void SkipContended(const TransactionId& id, std::vector<Lock>* locks,
                      isochron::txn::AccessReply* reply) const;
   absl::Status LocksLost(const TransactionId& id) const;
-  void Remember(const TransactionId& id, const std::string& why);
+  void Remember(const TransactionId& id, Ending ending);
+  // Frees the locks of a transaction whose gateway is silent. It may reclaim them later.
+  void Expire(const TransactionId& id, const std::string& why);
+  bool HasExpired(const TransactionId& id) const;
   // Reads the newest versions of rows that the transaction has locked.
   runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id, RowsWanted wanted,
                                                 LockMode needed);
@@ -239,7 +248,10 @@ class Participant {
   const bool closes_keys_;
   LeaderLocks locks_;
   std::map<TransactionId, Open> open_;
-  absl::flat_hash_map<TransactionId, std::string> ended_;  // Why each recent transaction ended.
+  // The ballot that newly opened transactions are told. It starts as the leader's, and changes with
+  // each Expire(), so that no transaction is opened twice under the same one (TX-EPOCH).
+  paxos::Ballot epoch_;
+  absl::flat_hash_map<TransactionId, Ending> ended_;  // The recently ended transactions.
   std::deque<TransactionId> ended_order_;
   std::map<TransactionId, Doubt> doubts_;
   // The highest commit timestamp of the transactions that only read here.

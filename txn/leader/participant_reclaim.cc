@@ -15,7 +15,7 @@ namespace txn {
 namespace {
 
 // The number of keys that one request checks.
-constexpr size_t kReclaimStepsMax = 100'000;
+constexpr size_t kReclaimStepsMax = 20'000;
 
 // Checks that no write above `since` conflicts with the locks. Returns those still to be checked.
 absl::StatusOr<std::vector<Lock>> CheckUnchanged(storage::View* view, std::vector<Lock> locks,
@@ -70,7 +70,7 @@ runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
     };
     CO_ASSIGN_OR_RETURN(const std::vector<Lock> unchecked,
                         co_await runtime::RunBlocking(&context_.world.blocking(), std::move(check),
-                                                      runtime::Blocks::kLong));
+                                                      runtime::Blocks::kForClient));
     wire::Encode(unchecked, reply.mutable_unchecked());
   }
   CO_RETURN_IF_ERROR(group->CheckLease(ballot));

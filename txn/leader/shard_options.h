@@ -24,6 +24,9 @@ struct ParticipantOptions {
   size_t ended_max = 20'000;
   // How long a transaction may send nothing before it loses its locks (TX-ALIVE).
   runtime::Duration silence_max = std::chrono::seconds(10);
+  // How long the parts of a transaction without locks are kept (TX-STAGE). They block no reader or
+  // writer, and their gateway may only be slow.
+  runtime::Duration parts_kept_for() const { return 20 * silence_max; }
   // How far into the future a read guard extends (TX-READ-GUARD). A slower commit aborts, and the
   // read locks of an abandoned commit are held for this time.
   runtime::Duration guard_length = std::chrono::seconds(1);

@@ -107,9 +107,9 @@ void Stager::RunPeriodicWork(const GroupPtr& group) {
       seen = now;
       continue;
     }
-    // After a change of leader, the gateway needs time to reclaim its locks.
-    const bool over =
-        participant_.HasEndedRecently(id) || now - seen > context_.options.participant.silence_max;
+    // After a change of leader or a silence, the gateway needs time to reclaim its locks.
+    const bool over = participant_.HasEndedRecently(id) ||
+                      now - seen > context_.options.participant.parts_kept_for();
     if (!over || draining_.size() >= kDrainsMax) continue;
     if (draining_.insert(id).second) scope_.Spawn(Drain(group, id, false));
   }
