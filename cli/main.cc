@@ -47,6 +47,7 @@ int Main(int argc, char** argv) {
   std::vector<std::unique_ptr<Command>> commands;
   commands.push_back(MakeDemoCommand());
   commands.push_back(MakeStartCommand());
+  commands.push_back(MakeInitCommand());
   commands.push_back(MakeSqlCommand());
   commands.push_back(MakeImportCommand());
   commands.push_back(MakeShardsCommand());

@@ -1,5 +1,6 @@
 #include "cluster/arrival.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -45,25 +46,40 @@ Task<absl::StatusOr<NodeId>> AskWho(runtime::World* world, NodeId node, std::str
   co_return NodeId(reply.node());
 }
 
-// Checks that a restarting node belongs to the cluster to join, and that no running process has the
-// same identity.
-Task<absl::Status> CheckReturn(runtime::World* world, Identity identity, ArrivalOptions options) {
+// Fails if a node to join belongs to another cluster, and none belongs to `cluster`.
+Task<absl::Status> CheckSameCluster(runtime::World* world, std::string cluster,
+                                    const Directory* known, ArrivalOptions options) {
+  absl::Status refusal;
   for (size_t i = 0; i < options.join.size(); ++i) {
     if (options.join[i] == options.address) continue;
     const NodeId node = Introduce(world, i, options.join[i]);
-    const absl::StatusOr<NodeId> who = co_await AskWho(world, node, identity.cluster);
-    if (who.ok()) break;
+    const absl::StatusOr<NodeId> who = co_await AskWho(world, node, cluster);
+    if (who.ok()) co_return absl::OkStatus();
     if (!absl::IsFailedPrecondition(who.status())) continue;
-    co_return absl::FailedPreconditionError(
+    const bool was_member = std::ranges::any_of(
+        known->nodes(), [&](const auto& one) { return one.second.address == options.join[i]; });
+    // Such a node will stand aside as soon as this one calls it as a member.
+    if (was_member &&
+        (co_await world->network().Call(node, kIsOnProbation, "", kNodeTimeout)).ok()) {
+      continue;
+    }
+    refusal.Update(absl::FailedPreconditionError(
         absl::StrCat(options.data, " belongs to another cluster than the node at ", options.join[i],
-                     ": join with a new data directory, or leave --join out"));
+                     ": join with a new data directory, or leave --join out")));
   }
+  co_return refusal;
+}
+
+// Checks that a restarting node belongs to the cluster to join, and that no running process has the
+// same identity.
+Task<absl::Status> CheckReturn(runtime::World* world, Identity identity, ArrivalOptions options) {
   const absl::StatusOr<Directory> cached = co_await runtime::RunBlocking(
       &world->blocking(), [files = &world->files(), path = options.data] {
         return DataDirectory::ReadKnown(files, path);
       });
   // The node logs a damaged cache when it opens.
   const Directory known = cached.value_or(Directory());
+  CO_RETURN_IF_ERROR(co_await CheckSameCluster(world, identity.cluster, &known, options));
   const auto last = known.nodes().find(identity.node);
   if (last == known.nodes().end() || last->second.address.empty() ||
       last->second.address == options.address) {

@@ -2,7 +2,8 @@
 //
 // An existing data directory contains the identity. With a new directory, the process joins a
 // cluster or founds one. Two cases are refused: a directory that belongs to a different cluster
-// than the one to join, and a copy of the directory of a running node.
+// than the one to join, and a copy of the directory of a running node. A member that has lost its
+// disk and founded a cluster by accident does not keep the others from starting (SH-FOUND).
 #ifndef CLUSTER_ARRIVAL_H_
 #define CLUSTER_ARRIVAL_H_
 
@@ -19,6 +20,9 @@ class World;
 }
 
 namespace cluster {
+
+// Only a node on probation serves this method (server/probation.h). Request and reply are empty.
+inline constexpr char kIsOnProbation[] = "/isochron.server.Node/IsOnProbation";
 
 struct ArrivalOptions {
   std::string data;

@@ -102,8 +102,10 @@ Task<absl::StatusOr<Joined>> AskToJoin(runtime::Network* network, NodeId node,
                                        runtime::Duration timeout, runtime::Release release) {
   wire::JoinRequest request;
   Encode(release, request.mutable_release());
+  // The shared lane's handshake may take as long as a busy machine needs.
   CO_ASSIGN_OR_RETURN(const wire::JoinReply reply,
-                      co_await runtime::Call(network, kJoin, node, std::move(request), timeout));
+                      co_await runtime::Call(network, kJoin, node, std::move(request), timeout,
+                                             runtime::Lane::kShared));
   Joined joined{.identity = {.cluster = reply.cluster(),
                              .node = NodeId(reply.node()),
                              .levels = {runtime::LevelOf(reply.level())}},

@@ -100,6 +100,8 @@ void ShardDirectory::Changed() {
   for (const auto& [node, record] : known_.nodes()) {
     if (!record.address.empty()) world_.network().SetPeer(node, record.address);
   }
+  // A new cluster at the address of a removed node must not be called as a member (SH-FOUND).
+  for (const NodeId node : known_.removed()) world_.network().SetPeer(node, "");
   changed_.Set();
 }
 

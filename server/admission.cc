@@ -1,5 +1,6 @@
 #include "server/admission.h"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -27,6 +28,8 @@ using JoinSecrets = std::vector<std::string>;
 constexpr runtime::Duration kMemberWaitMax = std::chrono::seconds(30);
 constexpr runtime::Duration kMemberTimeout = std::chrono::seconds(3);
 constexpr runtime::Duration kMemberPause = std::chrono::milliseconds(250);
+// A node that has refused is asked seldom, or it might take the joiner for a member (probation.h).
+constexpr runtime::Duration kPauseAfterRefusal = std::chrono::seconds(5);
 
 std::string SecretPath(const RealNodeOptions& options) { return options.data + "/join-secret"; }
 
@@ -88,31 +91,48 @@ void LogWaiting(const RealNodeOptions& options, const absl::Status& reason) {
                 {{"join", absl::StrJoin(options.join, ",")}, {"reason", reason.message()}});
 }
 
-// The edition of the first member that answers.
+bool IsRefusal(const absl::Status& status) {
+  return absl::IsUnauthenticated(status) || absl::IsInvalidArgument(status);
+}
+
+// The edition of the first member that answers. ABORTED if isochron init has meanwhile founded a
+// cluster in the node's own directory.
 runtime::Task<absl::StatusOr<uint32_t>> AskMembers(real::RealWorld* world,
                                                    const RealNodeOptions* options) {
   const runtime::MonotonicTime deadline = runtime::Now() + kMemberWaitMax;
   absl::Status last;
+  runtime::Duration timeout = kMemberTimeout;
+  std::map<std::string, runtime::MonotonicTime> refused_at;
   for (bool first = true; runtime::Now() < deadline; first = false) {
     if (options->stopped()) co_return absl::CancelledError("the node was stopped before it joined");
+    if (storage::FileExists(&world->files(), options->data + "/identity")) {
+      co_return absl::AbortedError("the node has a cluster now");
+    }
+    std::erase_if(refused_at,
+                  [](const auto& one) { return runtime::Now() - one.second > kPauseAfterRefusal; });
     size_t refusals = 0;
+    bool timed_out = false;
     for (const std::string& member : options->join) {
-      const absl::StatusOr<uint32_t> edition =
-          co_await runtime::WithTimeout(kMemberTimeout, world->AskEdition(member));
-      if (edition.ok()) co_return edition;
-      const bool refused =
-          absl::IsUnauthenticated(edition.status()) || absl::IsInvalidArgument(edition.status());
-      if (refused || refusals == 0) last = edition.status();
-      if (refused && ++refusals == options->join.size()) {
+      if (!refused_at.contains(member)) {
+        const absl::StatusOr<uint32_t> edition =
+            co_await runtime::WithTimeout(timeout, world->AskEdition(member));
+        if (edition.ok()) co_return edition;
+        timed_out = timed_out || absl::IsDeadlineExceeded(edition.status());
+        if (IsRefusal(edition.status())) refused_at[member] = runtime::Now();
+        if (IsRefusal(edition.status()) || refused_at.empty()) last = edition.status();
+      }
+      if (refused_at.contains(member) && ++refusals == options->join.size()) {
         co_return absl::FailedPreconditionError(
             absl::StrCat("cannot join the node at ", member, ": ", last.message()));
       }
     }
+    if (timed_out) timeout *= 2;  // The machines may be busy.
     if (first) LogWaiting(*options, last);
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kMemberPause));
   }
   co_return absl::UnavailableError(absl::StrCat(
-      "no cluster to join answers at ", absl::StrJoin(options->join, ", "), ": ", last.message()));
+      "no cluster to join answers at ", absl::StrJoin(options->join, ", "), ": ", last.message(),
+      "; if there is none yet, found it with isochron init on one node"));
 }
 
 absl::StatusOr<uint32_t> EditionToJoin(const RealNodeOptions& options, const JoinSecrets& secrets,
@@ -127,7 +147,24 @@ absl::StatusOr<uint32_t> EditionToJoin(const RealNodeOptions& options, const Joi
   return world->RunUntilDone(AskMembers(world.get(), &options));
 }
 
+runtime::Task<absl::Status> AskForEdition(real::RealWorld* world, std::string member) {
+  co_return (co_await runtime::WithTimeout(kMemberTimeout, world->AskEdition(member))).status();
+}
+
 }  // namespace
+
+absl::Status CheckNothingToJoin(const RealNodeOptions& options) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> world, MakeNobody(options.tls));
+  for (const std::string& member : options.join) {
+    const absl::Status asked = world->RunUntilDone(AskForEdition(world.get(), member));
+    // After a timeout, the port is open but the node behind it is slow.
+    if (!asked.ok() && !absl::IsUnauthenticated(asked) && !absl::IsDeadlineExceeded(asked))
+      continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a node runs at ", member, ", so there is a cluster already: join it with isochron start"));
+  }
+  return absl::OkStatus();
+}
 
 absl::Status WriteEdition(runtime::World* world, const std::string& data, uint32_t edition) {
   RETURN_IF_ERROR(storage::MakeDirectory(&world->files(), data));
@@ -144,7 +181,9 @@ absl::StatusOr<Admission> DecideAdmission(runtime::World* world, const RealNodeO
   if (member) {
     ASSIGN_OR_RETURN(admission.edition, ReadEdition(world, options.data));
   } else if (!options.join.empty()) {
-    ASSIGN_OR_RETURN(admission.edition, EditionToJoin(options, admission.join_secrets, host));
+    const absl::StatusOr<uint32_t> edition = EditionToJoin(options, admission.join_secrets, host);
+    if (absl::IsAborted(edition.status())) return DecideAdmission(world, options, host);
+    ASSIGN_OR_RETURN(admission.edition, edition);
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<real::SocketListener> port,
                    real::SocketListener::Open(options.listen));
@@ -159,6 +198,7 @@ absl::StatusOr<Admission> DecideAdmission(runtime::World* world, const RealNodeO
     }
     admission = {.join_secrets = {real::MakeJoinSecret()}, .secret_generated = true};
   }
+  admission.founds = !member && options.join.empty();
   if (!member) RETURN_IF_ERROR(WriteEdition(world, options.data, admission.edition));
   RETURN_IF_ERROR(KeepSecrets(world, options, admission.join_secrets));
   return admission;

@@ -27,6 +27,7 @@ inline constexpr uint32_t kEdition = 2;
 struct Admission {
   uint32_t edition = kEdition;
   std::vector<std::string> join_secrets;
+  bool founds = false;  // The directory is new, and there is no cluster to join.
   // This start generated the secret, so it must be shown to the operator.
   bool secret_generated = false;
   bool unprotected = false;  // Other machines can connect as nodes without authenticating.
@@ -36,6 +37,9 @@ struct Admission {
 // to the data directory only on success.
 absl::StatusOr<Admission> DecideAdmission(runtime::World* world, const RealNodeOptions& options,
                                           const std::string& host);
+
+// Fails if a node answers at one of the addresses to join, so that there is a cluster already.
+absl::Status CheckNothingToJoin(const RealNodeOptions& options);
 
 // Call before the directory gets its identity: without this file it is of edition 0.
 absl::Status WriteEdition(runtime::World* world, const std::string& data, uint32_t edition);

@@ -22,6 +22,7 @@
 #include "runtime/when.h"
 #include "server/certificate_watch.h"
 #include "sql/catalog/key_space.h"
+#include "storage/whole_file.h"
 #include "truetime/chrony_source.h"
 #include "truetime/fixed_source.h"
 
@@ -109,24 +110,53 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
   return absl::OkStatus();
 }
 
-Task<absl::Status> GiveUpWhenStopped(const std::function<bool()>* stopped) {
-  while (!(*stopped)()) {
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
+// What a node needs to know before it has a world.
+struct Entry {
+  Admission admission;
+  std::optional<ProbationRecord> probation;
+  std::string set_aside;  // The folder that an accidental cluster was moved to, if any.
+};
+
+// `findable` says that other nodes may know `address` from an earlier life of this one.
+absl::StatusOr<Entry> PrepareEntry(const RealNodeOptions& options, const std::string& address,
+                                   bool findable) {
+  ASSIGN_OR_RETURN(const real::HostAndPort advertised, real::ParseHostAndPort(address));
+  ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
+  RETURN_IF_ERROR(nobody->RunUntilDone(CheckTime(nobody.get(), options)));
+  leveldb::Env* const files = &nobody->files();
+  Entry entry;
+  ASSIGN_OR_RETURN(entry.probation, ReadProbation(files, options.data));
+  const bool joins = !options.join.empty() && options.join.front() != address;
+  if (joins && entry.probation && !entry.probation->claimed_by.empty()) {
+    ASSIGN_OR_RETURN(entry.set_aside, SetClusterAside(files, options.data, *entry.probation));
+    entry.probation.reset();
   }
-  co_return absl::CancelledError("the node was stopped before its clock was synchronized");
+  ASSIGN_OR_RETURN(entry.admission, DecideAdmission(nobody.get(), options, advertised.host));
+  // The cluster may have grown under a release that knows no probation.
+  const absl::StatusOr<cluster::Directory> known =
+      cluster::DataDirectory::ReadKnown(files, options.data);
+  if (entry.probation && entry.probation->claimed_by.empty() && known.ok() &&
+      known->nodes().size() > 1) {
+    RETURN_IF_ERROR(EndProbation(files, options.data));
+    entry.probation.reset();
+  }
+  if (!entry.admission.founds || !findable) return entry;
+  ProbationRecord record;
+  if (options.tls.enabled() || !entry.admission.join_secrets.empty()) {
+    record.keys = entry.admission.secret_generated ? ProbationRecord::Keys::kGenerated
+                                                   : ProbationRecord::Keys::kGiven;
+  }
+  RETURN_IF_ERROR(WriteProbation(files, options.data, record));
+  entry.probation = std::move(record);
+  return entry;
 }
 
-Task<absl::Status> WaitUntilOver(Node* node, const std::function<bool()>* stopped) {
-  while (!(*stopped)()) {
-    if (node->directory().removed()) {
-      co_return absl::FailedPreconditionError(absl::StrCat(
-          "node ", node->world().node().value(),
-          " was removed from the cluster; to join it as a new one it needs a new data directory"));
-    }
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
-  }
-  co_return absl::OkStatus();
+// All nodes may have the same list. One that names only this node still keeps it from founding.
+void LeaveOutSelf(const std::string& address, std::vector<std::string>* join) {
+  if (std::erase(*join, address) > 0 && join->empty()) join->push_back(address);
 }
+
+Task<absl::StatusOr<std::string>> AnswerYes(NodeId, std::string) { co_return ""; }
 
 Task<absl::Status> WaitForNode(Node* node, runtime::Duration timeout) {
   co_return co_await runtime::WithTimeout(timeout, node->WaitUntilServing());
@@ -205,6 +235,33 @@ absl::StatusOr<std::unique_ptr<real::RealWorld>> MakeNobody(const real::TlsOptio
   return real::RealWorld::Create(std::move(options));
 }
 
+absl::StatusOr<Admission> InitCluster(RealNodeOptions options) {
+  ASSIGN_OR_RETURN(const real::HostAndPort listen, real::ParseHostAndPort(options.listen));
+  ASSIGN_OR_RETURN(const std::string address, AddressToTell(options, listen.port));
+  ASSIGN_OR_RETURN(const real::HostAndPort advertised, real::ParseHostAndPort(address));
+  RETURN_IF_ERROR(CheckSizes(options));
+  ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
+  leveldb::Env* const files = &nobody->files();
+  ASSIGN_OR_RETURN(const std::optional<cluster::Identity> member,
+                   cluster::DataDirectory::Read(files, options.data));
+  if (member) {
+    ASSIGN_OR_RETURN(const auto probation, ReadProbation(files, options.data));
+    if (!probation) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          options.data, " holds node ", member->node.value(), " of a cluster already"));
+    }
+    ASSIGN_OR_RETURN(const auto lock, storage::DirectoryLock::Take(files, options.data));
+    RETURN_IF_ERROR(EndProbation(files, options.data));
+    return Admission();
+  }
+  RETURN_IF_ERROR(CheckNothingToJoin(options));
+  options.join.clear();
+  ASSIGN_OR_RETURN(Admission admission, DecideAdmission(nobody.get(), options, advertised.host));
+  RETURN_IF_ERROR(EndProbation(files, options.data));
+  RETURN_IF_ERROR(Identify(options, address).status());
+  return admission;
+}
+
 absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions options) {
   ASSIGN_OR_RETURN(const real::HostAndPort listen, real::ParseHostAndPort(options.listen));
   ASSIGN_OR_RETURN(const std::string address, AddressToTell(options, listen.port));
@@ -214,16 +271,12 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));
   }
-  ASSIGN_OR_RETURN(const real::HostAndPort advertised, real::ParseHostAndPort(address));
   const ConnectionBudget budget =
       DivideDescriptors(real::RaiseDescriptorLimit() / options.nodes_in_process,
                         static_cast<size_t>(options.max_connections));
-  Admission admission;
-  {
-    ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
-    RETURN_IF_ERROR(nobody->RunUntilDone(CheckTime(nobody.get(), options)));
-    ASSIGN_OR_RETURN(admission, DecideAdmission(nobody.get(), options, advertised.host));
-  }
+  LeaveOutSelf(address, &options.join);
+  ASSIGN_OR_RETURN(Entry entry, PrepareEntry(options, address, /*findable=*/listen.port != 0));
+  Admission& admission = entry.admission;
   options.tls.join_secrets = admission.join_secrets;
   if (options.database_names.empty() && admission.edition == 0) options.database_names = {"*"};
   if (admission.edition < 2) options.database_names.emplace_back("postgres");
@@ -242,6 +295,10 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   world_options.helper_threads = std::max(world_options.helper_threads, 2 * cores);
   world_options.listen_address = options.listen;
   world_options.tls = options.tls;
+  const auto probation = std::make_shared<std::optional<Probation>>(std::move(entry.probation));
+  world_options.on_foreign_call = [probation](const std::string& from, NodeId caller) {
+    if (*probation) (*probation)->OnForeignCall(from, caller, runtime::Now());
+  };
   if (!options.log_file.empty()) {
     world_options.log = real::LogDestination::kFile;
     world_options.log_file = options.log_file;
@@ -254,15 +311,21 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   std::unique_ptr<RealNode> node(new RealNode(std::move(options), std::move(world), std::move(self),
                                               std::move(admission), budget));
   RETURN_IF_ERROR(node->Listen());
-  node->Warn(identity.levels.current);
+  node->probation_ = probation;
+  node->Warn(identity.levels.current, entry.set_aside);
   return node;
 }
 
-void RealNode::Warn(runtime::Level level) {
+void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
   const auto warn = [this](absl::string_view event, std::string text) {
     world_->log().Write(runtime::Severity::kWarning, event, {{"warning", text}});
     warnings_.push_back(std::move(text));
   };
+  if (!set_aside.empty()) {
+    warn("server.second_cluster_set_aside",
+         absl::StrCat("the cluster that this node had founded by accident is now in ", set_aside,
+                      ". Delete that folder unless you need what clients wrote there."));
+  }
   if (admission_.unprotected) {
     warn(
         "server.unprotected",
@@ -321,7 +384,50 @@ std::unique_ptr<truetime::TimeSource> RealNode::MakeSource() {
 }
 
 absl::Status RealNode::Open(const cluster::Directory& news) {
-  return world_->RunUntilDone(OpenNode(this, news));
+  return world_->RunUntilDone(OpenUnlessClaimed(news));
+}
+
+Task<absl::Status> RealNode::OpenUnlessClaimed(cluster::Directory news) {
+  absl::Status opened;
+  if (std::optional<Probation>& probation = *probation_) {
+    probation->Begin(runtime::Now());
+    on_probation_ = world_->network().Serve(cluster::kIsOnProbation, &world_->loop(0), AnswerYes);
+    opened = co_await WaitUnlessClaimed(
+        [listening = &*probation] { return listening->HasListened(runtime::Now()); });
+  }
+  if (opened.ok()) opened = co_await OpenNode(this, std::move(news));
+  co_return claimed() ? co_await StandAside() : opened;
+}
+
+Task<absl::Status> RealNode::WaitUnlessClaimed(std::function<bool()> done) {
+  while (!options_.stopped() && !claimed()) {
+    if (done()) co_return absl::OkStatus();
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
+  }
+  co_return absl::CancelledError("the node was stopped before its clock was synchronized");
+}
+
+Task<absl::Status> RealNode::PassProbation() {
+  probation_->reset();
+  on_probation_ = {};
+  co_return co_await runtime::RunBlocking(
+      &world_->blocking(), [this] { return EndProbation(&world_->files(), options_.data); });
+}
+
+Task<absl::Status> RealNode::StandAside() {
+  co_await CloseNode(this, Node::Leaving::kWithAll);
+  const std::string reason = probation_->value().Explain(options_.data);
+  world_->log().Write(runtime::Severity::kError, "server.second_cluster", {{"error", reason}});
+  CO_ASSIGN_OR_RETURN(lock_, co_await runtime::RunBlocking(&world_->blocking(), [this] {
+                        return storage::DirectoryLock::Take(&world_->files(), options_.data);
+                      }));
+  CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
+      &world_->blocking(), [this, record = probation_->value().record()] {
+        return WriteProbation(&world_->files(), options_.data, record);
+      }));
+  closed_front_ = std::make_unique<ClosedFront>(world_.get(), reason, sql_.get(), http_.get(),
+                                                HttpServerOptions{.tls = options_.tls.enabled()});
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
@@ -356,9 +462,9 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   if (node->http_ != nullptr) front.ServeHttp(node->http_.get());
   std::vector<Task<absl::Status>> first;
   first.push_back(node->node_->Open());
-  first.push_back(GiveUpWhenStopped(&node->options_.stopped));
+  first.push_back(node->WaitUnlessClaimed([] { return false; }));
   const absl::Status opened = (co_await runtime::WhenAny(std::move(first))).second;
-  if (opened.ok() && node->sql_ != nullptr) front.ServeSql(node->sql_.get());
+  if (opened.ok() && node->sql_ != nullptr && !node->claimed()) front.ServeSql(node->sql_.get());
   if (!opened.ok()) node->node_.reset();
   if (opened.ok() && node->options_.tls.enabled()) {
     CO_ASSIGN_OR_RETURN(const real::HostAndPort self, real::ParseHostAndPort(node->self_.address));
@@ -370,6 +476,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
 }
 
 absl::Status RealNode::WaitUntilServing(runtime::Duration timeout) {
+  if (node_ == nullptr) return absl::UnavailableError(refusal());
   return world_->RunUntilDone(WaitForNode(node_.get(), timeout));
 }
 
@@ -377,13 +484,33 @@ std::string RealNode::DescribeTime() {
   return world_->RunUntilDone(Describe(&node_->truetime(), options_.fixed_epsilon.has_value()));
 }
 
-absl::Status RealNode::WaitUntilStopped() {
-  return world_->RunUntilDone(WaitUntilOver(node_.get(), &options_.stopped));
+absl::Status RealNode::WaitUntilStopped() { return world_->RunUntilDone(WaitUntilOver()); }
+
+Task<absl::Status> RealNode::WaitUntilOver() {
+  while (!options_.stopped()) {
+    if (node_ != nullptr && claimed()) CO_RETURN_IF_ERROR(co_await StandAside());
+    if (node_ != nullptr && node_->directory().removed()) {
+      co_return absl::FailedPreconditionError(absl::StrCat(
+          "node ", self_.node.value(),
+          " was removed from the cluster; to join it as a new one it needs a new data directory"));
+    }
+    const std::optional<Probation>& probation = *probation_;
+    if (node_ != nullptr && probation &&
+        (node_->directory().known().nodes().size() > 1 || probation->IsOver(runtime::Now()))) {
+      // If the file stays, the next start ends the probation again.
+      (co_await PassProbation()).IgnoreError();
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
+  }
+  co_return absl::OkStatus();
 }
 
 void RealNode::Close(Node::Leaving leaving) { world_->RunUntilDone(CloseNode(this, leaving)); }
 
 Task<void> RealNode::CloseNode(RealNode* node, Node::Leaving leaving) {
+  node->on_probation_ = {};
+  if (node->closed_front_ != nullptr) co_await node->closed_front_->Close();
+  node->closed_front_.reset();
   if (node->node_ == nullptr) co_return;
   if (node->certificate_watch_ != nullptr) co_await node->certificate_watch_->Close();
   node->certificate_watch_.reset();

@@ -6,7 +6,8 @@
 //   node->Close(Node::Leaving::kHandsOver);
 //
 // Create() reads the node's identity from its data directory, or else joins or founds a cluster. A
-// configuration mistake yields a one-sentence error and leaves no files behind.
+// configuration mistake yields a one-sentence error and leaves no files behind. A node that
+// turns out to have founded its cluster by accident stays up, but only says so (probation.h).
 //
 // Concurrency: created, used and destroyed by a thread that runs no loop. A process may have
 //              several.
@@ -27,8 +28,10 @@
 #include "runtime/real/tls_options.h"
 #include "runtime/task_scope.h"
 #include "server/admission.h"
+#include "server/closed_front.h"
 #include "server/connection_budget.h"
 #include "server/node.h"
+#include "server/probation.h"
 #include "sql/exec/spill/workspace.h"
 #include "sql/wire/access_rules.h"
 
@@ -97,6 +100,10 @@ absl::Status CheckOptions(const RealNodeOptions& options);
 // Creates a world without a node identity, for work that precedes a node's start.
 absl::StatusOr<std::unique_ptr<real::RealWorld>> MakeNobody(const real::TlsOptions& tls);
 
+// Founds a cluster in the data directory, whatever `options.join` says, without starting its node.
+// If the directory's node is on probation, ends that instead; `founds` is then false.
+absl::StatusOr<Admission> InitCluster(RealNodeOptions options);
+
 class RealNode {
  public:
   // Determines the node's identity and starts listening for peers.
@@ -117,6 +124,8 @@ class RealNode {
   real::RealWorld& world() { return *world_; }
   // Null unless open. Use the result only on the node's loop.
   Node* node() { return node_.get(); }
+  // Why the node takes no clients although it was opened, or empty. Such a node is not open.
+  std::string refusal() const { return closed_front_ != nullptr ? closed_front_->reason() : ""; }
   // Describes the time source and the clock's state for the user.
   std::string DescribeTime();
   // The record that this node advertises.
@@ -128,9 +137,17 @@ class RealNode {
  private:
   RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
            cluster::NodeRecord self, Admission admission, ConnectionBudget budget);
-  void Warn(runtime::Level level);
+  void Warn(runtime::Level level, const std::string& set_aside);
   absl::Status Listen();
   static runtime::Task<absl::Status> OpenNode(RealNode* node, cluster::Directory news);
+  runtime::Task<absl::Status> OpenUnlessClaimed(cluster::Directory news);
+  runtime::Task<absl::Status> WaitUntilOver();
+  // Fails when the node is stopped or claimed. Returns OK once `done` does.
+  runtime::Task<absl::Status> WaitUnlessClaimed(std::function<bool()> done);
+  bool claimed() const { return *probation_ && (*probation_)->claimed(); }
+  runtime::Task<absl::Status> PassProbation();
+  // Replaces the node by a ClosedFront.
+  runtime::Task<absl::Status> StandAside();
   static runtime::Task<void> CloseNode(RealNode* node, Node::Leaving leaving);
   std::unique_ptr<truetime::TimeSource> MakeSource();
 
@@ -147,6 +164,11 @@ class RealNode {
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;
   std::unique_ptr<Node> node_;
+  // Empty unless the node is on probation. It belongs to loop 0, where the network reports to it.
+  std::shared_ptr<std::optional<Probation>> probation_;
+  runtime::Network::Registration on_probation_;
+  std::unique_ptr<ClosedFront> closed_front_;
+  std::unique_ptr<storage::DirectoryLock> lock_;  // Held for the ClosedFront.
   // Set only while the node is open and uses certificates.
   std::unique_ptr<runtime::TaskScope> certificate_watch_;
 };

@@ -40,5 +40,6 @@ add_floor(
     manifest_twins.cc
     read_errors.cc
     stored_groups.cc
+    file_names.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

@@ -1,4 +1,5 @@
 // isochron start: one node of a cluster, until Ctrl-C or SIGTERM.
+// isochron init: with the same flags, only founds a cluster in the data directory.
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <cstdio>
@@ -58,6 +59,9 @@ ConfigType ConfigTypeOf(const CLI::Option& option) {
 
 class StartCommand final : public Command {
  public:
+  enum class Kind : uint8_t { kStart, kInit };
+  explicit StartCommand(Kind kind) : kind_(kind) {}
+
   CLI::App* Describe(CLI::App* app) override;
   int Run() override;
 
@@ -80,6 +84,9 @@ class StartCommand final : public Command {
   absl::Status Serve(server::RealNode* node);
   void Reload(runtime::Log* log) const;
 
+  int Init() const;
+
+  const Kind kind_;
   CLI::App* start_ = nullptr;
   server::RealNodeOptions options_;
   std::string time_ = "chrony";
@@ -93,7 +100,11 @@ class StartCommand final : public Command {
 };
 
 CLI::App* StartCommand::Describe(CLI::App* app) {
-  start_ = app->add_subcommand("start", "Run one node: the first founds a cluster, others join it");
+  start_ =
+      kind_ == Kind::kInit
+          ? app->add_subcommand("init", "Found a cluster whose nodes all have the same --join list")
+          : app->add_subcommand("start",
+                                "Run one node: the first founds a cluster, others join it");
   const auto add = [this](const char* flag, auto* value, const char* what) {
     start_->add_option(flag, *value, what)->capture_default_str();
   };
@@ -293,6 +304,11 @@ std::string StartCommand::DescribeProtection(const server::Admission& admission)
 void StartCommand::PrintBanner(server::RealNode* node, bool serving) const {
   const cluster::NodeRecord& self = node->self();
   absl::PrintF("Isochron node %d is running; data in %s.\n\n", self.node.value(), options_.data);
+  if (!node->refusal().empty()) {
+    absl::PrintF("ERROR: %s.\n", node->refusal());
+    std::fflush(stdout);
+    return;
+  }
   absl::PrintF("  nodes    %s%s\n", self.address, DescribeProtection(node->admission()));
   if (!self.sql_address.empty()) {
     absl::PrintF("  SQL      %s, so: isochron sql %s\n", self.sql_address, self.sql_address);
@@ -331,11 +347,24 @@ absl::Status StartCommand::Serve(server::RealNode* node) {
   }
 }
 
+int StartCommand::Init() const {
+  const absl::StatusOr<server::Admission> admission = server::InitCluster(options_);
+  if (!admission.ok()) return Refuse(admission.status());
+  absl::PrintF("%s cluster in %s. Run its first node with isochron start.\n",
+               admission->founds ? "Founded a new" : "Confirmed the new", options_.data);
+  if (admission->secret_generated) {
+    absl::PrintF("\nStart the other nodes with\n\n  --join-secret %s\n",
+                 admission->join_secrets.front());
+  }
+  return kExitOk;
+}
+
 int StartCommand::Run() {
   real::SurviveBrokenStreams();
   // The flags are checked first, so that a later error belongs to a line of the file.
   if (const absl::Status flags = CheckSettings(); !flags.ok()) return Refuse(flags);
   if (const absl::Status read = ReadConfig(); !read.ok()) return Refuse(read);
+  if (kind_ == Kind::kInit) return Init();
   EscapeZone();
   options_.console = !no_console_;
   const bool in_foreground = options_.log_file.empty() && UsesTerminal();
@@ -363,6 +392,12 @@ int StartCommand::Run() {
 
 }  // namespace
 
-std::unique_ptr<Command> MakeStartCommand() { return std::make_unique<StartCommand>(); }
+std::unique_ptr<Command> MakeStartCommand() {
+  return std::make_unique<StartCommand>(StartCommand::Kind::kStart);
+}
+
+std::unique_ptr<Command> MakeInitCommand() {
+  return std::make_unique<StartCommand>(StartCommand::Kind::kInit);
+}
 
 }  // namespace cli

@@ -4,6 +4,7 @@ add_isochron_test(
     local_cluster_test.cc
     simulated_node.cc
     node_test.cc
+    probation_test.cc
     transaction_rows_test.cc
   LINK server runtime_simulated)
 add_subdirectory(http)

@@ -1,0 +1,30 @@
+#include "storage/file_names.h"
+
+#include <leveldb/env.h>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "storage/whole_file.h"
+
+namespace storage {
+
+absl::Status MoveDurably(leveldb::Env* files, const std::string& from, const std::string& to,
+                         const std::string& name) {
+  const std::string path = absl::StrCat(from, "/", name);
+  if (!FileExists(files, path)) return absl::OkStatus();
+  const leveldb::Status moved = files->RenameFile(path, absl::StrCat(to, "/", name));
+  if (!moved.ok()) return absl::UnavailableError(moved.ToString());
+  RETURN_IF_ERROR(SyncDirectory(files, to));
+  return SyncDirectory(files, from);
+}
+
+absl::Status RemoveDurably(leveldb::Env* files, const std::string& directory,
+                           const std::string& name) {
+  const std::string path = absl::StrCat(directory, "/", name);
+  if (!FileExists(files, path)) return absl::OkStatus();
+  const leveldb::Status removed = files->RemoveFile(path);
+  if (!removed.ok()) return absl::UnavailableError(removed.ToString());
+  return SyncDirectory(files, directory);
+}
+
+}  // namespace storage
