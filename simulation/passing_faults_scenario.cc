@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
@@ -53,6 +54,15 @@ PathFilter PresentFiles(NodeWorld* node, runtime::Random* random, double share, 
     if (random->Chance(share)) paths.insert(path);
   }
   return [paths = std::move(paths)](const std::string& path) { return paths.contains(path); };
+}
+
+// The marker that would set the node's generation in use aside.
+std::string NextSetAsideMarker(NodeWorld* node) {
+  std::string newest;
+  for (const std::string& name : node->disk().Children("data/store")) {
+    if (std::ranges::all_of(name, absl::ascii_isdigit)) newest = std::max(newest, name);
+  }
+  return absl::StrCat("data/store/", newest, ".damaged");
 }
 
 // When a fault may make a node set its store aside.
@@ -217,6 +227,10 @@ class PassingFaultsStory {
     if (universe_.tracing()) {
       universe_.Trace(absl::StrCat("nemesis ", fault->name, " on ", victims.size(), " nodes"));
     }
+    // A crash can bring back the marker of an older generation, which proves nothing.
+    std::vector<std::pair<NodeWorld*, std::string>> markers;
+    markers.reserve(victims.size());
+    for (NodeWorld* node : victims) markers.emplace_back(node, NextSetAsideMarker(node));
     for (NodeWorld* node : victims) fault->inflict(node, &random_, &node->disk().faults());
     // A running node has little in its files that it does not have in its caches too.
     const auto restarts = OneOf<double>(&random_, {0, 0.6, 1, 1, 1});
@@ -227,7 +241,8 @@ class PassingFaultsStory {
                              : random_.Uniform(runtime::Duration(10ms), kBriefFaultMax));
     const bool excused = fault->sets_aside == SetsAside::kAtOnce ||
                          (fault->sets_aside == SetsAside::kIfLong && is_long);
-    if (!excused && HasSetAside()) {
+    const auto exists = [](const auto& one) { return one.first->disk().Exists(one.second); };
+    if (!excused && std::ranges::any_of(markers, exists)) {
       universe_.Fail(absl::StrCat("PX-PASSING: a store is set aside after ", fault->name));
     }
     for (NodeWorld* node : victims) node->disk().faults() = {};
