@@ -164,8 +164,9 @@ void ServerCluster::DemandRest() {
                          SnapshotMax(node_options_.host, frame_.distance());
   frame_.Demand([this] { return HasOnlyStagedParts(PendingWork()); }, limit,
                 "locks, prepared transactions or outcomes stay when nothing goes on");
+  // Each replica that leads in turn may keep the parts for the whole time.
   frame_.Demand([this] { return PendingWork().empty(); },
-                limit + shards.participant.parts_kept_for(),
+                limit + nodes() * shards.participant.parts_kept_for(),
                 "staged parts stay when nothing goes on");
 }
 

@@ -336,7 +336,7 @@ void TransactionCluster::DemandRest() {
   const auto rests = [this] { return PendingWork().empty(); };
   if (!universe_.RunUntil(rests, limit) &&
       !(HasOnlyStagedParts(PendingWork()) &&
-        universe_.RunUntil(rests, shards.participant.parts_kept_for()))) {
+        universe_.RunUntil(rests, std::ssize(nodes_) * shards.participant.parts_kept_for()))) {
     return frame_.FailLiveness(
         "locks, prepared transactions or outcomes stay when nothing goes on");
   }

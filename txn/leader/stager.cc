@@ -100,8 +100,11 @@ void Stager::RunPeriodicWork(const GroupPtr& group) {
   }
   const auto& staged = machine.staging().summaries();
   std::erase_if(seen_open_, [&staged](const auto& one) { return !staged.contains(one.first); });
+  const MonotonicTime now = runtime::Now();
+  if (const std::optional<MonotonicTime> idle = std::exchange(idle_since_, std::nullopt)) {
+    for (auto& [id, seen] : seen_open_) seen = std::min(now, seen + (now - *idle));
+  }
   for (const auto& [id, summary] : staged) {
-    const MonotonicTime now = runtime::Now();
     MonotonicTime& seen = seen_open_.try_emplace(id, now).first->second;
     if (participant_.IsOpen(id) || machine.prepared().Find(id) != nullptr) {
       seen = now;

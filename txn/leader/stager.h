@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "txn/leader/participant.h"
@@ -30,7 +31,7 @@ class Stager {
   // Starts to install or drop the parts that are ready for it.
   void RunPeriodicWork(const GroupPtr& group);
   // Call when the lead is lost.
-  void End() { seen_open_.clear(); }
+  void End() { idle_since_ = idle_since_.value_or(runtime::Now()); }
 
  private:
   // Logs Unstage commands until the transaction has no parts, or a proposal fails.
@@ -42,6 +43,9 @@ class Stager {
   runtime::TaskScope& scope_;
   // When each transaction with parts was last known to be alive.
   std::map<TransactionId, MonotonicTime> seen_open_;
+  // When the lead was lost. Only time as the leader counts against parts, but all terms add up, or
+  // frequent hand-overs would keep them for ever.
+  std::optional<MonotonicTime> idle_since_;
   std::set<TransactionId> draining_;
   // The number of parts whose proposal has not returned.
   size_t proposed_parts_ = 0;
