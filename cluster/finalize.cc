@@ -28,8 +28,11 @@ constexpr runtime::Duration kLevelCallTimeout = std::chrono::seconds(5);
 
 class Finalization {
  public:
-  Finalization(runtime::World* world, ShardDirectory* directory)
-      : world_(*world), directory_(*directory), target_(directory->self().release.newest) {}
+  Finalization(runtime::World* world, ShardDirectory* directory, FinalizeIf condition)
+      : world_(*world),
+        directory_(*directory),
+        condition_(condition),
+        target_(directory->self().release.newest) {}
 
   Task<absl::StatusOr<std::string>> Run(txn::Gateway* gateway);
 
@@ -45,6 +48,7 @@ class Finalization {
 
   runtime::World& world_;
   ShardDirectory& directory_;
+  const FinalizeIf condition_;
   const Level target_;
   Level found_ = Level::k1;  // The level in the row.
   bool promised_ = false;    // Some node may have promised.
@@ -71,6 +75,9 @@ Task<absl::Status> Finalization::Raise(txn::Transaction* transaction) {
   found_ = runtime::LevelOf(row.level());
   if (found_ >= target_) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await LockMembers(transaction, &row));
+  if (condition_ == FinalizeIf::kOnlyMember && directory_.known().nodes().size() > 1) {
+    co_return absl::FailedPreconditionError("the cluster has other members");
+  }
   CO_RETURN_IF_ERROR(co_await AskAll(wire::LevelRequest::ASK));
   promised_ = true;
   world_.experiments().Probe("cluster.wait.promises");
@@ -140,8 +147,8 @@ Task<std::string> Finalization::Ask(NodeRecord member, Step step) {
 }  // namespace
 
 Task<absl::StatusOr<std::string>> Finalize(runtime::World* world, ShardDirectory* directory,
-                                           txn::Gateway* gateway) {
-  Finalization finalization(world, directory);
+                                           txn::Gateway* gateway, FinalizeIf condition) {
+  Finalization finalization(world, directory, condition);
   co_return co_await finalization.Run(gateway);
 }
 

@@ -10,6 +10,7 @@
 #ifndef CLUSTER_FINALIZE_H_
 #define CLUSTER_FINALIZE_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -19,10 +20,12 @@
 
 namespace cluster {
 
+enum class FinalizeIf : uint8_t { kAllMembersAreReady, kOnlyMember };
+
 // Returns a sentence for the operator. By then, every node that answers uses the new level.
-runtime::Task<absl::StatusOr<std::string>> Finalize(runtime::World* world,
-                                                    ShardDirectory* directory,
-                                                    txn::Gateway* gateway);
+runtime::Task<absl::StatusOr<std::string>> Finalize(
+    runtime::World* world, ShardDirectory* directory, txn::Gateway* gateway,
+    FinalizeIf condition = FinalizeIf::kAllMembersAreReady);
 
 }  // namespace cluster
 

@@ -1,9 +1,11 @@
 #include "cluster/level_keeper.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "cluster/calls.h"
+#include "cluster/finalize.h"
 #include "cluster/level_report.h"
 #include "cluster/level_row.h"
 #include "cluster/records.h"
@@ -13,6 +15,7 @@
 #include "runtime/experiments.h"
 #include "runtime/log.h"
 #include "runtime/metrics.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
@@ -59,6 +62,16 @@ LevelKeeper::LevelKeeper(runtime::World* world, DataDirectory* data, ShardDirect
   metrics.GetGauge("isochron_newest_level", "The newest level that the node's release reads", {})
       .Set(runtime::NumberOf(release.newest));
   Adopt(levels_.current);
+  world_.level().SetRaiser([this] { return runtime::RunOn(&world_.loop(0), RaiseIfAlone()); });
+}
+
+LevelKeeper::~LevelKeeper() { world_.level().SetRaiser(nullptr); }
+
+Task<absl::Status> LevelKeeper::RaiseIfAlone() {
+  CO_ASSIGN_OR_RETURN(const std::string result,
+                      co_await Finalize(&world_, &directory_, &gateway_, FinalizeIf::kOnlyMember));
+  world_.log().Write(runtime::Severity::kInfo, "server.finalized", {{"result", result}});
+  co_return absl::OkStatus();
 }
 
 void LevelKeeper::Start() {
@@ -166,7 +179,8 @@ Task<void> LevelKeeper::Remind() {
   while (world_.level().get() < directory_.self().release.newest &&
          (co_await directory_.WaitForNews(seen)).ok()) {
     const LevelReport report = ReportLevel(world_.level().get(), directory_);
-    if (report.advice.empty() || !report.nodes_behind.empty()) {
+    if (report.advice.empty() || !report.nodes_behind.empty() ||
+        directory_.known().nodes().size() == 1) {
       seen = directory_.revision();
       continue;
     }

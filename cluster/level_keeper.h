@@ -6,7 +6,9 @@
 // Settling:    the node then reads the level's row. If the finalize has committed, it adopts the
 //              level. Otherwise it changes the row, so that the finalize can no longer commit, and
 //              withdraws the promise. It settles when the finalize says so, or else after a pause.
-// Reminder:    logs a warning every hour while all nodes could use a higher level.
+// Lone node:   finalizes by itself when a feature first needs the new level, and not before, so the
+//              way back stays open as long as it can.
+// Reminder:    logs a warning every hour while all of several nodes could use a higher level.
 // Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef CLUSTER_LEVEL_KEEPER_H_
 #define CLUSTER_LEVEL_KEEPER_H_
@@ -35,6 +37,7 @@ class LevelKeeper {
   // Sets the world's level to that of the data directory.
   LevelKeeper(runtime::World* world, DataDirectory* data, ShardDirectory* directory,
               txn::Gateway* gateway);
+  ~LevelKeeper();
 
   // Starts serving finalizes. The gateway must be usable.
   void Start();
@@ -52,6 +55,7 @@ class LevelKeeper {
   // Does all the writes, so that they stay in order when a caller of Save() is cancelled.
   runtime::Task<void> WriteInTurn();
   void Adopt(runtime::Level level);
+  runtime::Task<absl::Status> RaiseIfAlone();
   runtime::Task<void> Remind();
 
   runtime::World& world_;

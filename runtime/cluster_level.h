@@ -2,8 +2,8 @@
 //
 // Every new file format, log entry, message and stored SQL feature asks here before it is used:
 //
-//   RETURN_IF_ERROR(world.level().Require(Level::k2, "CREATE TRIGGER"));  // Refuses a feature.
-//   if (world.level().Allows(Level::k2)) ...                              // Chooses a format.
+//   CO_RETURN_IF_ERROR(co_await world.level().Require(Level::k2, "CREATE TRIGGER"));  // A feature.
+//   if (world.level().Allows(Level::k2)) ...                                          // A format.
 //
 // Writers ask: the code that creates the bytes, such as a gateway or a leader before it proposes.
 //              Once a level is allowed, every member of the cluster can read it, for good.
@@ -12,16 +12,19 @@
 //              on the present level: replicas would diverge. If the rules of applying change, the
 //              entry itself says which apply.
 // Default:     the newest level, until a node sets its own (cluster/level_keeper.h).
-// Concurrency: any thread.
+// Concurrency: any thread. SetRaiser() is called only while no Require() runs.
 #ifndef RUNTIME_CLUSTER_LEVEL_H_
 #define RUNTIME_CLUSTER_LEVEL_H_
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "runtime/release.h"
+#include "runtime/task.h"
 
 namespace runtime {
 
@@ -32,15 +35,20 @@ class ClusterLevel {
     return number == 0 ? kNewestLevel : Level{number};
   }
   bool Allows(Level needed) const { return get() >= needed; }
-  // Unless Allows(needed), returns FAILED_PRECONDITION, which SQL clients see as 55000:
+  // Unless Allows(needed), it calls the raiser. If that does not help, it returns
+  // FAILED_PRECONDITION, which SQL clients see as 55000:
   // "CREATE TRIGGER needs level 2 (release 0.2.0): run isochron finalize".
-  absl::Status Require(Level needed, absl::string_view feature) const;
+  Task<absl::Status> Require(Level needed, std::string feature) const;
+
+  // The raiser finalizes a cluster that needs no operator for that, which is a lone node.
+  void SetRaiser(std::function<Task<absl::Status>()> raiser) { raiser_ = std::move(raiser); }
 
   void Set(Level level) { number_ = NumberOf(level); }
   bool is_set() const { return number_ != 0; }
 
  private:
   std::atomic<uint32_t> number_ = 0;
+  std::function<Task<absl::Status>()> raiser_;
 };
 
 }  // namespace runtime

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/client/sql_client.h"
 #include "cli/command.h"
 #include "cli/demo/supervisor.h"
 #include "cli/parse.h"
@@ -74,7 +75,18 @@ void DemoCommand::PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
   std::fflush(stdout);
 }
 
+// All nodes of a demo run one executable, so data of an earlier release needs no operator.
+absl::Status FinalizeOldData(const std::string& address) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<SqlClient> client, SqlClient::Connect(address));
+  ASSIGN_OR_RETURN(const ResultTable old,
+                   client->Ask("SELECT 1 FROM isochron.cluster_level WHERE level < newest_level"));
+  return old.rows.empty() ? absl::OkStatus() : client->Ask("SELECT isochron.finalize()").status();
+}
+
 int DemoCommand::Serve(const std::string& address) const {
+  if (const absl::Status finalized = FinalizeOldData(address); !finalized.ok()) {
+    absl::FPrintF(stderr, "WARNING: %s\n", finalized.message());
+  }
   if (!script_.empty()) {
     return RunShell({.target = {.address = address},
                      .scripts = {{.is_file = true, .text = script_}},

@@ -8,16 +8,15 @@
 namespace runtime {
 namespace {
 
-TEST(ReleaseTest, AFeatureNamesTheLevelThatItNeeds) {
+TEST(ReleaseTest, ALevelAllowsItselfAndTheEarlierOnes) {
   ClusterLevel level;
   EXPECT_TRUE(level.Allows(kNewestLevel));
   level.Set(Level::k1);
-  EXPECT_TRUE(level.Require(Level::k1, "INSERT").ok());
-  EXPECT_EQ(level.Require(Level::k2, "CREATE TRIGGER"),
-            absl::FailedPreconditionError(
-                "CREATE TRIGGER needs level 2 (release 0.2.0): run isochron finalize"));
+  EXPECT_TRUE(level.Allows(Level::k1));
+  EXPECT_FALSE(level.Allows(Level::k2));
   level.Set(Level::k2);
-  EXPECT_TRUE(level.Require(Level::k2, "CREATE TRIGGER").ok());
+  EXPECT_TRUE(level.Allows(Level::k1));
+  EXPECT_TRUE(level.Allows(Level::k2));
 }
 
 TEST(ReleaseTest, AReleaseRefusesLevelsOutsideItsRange) {

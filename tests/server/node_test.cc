@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "cluster/calls.h"
 #include "paxos/group.h"
+#include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "shardmaster/functions.h"
 #include "sql/session/session.h"
@@ -475,6 +476,47 @@ TEST(ShardMasterTest, AReplicaMovesToTheRequestedNode) {
   EXPECT_TRUE(universe.RunUntil([&] { return has(moved, to) && !has(moved, from); }, kLimit));
   universe.RunFor(20s);
   EXPECT_TRUE(has(moved, to) && !has(moved, from)) << "it was moved back";
+}
+
+constexpr runtime::Level kNextLevel =
+    runtime::LevelOf(runtime::NumberOf(runtime::kNewestLevel) + 1);
+
+Task<void> UseNextLevel(runtime::World* world, std::optional<absl::Status>* result) {
+  *result = co_await world->level().Require(kNextLevel, "A NEW FEATURE");
+}
+
+// Upgrades a cluster to a release with a new level, and uses a feature of that level at node 1.
+absl::Status UseFeatureAfterUpgrade(uint32_t nodes) {
+  runtime::Release release = runtime::ThisRelease();
+  Universe universe(1);
+  for (uint32_t node = 1; node <= nodes; ++node) {
+    AddMachine(&universe, NodeId(node), kShards, &release);
+    EXPECT_TRUE(universe.RunUntil([&] { return Open(&universe, NodeId(node)); }, kLimit));
+  }
+  release = {"next", runtime::kNewestLevel, kNextLevel};
+  for (uint32_t node = 1; node <= nodes; ++node) {
+    universe.node(NodeId(node)).Crash();
+    universe.node(NodeId(node)).Restart();
+  }
+  universe.RunFor(30s);
+  runtime::World& world = universe.node(NodeId(1));
+  EXPECT_EQ(world.level().get(), runtime::kNewestLevel) << "the way back was closed unasked";
+  std::optional<absl::Status> result;
+  FindNode(&universe, NodeId(1))->Spawn(UseNextLevel(&world, &result));
+  EXPECT_TRUE(universe.RunUntil([&] { return result.has_value(); }, kLimit));
+  EXPECT_EQ(world.level().Allows(kNextLevel), result == absl::OkStatus());
+  return result.value_or(absl::DeadlineExceededError("no answer"));
+}
+
+TEST(NodeTest, ALoneNodeFinalizesWhenAFeatureNeedsTheLevel) {
+  EXPECT_EQ(UseFeatureAfterUpgrade(1), absl::OkStatus());
+}
+
+TEST(NodeTest, InAClusterAFeatureNamesTheLevelThatItNeeds) {
+  EXPECT_EQ(
+      UseFeatureAfterUpgrade(3),
+      absl::FailedPreconditionError(absl::StrCat(
+          "A NEW FEATURE needs ", runtime::DescribeLevel(kNextLevel), ": run isochron finalize")));
 }
 
 }  // namespace

@@ -15,8 +15,13 @@ using runtime::NodeId;
 using runtime::Task;
 using namespace std::chrono_literals;
 
-SimulatedNode::SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards)
-    : universe_(*universe), world_(*world), shards_(shards), scope_(world->loop(0)) {
+SimulatedNode::SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards,
+                             runtime::Release release)
+    : universe_(*universe),
+      world_(*world),
+      shards_(shards),
+      release_(std::move(release)),
+      scope_(world->loop(0)) {
   scope_.Spawn(Main());
 }
 
@@ -33,9 +38,10 @@ Task<absl::Status> SimulatedNode::Begin() {
     co_return absl::InternalError(absl::StrCat("it is node ", identity.node.value()));
   }
   CO_ASSIGN_OR_RETURN(std::unique_ptr<cluster::DataDirectory> data,
-                      co_await runtime::RunBlocking(&world_.blocking(), [files = &world_.files()] {
-                        return cluster::DataDirectory::Open(files, "data");
-                      }));
+                      co_await runtime::RunBlocking(
+                          &world_.blocking(), [files = &world_.files(), release = release_] {
+                            return cluster::DataDirectory::Open(files, "data", release);
+                          }));
   NodeOptions options;
   options.front.clients.secret = std::string(32, 's');
   options.self.address = absl::StrCat("node ", identity.node.value());
@@ -48,12 +54,14 @@ Task<absl::Status> SimulatedNode::Begin() {
   co_return co_await node_->Open();
 }
 
-simulated::NodeWorld& AddMachine(simulated::Universe* universe, NodeId node, int shards) {
+simulated::NodeWorld& AddMachine(simulated::Universe* universe, NodeId node, int shards,
+                                 const runtime::Release* release) {
   universe->wire().GiveAddress(runtime::PlaceholderNode(0), NodeId(1));
   simulated::NodeOptions options;
-  options.program = [universe, shards](runtime::World& world) {
+  options.program = [universe, shards, release](runtime::World& world) {
     return std::make_unique<SimulatedNode>(universe, static_cast<simulated::NodeWorld*>(&world),
-                                           shards);
+                                           shards,
+                                           release != nullptr ? *release : runtime::ThisRelease());
   };
   return universe->AddNode(node, options);
 }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "runtime/release.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"
 #include "server/node.h"
@@ -14,7 +15,8 @@ namespace server {
 
 class SimulatedNode final : public simulated::NodeProgram {
  public:
-  SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards);
+  SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards,
+                runtime::Release release);
 
   // Null until the node has been created.
   Node* node() { return node_.get(); }
@@ -30,6 +32,7 @@ class SimulatedNode final : public simulated::NodeProgram {
   simulated::Universe& universe_;
   simulated::NodeWorld& world_;
   const int shards_;
+  const runtime::Release release_;
   std::unique_ptr<Node> node_;
   bool open_ = false;
   absl::Status status_;
@@ -37,8 +40,9 @@ class SimulatedNode final : public simulated::NodeProgram {
 };
 
 // Adds a machine. All but the first join through node 1. Let each join before adding the next, so
-// that node numbers match machine numbers.
-simulated::NodeWorld& AddMachine(simulated::Universe* universe, runtime::NodeId node, int shards);
+// that node numbers match machine numbers. At each start the node runs `*release`, or this build's.
+simulated::NodeWorld& AddMachine(simulated::Universe* universe, runtime::NodeId node, int shards,
+                                 const runtime::Release* release = nullptr);
 // Null while the machine is down.
 SimulatedNode* FindNode(simulated::Universe* universe, runtime::NodeId node);
 
