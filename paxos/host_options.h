@@ -3,9 +3,11 @@
 #define PAXOS_HOST_OPTIONS_H_
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "paxos/kernel/options.h"
 #include "runtime/time.h"
@@ -32,6 +34,8 @@ struct HostOptions {
   storage::StoreOptions store;
   // If null, any damage to a group's state makes the state unusable.
   VacantStateFinder find_vacant_state = nullptr;
+  // Called with the cause while Host::Open() waits for a file that cannot be read. May be null.
+  std::function<void(const absl::Status&)> waits_for_disk = nullptr;
 
   // Timers more than two periods away are rounded to the end of a period, so that the messages of
   // all groups share a batch. 0 selects a thirtieth of the lease.

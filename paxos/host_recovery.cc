@@ -180,6 +180,7 @@ Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::RecoverStore(ReplicaC
         world_.log().Write(runtime::Severity::kWarning, "paxos.store_unreadable",
                            {{"why", fault.message()}});
       }
+      if (options_.waits_for_disk) options_.waits_for_disk(fault);
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kUnreadablePause));
     } else if (!absl::IsDataLoss(fault)) {
       store_usable_ = stored.ok();

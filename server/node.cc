@@ -161,9 +161,11 @@ paxos::StateMachineFactory Node::Factory() {
 }
 
 Task<absl::Status> Node::OpenHost() {
+  paxos::HostOptions options = HostOptions();
+  options.waits_for_disk = [this](const absl::Status& why) { starting_ = why; };
   for (bool logged = false; host_ == nullptr; logged = true) {
     absl::StatusOr<std::unique_ptr<paxos::Host>> host =
-        co_await paxos::Host::Open(&world_, &truetime_, Factory(), HostOptions());
+        co_await paxos::Host::Open(&world_, &truetime_, Factory(), options);
     if (!absl::IsResourceExhausted(host.status()) && !absl::IsUnavailable(host.status())) {
       CO_ASSIGN_OR_RETURN(host_, std::move(host));
       break;

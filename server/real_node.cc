@@ -338,7 +338,8 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
     warn("server.old_level",
          absl::StrCat("the cluster is at ", runtime::DescribeLevel(level), ". Once all nodes run ",
                       runtime::ReleaseNumber(),
-                      ", end the upgrade with isochron finalize (docs/upgrading.md)."));
+                      ", end the upgrade with isochron finalize. A lone node does that by "
+                      "itself when it must (docs/upgrading.md)."));
   }
   if (std::cmp_less(budget_.sessions, options_.max_connections)) {
     warn("server.few_descriptors",
