@@ -11,18 +11,18 @@ namespace server {
 namespace {
 
 using namespace std::chrono_literals;
-using Keys = ProbationRecord::Keys;
+using KeySource = ProbationRecord::Keys;
 
 constexpr runtime::MonotonicTime kBegun = runtime::MonotonicTime(0) + 1h;
 
-Probation Begun(Keys keys) {
+Probation Begun(KeySource keys) {
   Probation probation({.keys = keys});
   probation.Begin(kBegun);
   return probation;
 }
 
 TEST(ProbationTest, EndsAfterItsTimeUnlessTheNodeIsClaimed) {
-  Probation probation = Begun(Keys::kGiven);
+  Probation probation = Begun(KeySource::kGiven);
   EXPECT_FALSE(probation.HasListened(kBegun + 1s));
   EXPECT_TRUE(probation.HasListened(kBegun + 2s));
   EXPECT_FALSE(probation.IsOver(kBegun + 9min));
@@ -33,14 +33,14 @@ TEST(ProbationTest, EndsAfterItsTimeUnlessTheNodeIsClaimed) {
 }
 
 TEST(ProbationTest, IgnoresCallersWithoutTheKeysThatTheOperatorGave) {
-  Probation probation = Begun(Keys::kGiven);
+  Probation probation = Begun(KeySource::kGiven);
   for (int i = 0; i < 100; ++i) probation.OnForeignCall("10.0.0.2:1", {}, kBegun + i * 500ms);
   EXPECT_FALSE(probation.claimed());
   EXPECT_TRUE(probation.HasListened(kBegun + 2s));
 }
 
 TEST(ProbationTest, IgnoresARefusedJoinerThatIsRestartedAgainAndAgain) {
-  Probation probation = Begun(Keys::kGenerated);
+  Probation probation = Begun(KeySource::kGenerated);
   for (int i = 0; i < 100; ++i) {
     probation.OnForeignCall("10.0.0.2:1", {}, kBegun + i * 5s);
     EXPECT_TRUE(probation.HasListened(kBegun + i * 5s + 3s));
@@ -51,7 +51,7 @@ TEST(ProbationTest, IgnoresARefusedJoinerThatIsRestartedAgainAndAgain) {
 TEST(ProbationWalkTest, AMemberWithALostSecretIsHeardBeforeTheFirstClient) {
   tests::WalkSeeds(100, [](uint64_t seed) -> std::string {
     runtime::Random random(seed);
-    Probation probation = Begun(seed % 2 == 0 ? Keys::kGenerated : Keys::kNone);
+    Probation probation = Begun(seed % 2 == 0 ? KeySource::kGenerated : KeySource::kNone);
     runtime::MonotonicTime now = kBegun;
     while (!probation.claimed()) {
       now = now + random.Uniform(runtime::Duration(500ms), runtime::Duration(1s));
