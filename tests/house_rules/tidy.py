@@ -21,7 +21,8 @@ from new_code import LAST_RELEASE, ROOT, Lines, all_lines, new_lines
 Flags = tuple[str, ...]
 FINDING = re.compile(r"^(\S+?):(\d+):(\d+): (error|warning|note): (.*)", re.MULTILINE)
 # The static analyzer explores fewer paths of each function, and inlines only small functions.
-SHALLOW = ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow,max-nodes=10000")
+SHALLOW = tuple(f"--extra-arg={word}" for word in
+                ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow,max-nodes=10000"))
 
 
 @dataclass
@@ -66,21 +67,21 @@ def make_batches(paths: list[str], known: dict[str, tuple[str, Flags]]) -> list[
     """Joins the sources that the build compiles together, so that their local names differ."""
     batches: dict[str, Batch] = {}
     for path in sorted(paths, key=lambda path: (path.endswith(".h"), path)):
-        key, flags = known[path if path in known else nearest_source(path, known)]
+        # A header joins a batch of its folder if there is one, which saves a run.
+        beside = [other for other in paths if other in known
+                  and os.path.dirname(other) == os.path.dirname(path)]
+        key, flags = known[path if path in known else nearest_source(path, beside or list(known))]
         # A source that this build leaves out, such as a fuzzer, only borrows the flags.
         alone = path not in known and not path.endswith(".h")
         batches.setdefault(path if alone else key, Batch(flags)).paths.append(path)
     return list(batches.values())
 
 
-def nearest_source(path: str, known: dict[str, tuple[str, Flags]]) -> str:
-    def nearness(other: str) -> tuple[int, int]:
-        folders = Path(os.path.commonpath([path, other])).parts
-        return len(folders), len(os.path.commonprefix([path, other]))
-    return max(sorted(known), key=nearness)
+def nearest_source(path: str, sources: list[str]) -> str:
+    return max(sorted(sources), key=lambda other: len(os.path.commonprefix([path, other])))
 
 
-def check(root: Path, build: Path, batch: Batch, wanted: Lines, extra: Flags) -> list[str]:
+def check(root: Path, build: Path, batch: Batch, wanted: Lines, options: Flags) -> list[str]:
     """Returns the batch's findings in the wanted lines, each with its notes."""
     text, origins = batch.join(root)
     joined = build / "tidy" / (batch.paths[0].replace("/", "-") + ".cc")
@@ -88,8 +89,8 @@ def check(root: Path, build: Path, batch: Batch, wanted: Lines, extra: Flags) ->
     joined.write_text(text)
     done = subprocess.run(
         ["clang-tidy-19", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
-         f"--header-filter=^{re.escape(str(root))}/[a-z]*/[^.]*\\.h", joined, "--", *batch.flags,
-         "-Wno-error", *extra], cwd=build, check=False, capture_output=True, text=True)
+         f"--header-filter=^{re.escape(str(root))}/[a-z]*/[^.]*\\.h", *options, joined, "--",
+         *batch.flags, "-Wno-error"], cwd=build, check=False, capture_output=True, text=True)
     findings: list[str] = []
     shown = False
     matches = FINDING.findall(done.stdout)
@@ -108,13 +109,12 @@ def check(root: Path, build: Path, batch: Batch, wanted: Lines, extra: Flags) ->
     return findings
 
 
-def find(root: Path, build: Path, wanted: Lines, deep: bool) -> list[str]:
+def find(root: Path, build: Path, wanted: Lines, options: Flags) -> list[str]:
     batches = make_batches(list(wanted), compile_flags(root, build))
     # The longest batches start first, so that the cores finish together.
     batches.sort(key=lambda batch: -sum((root / path).stat().st_size for path in batch.paths))
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = pool.map(lambda batch: check(root, build, batch, wanted, () if deep else SHALLOW),
-                           batches)
+        results = pool.map(lambda batch: check(root, build, batch, wanted, options), batches)
         return sorted({finding for findings in results for finding in findings})
 
 
@@ -127,7 +127,9 @@ def main() -> int:
     options = parser.parse_intermixed_args()
     wanted = ({path: all_lines(ROOT, path) for path in options.files}
               or new_lines(ROOT, options.since, ["*.cc", "*.h"]))
-    findings = find(ROOT, options.build.resolve(), wanted, options.deep)
+    build = options.build.resolve()
+    plugin = f"--load={build}/tests/house_rules/libown_code_only.so"
+    findings = find(ROOT, build, wanted, (plugin,) if options.deep else (plugin, *SHALLOW))
     print(*findings, f"clang-tidy checked {sum(map(len, wanted.values()))} lines in "
           f"{len(wanted)} files, and has {len(findings)} findings.", sep="\n")
     return 1 if findings else 0

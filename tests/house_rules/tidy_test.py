@@ -2,13 +2,15 @@
 """clang-tidy's findings are reported in new code, at their own file and line, and nowhere else."""
 
 import json
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 from new_code import git, new_lines
-from tidy import find
+from tidy import SHALLOW, find
 
+OPTIONS = (f"--load={sys.argv.pop(1)}", *SHALLOW)
 OLD = "#include <stddef.h>\nint* Old() { return 0; }\n"
 
 
@@ -34,7 +36,7 @@ class TidyTest(unittest.TestCase):
     def findings(self):
         """The place and the check of each finding."""
         wanted = new_lines(self.root, "HEAD", ["*.cc", "*.h"])
-        heads = [found.split("\n")[0] for found in find(self.root, self.build, wanted, deep=False)]
+        heads = [found.split("\n")[0] for found in find(self.root, self.build, wanted, OPTIONS)]
         return [(":".join(head.split(":")[:2]), head.rsplit("[")[-1].split(",")[0].rstrip("]"))
                 for head in heads]
 
