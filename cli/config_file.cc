@@ -309,7 +309,7 @@ class ConfigReader {
     const ConfigType type = keys_.at(entry.key);
     if (type == ConfigType::kOverridden) return absl::OkStatus();
     const std::string advice = absl::StrCat("write ", entry.key, " = ", Example(type));
-    const absl::Status wrong =
+    absl::Status wrong =
         Error(entry.line, absl::StrCat("'", entry.key, "' has the wrong type; ", advice));
     std::vector<const toml::node*> elements = {&value};
     if (value.is_array()) {

@@ -29,6 +29,7 @@ inline constexpr Level kNewestLevel = Level::k2;
 
 constexpr uint32_t NumberOf(Level level) { return static_cast<uint32_t>(level); }
 // Converts a number from a file or a message. Release 0.1.0 leaves it out, so 0 means level 1.
+// NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a later level has no name here.
 constexpr Level LevelOf(uint32_t number) { return std::max(Level{number}, Level::k1); }
 
 // The release that introduced `level`, or "" if it is later than this build.

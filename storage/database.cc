@@ -113,7 +113,7 @@ Database::~Database() {
 absl::StatusOr<std::shared_ptr<Database>> Database::Open(leveldb::Env* files,
                                                          DatabaseOptions options) {
   const std::shared_ptr<Database> database(new Database(files, std::move(options)));
-  if (const absl::Status opened = database->OpenAndCheck(); !opened.ok()) {
+  if (absl::Status opened = database->OpenAndCheck(); !opened.ok()) {
     RETURN_IF_ERROR(database->files_.failure());
     return opened;
   }

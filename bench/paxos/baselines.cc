@@ -67,7 +67,7 @@ struct MessagePingPong::Nodes {
           CHECK(there->network().Send(sender, kPingMessage, std::move(payload)).ok());
         });
     came_back = here->network().Receive(kPingMessage, &here->loop(0),
-                                        [this](NodeId, std::string) { back.Set(); });
+                                        [this](NodeId, const std::string&) { back.Set(); });
   }
 
   static std::unique_ptr<real::RealWorld> MakeWorld(uint32_t node) {

@@ -60,6 +60,7 @@ absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width) {
                : "No timeline is kept: SET isochron.keep_timeline = on, and commit.\n";
   }
   std::vector<TimelineBar> bars;
+  bars.reserve(steps.rows.size());
   for (const auto& row : steps.rows) {
     bars.push_back({.step = row[0].value_or(""),
                     .began_ms = MillisecondsOf(row[1]),

@@ -289,10 +289,11 @@ class ImportPlanner {
     std::vector<ValueChanges> columns;
     columns.reserve(plan_.columns.size());
     for (const ImportColumn& column : plan_.columns) columns.emplace_back(&column);
-    RETURN_IF_ERROR(sheet_.for_each_row([&](const SheetRow& row) -> absl::Status {
+    const auto compare = [&](const SheetRow& row) -> absl::Status {
       for (ValueChanges& changes : columns) RETURN_IF_ERROR(changes.Add(row));
       return absl::OkStatus();
-    }));
+    };
+    RETURN_IF_ERROR(sheet_.for_each_row(compare));
     for (const ValueChanges& changes : columns) changes.Describe(&plan_.notes);
     return absl::OkStatus();
   }

@@ -216,7 +216,7 @@ class JsonTable {
 
   absl::Status ReadFirstArray(Sheet* sheet) {
     SheetRow first;
-    const absl::Status read = ForEachRow([&](const SheetRow& row) {
+    absl::Status read = ForEachRow([&](const SheetRow& row) {
       first = row;
       return absl::CancelledError();
     });

@@ -43,15 +43,16 @@ std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int 
   for (const TimelineBar& bar : bars) {
     total = std::max(total, bar.began_ms + bar.lasted_ms);
     if (bar.client) client += bar.lasted_ms;
-    name_width = std::max<int>(name_width, std::ssize(bar.step));
-    place_width = std::max<int>(place_width, std::ssize(bar.place));
+    name_width = std::max(name_width, static_cast<int>(bar.step.size()));
+    place_width = std::max(place_width, static_cast<int>(bar.place.size()));
   }
   const auto label = [&](const std::string& step, const std::string& place, double ms) {
     return absl::StrFormat("%-*s  %-*s %8.3f ms ", name_width, step, place_width, place, ms);
   };
   const bool leaves_out = client > total / 2;
   const double drawn_ms = leaves_out ? total - client : total;
-  const int scale = std::max<int>(kScaleMin, width - std::ssize(label("", "", total)) - 1);
+  const int scale =
+      std::max<int>(kScaleMin, width - static_cast<int>(label("", "", total).size()) - 1);
   const auto cell = [&](double ms) {
     return drawn_ms <= 0 ? 0 : static_cast<int>(std::lround(ms / drawn_ms * scale));
   };

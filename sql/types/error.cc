@@ -38,7 +38,7 @@ std::string Encode(const ErrorReport& report) {
   for (const std::string* field :
        {&report.sqlstate, &position, &report.detail, &report.hint, &report.table, &report.column,
         &report.constraint, &report.routine, &report.schema, &report.data_type, &report.context}) {
-    fields.append(field->c_str()).push_back(kFieldEnd);
+    fields.append(*field, 0, field->find(kFieldEnd)).push_back(kFieldEnd);
   }
   return fields;
 }

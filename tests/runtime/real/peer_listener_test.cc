@@ -87,6 +87,7 @@ bool Hears(const FileDescriptor& socket, const std::string& text) {
 
 TEST(SlowHandshakeTest, FailsTheWaitingCallsButGoesOn) {
   const FileDescriptor port(socket(AF_INET, SOCK_STREAM, 0));
+  CHECK(port.number() >= 0);
   sockaddr_in address{
       .sin_family = AF_INET, .sin_port = 0, .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
   socklen_t size = sizeof(address);

@@ -44,6 +44,7 @@ Task<Reply> Fill(NodeId, std::string bytes) { co_return std::string(std::stoul(b
 Task<std::vector<Reply>> CallAll(RealWorld* client, std::vector<std::string> requests,
                                  runtime::Duration timeout) {
   std::vector<Task<Reply>> calls;
+  calls.reserve(requests.size());
   for (std::string& request : requests) {
     calls.push_back(client->network().Call(NodeId(2), kSharedMethod, std::move(request), timeout,
                                            Lane::kShared));
@@ -132,6 +133,7 @@ TEST_F(SharedLaneTest, GoesOnWhenThePeerHasRestartedOnItsPort) {
 
 Task<std::vector<Reply>> CallOnBothLanes(RealWorld* client, int count) {
   std::vector<Task<Reply>> calls;
+  calls.reserve(count);
   for (int i = 0; i < count; ++i) {
     calls.push_back(client->network().Call(NodeId(2), kSharedMethod, std::to_string(i),
                                            kLongTimeout, i % 2 == 0 ? Lane::kOwn : Lane::kShared));
