@@ -200,15 +200,29 @@ set(ISOCHRON_TEST_ENVIRONMENT
     "TSAN_OPTIONS=${tsan_suppressions}:second_deadlock_stack=1:${symbolizer}"
     "UBSAN_OPTIONS=print_stacktrace=1:${symbolizer}")
 
+# Limits one suite of a test program to some seeds, and adds a long test that runs them all.
+function(slice_walks name slice properties labels)
+  string(REGEX MATCH "(.+)=(.+)" _ ${slice})
+  set(suite ${CMAKE_MATCH_1})
+  file(APPEND ${properties}
+       "set(walks \${${name}_TESTS})\n"
+       "list(FILTER walks INCLUDE REGEX [[^${name}\\.${suite}\\.]])\n"
+       "set_tests_properties(\${walks} PROPERTIES ENVIRONMENT\n"
+       "  ISOCHRON_WALK_SEEDS=${CMAKE_MATCH_2})\n")
+  add_test(NAME ${name}.${suite}.long COMMAND ${name} --gtest_filter=${suite}.*)
+  set_tests_properties(${name}.${suite}.long PROPERTIES LABELS "${labels};long" TIMEOUT 1200)
+endfunction()
+
 # add_isochron_test(<name> SOURCES ... LINK ... [LABELS ...] [TIMEOUT seconds] [SERIAL]
-#                   [LONG regex])
+#                   [LONG regex] [SLICES suite=seeds ...])
 #
 # Builds a GoogleTest binary and registers each of its tests with CTest. A test's labels are LABELS
 # and its folder under tests/. The label `threads` marks tests that run real threads. SERIAL is for
 # tests that measure time or keep the cores busy: CTest runs them alone. Tests whose names match
-# LONG run only in scripts/test --long.
+# LONG run only in scripts/test --long. A suite of random walks in SLICES runs only the given seeds,
+# such as 1-10, and all its seeds in scripts/test --long.
 function(add_isochron_test name)
-  cmake_parse_arguments(TEST "SERIAL" "TIMEOUT;LONG" "SOURCES;LINK;LABELS" ${ARGN})
+  cmake_parse_arguments(TEST "SERIAL" "TIMEOUT;LONG" "SOURCES;LINK;LABELS;SLICES" ${ARGN})
   if(TEST_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "add_isochron_test(${name}): unknown arguments ${TEST_UNPARSED_ARGUMENTS}")
   endif()
@@ -224,7 +238,10 @@ function(add_isochron_test name)
   verify_headers(isochron_test_precompiled ${TEST_LINK} GTest::gmock)
   file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
   if("threads" IN_LIST TEST_LABELS)
-    add_dependencies(threads ${name})
+    add_dependencies(all_threads ${name})
+    if(NOT folder STREQUAL "storage")
+      add_dependencies(threads ${name})
+    endif()
   endif()
   list(PREPEND TEST_LABELS ${folder})
   include(GoogleTest)
@@ -236,6 +253,12 @@ function(add_isochron_test name)
        "set_tests_properties(\${${name}_TESTS} PROPERTIES\n"
        "  TIMEOUT ${TEST_TIMEOUT} LABELS [[${TEST_LABELS}]] RUN_SERIAL ${TEST_SERIAL}\n"
        "  ENVIRONMENT [[${ISOCHRON_TEST_ENVIRONMENT}]])\n")
+  # A sanitizer build runs few seeds anyway (tests/trials.h).
+  if(NOT ISOCHRON_SANITIZE)
+    foreach(slice ${TEST_SLICES})
+      slice_walks(${name} ${slice} ${properties} "${TEST_LABELS}")
+    endforeach()
+  endif()
   if(TEST_LONG)
     file(APPEND ${properties}
          "list(FILTER ${name}_TESTS INCLUDE REGEX [=[${TEST_LONG}]=])\n"

@@ -45,8 +45,9 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
   endif()
 endif()
 
-# The tests with the label `threads`, which sanitizer.threads runs.
+# The tests with the label `threads`: those that sanitizer.threads runs, and those of --long too.
 add_custom_target(threads)
+add_custom_target(all_threads)
 
 # add_node_test(<name> <script> [ARGUMENT ...]): a Python script that starts nodes as processes.
 # Its first argument is the executable, and it can import the modules of tests/cluster.

@@ -12,5 +12,6 @@ if(NOT ISOCHRON_SANITIZE)
   # A commit that is stalled beyond its schema lease fails with 40001.
   set_tests_properties(applications.python applications.ruby applications.node_js
                        PROPERTIES RUN_SERIAL TRUE)
-  set_property(TEST applications.node_js applications.examples APPEND PROPERTY LABELS long)
+  set_property(TEST applications.node_js applications.examples applications.ruby
+                    applications.long_scans APPEND PROPERTY LABELS long)
 endif()

@@ -30,11 +30,12 @@ function(add_seeds name scenario seeds twice labels)
                        PROPERTIES LABELS "${labels}" TIMEOUT 1800)
 endfunction()
 
+set(transactional bank append register write-skew long-fork phantom external rebalance txn-liar)
 set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
-        bank append register write-skew long-fork phantom external rebalance txn-liar
+        ${transactional}
         reference large hand-over ${steered}
         truetime-leap
         sql-bank sql-append sql-schema sql-migrate sql-coordinate
@@ -50,6 +51,12 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST steered)
     set(first 1-24 1-1)
     set(more 25-120 2-5)
+  elseif(scenario IN_LIST transactional)
+    set(first 1-12 1-1)
+    set(more 13-100 2-30)
+  elseif(scenario STREQUAL "sql-migrate")  # Several seconds for each seed.
+    set(first 1-4 1-1)
+    set(more 5-20 2-5)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)

@@ -2,11 +2,13 @@ add_isochron_test(
   storage_log_test
   SOURCES log_files_test.cc log_format_test.cc log_index_test.cc log_model_test.cc log_store_test.cc
   LINK storage runtime_real runtime_simulated
-  LABELS threads)
+  LABELS threads
+  LONG "LogModel.(ABitFlipWhileTheStoreIsOpen|NoCrashOnAFailingDisk)")
 
 add_isochron_test(
   storage_test
   SOURCES encodings_test.cc key_encoding_test.cc range_snapshot_test.cc row_model.cc
           store_damage_test.cc store_model_test.cc store_real_test.cc store_test.cc
   LINK storage runtime_real runtime_simulated
-  LABELS threads)
+  LABELS threads
+  LONG "Seeds/(StoreModelTest|WrongByteTest).*/[3-9]$")

@@ -22,3 +22,4 @@ add_isochron_test(
   LABELS threads)
 
 add_node_test(truetime.chronyd chronyd_test.py)
+set_property(TEST truetime.chronyd APPEND PROPERTY LABELS long)

@@ -14,7 +14,8 @@ add_isochron_test(
     walk.cc
     walk_test.cc
     watchers.cc
-  LINK paxos)
+  LINK paxos
+  SLICES KernelWalk=1-50)
 target_compile_definitions(
   paxos_kernel_test
   PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""

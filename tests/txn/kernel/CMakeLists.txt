@@ -17,7 +17,8 @@ add_isochron_test(
     spanner_paper_test.cc
     values_test.cc
     walk_test.cc
-  LINK txn absl::flat_hash_set)
+  LINK txn absl::flat_hash_set
+  SLICES LockWalk=1-100)
 target_compile_definitions(
   txn_kernel_test
   PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""

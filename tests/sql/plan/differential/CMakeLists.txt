@@ -3,13 +3,13 @@ add_executable(
 target_link_libraries(
   statement_shell
   PRIVATE isochron_compile isochron_warnings sql_exec sql_plan sql_syntax)
-add_test(
-  NAME sql_plan_differential
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/differential_test.py
-          $<TARGET_FILE:statement_shell> 1-20 300)
+set(differential ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/differential_test.py
+                 $<TARGET_FILE:statement_shell>)
+add_test(NAME sql_plan_differential COMMAND ${differential} 1-5 300)
+add_test(NAME sql_plan_differential.long COMMAND ${differential} 6-20 300)
 set_tests_properties(
-  sql_plan_differential
+  sql_plan_differential sql_plan_differential.long
   PROPERTIES LABELS sql/plan TIMEOUT 600 SKIP_RETURN_CODE 77)
-
+set_property(TEST sql_plan_differential.long APPEND PROPERTY LABELS long)
 add_node_test(sql.same_as_postgresql whole_node_test.py postgresql 1-6 300)
 add_node_test(sql.partition whole_node_test.py partition 101-106 150)
