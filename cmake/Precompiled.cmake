@@ -14,7 +14,11 @@ set(ISOCHRON_PRECOMPILED
     <boost/intrusive/list.hpp> <google/protobuf/extension_set.h>
     <google/protobuf/generated_message_reflection.h> <google/protobuf/generated_message_util.h>
     <google/protobuf/message.h> <google/protobuf/repeated_field.h>
-    <google/protobuf/unknown_field_set.h> <leveldb/env.h>)
+    <google/protobuf/unknown_field_set.h> <leveldb/env.h> <cmath> <list> <ranges>
+    <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h>
+    <absl/container/inlined_vector.h> <absl/functional/function_ref.h> <absl/strings/match.h>
+    <absl/strings/numbers.h> <absl/strings/str_split.h> <absl/time/time.h> <leveldb/db.h>
+    <google/protobuf/generated_enum_reflection.h> <google/protobuf/io/coded_stream.h>)
 
 # Test code is not optimised, which halves its compile time. The code under test keeps its flags.
 set(ISOCHRON_TEST_OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
@@ -56,7 +60,7 @@ add_precompiled(isochron_precompiled HEADERS ${ISOCHRON_PRECOMPILED})
 set(ISOCHRON_COLD_PRECOMPILED isochron_precompiled)
 if(ISOCHRON_COLD_OPTIONS)
   set(ISOCHRON_COLD_PRECOMPILED isochron_cold_precompiled)
-  add_precompiled(isochron_cold_precompiled HEADERS ${ISOCHRON_PRECOMPILED})
+  add_precompiled(isochron_cold_precompiled HEADERS ${ISOCHRON_PRECOMPILED} <nlohmann/json.hpp>)
   target_compile_options(isochron_cold_precompiled PRIVATE ${ISOCHRON_COLD_OPTIONS})
 endif()
 if(BUILD_TESTING)
@@ -69,6 +73,6 @@ if(BUILD_TESTING)
 endif()
 add_precompiled(
   isochron_cli_precompiled EXCEPTIONS
-  HEADERS ${ISOCHRON_PRECOMPILED} <CLI/CLI.hpp>
+  HEADERS ${ISOCHRON_PRECOMPILED} <CLI/CLI.hpp> <nlohmann/json.hpp>
   LINK CLI11::CLI11)
 target_compile_options(isochron_cli_precompiled PRIVATE ${ISOCHRON_COLD_OPTIONS})

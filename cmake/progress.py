@@ -20,7 +20,7 @@ STEP = "step: "  # Marks Ninja's own lines, as opposed to the compiler's.
 
 # Seconds on one core of 2.5 GHz. Only the first estimates depend on their absolute size.
 HEADER_SECONDS = 4.0
-SECONDS_PER_KILOBYTE = 0.15
+SECONDS_PER_KILOBYTE = 0.125
 UNOPTIMISED_SHARE = 0.6
 OTHER_STEP_SECONDS = 0.3
 

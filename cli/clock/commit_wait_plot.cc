@@ -15,8 +15,8 @@ constexpr double kWidth = 900;
 constexpr double kHeight = 520;
 constexpr double kLeft = 80;
 constexpr double kRight = 30;
-constexpr double kTop = 70;
-constexpr double kBottom = 90;
+constexpr double kTopMargin = 70;
+constexpr double kBottomMargin = 90;
 
 constexpr char kReplication[] = "#4878a8";
 constexpr char kExposed[] = "#e08a3c";
@@ -56,7 +56,9 @@ class Plot {
  private:
   double Step() const { return (kWidth - kLeft - kRight) / static_cast<double>(lines_.size()); }
   double Middle(size_t i) const { return kLeft + (static_cast<double>(i) + 0.5) * Step(); }
-  double Y(double ms) const { return kHeight - kBottom - ms / top_ * (kHeight - kTop - kBottom); }
+  double Y(double ms) const {
+    return kHeight - kBottomMargin - ms / top_ * (kHeight - kTopMargin - kBottomMargin);
+  }
 
   static std::string Legend() {
     std::string text;
@@ -82,7 +84,7 @@ class Plot {
                                       Y(ms), kWidth - kRight),
                       Text(kLeft - 8, Y(ms) + 5, "end", 14, absl::StrFormat("%g", ms)));
     }
-    const double middle = (kTop + kHeight - kBottom) / 2;
+    const double middle = (kTopMargin + kHeight - kBottomMargin) / 2;
     absl::StrAppend(&text,
                     absl::StrFormat("<g transform=\"rotate(-90 24 %.1f)\">%s</g>\n", middle,
                                     Text(24, middle, "middle", 15, "median of a commit, ms")),
@@ -103,7 +105,7 @@ class Plot {
           Box(x, Y(waited), width, Y(line.replication) - Y(waited), kExposed),
           Box(x, Y(line.total), width, Y(waited) - Y(line.total), kRest),
           Text(Middle(i), Y(line.total) - 8, "middle", 14, absl::StrFormat("%.1f", line.total)),
-          Text(Middle(i), kHeight - kBottom + 22, "middle", 14,
+          Text(Middle(i), kHeight - kBottomMargin + 22, "middle", 14,
                absl::StrFormat("%g", line.epsilon)));
     }
     return text;

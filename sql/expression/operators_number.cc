@@ -17,7 +17,7 @@ template <typename Width>
 absl::StatusOr<int64_t> Negate(int64_t value) {
   return SubtractIntegers<Width>(0, value);
 }
-int64_t Same(int64_t value) { return value; }
+int64_t UnaryPlus(int64_t value) { return value; }
 int64_t And(int64_t a, int64_t b) { return a & b; }
 int64_t Or(int64_t a, int64_t b) { return a | b; }
 int64_t Xor(int64_t a, int64_t b) { return a ^ b; }
@@ -76,9 +76,9 @@ constexpr FunctionEntry kNumberOperators[] = {
     {"%(int2, int2) int2", Wrap<IntegerRemainder>},
     {"%(int4, int4) int4", Wrap<IntegerRemainder>},
     {"%(int8, int8) int8", Wrap<IntegerRemainder>},
-    {"+(int2) int2", Wrap<Same>},
-    {"+(int4) int4", Wrap<Same>},
-    {"+(int8) int8", Wrap<Same>},
+    {"+(int2) int2", Wrap<UnaryPlus>},
+    {"+(int4) int4", Wrap<UnaryPlus>},
+    {"+(int8) int8", Wrap<UnaryPlus>},
     {"-(int2) int2", Wrap<Negate<int16_t>>},
     {"-(int4) int4", Wrap<Negate<int32_t>>},
     {"-(int8) int8", Wrap<Negate<int64_t>>},

@@ -13,18 +13,18 @@
 namespace sql {
 namespace {
 
-absl::StatusOr<std::string> Concatenate(const std::string& a, const std::string& b) {
+absl::StatusOr<std::string> ConcatenateTexts(const std::string& a, const std::string& b) {
   std::string result;
   RETURN_IF_ERROR(AppendLimited(&result, {a, b}));
   return result;
 }
 absl::StatusOr<std::string> ConcatenateValue(const Function& self, const Evaluation& in,
                                              const std::string& text, const Datum& value) {
-  return Concatenate(text, TextOf(self.arguments[1], value, in));
+  return ConcatenateTexts(text, TextOf(self.arguments[1], value, in));
 }
 absl::StatusOr<std::string> ConcatenateToValue(const Function& self, const Evaluation& in,
                                                const Datum& value, const std::string& text) {
-  return Concatenate(TextOf(self.arguments[0], value, in), text);
+  return ConcatenateTexts(TextOf(self.arguments[0], value, in), text);
 }
 
 template <bool kWanted, auto kMatches = MatchesLike>
@@ -48,8 +48,8 @@ bool BeginsWith(const std::string& text, const std::string& prefix) {
 }
 
 constexpr FunctionEntry kTextOperators[] = {
-    {"||(text, text) text", Wrap<Concatenate>},
-    {"||(bytea, bytea) bytea", Wrap<Concatenate>},
+    {"||(text, text) text", Wrap<ConcatenateTexts>},
+    {"||(bytea, bytea) bytea", Wrap<ConcatenateTexts>},
     {"||(text, V) text", Wrap<ConcatenateValue>, kStable},
     {"||(V, text) text", Wrap<ConcatenateToValue>, kStable},
 
