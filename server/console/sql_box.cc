@@ -9,6 +9,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/session/database.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 
