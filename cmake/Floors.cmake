@@ -13,7 +13,7 @@ set(ISOCHRON_FLOORS
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
 # optimise them. The sources in ISOCHRON_HOT_FOLDERS are optimised even within a cold floor.
-# Whoever rebuilds other floors often can list those too, with -DISOCHRON_COLD_FLOORS.
+# A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
       sql/define sql/roles sql/views cluster shardmaster server/http server workload cli)

@@ -432,7 +432,11 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
 }
 
 runtime::Task<absl::Status> Group::Abdicate(ReplicaId successor) {
-  // Wait for the successor first, because the group serves no requests during the hand-over.
+  // Do all waiting first, because the group serves no requests during the hand-over.
+  const MonotonicTime end = In(home_.options().hand_over_max);
+  while (!ended_ && serving_ && !machine_->PrepareHandOver() && In(Duration(0)) < end) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLook));
+  }
   CO_RETURN_IF_ERROR(co_await AwaitSuccessor(successor));
   while (true) {
     if (ended_) co_return NoSuchGroup(id_);

@@ -123,6 +123,9 @@ class StateMachine {
 
   // Returns the highest timestamp that still needs Group::Guard(). A hand-over waits for no more.
   virtual Timestamp GuardNeeded() const { return Timestamp::Max(); }
+  // Announces a hand-over while the group still serves, so that guards can run out. It is called
+  // until it returns true, or for `hand_over_max`.
+  virtual bool PrepareHandOver() { return true; }
   // Returns the leader's unlogged state for its successor, a few megabytes at most. Called at the
   // end of a hand-over, when the replica has stopped serving, before LeadershipLost().
   virtual std::string Bequeath() { return {}; }

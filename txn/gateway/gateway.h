@@ -74,6 +74,9 @@ struct GatewayOptions {
   size_t lock_bytes_max = 2 << 20;
   // A transaction that has sent no request for this long confirms its locks before it commits.
   runtime::Duration confirm_after = std::chrono::milliseconds(100);
+  // The length of the promise that a lock request asks for (TX-PROMISE). With zero, a read of a
+  // recent row costs a second round trip, which confirms the locks in other groups.
+  runtime::Duration promise_length = std::chrono::milliseconds(0);
 };
 
 class Gateway {

@@ -98,6 +98,11 @@ std::vector<Lock> LockLedger::LocksIn(GroupId group) const {
   return locks;
 }
 
+bool LockLedger::LastsThrough(runtime::Timestamp timestamp) const {
+  return std::ranges::all_of(
+      groups_, [timestamp](const auto& one) { return one.second.LastsThrough(timestamp); });
+}
+
 bool LockLedger::Holds(GroupId group) const {
   const Group* const known = Find(group);
   return known != nullptr && known->ballot.has_value();

@@ -46,6 +46,8 @@ class LockLedger {
     // The shard's generation at the first reply, and the latest AccessReply::held_at (TX-RECLAIM).
     uint64_t generation = 0;
     runtime::Timestamp held_at = runtime::Timestamp::Min();
+    // No conflicting write gets a timestamp at or below this, until the release (TX-PROMISE).
+    runtime::Timestamp promised = runtime::Timestamp::Min();
     std::map<LockMode, RangeSet> held = {};
     bool escalated = false;
     // The transaction is open here without locks. It needs keep-alives, since it may come back.
@@ -53,6 +55,10 @@ class LockLedger {
     // The last confirmed contact with the group, and whether a keep-alive is in flight (TX-ALIVE).
     runtime::MonotonicTime heard_at = {};
     bool telling = false;
+
+    bool LastsThrough(runtime::Timestamp timestamp) const {
+      return !ballot || timestamp <= held_at || timestamp <= promised;
+    }
   };
 
   // Returns the group's entry. Creating it records that the group is being contacted.
@@ -73,6 +79,8 @@ class LockLedger {
   std::vector<Lock> LocksIn(storage::GroupId group) const;
   // Whether the group has confirmed any lock.
   bool Holds(storage::GroupId group) const;
+  // Whether it is known that no write at or below `timestamp` conflicts with any of the locks.
+  bool LastsThrough(runtime::Timestamp timestamp) const;
   // Returns another group that earlier granted a lock on any of these keys. The keys have then
   // moved between shards, so that lock must be reclaimed (TX-RECLAIM).
   std::optional<storage::GroupId> FindEarlierOwner(storage::GroupId group,

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
@@ -167,21 +168,50 @@ Task<absl::StatusOr<std::vector<bool>>> ReadWrite::LockExistence(std::vector<Key
   co_return exist;
 }
 
+Task<absl::StatusOr<std::optional<Key>>> ReadWrite::LockUnchanged(std::vector<Lock> locks,
+                                                                  Timestamp since) {
+  constexpr size_t kLocksPerRequest = 4096;
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  Watch watch{.since = since};
+  absl::Status status;
+  for (size_t next = 0; next < locks.size() && status.ok();) {
+    std::vector<Lock> some;
+    while (next < locks.size() && some.size() < kLocksPerRequest) {
+      some.push_back(std::move(locks[next++]));
+    }
+    status = co_await LockAll(std::move(some), core_.Deadline(), &watch);
+  }
+  SpendOnLocks(TimelineStep::Kind::kLock);
+  if (!status.ok()) co_return Fail(status);
+  CO_RETURN_IF_ERROR(CheckOpen());
+  co_return std::move(watch.changed);
+}
+
+std::unique_ptr<ReadOnly> ReadWrite::Snapshot(const ReadBound& bound) {
+  return std::make_unique<SnapshotReads>(&core_, bound, &visible_);
+}
+
 Task<absl::StatusOr<Values>> ReadWrite::Peek(std::vector<Key> keys) {
   CO_RETURN_IF_ERROR(CheckOpen());
-  SnapshotReads reads(&core_, {.single = true});
-  CO_ASSIGN_OR_RETURN(Values values, co_await reads.Get(keys));
-  for (size_t i = 0; i < keys.size(); ++i) {
-    CO_ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(*visible_, keys[i]));
-    if (own) values[i] = *std::move(own);
-  }
-  co_return values;
+  SnapshotReads reads(&core_, {.single = true}, &visible_);
+  co_return co_await reads.Get(std::move(keys));
 }
 
 Task<absl::StatusOr<ScanPage>> ReadWrite::PeekScan(ScanQuery query) {
   CO_RETURN_IF_ERROR(CheckOpen());
-  SnapshotReads reads(&core_, {.single = true});
-  co_return co_await reads.ScanUnder(std::move(query), visible_);
+  SnapshotReads reads(&core_, {.single = true}, &visible_);
+  co_return co_await reads.Scan(std::move(query));
+}
+
+Task<absl::Status> ReadWrite::FinishRead(absl::Status status) {
+  // A lock that was lost before these rows were written would let them contradict an earlier read.
+  if (status.ok() && state_ == State::kOpen && !ledger_.LastsThrough(read_through_)) {
+    core_.world().experiments().Probe("txn.read_confirmed_locks");
+    status = co_await ConfirmLocks(read_through_, core_.Deadline());
+    SpendOnLocks(TimelineStep::Kind::kLock);
+  }
+  co_return status.ok() ? CheckOpen() : Fail(status);
 }
 
 absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
@@ -226,8 +256,7 @@ Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
     if (!status.ok()) status = co_await Recover(status, &deadline);
   }
   SpendOnLocks(TimelineStep::Kind::kRead);
-  if (!status.ok()) co_return Fail(status);
-  CO_RETURN_IF_ERROR(CheckOpen());
+  CO_RETURN_IF_ERROR(co_await FinishRead(std::move(status)));
   co_return std::move(lookup.values);
 }
 
@@ -299,7 +328,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
     if (reply->has_rest()) rest = wire::Decode(reply->rest());
     page.Add(stretch, std::move(rows), rest);
   }
-  if (!page.status().ok()) co_return Fail(page.status());
+  CO_RETURN_IF_ERROR(co_await FinishRead(page.status()));
   co_return page.Take();
 }
 

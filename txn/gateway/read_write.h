@@ -4,6 +4,8 @@
 //              the same error. Only Reopen() leads back.
 // Locks:       are taken at the groups' leaders. Each request repeats the group's ballot, so locks
 //              lost in a change of leader are detected (TX-EPOCH).
+// Reads:       return only when all locks are known to last up to the newest version that was read
+//              (TX-TRUE-READS). The leaders' promises usually show that without a message.
 // Commit:      Commit() in read_write_commit.cc follows the steps in docs/transactions.md.
 // Moved keys:  a request for keys that have moved is retried at their new shard, after the
 //              transaction has reclaimed its locks there (read_write_locks.cc).
@@ -51,6 +53,9 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
                                                            LockMode mode) override;
   runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) override;
+  runtime::Task<absl::StatusOr<std::optional<Key>>> LockUnchanged(
+      std::vector<Lock> locks, runtime::Timestamp since) override;
+  std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
   runtime::Task<absl::Status> Flush() override;
   runtime::Task<absl::Status> LockWrites() override;
   runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override;
@@ -88,6 +93,11 @@ class ReadWrite final : public Transaction {
     std::vector<bool> written = {};  // The value is the transaction's own.
     std::vector<bool> done = {};
   };
+  // A search for a locked key with a version above `since`.
+  struct Watch {
+    runtime::Timestamp since;
+    std::optional<Key> changed = {};
+  };
   // The writes for each group, sorted by key.
   using Plan = std::map<storage::GroupId, std::vector<Write>>;
 
@@ -115,6 +125,9 @@ class ReadWrite final : public Transaction {
   // --- Reads ---
 
   runtime::Task<absl::StatusOr<Values>> LookUp(Lookup lookup);
+  // Ends a locking read that has fetched its rows, or has failed with `status` (TX-TRUE-READS).
+  // Returns the error for the session.
+  runtime::Task<absl::Status> FinishRead(absl::Status status);
   // Fills in the values that the transaction has written.
   absl::Status FindWrites(Lookup* lookup) const;
   // Locks and reads the keys at `positions`. Errors are refusals.
@@ -126,16 +139,18 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
       storage::GroupId group, isochron::txn::AccessRequest request, std::vector<Lock> locks,
       MonotonicTime deadline);
-  // Takes locks in any number of groups.
-  runtime::Task<absl::Status> LockAll(std::vector<Lock> locks, MonotonicTime deadline);
+  // Takes locks in any number of groups. The optional `watch` must outlive the task.
+  runtime::Task<absl::Status> LockAll(std::vector<Lock> locks, MonotonicTime deadline,
+                                      Watch* watch = nullptr);
   runtime::Task<absl::Status> LockIn(storage::GroupId group, std::vector<Lock> locks,
-                                     MonotonicTime deadline);
+                                     MonotonicTime deadline, Watch* watch = nullptr);
   absl::StatusOr<LocksByGroup> CutAtShards(std::vector<Lock> locks) const;
-  // Checks that all locks are still held. A transaction without writes passes its commit timestamp.
-  runtime::Task<absl::Status> ConfirmLocks(std::optional<runtime::Timestamp> commits_at,
+  // Checks that the locks are still held. With `through`, it makes sure that no conflicting write
+  // gets a timestamp at or below that, and skips the groups for which this is known.
+  runtime::Task<absl::Status> ConfirmLocks(std::optional<runtime::Timestamp> through,
                                            MonotonicTime deadline);
   runtime::Task<absl::Status> ConfirmLocksIn(storage::GroupId group,
-                                             std::optional<runtime::Timestamp> commits_at,
+                                             std::optional<runtime::Timestamp> through,
                                              MonotonicTime deadline);
   // Returns `error`. If it says that the group's keys have moved, updates the map first.
   runtime::Task<absl::Status> NoteMove(storage::GroupId group, absl::Status error,

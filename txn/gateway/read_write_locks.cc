@@ -33,6 +33,7 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   SignRequest(group, &request);
   wire::Encode(locks, request.mutable_locks());
   request.set_timed(timeline_.has_value());
+  request.set_promise_for(core_.PromiseLength().count());
   absl::StatusOr<proto::AccessReply> reply =
       co_await core_.caller().CallPatiently(kAccess, group, std::move(request), deadline);
   if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
@@ -49,6 +50,7 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   if (known.ballot || !granted.empty())
     ledger_.Granted(group, granted, reply->ballot(), active_at_);
   known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
+  known.promised = std::max(known.promised, Timestamp(reply->promised()));
   read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
   if (timeline_) {
     last_wait_ = {group, runtime::Duration(reply->lock_wait()),
@@ -74,51 +76,69 @@ absl::StatusOr<ReadWrite::LocksByGroup> ReadWrite::CutAtShards(std::vector<Lock>
   return cut;
 }
 
-Task<absl::Status> ReadWrite::LockAll(std::vector<Lock> locks, MonotonicTime deadline) {
+Task<absl::Status> ReadWrite::LockAll(std::vector<Lock> locks, MonotonicTime deadline,
+                                      Watch* watch) {
   while (true) {
     CO_ASSIGN_OR_RETURN(LocksByGroup cut, CutAtShards(locks));
     std::vector<Task<absl::Status>> tasks;
-    for (auto& [group, its] : cut) tasks.push_back(LockIn(group, std::move(its), deadline));
+    for (auto& [group, its] : cut) {
+      tasks.push_back(LockIn(group, std::move(its), deadline, watch));
+    }
     const absl::Status locked = co_await AllOrFirstError(std::move(tasks));
     if (locked.ok()) co_return locked;
     CO_RETURN_IF_ERROR(co_await Recover(locked, &deadline));
   }
 }
 
-Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks,
-                                     MonotonicTime deadline) {
-  locks = ledger_.Missing(group, std::move(locks));
-  if (locks.empty()) co_return absl::OkStatus();
-  co_return (co_await Access(group, proto::AccessRequest(), std::move(locks), deadline)).status();
+Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks, MonotonicTime deadline,
+                                     Watch* watch) {
+  proto::AccessRequest request;
+  if (watch != nullptr) {
+    wire::Encode(locks, request.mutable_watched());
+    request.set_unchanged_since(watch->since.nanoseconds());
+  } else {
+    locks = ledger_.Missing(group, std::move(locks));
+    if (locks.empty()) co_return absl::OkStatus();
+  }
+  CO_ASSIGN_OR_RETURN(const proto::AccessReply reply,
+                      co_await Access(group, std::move(request), std::move(locks), deadline));
+  if (watch != nullptr && reply.has_changed()) watch->changed = reply.changed();
+  co_return absl::OkStatus();
 }
 
 // --- Confirming them ---
 
-Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> commits_at,
+Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> through,
                                            MonotonicTime deadline) {
   while (true) {
     std::vector<Task<absl::Status>> tasks;
     for (const auto& [group, known] : ledger_.groups()) {
-      if (known.ballot) tasks.push_back(ConfirmLocksIn(group, commits_at, deadline));
+      // A release ends a promise, so a commit cannot rely on one.
+      const bool lasts = through && state_ == State::kOpen && known.LastsThrough(*through);
+      if (known.ballot && !lasts) tasks.push_back(ConfirmLocksIn(group, through, deadline));
     }
     const absl::Status confirmed = co_await AllOrFirstError(std::move(tasks));
     if (confirmed.ok()) break;
     CO_RETURN_IF_ERROR(co_await Recover(confirmed, &deadline));
   }
+  if (through) co_return absl::OkStatus();  // Some groups may not have been asked.
   active_at_ = GatewayCore::Now();
   must_reclaim_ = false;
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timestamp> commits_at,
+Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timestamp> through,
                                              MonotonicTime deadline) {
   proto::KeepAliveRequest request;
   SignRequest(group, &request);
-  if (commits_at) request.set_commits_at(commits_at->nanoseconds());
-  const absl::Status kept =
-      (co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline)).status();
-  if (kept.ok()) co_return kept;
-  co_return co_await NoteMove(group, kept, deadline);
+  if (through) request.set_commits_at(through->nanoseconds());
+  if (through && state_ == State::kOpen) request.set_promise_for(core_.PromiseLength().count());
+  const absl::StatusOr<proto::KeepAliveReply> reply =
+      co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline);
+  if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
+  Timestamp& promised = ledger_.At(group).promised;
+  promised = std::max({promised, through.value_or(promised), Timestamp(reply->promised())});
+  co_return absl::OkStatus();
 }
 
 // --- Reclaiming them ---
@@ -144,7 +164,7 @@ bool ReadWrite::CanReclaim() const {
 bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
   const std::optional<Refusal> refusal = RefusalOf(error);
   if (!refusal || !CanReclaim()) return false;
-  return refusal->kind == Refusal::Kind::kWrongRange || (refusal->locks_lost && IsLarge());
+  return refusal->kind == Refusal::Kind::kWrongRange || refusal->locks_lost;
 }
 
 Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadline) {
@@ -219,7 +239,7 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   SignRequest(at, &request);
   if (from != at) request.clear_ballot();
   request.set_held_at(ledger_.At(from).held_at.nanoseconds());
-  request.set_acquire(IsLarge() || reopenings_ > 0);
+  request.set_acquire(true);
   wire::Encode(locks, request.mutable_locks());
   while (!request.locks().empty()) {
     const MonotonicTime deadline = core_.Deadline();

@@ -1,4 +1,5 @@
-// How a read-write transaction runs row programs at the shards (TX-LOCKED-SNAPSHOT).
+// How a read-write transaction scans many ranges at once, and runs row programs at the
+// shards (TX-LOCKED-SNAPSHOT).
 //
 // A locked range cannot change, so a snapshot that is taken under the lock has its newest rows. Any
 // replica can serve that snapshot, and many parts of it can be read at once.
@@ -12,7 +13,6 @@
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/gateway/snapshot_reads.h"
-#include "txn/gateway/write_reader.h"
 #include "txn/kernel/lock_conflict.h"
 
 namespace txn {
@@ -20,22 +20,6 @@ namespace txn {
 using runtime::Task;
 
 namespace {
-
-// Returns the part of the query's range that lies in its first shard, in scan order. Returns
-// nullopt if that part is empty or has any of `writes`.
-absl::StatusOr<std::optional<KeyRange>> UnwrittenStretch(const ScanQuery& query,
-                                                         const ShardMap& map,
-                                                         const WriteBuffer* writes) {
-  if (query.range.empty()) return std::nullopt;
-  const std::optional<ShardLocation> shard =
-      query.backward ? map.FindBelow(query.range.end) : map.Find(query.range.start);
-  if (!shard) return NoShard(query.range);
-  KeyRange stretch = Intersection(query.range, shard->range);
-  const WriteReader own(writes, stretch, query.backward);
-  RETURN_IF_ERROR(own.status());
-  if (own.valid()) return std::nullopt;
-  return stretch;
-}
 
 // Reads one page of `stretch`, the first part of the query's range.
 Task<absl::Status> ScanStretch(ReadOnly* snapshot, ScanQuery query, KeyRange stretch,
@@ -63,18 +47,15 @@ Task<absl::StatusOr<std::vector<ScanPage>>> ReadWrite::ScanWith(std::vector<Scan
   std::vector<Lock> locks;
   std::vector<size_t> positions;  // The query of each lock.
   for (size_t i = 0; i < queries.size(); ++i) {
-    const auto stretch = UnwrittenStretch(queries[i], core_.map(), visible_);
-    if (!stretch.ok()) co_return Fail(stretch.status());
-    if (const std::optional<KeyRange>& range = *stretch) {
-      locks.push_back({*range, mode});
-      positions.push_back(i);
-    } else {
-      CO_ASSIGN_OR_RETURN(pages[i], co_await Scan(queries[i], mode));
-      pages[i].rows = program->Run(pages[i].rows);
-    }
+    const KeyRange& range = queries[i].range;
+    if (range.empty()) continue;
+    const std::optional<ShardLocation> shard =
+        queries[i].backward ? core_.map().FindBelow(range.end) : core_.map().Find(range.start);
+    if (!shard) co_return Fail(NoShard(range));
+    locks.push_back({Intersection(range, shard->range), mode});
+    positions.push_back(i);
   }
   if (locks.empty()) co_return pages;
-  CO_RETURN_IF_ERROR(CheckOpen());
   absl::Status status = co_await LockAll(locks, core_.Deadline());
   if (!status.ok()) co_return Fail(status);
 
@@ -84,7 +65,7 @@ Task<absl::StatusOr<std::vector<ScanPage>>> ReadWrite::ScanWith(std::vector<Scan
   Timestamp at = *now;
   for (const auto& [group, known] : ledger_.groups()) at = std::max(at, known.held_at);
   read_through_ = std::max(read_through_, at);
-  SnapshotReads snapshot(&core_, ReadBound::At(at));
+  SnapshotReads snapshot(&core_, ReadBound::At(at), &visible_);
   std::vector<Task<absl::Status>> scans;
   scans.reserve(locks.size());
   for (size_t i = 0; i < locks.size(); ++i) {
@@ -92,12 +73,8 @@ Task<absl::StatusOr<std::vector<ScanPage>>> ReadWrite::ScanWith(std::vector<Scan
                                 &pages[positions[i]]));
   }
   status = co_await AllOrFirstError(std::move(scans));
-  CO_RETURN_IF_ERROR(CheckOpen());
-  // If a lock was lost before the snapshot, the pages could contradict earlier reads.
-  if (status.ok()) status = co_await ConfirmLocks(std::nullopt, core_.Deadline());
   SpendOnLocks(TimelineStep::Kind::kRead);
-  if (!status.ok()) co_return Fail(status);
-  CO_RETURN_IF_ERROR(CheckOpen());
+  CO_RETURN_IF_ERROR(co_await FinishRead(std::move(status)));
   co_return pages;
 }
 

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/shard/refusal.h"
@@ -10,6 +11,8 @@ namespace txn {
 namespace {
 
 using Kind = Refusal::Kind;
+
+constexpr absl::string_view kDeadlockPayload = "isochron.txn.deadlock";
 
 absl::StatusCode CodeOf(Kind kind) {
   switch (kind) {
@@ -54,6 +57,16 @@ absl::Status NoShard(const KeyRange& keys) {
 bool IsWrongRange(const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
   return refusal && refusal->kind == Kind::kWrongRange;
+}
+
+absl::Status DeadlockError(absl::string_view why) {
+  absl::Status error = absl::AbortedError(why);
+  error.SetPayload(kDeadlockPayload, absl::Cord());
+  return error;
+}
+
+bool IsDeadlock(const absl::Status& error) {
+  return error.GetPayload(kDeadlockPayload).has_value();
 }
 
 }  // namespace txn

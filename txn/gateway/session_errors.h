@@ -11,6 +11,7 @@
 #define TXN_GATEWAY_SESSION_ERRORS_H_
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {
@@ -23,6 +24,10 @@ absl::Status ReadError(const absl::Status& error);
 // Returns the error for keys that are in no shard of the map.
 absl::Status NoShard(const KeyRange& keys);
 bool IsWrongRange(const absl::Status& error);
+
+// Returns the ABORTED for the victim of a deadlock, which IsDeadlock() recognises.
+absl::Status DeadlockError(absl::string_view why);
+bool IsDeadlock(const absl::Status& error);
 
 }  // namespace txn
 

@@ -7,6 +7,7 @@
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/session_errors.h"
+#include "txn/gateway/write_reader.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {
@@ -43,7 +44,34 @@ Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, Monotoni
   co_return rows;
 }
 
+const WriteBuffer& SnapshotReads::writes() const {
+  static const auto* const kNoWrites = new WriteBuffer(0);
+  return writes_ != nullptr ? **writes_ : *kNoWrites;
+}
+
 Task<absl::StatusOr<Values>> SnapshotReads::Get(std::vector<Key> keys) {
+  return writes().empty() ? GetStored(std::move(keys)) : GetUnderWrites(std::move(keys));
+}
+
+Task<absl::StatusOr<Values>> SnapshotReads::GetUnderWrites(std::vector<Key> keys) {
+  Values values(keys.size());
+  std::vector<Key> unwritten;
+  std::vector<size_t> positions;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    CO_ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(writes(), keys[i]));
+    if (own) {
+      values[i] = *std::move(own);
+    } else {
+      unwritten.push_back(std::move(keys[i]));
+      positions.push_back(i);
+    }
+  }
+  CO_ASSIGN_OR_RETURN(Values stored, co_await GetStored(std::move(unwritten)));
+  for (size_t i = 0; i < positions.size(); ++i) values[positions[i]] = std::move(stored[i]);
+  co_return values;
+}
+
+Task<absl::StatusOr<Values>> SnapshotReads::GetStored(std::vector<Key> keys) {
   if (keys.size() == 1) return GetOne(std::move(keys.front()));
   return GetAll(std::move(keys));
 }
@@ -148,13 +176,7 @@ Task<absl::StatusOr<SnapshotReads::Stretch>> SnapshotReads::ReadStretch(ScanQuer
 }
 
 Task<absl::StatusOr<ScanPage>> SnapshotReads::Scan(ScanQuery query) {
-  static const auto* const kNoWrites = new WriteBuffer(0);
-  return ScanUnder(std::move(query), kNoWrites);
-}
-
-Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanUnder(ScanQuery query,
-                                                        const WriteBuffer* writes) {
-  PageMaker page(query, writes);
+  PageMaker page(query, &writes());
   while (!page.done()) {
     const ScanQuery next{.range = page.left(),
                          .backward = query.backward,
@@ -171,6 +193,16 @@ Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanUnder(ScanQuery query,
 
 Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgramPtr program) {
   if (query.range.empty()) co_return ScanPage();
+  if (!writes().empty()) {
+    const WriteReader own(&writes(), query.range, query.backward);
+    CO_RETURN_IF_ERROR(own.status());
+    if (own.valid()) {
+      // The shards do not know these writes, so the program runs here.
+      CO_ASSIGN_OR_RETURN(ScanPage page, co_await Scan(std::move(query)));
+      if (program != nullptr) page.rows = program->Run(page.rows);
+      co_return page;
+    }
+  }
   KeyRange left = query.range;
   const bool backward = query.backward;
   CO_ASSIGN_OR_RETURN(Stretch stretch, co_await ReadStretch(std::move(query), std::move(program),

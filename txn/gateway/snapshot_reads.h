@@ -23,19 +23,22 @@ namespace txn {
 
 class SnapshotReads final : public ReadOnly {
  public:
-  SnapshotReads(GatewayCore* core, ReadBound bound) : core_(*core), bound_(bound) {}
+  // Each read lays the writes that `*writes` then points to over the rows, unless it is null.
+  SnapshotReads(GatewayCore* core, ReadBound bound, const WriteBuffer* const* writes = nullptr)
+      : core_(*core), bound_(bound), writes_(writes) {}
 
   std::optional<runtime::Timestamp> timestamp() const override { return timestamp_; }
 
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query) override;
   runtime::Task<absl::StatusOr<ScanPage>> ScanWith(ScanQuery query, RowProgramPtr program) override;
-  // Like Scan(), with `writes` laid over the rows. They must outlive the task.
-  runtime::Task<absl::StatusOr<ScanPage>> ScanUnder(ScanQuery query, const WriteBuffer* writes);
 
  private:
   using Rows = std::map<Key, std::optional<std::string>>;
 
+  const WriteBuffer& writes() const;
+  runtime::Task<absl::StatusOr<Values>> GetStored(std::vector<Key> keys);
+  runtime::Task<absl::StatusOr<Values>> GetUnderWrites(std::vector<Key> keys);
   // Fast path for a single key, which needs no sorting or grouping by shard.
   runtime::Task<absl::StatusOr<Values>> GetOne(Key key);
   runtime::Task<absl::StatusOr<Values>> GetAll(std::vector<Key> keys);
@@ -61,6 +64,7 @@ class SnapshotReads final : public ReadOnly {
 
   GatewayCore& core_;
   const ReadBound bound_;
+  const WriteBuffer* const* const writes_;
   std::optional<runtime::Timestamp> timestamp_;
 };
 

@@ -9,8 +9,8 @@
 //              and this transaction's own writes.
 // Writes:      are buffered until Commit(), which locks their keys. A large transaction buffers
 //              them in temporary files (TX-STAGE).
-// Isolation:   committed transactions are strictly serializable (TX-EXTERNAL). A transaction that
-//              fails to commit may have read an inconsistent state.
+// Isolation:   committed transactions are strictly serializable (TX-EXTERNAL). All locking reads
+//              come from one state that existed, even if there is no commit (TX-TRUE-READS).
 // End:         call Commit() or Rollback(); otherwise the destructor releases the locks in the
 //              background. Any error but a rejected argument ends the transaction
 //              (session_errors.h). After ABORTED, retry with a new attempt of the same Age.
@@ -37,6 +37,8 @@
 
 namespace txn {
 
+class ReadOnly;     // Defined in read_only.h.
+struct ReadBound;   // Defined in read_only.h.
 class Timeline;     // Defined in timeline.h.
 class WriteBuffer;  // Defined in write_buffer.h.
 
@@ -59,9 +61,9 @@ class Transaction {
   virtual runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) = 0;
   // Returns one page of a range. Locks all keys from the scan's start up to `rest`, including gaps.
   virtual runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) = 0;
-  // Like Scan() for each query, but the pages hold the output of `program` for the rows of at most
-  // one shard. Where the transaction has not written, the program runs at the shards, for all
-  // queries at once. This takes up to three round trips, so it pays only for large pages.
+  // Like Scan() for all queries at once, but a page covers at most one shard. Unless `program` is
+  // null, the pages hold its output; it runs at the shards where the transaction has not written.
+  // This takes two round trips, so it pays only for large pages or several queries.
   virtual runtime::Task<absl::StatusOr<std::vector<ScanPage>>> ScanWith(
       std::vector<ScanQuery> queries, LockMode mode, RowProgramPtr program) = 0;
 
@@ -75,6 +77,14 @@ class Transaction {
   // transaction must lock these keys last, after LockWrites().
   virtual runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) = 0;
 
+  // Locks single keys, and returns one that another transaction has written above `since`, if any.
+  // Under an existence lock, only a deletion counts. It needs a cluster of level 2.
+  virtual runtime::Task<absl::StatusOr<std::optional<Key>>> LockUnchanged(
+      std::vector<Lock> locks, runtime::Timestamp since) = 0;
+
+  // Returns a reader of one snapshot, with this transaction's writes laid over it. It takes no
+  // locks, its errors do not end the transaction, and it must not outlive the transaction.
+  virtual std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) = 0;
   // These read the newest committed rows and this transaction's writes without locks. The result
   // may be out of date at once, so it only serves to choose the keys to lock.
   virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;

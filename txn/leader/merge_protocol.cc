@@ -205,9 +205,10 @@ Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxo
                                        OnConflict::kWait))
           .status());
   if (participant_.ballot() != ballot) co_return paxos::NotLeader(group->id(), std::nullopt);
+  CO_ASSIGN_OR_RETURN(const Timestamp at_least, participant_.NextWrite());
   CO_RETURN_IF_ERROR(participant_.BeginCommit(offer.id, {}));
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
-                      co_await group->Propose(EncodeCommand(offer), Timestamp::Min(),
+                      co_await group->Propose(EncodeCommand(offer), at_least,
                                               paxos::Until::kApplied, participant_.Epoch(ballot)));
   CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
   if (result.kind == CommandResult::Kind::kPrepared) co_return proposed;

@@ -68,7 +68,7 @@ void Participant::End() {
   doubts_.clear();
   closed_.reset();
   // The next leader assigns timestamps above this bound anyway.
-  read_through_ = Timestamp::Min();
+  read_through_ = promised_ = Timestamp::Min();
 }
 
 void Participant::HasEnded(const Ended& ended) {
@@ -92,6 +92,7 @@ void Participant::GiveUp(const TransactionId& id, const std::string& why) {
 void Participant::Expire(const TransactionId& id, const std::string& why) {
   // This leader may refuse a commit without logging that, so the end must be final (TX-ONCE).
   if (open_.at(id).asked_to_commit) return GiveUp(id, why);
+  read_through_ = std::max(read_through_, open_.at(id).promised);
   Remember(id, {.why = why, .by_silence = true});
   open_.erase(id);
   locks_.Release(id);
@@ -193,6 +194,7 @@ absl::Status Participant::EnterToCommit(const GroupPtr& group, const Attempt& at
   Open& open = open_.at(attempt.id);
   if (!open.asked_to_commit) RETURN_IF_ERROR(CheckStays(group));
   open.asked_to_commit = true;
+  open.promised = Timestamp::Min();
   return absl::OkStatus();
 }
 
@@ -234,6 +236,13 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
     outcomes_.Hurry();
   }
   context_.world.experiments().Probe("txn.wait.locks");
+  // TX-PROMISE: a wound takes locks away, so the winner must write above their promise.
+  if (on_conflict == OnConflict::kWound && promised_ > read_through_ &&
+      std::ranges::any_of(locks, [&](const Lock& lock) {
+        return locks_.ballot() && locks_.table().IsContended(attempt.id, lock);
+      })) {
+    read_through_ = promised_;
+  }
   const uint64_t changes = key_changes_;
   const absl::StatusOr<Duration> waited = co_await locks_.Acquire(
       ballot, attempt.id, attempt.age, std::move(locks), wait_max, waits_for, on_conflict);
@@ -249,6 +258,7 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
                                                              proto::AccessRequest request) {
   const Attempt attempt = AttemptOf(request);
   CO_ASSIGN_OR_RETURN(std::vector<Lock> locks, wire::Decode(request.locks()));
+  CO_ASSIGN_OR_RETURN(std::vector<Lock> watched, wire::Decode(request.watched()));
   CO_ASSIGN_OR_RETURN(RowsWanted wanted, wire::TakeWanted(&request));
   CO_RETURN_IF_ERROR(Enter(group, attempt));
   const Ballot ballot = *locks_.ballot();
@@ -270,22 +280,29 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
   if (locks_.ballot() != ballot) co_return NotLeading(group);
   CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   Certify(group, attempt.id, &reply);
-  if (!wanted.empty()) {
+  reply.set_promised(Promise(group, attempt.id, Duration(request.promise_for())).nanoseconds());
+  if (!watched.empty()) {
+    CO_ASSIGN_OR_RETURN(
+        std::optional<Key> changed,
+        co_await FindChange(group, std::move(watched), Timestamp(request.unchanged_since())));
+    if (changed) reply.set_changed(*std::move(changed));
+  } else if (!wanted.empty()) {
+    const bool scans = wanted.scan.has_value();
     const LockMode needed = request.omit_values() ? LockMode::kExistence : LockMode::kShared;
     CO_ASSIGN_OR_RETURN(RowsFound found,
                         co_await Read(group, attempt.id, std::move(wanted), needed));
-    Timestamp read_through = MachineOf(group).newest_commit();
+    // An absent key may have been deleted by any commit so far.
+    const Timestamp newest = MachineOf(group).newest_commit();
+    Timestamp read_through = scans ? newest : Timestamp::Min();
     for (std::optional<storage::Cell>& cell : found.cells) {
-      if (!cell || !request.omit_values()) continue;
-      // An existence lock admits writers, so the row may be from a commit that is being applied.
-      read_through = std::max(read_through, cell->timestamp);
-      cell->value.clear();
+      read_through = std::max(read_through, cell ? cell->timestamp : newest);
+      if (cell && request.omit_values()) cell->value.clear();
     }
     wire::SetFound(std::move(found), &reply);
     reply.set_read_through(read_through.nanoseconds());
   }
-  // PX-STALL: check the lease after the last suspension. Locks lost in the meantime are detected at
-  // commit at the latest.
+  // PX-STALL: check the lease after the last suspension. The rows were read under the locks, even
+  // if those have been lost since.
   CO_RETURN_IF_ERROR(group->CheckLease(ballot));
   if (const auto open = open_.find(attempt.id); open != open_.end()) open->second.heard_at = Now();
   co_return reply;
@@ -326,15 +343,20 @@ absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id
   return absl::OkStatus();
 }
 
-absl::Status Participant::KeepAlive(const GroupPtr& group, const Attempt& attempt,
-                                    Timestamp commits_at) {
+absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
+    const GroupPtr& group, const proto::KeepAliveRequest& request) {
+  const Attempt attempt = AttemptOf(request);
   KeepHeirsAlive(attempt);
   RETURN_IF_ERROR(Enter(group, attempt));
-  if (commits_at == Timestamp::Min()) return absl::OkStatus();
-  // TX-READ-GUARD: the guard holds even if the gateway dies or the next leader's clock is behind.
-  RETURN_IF_ERROR(group->Guard(commits_at));
-  read_through_ = std::max(read_through_, commits_at);
-  return absl::OkStatus();
+  if (request.commits_at() != 0) {
+    // TX-READ-GUARD: the guard holds even if the gateway dies or the next leader's clock is behind.
+    const Timestamp commits_at(request.commits_at());
+    RETURN_IF_ERROR(group->Guard(commits_at));
+    read_through_ = std::max(read_through_, commits_at);
+  }
+  proto::KeepAliveReply reply;
+  reply.set_promised(Promise(group, attempt.id, Duration(request.promise_for())).nanoseconds());
+  return reply;
 }
 
 // --- Periodic work ---

@@ -15,6 +15,8 @@
 //              requests are then refused as after a change of leader (TX-ALIVE).
 // Guards:      a read-only participant in a commit keeps the locks until Release(), or until its
 //              guard expires. Writes after that get a later timestamp (TX-READ-GUARD).
+// Promises:    an open transaction gets a short guard too, so that its gateway need not confirm the
+//              locks after each read elsewhere (TX-PROMISE).
 // In doubt:    a prepared participant that receives no outcome asks the coordinator's group, also
 //              after a restart (TX-2PC).
 // Errors:      see txn/shard/refusal.h.
@@ -76,9 +78,11 @@ class Participant {
   absl::StatusOr<std::string> Close(const GroupPtr& group, KeyRange range, storage::GroupId child);
   void Reopen();
   const std::optional<KeyRange>& closed() const { return closed_; }
-  // Returns the latest read guard of the committing transactions with locks in `range`. No other
-  // transaction may write those keys at or below it (TX-READ-GUARD).
+  // Returns the latest read guard or promise of the transactions with locks in `range`. No other
+  // transaction may write those keys at or below it (TX-READ-GUARD, TX-PROMISE).
   runtime::Timestamp GuardedIn(const KeyRange& range) const;
+  // Makes no new promise for a while. Returns whether those for locks in `range` have all ended.
+  bool StopPromising(const KeyRange& range);
   // Shortens a transaction's read guard to its commit timestamp, or ends it after an abort. The
   // outcome must be certain. It need not be logged, which is impossible during a hand-over.
   void SettleGuard(const GroupPtr& group, const TransactionId& id, const Outcome& outcome);
@@ -100,10 +104,9 @@ class Participant {
   // commit timestamp, or 0.
   absl::Status Release(const GroupPtr& group, const TransactionId& id,
                        runtime::Timestamp committed);
-  // Marks the transaction as alive. Unless `commits_at` is Min(), the transaction has no writes and
-  // commits at that timestamp.
-  absl::Status KeepAlive(const GroupPtr& group, const Attempt& attempt,
-                         runtime::Timestamp commits_at);
+  // Marks the transaction as alive, and confirms that it has its locks.
+  absl::StatusOr<isochron::txn::KeepAliveReply> KeepAlive(
+      const GroupPtr& group, const isochron::txn::KeepAliveRequest& request);
   // Logs the coordinator's outcome. Returns when it is applied and the rows are readable.
   static runtime::Task<absl::Status> Resolve(const ShardContext* context, GroupPtr group,
                                              TransactionId id, Outcome outcome);
@@ -185,6 +188,8 @@ class Participant {
     std::optional<runtime::Timestamp> guarded_until = {};
     // The read guard of a committing transaction, whether or not it also writes here.
     runtime::Timestamp guard = runtime::Timestamp::Min();
+    // The end of its promise. A transaction that asks to commit reads no more, and needs none.
+    runtime::Timestamp promised = runtime::Timestamp::Min();
   };
   // Phase 1 of a transaction whose gateway waits for the report.
   struct Awaited {
@@ -223,6 +228,10 @@ class Participant {
   // Reads the newest versions of rows that the transaction has locked.
   runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id, RowsWanted wanted,
                                                 LockMode needed);
+  // Returns a key of `locks`, which the transaction holds, that has a version above `since`.
+  runtime::Task<absl::StatusOr<std::optional<Key>>> FindChange(GroupPtr group,
+                                                               std::vector<Lock> locks,
+                                                               runtime::Timestamp since);
   // Logs the writes, if any, and reports to the coordinator.
   runtime::Task<void> RunPrepare(GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare,
                                  runtime::NodeId coordinator_node,
@@ -233,7 +242,10 @@ class Participant {
   // Whether the transaction holds locks on keys that it does not write.
   bool HoldsBesides(const TransactionId& id, const std::vector<Write>& writes) const;
   // Returns a read guard: no write that conflicts with the read locks commits at or below it.
-  absl::StatusOr<runtime::Timestamp> Guard(const GroupPtr& group) const;
+  absl::StatusOr<runtime::Timestamp> Guard(const GroupPtr& group, runtime::Duration length) const;
+  // Extends an open transaction's promise by up to `length`, and returns its end, or Min().
+  runtime::Timestamp Promise(const GroupPtr& group, const TransactionId& id,
+                             runtime::Duration length);
   // Sends the report. `prepared` says that a Prepare is logged here and needs an outcome.
   runtime::Task<void> Report(GroupPtr group, runtime::NodeId coordinator_node,
                              isochron::txn::ReportRequest report, bool prepared);
@@ -254,8 +266,10 @@ class Participant {
   absl::flat_hash_map<TransactionId, Ending> ended_;  // The recently ended transactions.
   std::deque<TransactionId> ended_order_;
   std::map<TransactionId, Doubt> doubts_;
-  // The highest commit timestamp of the transactions that only read here.
+  // The highest timestamp at which a transaction relies on reads that no lock protects any more.
   runtime::Timestamp read_through_ = runtime::Timestamp::Min();
+  runtime::Timestamp promised_ = runtime::Timestamp::Min();  // The latest promise of this ballot.
+  MonotonicTime promises_from_ = MonotonicTime::Min();       // See StopPromising().
   OutcomeLog outcomes_;
   std::optional<KeyRange> closed_;
   // Counts changes to the lockable keys, to detect one that happens during a lock wait.

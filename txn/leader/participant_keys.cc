@@ -34,6 +34,11 @@ proto::Bequest::Holder HolderOf(const TransactionId& id, const Age& age, const L
   return holder;
 }
 
+bool HoldsIn(const LockTable& table, const TransactionId& id, const KeyRange& range) {
+  return std::ranges::any_of(
+      table.HeldBy(id), [&range](const HeldLock& one) { return Overlap(one.lock.range, range); });
+}
+
 // Concatenated messages parse as one, with all their holders.
 void AppendIfRoom(proto::Bequest::Holder holder, std::string* bequest) {
   proto::Bequest one;
@@ -118,12 +123,17 @@ void Participant::Reopen() {
 Timestamp Participant::GuardedIn(const KeyRange& range) const {
   Timestamp latest = read_through_;
   for (const auto& [id, open] : open_) {
-    const std::vector<HeldLock>& held = locks_.table().HeldBy(id);
-    const bool concerned = std::ranges::any_of(
-        held, [&range](const HeldLock& one) { return Overlap(one.lock.range, range); });
-    if (concerned) latest = std::max(latest, open.guard);
+    if (HoldsIn(locks_.table(), id, range)) latest = std::max({latest, open.guard, open.promised});
   }
   return latest;
+}
+
+bool Participant::StopPromising(const KeyRange& range) {
+  promises_from_ = runtime::Now() + context_.options.participant.guard_length;
+  return std::ranges::none_of(open_, [&](const auto& one) {
+    return !context_.truetime.After(one.second.promised) &&
+           HoldsIn(locks_.table(), one.first, range);
+  });
 }
 
 void Participant::SettleGuard(const GroupPtr& group, const TransactionId& id,

@@ -89,7 +89,7 @@ absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group,
   }
   Timestamp guarded_until = Timestamp::Max();
   if (HoldsBesides(id, writes)) {
-    ASSIGN_OR_RETURN(guarded_until, Guard(group));
+    ASSIGN_OR_RETURN(guarded_until, Guard(group, context_.options.participant.guard_length));
   }
   RETURN_IF_ERROR(BeginCommit(id, writes));
   Open& open = open_.at(id);
@@ -109,13 +109,25 @@ bool Participant::HoldsBesides(const TransactionId& id, const std::vector<Write>
   });
 }
 
-absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group) const {
+absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group, Duration length) const {
   // This leader keeps the locks until the guard expires. Later leaders assign timestamps above it.
   ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
-  const Timestamp until = std::min(latest + context_.options.participant.guard_length,
-                                   group->lease_end() - runtime::Duration(1));
+  const Timestamp until = std::min(latest + length, group->lease_end() - runtime::Duration(1));
   RETURN_IF_ERROR(group->Guard(until));
   return until;
+}
+
+Timestamp Participant::Promise(const GroupPtr& group, const TransactionId& id, Duration length) {
+  Open& open = open_.at(id);
+  if (length <= Duration(0) || open.asked_to_commit || open.suspended ||
+      runtime::Now() < promises_from_) {
+    return open.promised;
+  }
+  const absl::StatusOr<Timestamp> until =
+      Guard(group, std::min(length, context_.options.participant.guard_length));
+  open.promised = std::max(open.promised, until.value_or(Timestamp::Min()));
+  promised_ = std::max(promised_, open.promised);
+  return open.promised;
 }
 
 absl::StatusOr<Timestamp> Participant::NextWrite() const {
@@ -177,7 +189,8 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
     report.set_timestamp(prepared->timestamp.nanoseconds());
   } else {
     // The read locks are still held, so the guard can be renewed.
-    const absl::StatusOr<Timestamp> guarded_until = Guard(group);
+    const absl::StatusOr<Timestamp> guarded_until =
+        Guard(group, context_.options.participant.guard_length);
     if (!guarded_until.ok()) return;
     open.guard = std::max(open.guard, *guarded_until);
     open.guarded_until = open.guard;

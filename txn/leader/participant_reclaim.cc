@@ -1,6 +1,8 @@
-// How a participant confirms locks that another leader or shard granted (TX-RECLAIM).
+// How a participant finds out whether keys were written before they were locked. That confirms the
+// locks that another leader or shard granted (TX-RECLAIM), and the rows of a snapshot.
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,29 +18,57 @@ namespace {
 
 // The number of keys that one request checks.
 constexpr size_t kReclaimStepsMax = 20'000;
+// Searching this number of keys takes about as long as switching to a helper thread and back.
+constexpr size_t kFewWatchedKeys = 16;
 
-// Checks that no write above `since` conflicts with the locks. Returns those still to be checked.
-absl::StatusOr<std::vector<Lock>> CheckUnchanged(storage::View* view, std::vector<Lock> locks,
-                                                 Timestamp since) {
-  for (size_t steps = kReclaimStepsMax; !locks.empty(); locks.pop_back()) {
-    Lock& lock = locks.back();
+// Returns a key on which a write above `since` conflicts with the locks. It stops after `steps`
+// keys, and leaves in `locks` those that it has not searched.
+absl::StatusOr<std::optional<Key>> SearchLockedKeys(storage::View* view, std::vector<Lock>* locks,
+                                                    Timestamp since, size_t steps) {
+  for (; !locks->empty(); locks->pop_back()) {
+    Lock& lock = locks->back();
     ASSIGN_OR_RETURN(
         const storage::ChangeSearch search,
         view->FindChange(lock.range, since, lock.mode == LockMode::kExistence, &steps));
-    if (search.changed) {
-      return Refuse(Refusal::Kind::kAborted, absl::StrCat("another transaction wrote ",
-                                                          PrintKeys(PointRange(*search.changed)),
-                                                          " after its lock was lost"));
-    }
+    if (search.changed) return search.changed;
     if (search.resume) {
       lock.range.start = *search.resume;
       break;
     }
   }
-  return locks;
+  return std::nullopt;
+}
+
+// Checks that no write above `since` conflicts with the locks. Returns those still to be checked.
+absl::StatusOr<std::vector<Lock>> CheckUnchanged(storage::View* view, std::vector<Lock> locks,
+                                                 Timestamp since) {
+  ASSIGN_OR_RETURN(const std::optional<Key> changed,
+                   SearchLockedKeys(view, &locks, since, kReclaimStepsMax));
+  if (!changed) return locks;
+  return Refuse(Refusal::Kind::kAborted,
+                absl::StrCat("another transaction wrote ", PrintKeys(PointRange(*changed)),
+                             " after its lock was lost"));
 }
 
 }  // namespace
+
+runtime::Task<absl::StatusOr<std::optional<Key>>> Participant::FindChange(GroupPtr group,
+                                                                          std::vector<Lock> locks,
+                                                                          Timestamp since) {
+  if (!std::ranges::all_of(locks, [](const Lock& lock) { return IsPoint(lock.range); })) {
+    co_return Refuse(Refusal::Kind::kInvalid, "only single keys can be watched");
+  }
+  CO_RETURN_IF_ERROR(CheckInShard(group, locks));
+  if (!group->current()) co_return NoState(group_);
+  if (MachineOf(group).newest_commit() <= since) co_return std::nullopt;
+  CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead({}));
+  const auto blocks =
+      locks.size() <= kFewWatchedKeys ? runtime::Blocks::kSeldom : runtime::Blocks::kForClient;
+  auto search = [read = std::move(read), locks = std::move(locks), since]() mutable {
+    return SearchLockedKeys(&read.view(), &locks, since, std::numeric_limits<size_t>::max());
+  };
+  co_return co_await runtime::RunBlocking(&context_.world.blocking(), std::move(search), blocks);
+}
 
 runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
     GroupPtr group, proto::ReclaimRequest request) {

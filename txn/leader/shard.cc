@@ -7,6 +7,7 @@
 #include "paxos/errors.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/shard/wire.h"
 
@@ -51,6 +52,11 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
 // --- Splits ---
 
 runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
+  // TX-PROMISE: the child's first commits would have to wait for the promises on its keys.
+  const MonotonicTime end = runtime::Now() + context_.options.participant.guard_length;
+  while (!participant_.StopPromising({order.at, ""}) && runtime::Now() < end) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(context_.options.calls.backoff_min));
+  }
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), MachineOf(group).descriptor(), order));
   CO_RETURN_IF_ERROR(CheckNotStaged(group, order.at));
   const auto state = std::make_shared<Order>();

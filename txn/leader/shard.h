@@ -56,6 +56,7 @@ class Shard final : public ShardListener {
   Timestamp GuardNeeded() const override {
     return participant_.ballot() ? participant_.GuardedIn({}) : Timestamp::Max();
   }
+  bool PrepareHandOver() override { return participant_.StopPromising({}); }
   std::string Bequeath() override { return participant_.Bequeath(); }
   void Inherit(const std::string& bequest) override {
     participant_.Inherit(bequest, machine_->descriptor());

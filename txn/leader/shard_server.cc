@@ -276,11 +276,7 @@ Task<absl::StatusOr<proto::ReleaseReply>> AnswerRelease(std::shared_ptr<Shard> s
 Task<absl::StatusOr<proto::KeepAliveReply>> AnswerKeepAlive(std::shared_ptr<Shard> shard,
                                                             GroupPtr group,
                                                             proto::KeepAliveRequest request) {
-  const runtime::Timestamp commits_at = request.commits_at() == 0
-                                            ? runtime::Timestamp::Min()
-                                            : runtime::Timestamp(request.commits_at());
-  CO_RETURN_IF_ERROR(shard->participant().KeepAlive(group, AttemptOf(request), commits_at));
-  co_return proto::KeepAliveReply();
+  co_return shard->participant().KeepAlive(group, request);
 }
 
 Task<absl::StatusOr<proto::OfferReply>> AnswerOffer(std::shared_ptr<Shard> shard, GroupPtr group,

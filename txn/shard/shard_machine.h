@@ -75,6 +75,7 @@ class ShardListener {
   virtual void LeadershipLost(paxos::Ballot ballot) = 0;
   // TX-READ-GUARD: as in paxos::StateMachine.
   virtual Timestamp GuardNeeded() const { return Timestamp::Max(); }
+  virtual bool PrepareHandOver() { return true; }
   // TX-BEQUEST: as in paxos::StateMachine. The first leader after a split inherits too.
   virtual std::string Bequeath() { return {}; }
   virtual void Inherit(const std::string& /*bequest*/) {}
@@ -159,6 +160,7 @@ class ShardMachine final : public paxos::StateMachine {
   void StateLost() override { store_ = nullptr; }
   void LeadershipGained(paxos::Ballot ballot) override;
   void LeadershipLost(paxos::Ballot ballot) override;
+  bool PrepareHandOver() override { return listener_ == nullptr || listener_->PrepareHandOver(); }
   Timestamp GuardNeeded() const override {
     return listener_ != nullptr ? listener_->GuardNeeded() : Timestamp::Max();
   }
