@@ -14,15 +14,18 @@ from typing import Callable, Sequence
 LIMIT = 60
 
 # Below Linux's ephemeral ports, which any outgoing connection may take before a node listens.
-PORTS = range(12000, 18000)
+PORTS = range(12100, 18000)
+# The archives in tests/releases name these ports, and their nodes call them until they learn the
+# new ones. No test may listen there: a new node that is called as a member stops (SH-FOUND).
+ARCHIVE_PORTS = range(12000, 12100)
 
 # Every node process that this program has launched.
 _launched: list[subprocess.Popen[str]] = []
 
 
-def free_port() -> int:
+def free_port(ports: range = PORTS) -> int:
     """Returns a port that no other test takes while this program runs."""
-    for port in PORTS:
+    for port in ports:
         with socket.socket(socket.AF_UNIX) as claim, socket.socket() as probe:
             try:
                 claim.bind(f"\0isochron-test-port-{port}")
@@ -31,7 +34,7 @@ def free_port() -> int:
                 continue
             claim.detach()  # The name stays taken until the program exits.
             return port
-    raise OSError(f"no port is free in {PORTS}")
+    raise OSError(f"no port is free in {ports}")
 
 
 def until(what: str, condition: Callable[[], object], every: float = 0.1) -> None:

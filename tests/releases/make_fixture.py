@@ -13,7 +13,7 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-from node_process import Node, start_cluster, until
+from node_process import ARCHIVE_PORTS, Node, free_port, start_cluster, until
 
 HERE = Path(__file__).parent
 TABLES = "every_type keyless parent child spread altered counted Mixed".split()
@@ -39,7 +39,10 @@ QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
 
 def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
     folder.mkdir()
-    nodes = [Node(isochron, str(folder), number) for number in range(1, size + 1)]
+    nodes = [
+        Node(isochron, str(folder), number, ports=[free_port(ARCHIVE_PORTS) for _ in range(3)])
+        for number in range(1, size + 1)
+    ]
     try:
         if size > 1:
             start_cluster(nodes)
