@@ -112,6 +112,8 @@ class Gateway {
   runtime::Experiments& experiments();
   // This node's possibly stale map of keys to shards.
   const ShardMap& map() const;
+  // For the simulator's invariants.
+  const GatewayCore& core() const { return *core_; }
 
  private:
   const std::unique_ptr<GatewayCore> core_;

@@ -75,6 +75,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<bool> Reopen() override;
   runtime::Task<void> Rollback() override;
 
+  const LockLedger& ledger() const { return ledger_; }
   // Sends keep-alives to the groups with no recent contact (TX-ALIVE).
   void KeepAlive(MonotonicTime now);
   void KeptAlive(storage::GroupId group, const absl::Status& kept);

@@ -159,17 +159,6 @@ class Participant {
   // Returns the table for system views, or null if this replica does not lead.
   const LockTable* lock_table() const { return locks_.ballot() ? &locks_.table() : nullptr; }
 
- private:
-  absl::Status NotLeading(const GroupPtr& group) const;
-  // Returns ABORTED, with the reason, if the transaction ended here recently.
-  absl::Status CheckNotEnded(const TransactionId& id) const;
-  // One attempt of LogPrepare(). After RESOURCE_EXHAUSTED, nothing was logged.
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> ProposePrepare(GroupPtr group,
-                                                                   paxos::Ballot ballot,
-                                                                   txn::Prepare prepare,
-                                                                   runtime::Timestamp at_least,
-                                                                   paxos::ProposalTimes* times);
-
   struct Open {
     MonotonicTime heard_at;
     Age age;
@@ -191,6 +180,20 @@ class Participant {
     // The end of its promise. A transaction that asks to commit reads no more, and needs none.
     runtime::Timestamp promised = runtime::Timestamp::Min();
   };
+  // For the simulator's invariants.
+  const std::map<TransactionId, Open>& open() const { return open_; }
+
+ private:
+  absl::Status NotLeading(const GroupPtr& group) const;
+  // Returns ABORTED, with the reason, if the transaction ended here recently.
+  absl::Status CheckNotEnded(const TransactionId& id) const;
+  // One attempt of LogPrepare(). After RESOURCE_EXHAUSTED, nothing was logged.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> ProposePrepare(GroupPtr group,
+                                                                   paxos::Ballot ballot,
+                                                                   txn::Prepare prepare,
+                                                                   runtime::Timestamp at_least,
+                                                                   paxos::ProposalTimes* times);
+
   // Phase 1 of a transaction whose gateway waits for the report.
   struct Awaited {
     bool by_gateway = true;

@@ -64,6 +64,7 @@ class ShardServer::Core {
   Task<absl::Status> Split(GroupId group, SplitOrder order);
   Task<absl::Status> Merge(GroupId group, MergeOrder order);
   ReplicaReads& reads() { return reads_; }
+  const std::map<GroupId, std::shared_ptr<Shard>>& all() const { return shards_; }
   Shard* FindShard(GroupId group) {
     const auto found = shards_.find(group);
     return found == shards_.end() ? nullptr : found->second.get();
@@ -403,6 +404,8 @@ Task<absl::Status> ShardServer::Split(GroupId group, SplitOrder order) {
 Task<absl::Status> ShardServer::Merge(GroupId group, MergeOrder order) {
   return core_->Merge(group, order);
 }
+
+const std::map<GroupId, std::shared_ptr<Shard>>& ShardServer::all() const { return core_->all(); }
 
 ReplicaReads& ShardServer::reads() { return core_->reads(); }
 

@@ -16,6 +16,7 @@
 #define TXN_LEADER_SHARD_SERVER_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "paxos/state_machine.h"
@@ -70,6 +71,8 @@ class ShardServer {
   ReplicaReads& reads();
   // Returns the local shard for system views, or null. Valid until the caller suspends.
   Shard* FindShard(storage::GroupId group);
+  // For the simulator's invariants.
+  const std::map<storage::GroupId, std::shared_ptr<Shard>>& all() const;
 
  private:
   class Core;
