@@ -110,9 +110,12 @@ Task<absl::Status> SqlBox::UseDatabase(std::string name) {
                             "cannot change the database inside a transaction");
   }
   sql::TableId id = sql::kInitialDatabase;
+  std::shared_ptr<const sql::Catalog> catalog;
   // The initial database needs no catalog, so it opens without a majority.
-  if (name != sql::SessionOptions().database) {
-    CO_ASSIGN_OR_RETURN(const auto catalog, co_await database_.NewestCatalog());
+  if (name == sql::SessionOptions().database) {
+    catalog = co_await database_.CatalogIfInReach();
+  } else {
+    CO_ASSIGN_OR_RETURN(catalog, co_await database_.NewestCatalog());
     const sql::Table* const found = catalog->FindDatabase(name);
     if (found == nullptr) {
       co_return sql::SqlError(sql::sqlstate::kInvalidDatabase,
@@ -122,7 +125,9 @@ Task<absl::Status> SqlBox::UseDatabase(std::string name) {
   }
   options_.database = std::move(name);
   options_.database_id = id;
-  session_ = std::make_unique<sql::Session>(&database_, options_);
+  sql::SessionOptions options = options_;
+  options.defaults = std::move(catalog);
+  session_ = std::make_unique<sql::Session>(&database_, std::move(options));
   co_return absl::OkStatus();
 }
 

@@ -113,6 +113,13 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   out->set_oid(index.oid);
 }
 
+void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
+  out->set_role(setting.role);
+  out->set_every_database(setting.every_database);
+  out->set_name(setting.name);
+  out->set_value(setting.value);
+}
+
 void Encode(const Table& table, proto::Table* out) {
   out->set_id(table.id.value());
   out->set_schema(table.schema);
@@ -141,6 +148,7 @@ void Encode(const Table& table, proto::Table* out) {
   out->set_on_commit(static_cast<uint32_t>(table.on_commit));
   out->set_extension_version(table.extension_version);
   out->set_initial_schema_dropped(!table.initial_schema);
+  for (const StoredSetting& setting : table.settings) Encode(setting, out->add_settings());
   out->set_revision(table.revision);
   out->set_build_claim(table.build_claim);
 }
@@ -227,6 +235,10 @@ absl::Status DecodeKind(const proto::Table& in, Table* table) {
   }
   table->extension_version = in.extension_version();
   table->initial_schema = !in.initial_schema_dropped();
+  for (const proto::StoredSetting& setting : in.settings()) {
+    table->settings.push_back(
+        {setting.role(), setting.every_database(), setting.name(), setting.value()});
+  }
   return absl::OkStatus();
 }
 

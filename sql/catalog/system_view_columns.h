@@ -220,6 +220,9 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
     {12002, "pg_catalog", "pg_user",
      "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, usebypassrls "
      "bool, passwd text, valuntil timestamptz, useconfig text[]"},
+    {12200, "pg_catalog", "pg_shadow",
+     "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, usebypassrls "
+     "bool, passwd text, valuntil timestamptz, useconfig text[]"},
     {12003, "pg_catalog", "pg_tables",
      "schemaname name, tablename name, tableowner name, tablespace name, hasindexes bool, "
      "hasrules bool, hastriggers bool, rowsecurity bool"},

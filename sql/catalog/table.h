@@ -152,6 +152,15 @@ struct ViewDefinition {
   bool populated = true;  // False for a materialized view WITH NO DATA, which cannot be read.
 };
 
+// A setting's default for new sessions, from ALTER DATABASE ... SET or ALTER ROLE ... SET.
+struct StoredSetting {
+  std::string role;  // Empty for all roles.
+  // The default holds in all databases. The initial database keeps these besides its own.
+  bool every_database = false;
+  std::string name = {};
+  std::string value = {};
+};
+
 struct Table {
   enum class Kind : uint8_t {
     kStored,      // A table or, if `view` is set, a materialized view.
@@ -196,6 +205,7 @@ struct Table {
   std::string extension_version = {};
   // For a database: whether it still has the schema public that it started with.
   bool initial_schema = true;
+  std::vector<StoredSetting> settings = {};  // For a database, in the order of their creation.
   // Changes whenever a transaction changes the definition.
   uint64_t revision = 0;
   // The claim of a transaction that works on the table's rows (sql/migration/claims.h), or 0.

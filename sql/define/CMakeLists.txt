@@ -15,6 +15,7 @@ add_floor(
     names.cc
     namespaces.cc
     renames.cc
+    roles_and_defaults.cc
     row_work.cc
     sequences.cc
     split_points.cc

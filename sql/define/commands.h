@@ -26,6 +26,8 @@ absl::Status Apply(const syntax::CreateSchema& written, Editor* editor);
 absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor);
 absl::Status Apply(const syntax::CreateExtension& written, Editor* editor);
 absl::Status Apply(const syntax::AlterTable& written, Editor* editor);
+absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor);
+absl::Status Apply(const syntax::RenameRole& written, Editor* editor);
 absl::Status Apply(const syntax::Drop& written, Editor* editor);
 absl::Status Apply(const syntax::Truncate& written, Editor* editor);
 absl::Status Apply(const syntax::Refresh& written, Editor* editor);
@@ -63,6 +65,7 @@ absl::Status RenameIndex(const std::string& from, const std::string& to, Table* 
 // --- Actions for one kind of object ---
 
 absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::AddLabel& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* editor);
 absl::Status Apply(const syntax::SequenceOptions& action, Table* table, Editor* editor);

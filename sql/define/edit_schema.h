@@ -17,6 +17,7 @@
 #include "sql/catalog/table.h"
 #include "sql/define/table_placement.h"
 #include "sql/expression/evaluate.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/syntax/statement.h"
 #include "sql/types/error.h"
 #include "storage/key_range.h"
@@ -84,6 +85,8 @@ struct EditContext {
   std::function<std::string()> temporary_schema = {};
   // Other names of the initial database. "*" stands for all names that no database has.
   std::vector<std::string> database_aliases = {};
+  // Checks the setting that the statement names, and returns the name and the value to store.
+  std::function<absl::StatusOr<StoredSetting>(const syntax::AlterDefaults&)> check_setting = {};
 };
 
 // `statement` must hold a syntax::SchemaChange. Errors are those of PostgreSQL.

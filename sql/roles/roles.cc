@@ -126,6 +126,13 @@ Task<absl::Status> ChangeRole(RowAccess* rows, const syntax::ChangeRole* change,
   co_return rows->Put(KeyOf(role.name), Encode(role));
 }
 
+Task<absl::Status> RenameRole(RowAccess* rows, std::string from, std::string to) {
+  CO_ASSIGN_OR_RETURN(const Role role, co_await KnownRole(rows, from));
+  CO_RETURN_IF_ERROR((co_await NewRole(rows, to)).status());
+  CO_RETURN_IF_ERROR(rows->Delete(KeyOf(from)));
+  co_return rows->Put(KeyOf(to), Encode(role));
+}
+
 Task<absl::StatusOr<bool>> DropRole(RowAccess* rows, std::string name) {
   CO_ASSIGN_OR_RETURN(const std::optional<Role> role,
                       co_await FindRole(rows, name, RowLock::kExclusive));

@@ -43,6 +43,8 @@ absl::StatusOr<std::string> VerifierOf(const std::string& password, std::string 
 // not exist, and 42939 if the name is reserved.
 runtime::Task<absl::Status> ChangeRole(RowAccess* rows, const syntax::ChangeRole* change,
                                        const std::string* verifier);
+// Keeps the role's OID and password. The errors are those of ChangeRole().
+runtime::Task<absl::Status> RenameRole(RowAccess* rows, std::string from, std::string to);
 // Returns false if there is no such role.
 runtime::Task<absl::StatusOr<bool>> DropRole(RowAccess* rows, std::string name);
 

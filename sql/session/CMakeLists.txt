@@ -6,7 +6,7 @@ add_floor(
           session_views.cc setting_table.cc settings.cc sql_transaction.cc statement_cache.cc
           transaction_block.cc copy_options.cc portal.cc search_path.cc session_fetch.cc
           session_tables.cc table_lock.cc
-          relation_sizes.cc waiting_calls.cc
+          relation_sizes.cc stored_defaults.cc waiting_calls.cc
           long_texts.cc loop_access.cc node_shared.cc
           session_do.cc
           session_temporary.cc temporary_schemas.cc

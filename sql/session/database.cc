@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "runtime/deadline.h"
 #include "runtime/log.h"
 #include "runtime/status_macros.h"
 #include "sql/session/database_core.h"
@@ -76,6 +77,11 @@ Task<absl::StatusOr<std::vector<Role>>> Database::Core::Roles() {
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Database::NewestCatalog() {
   CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await core_->catalogs().Newest());
   co_return std::move(lease.catalog);
+}
+
+Task<std::shared_ptr<const Catalog>> Database::CatalogIfInReach() {
+  constexpr runtime::Duration kLoginWait = std::chrono::seconds(1);
+  co_return (co_await runtime::WithTimeout(kLoginWait, NewestCatalog())).value_or(nullptr);
 }
 
 }  // namespace sql

@@ -97,6 +97,8 @@ class Database {
 
   // Returns the catalog that is currently in force.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> NewestCatalog();
+  // Like NewestCatalog(), but returns null if that takes longer than a login should.
+  runtime::Task<std::shared_ptr<const Catalog>> CatalogIfInReach();
 
   class Core;
   Core& core() { return *core_; }

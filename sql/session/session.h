@@ -32,6 +32,7 @@
 
 namespace sql {
 
+class Catalog;
 class Database;  // Defined in database.h.
 
 struct SessionOptions {
@@ -44,6 +45,9 @@ struct SessionOptions {
   TableId database_id = kInitialDatabase;  // The database that `database` names.
   // See ClientServerOptions::database_names.
   std::vector<std::string> database_aliases = {};
+  // Where the session finds the stored defaults of its settings. It takes none if this is unset.
+  // If it is null, the catalog was out of reach, and the first statement that needs it reads them.
+  std::optional<std::shared_ptr<const Catalog>> defaults = {};
 };
 
 // Receives the results of statements, in the order of the protocol's messages. A call may wait, so

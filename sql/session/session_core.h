@@ -180,6 +180,13 @@ class Session::Core final : public SessionFacts {
   // `missing` receives the names of the roles that did not exist.
   runtime::Task<absl::Status> DeleteRoles(SqlTransaction* transaction, const syntax::DropRole* drop,
                                           std::vector<std::string>* missing);
+  runtime::Task<absl::Status> ResetDefaultsOf(std::string role, SqlTransaction* transaction);
+  // Does the part of a schema change that concerns the rows of roles.
+  runtime::Task<absl::Status> UpdateRoles(const syntax::Statement* statement,
+                                          SqlTransaction* transaction);
+  // Applies the stored defaults. See SessionOptions::defaults for a null `catalog`.
+  void TakeDefaults(const Catalog* catalog);
+  runtime::Task<absl::Status> CatchUpOnDefaults(const ParsedText* statements);
 
   // --- session_query.cc ---
   // Runs `work` in the open block, or else in its own transaction, which is retried on conflicts.
@@ -281,6 +288,7 @@ class Session::Core final : public SessionFacts {
   // The session's own stream, because a statement may compute beside the loop.
   mutable runtime::Random random_ = database_.world().random().Fork();
   Settings settings_;
+  bool lacks_defaults_ = false;
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
   // so it eventually wins under wound-wait.
   std::optional<txn::Age> lost_age_;

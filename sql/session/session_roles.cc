@@ -1,13 +1,19 @@
-// CREATE ROLE, ALTER ROLE and DROP ROLE, which run as part of the current transaction.
+// CREATE ROLE, ALTER ROLE and DROP ROLE, which run as part of the current transaction, and the
+// stored defaults of roles and databases.
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/blocking.h"
+#include "runtime/cluster_level.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/expression/identifier.h"
 #include "sql/roles/roles.h"
 #include "sql/session/session_core.h"
+#include "sql/session/stored_defaults.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -29,6 +35,25 @@ std::string NewSalt(runtime::Random* random) {
   std::string salt;
   for (int i = 0; i < 16; ++i) salt.push_back(static_cast<char>(random->Uniform(0, 255)));
   return salt;
+}
+
+// Locks the role whose defaults change. A trusted client may have logged in without a stored role.
+// It gets one with its first default, so that others can see and drop that default.
+Task<absl::Status> LockRoleOfDefault(RowAccess* rows, std::string name, bool is_own, bool resets) {
+  CO_ASSIGN_OR_RETURN(const std::optional<Role> role,
+                      co_await FindRole(rows, name, RowLock::kExclusive));
+  if (role.has_value() || (is_own && resets)) co_return absl::OkStatus();
+  const syntax::ChangeRole change{.create = is_own, .name = std::move(name), .can_login = true};
+  co_return co_await ChangeRole(rows, &change, nullptr);  // Fails for another's missing role.
+}
+
+Task<absl::Status> MoveRoleComment(RowAccess* rows, const syntax::RenameRole* rename) {
+  const storage::Key old = CommentKey(TableId(0), CommentOn::kRole, rename->from);
+  CO_ASSIGN_OR_RETURN(const txn::Values found, co_await rows->Get({old}, RowLock::kExclusive));
+  const std::optional<std::string>& text = found.front();
+  if (!text.has_value()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(rows->Delete(old));
+  co_return rows->Put(CommentKey(TableId(0), CommentOn::kRole, rename->to), *text);
 }
 
 }  // namespace
@@ -82,6 +107,7 @@ Task<absl::Status> Session::Core::DeleteRoles(SqlTransaction* transaction,
     if (name.empty() || name == user()) {
       co_return SqlError(kObjectInUse, "current user cannot be dropped");
     }
+    CO_RETURN_IF_ERROR(co_await ResetDefaultsOf(name, transaction));
     CO_ASSIGN_OR_RETURN(const bool dropped, co_await DropRole(transaction, name));
     if (!dropped && !drop->if_exists) {
       co_return SqlError(sqlstate::kUndefinedObject,
@@ -90,6 +116,78 @@ Task<absl::Status> Session::Core::DeleteRoles(SqlTransaction* transaction,
     if (!dropped) missing->push_back(name);
     CO_RETURN_IF_ERROR(transaction->Delete(CommentKey(TableId(0), CommentOn::kRole, name)));
   }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Session::Core::ResetDefaultsOf(std::string role, SqlTransaction* transaction) {
+  // With the role locked, nobody adds a default that the catalog below lacks.
+  CO_RETURN_IF_ERROR((co_await FindRole(transaction, role, RowLock::kExclusive)).status());
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  std::set<std::string> places;
+  for (const Table* const keeper : catalog_->databases()) {
+    for (const StoredSetting& setting : keeper->settings) {
+      if (setting.role != role) continue;
+      places.insert(setting.every_database ? "" : " IN DATABASE " + QuoteIdentifier(keeper->name));
+    }
+  }
+  for (const std::string& place : places) {
+    CO_RETURN_IF_ERROR(co_await RunSilently(
+        absl::StrCat("ALTER ROLE ", QuoteIdentifier(role), place, " RESET ALL"), transaction));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Session::Core::UpdateRoles(const syntax::Statement* statement,
+                                              SqlTransaction* transaction) {
+  if (const auto* const rename = syntax::CommandAs<syntax::RenameRole>(*statement)) {
+    if (rename->from == user()) {
+      co_return SqlError(sqlstate::kFeatureNotSupported, "session user cannot be renamed");
+    }
+    CO_RETURN_IF_ERROR(co_await RenameRole(transaction, rename->from, rename->to));
+    // A default that was stored before the role was locked would stay under the old name.
+    const uint64_t edited = transaction->migration().catalog().committed()->version();
+    CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
+    if (transaction->migration().catalog().committed()->version() != edited) {
+      co_return absl::AbortedError("the catalog changed while the role was renamed");
+    }
+    co_return co_await MoveRoleComment(transaction, rename);
+  }
+  const auto* const alter = syntax::CommandAs<syntax::AlterDefaults>(*statement);
+  if (alter == nullptr) co_return absl::OkStatus();
+  if (!alter->resets()) {
+    CO_RETURN_IF_ERROR(co_await database_.world().level().Require(
+        runtime::Level::k2, std::get<syntax::SchemaChange>(statement->node).tag + " ... SET"));
+  }
+  if (!alter->role.has_value()) co_return absl::OkStatus();
+  const std::string& role = alter->role->empty() ? user() : *alter->role;
+  co_return co_await LockRoleOfDefault(transaction, role, role == user(), alter->resets());
+}
+
+void Session::Core::TakeDefaults(const Catalog* catalog) {
+  lacks_defaults_ = catalog == nullptr;
+  if (lacks_defaults_) return;
+  for (ErrorReport& warning :
+       ApplyStoredDefaults(*catalog, scope_.database(), user(), &settings_)) {
+    notices_.push_back(std::move(warning));
+  }
+  UpdateFormat();
+}
+
+// SET, SHOW and reads of the past work without the newest catalog, so they do not wait for it.
+Task<absl::Status> Session::Core::CatchUpOnDefaults(const ParsedText* statements) {
+  bool reads_past = ReadOptions().time.is_past();
+  bool waits = false;
+  for (const ParsedStatementPtr& parsed : *statements) {
+    const syntax::Statement::Node& node = parsed->statement().node;
+    if (const auto* const set = std::get_if<syntax::Set>(&node)) {
+      reads_past |= set->name.starts_with("isochron.read_");
+    } else {
+      waits |= !std::holds_alternative<syntax::Show>(node);
+    }
+  }
+  if (!waits || reads_past || block_.open()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await database_.catalogs().Newest());
+  TakeDefaults(lease.catalog.get());
   co_return absl::OkStatus();
 }
 

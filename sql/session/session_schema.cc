@@ -12,6 +12,7 @@
 #include "sql/roles/roles.h"
 #include "sql/session/cluster_sessions.h"
 #include "sql/session/session_core.h"
+#include "sql/session/stored_defaults.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
@@ -115,6 +116,7 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, bound->statement, &database_, this));
+  CO_RETURN_IF_ERROR(co_await UpdateRoles(bound->statement, transaction));
   for (const std::string& role : step.edit.required_roles) {
     CO_RETURN_IF_ERROR(co_await RequireRole(role, this, transaction));
   }
@@ -152,7 +154,8 @@ Task<absl::StatusOr<SchemaStep>> Session::Core::DefineStep(const BoundStatement*
                            .session = this,
                            .parameter_types = bound->types,
                            .temporary_schema = [this] { return TemporarySchema(); },
-                           .database_aliases = database_aliases_});
+                           .database_aliases = database_aliases_,
+                           .check_setting = std::bind_front(CheckStoredDefault, this)});
   };
   // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
   if (transaction->begun() && !transaction->migration().catalog().changes().empty()) {

@@ -43,12 +43,13 @@ Session::Core::Core(Database::Core* database, SessionOptions options)
   SetState("idle");
   settings_.Fix("session_authorization", record_.user);
   if (!record_.application_name.empty()) {
-    opened_.Update(settings_.Set("application_name", {{record_.application_name}}, false));
+    opened_.Update(
+        settings_.SetInitial("application_name", record_.application_name, SettingSource::kClient));
   }
   for (const auto& [name, value] : options.settings) {
-    opened_.Update(settings_.Set(name, {{value}}, false));
+    opened_.Update(settings_.SetInitial(name, value, SettingSource::kClient));
   }
-  settings_.Founded();
+  if (options.defaults.has_value()) TakeDefaults(options.defaults->get());
   UpdateFormat();
 }
 
@@ -114,6 +115,7 @@ Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Session::Core::Parse(std
       CO_RETURN_IF_ERROR(CheckQualifiedName(name, *this));
     }
   }
+  if (lacks_defaults_) CO_RETURN_IF_ERROR(co_await Bounded(CatchUpOnDefaults(parsed.get())));
   co_return parsed;
 }
 

@@ -29,13 +29,16 @@ namespace {
 
 constexpr double kSleepMax = 1e9;  // The longest sleep, in seconds.
 
+// In the order of SettingSource.
+constexpr const char* kSourceNames[] = {"default",       "global", "database", "user",
+                                        "database user", "client", "session"};
+
 std::vector<Row> ReadPgSettings(const Table& view, const Settings& settings,
                                 const SessionFacts& session) {
   ViewRows rows(view);
   for (const Settings::Line& line : settings.All()) {
     const SettingDefinition& setting = SettingDefinitions()[*FindSetting(line.name)];
     const SettingDisplay shown = DisplayOf(setting, session.Setting(line.name).value_or(""));
-    const char* const reset_source = line.reset_value == setting.initial ? "default" : "client";
     Array choices;
     for (const absl::string_view choice : absl::StrSplit(setting.choices, ", ")) {
       choices.elements.push_back(Text(choice));
@@ -47,7 +50,7 @@ std::vector<Row> ReadPgSettings(const Table& view, const Settings& settings,
               {"short_desc", Text(setting.description)},
               {"context", Datum(setting.check == nullptr ? "internal" : "user")},
               {"vartype", Text(shown.type)},
-              {"source", Datum(line.value == line.reset_value ? reset_source : "session")},
+              {"source", Datum(kSourceNames[static_cast<size_t>(line.source)])},
               {"enumvals", setting.choices.empty() ? Datum() : Datum(std::move(choices))},
               {"boot_val", Text(DisplayOf(setting, setting.initial).value)},
               {"reset_val", Text(DisplayOf(setting, line.reset_value).value)}});
@@ -304,7 +307,7 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Tabl
   if (view->name == "pg_sequences") co_return co_await ReadPgSequences(view, &calls_, session);
   if (IsRoleView(*view)) {
     CO_ASSIGN_OR_RETURN(std::vector<Role> roles, co_await database_.Roles());
-    co_return ReadRoleView(*view, std::move(roles), session->user());
+    co_return ReadRoleView(*view, std::move(roles), *session);
   }
   co_return ReadSystemCatalog(*view, *session);
 }

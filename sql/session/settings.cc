@@ -78,12 +78,12 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   return effects;
 }
 
-absl::Status Unknown(absl::string_view name) {
+}  // namespace
+
+absl::Status UnknownSetting(absl::string_view name) {
   return SqlError(sqlstate::kUndefinedObject,
                   absl::StrCat("unrecognized configuration parameter \"", name, "\""));
 }
-
-}  // namespace
 
 Settings::Settings() {
   Values values;
@@ -121,7 +121,9 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
     values->effects = EffectsOf(values->known);
     return absl::OkStatus();
   }
-  if (!absl::StrContains(name, '.') || absl::StartsWith(name, "isochron.")) return Unknown(name);
+  if (!absl::StrContains(name, '.') || absl::StartsWith(name, "isochron.")) {
+    return UnknownSetting(name);
+  }
   if (!to.has_value()) {
     const auto initial = reset.made_up.find(name);
     if (const auto set = values->made_up.find(name); set != values->made_up.end()) {
@@ -139,29 +141,50 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
 
 absl::Status Settings::Set(absl::string_view name,
                            const std::optional<std::vector<std::string>>& values, bool local) {
-  auto current = std::make_shared<Values>(*current_);
-  RETURN_IF_ERROR(Change(current.get(), name, values, *founding_));
+  const auto changed = [&](const Values& old) -> absl::StatusOr<ValuesPtr> {
+    auto result = std::make_shared<Values>(old);
+    RETURN_IF_ERROR(Change(result.get(), name, values, *founding_));
+    result->sources[absl::AsciiStrToLower(name)] =
+        values ? SettingSource::kSession : SourceOf(*founding_, name);
+    return result;
+  };
+  ASSIGN_OR_RETURN(ValuesPtr current, changed(*current_));
   if (!local) {
-    auto session = std::make_shared<Values>(*session_);
-    RETURN_IF_ERROR(Change(session.get(), name, values, *founding_));
-    session_ = std::move(session);
+    ASSIGN_OR_RETURN(session_, changed(*session_));
   }
   current_ = std::move(current);
   return absl::OkStatus();
 }
 
-void Settings::ResetAll() { current_ = session_ = founding_; }
+absl::Status Settings::SetInitial(absl::string_view name, const std::string& value,
+                                  SettingSource source) {
+  const bool untouched = session_ == founding_;
+  for (ValuesPtr* values : {&founding_, &session_}) {
+    if (SourceOf(**values, name) > source) continue;
+    auto changed = std::make_shared<Values>(**values);
+    RETURN_IF_ERROR(Change(changed.get(), name, {{value}}, *founding_));
+    changed->sources[absl::AsciiStrToLower(name)] = source;
+    *values = std::move(changed);
+    if (untouched) break;
+  }
+  if (untouched) session_ = founding_;
+  current_ = session_;
+  return absl::OkStatus();
+}
 
-void Settings::Founded() { founding_ = session_; }
+SettingSource Settings::SourceOf(const Values& values, absl::string_view name) {
+  const auto found = values.sources.find(absl::AsciiStrToLower(name));
+  return found == values.sources.end() ? SettingSource::kDefault : found->second;
+}
+
+void Settings::ResetAll() { current_ = session_ = founding_; }
 
 void Settings::Fix(absl::string_view name, const std::string& value) {
   const std::optional<size_t> index = FindSetting(name);
   CHECK(index.has_value()) << std::string(name);
-  for (ValuesPtr* values : {&founding_, &session_, &current_}) {
-    auto changed = std::make_shared<Values>(**values);
-    changed->known[*index] = value;
-    *values = std::move(changed);
-  }
+  auto changed = std::make_shared<Values>(*founding_);
+  changed->known[*index] = value;
+  founding_ = session_ = current_ = std::move(changed);
 }
 
 std::optional<std::string> Settings::Get(absl::string_view name) const {
@@ -175,7 +198,8 @@ std::vector<Settings::Line> Settings::All() const {
   std::vector<Line> lines;
   for (size_t i = 0; i < current_->known.size(); ++i) {
     const SettingDefinition& setting = SettingDefinitions()[i];
-    lines.push_back({setting.name, current_->known[i], setting.description, founding_->known[i]});
+    lines.push_back({setting.name, current_->known[i], setting.description, founding_->known[i],
+                     SourceOf(*current_, setting.name)});
   }
   return lines;
 }

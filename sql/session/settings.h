@@ -6,6 +6,7 @@
 #ifndef SQL_SESSION_SETTINGS_H_
 #define SQL_SESSION_SETTINGS_H_
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -45,11 +46,26 @@ struct SettingEffects {
   std::optional<runtime::Timestamp> read_timestamp = {};
 };
 
+// Returns the error 42704.
+absl::Status UnknownSetting(absl::string_view name);
+
+// Where a value comes from, in rising order of precedence.
+enum class SettingSource : uint8_t {
+  kDefault,
+  kGlobal,  // ALTER ROLE ALL SET.
+  kDatabase,
+  kUser,
+  kDatabaseUser,
+  kClient,  // The startup message.
+  kSession,
+};
+
 class Settings {
  private:
   struct Values {
     std::vector<std::string> known;  // One value per entry of SettingDefinitions().
     std::map<std::string, std::string, std::less<>> made_up;
+    std::map<std::string, SettingSource, std::less<>> sources;  // By name in lower case.
     SettingEffects effects;
   };
   using ValuesPtr = std::shared_ptr<const Values>;
@@ -61,9 +77,10 @@ class Settings {
   absl::Status Set(absl::string_view name, const std::optional<std::vector<std::string>>& values,
                    bool local);
   void ResetAll();
-  // Ends the startup phase: the current values become those that RESET restores.
-  void Founded();
-  // Sets a read-only setting, such as the session's user. No rollback undoes this.
+  // Sets a value that the session starts with, and that RESET restores. A value from a source of
+  // higher precedence stays. No transaction may be open.
+  absl::Status SetInitial(absl::string_view name, const std::string& value, SettingSource source);
+  // Sets a read-only setting, such as the session's user, before any other is set.
   void Fix(absl::string_view name, const std::string& value);
 
   std::optional<std::string> Get(absl::string_view name) const;
@@ -74,6 +91,7 @@ class Settings {
     std::string value;
     absl::string_view description;
     std::string reset_value;
+    SettingSource source;
   };
   std::vector<Line> All() const;
 
@@ -95,6 +113,7 @@ class Settings {
   static absl::Status Change(Values* values, absl::string_view name,
                              const std::optional<std::vector<std::string>>& to,
                              const Values& reset);
+  static SettingSource SourceOf(const Values& values, absl::string_view name);
 
   ValuesPtr founding_;
   ValuesPtr session_;  // The values that remain after a commit.

@@ -179,8 +179,6 @@ class AlterReader {
                                        : PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN,
                                    written.relation, written.object));
         return Add(AlterTable::RenameConstraint{written.subname, written.newname});
-      case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
-        return NotSupported("ALTER ROLE ... RENAME", 0);
       default:
         RETURN_IF_ERROR(ReadTarget(written.rename_type, written.relation, written.object));
         if (alter_.table.empty()) alter_.table = {written.subname};  // A schema or a database.

@@ -119,6 +119,22 @@ absl::StatusOr<Drop> ToDropDatabase(const PgQuery__DropdbStmt& written) {
               .if_exists = written.missing_ok != 0};
 }
 
+absl::StatusOr<AlterDefaults> ToDefaults(const PgQuery__AlterDatabaseSetStmt& written,
+                                         Conversion* conversion) {
+  return ToAlterDefaults(std::nullopt, written.dbname, *written.setstmt, conversion);
+}
+
+absl::StatusOr<AlterDefaults> ToDefaults(const PgQuery__AlterRoleSetStmt& written,
+                                         Conversion* conversion) {
+  std::optional<RoleName> role;
+  if (written.role != nullptr) role = ToRoleName(written.role);
+  return ToAlterDefaults(std::move(role), written.database, *written.setstmt, conversion);
+}
+
+absl::StatusOr<RenameRole> ToRenameRole(const PgQuery__RenameStmt& written) {
+  return RenameRole{written.subname, written.newname};
+}
+
 absl::StatusOr<CreateExtension> ToCreateExtension(const PgQuery__CreateExtensionStmt& written,
                                                   Conversion* conversion) {
   CreateExtension create{.name = written.extname, .if_not_exists = written.if_not_exists != 0};
@@ -174,8 +190,16 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
     }
     case PG_QUERY__NODE__NODE_SELECT_STMT:
       return Tagged("SELECT INTO", ToSelectInto(node.select_stmt, text, conversion));
-    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+    case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
+      return Tagged("ALTER DATABASE", ToDefaults(*node.alter_database_set_stmt, conversion));
+    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
+      return Tagged(kAlterRole, ToDefaults(*node.alter_role_set_stmt, conversion));
     case PG_QUERY__NODE__NODE_RENAME_STMT:
+      if (node.rename_stmt->rename_type != PG_QUERY__OBJECT_TYPE__OBJECT_ROLE) {
+        return Tagged("ALTER", ToAlter(node, text, conversion));
+      }
+      return Tagged(kAlterRole, ToRenameRole(*node.rename_stmt));
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
     case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
     case PG_QUERY__NODE__NODE_ALTER_SEQ_STMT:

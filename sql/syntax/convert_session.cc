@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/convert_table.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/modifier.h"
@@ -124,6 +125,19 @@ absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& written, Conversion* c
     default:
       return NotSupported("SET ... FROM CURRENT", 0);
   }
+}
+
+absl::StatusOr<AlterDefaults> ToAlterDefaults(std::optional<RoleName> role, std::string database,
+                                              const PgQuery__VariableSetStmt& written,
+                                              Conversion* conversion) {
+  AlterDefaults alter{.role = std::move(role),
+                      .database = std::move(database),
+                      .setting = absl::AsciiStrToLower(written.name),
+                      .from_current = written.kind == PG_QUERY__VARIABLE_SET_KIND__VAR_SET_CURRENT};
+  if (alter.from_current) return alter;
+  ASSIGN_OR_RETURN(Set set, ToSet(written, conversion));
+  alter.values = std::move(set.values);
+  return alter;
 }
 
 absl::StatusOr<DeclareCursor> ToDeclareCursor(const PgQuery__DeclareCursorStmt& written,

@@ -21,6 +21,9 @@ absl::StatusOr<Drop> ToDrop(const PgQuery__DropStmt& written, absl::string_view 
                             Conversion* conversion);
 absl::StatusOr<AlterTable> ToAlter(const PgQuery__Node& node, absl::string_view text,
                                    Conversion* conversion);
+absl::StatusOr<AlterDefaults> ToAlterDefaults(std::optional<RoleName> role, std::string database,
+                                              const PgQuery__VariableSetStmt& written,
+                                              Conversion* conversion);
 absl::StatusOr<CreateView> ToCreateView(const PgQuery__ViewStmt& written, absl::string_view text,
                                         Conversion* conversion);
 absl::StatusOr<CreateTableAs> ToCreateTableAs(const PgQuery__CreateTableAsStmt& written,

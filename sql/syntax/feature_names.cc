@@ -86,12 +86,8 @@ std::string FeatureOf(const PgQuery__Node& statement, absl::string_view text) {
   switch (statement.node_case) {
     case PG_QUERY__NODE__NODE_MERGE_STMT:
       return "MERGE";
-    case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
-      return "ALTER ROLE ... SET";
     case PG_QUERY__NODE__NODE_ALTER_TABLE_MOVE_ALL_STMT:
       return FeatureOf(text) + " ALL IN TABLESPACE";
-    case PG_QUERY__NODE__NODE_ALTER_DATABASE_SET_STMT:
-      return "ALTER DATABASE ... SET";
     default:
       return FeatureOf(text);
   }

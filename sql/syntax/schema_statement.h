@@ -191,6 +191,22 @@ struct CreateDatabase {
   std::vector<StorageParameter> options = {};
 };
 
+// ALTER DATABASE or ALTER ROLE with SET or RESET.
+struct AlterDefaults {
+  std::optional<RoleName> role;  // Unset for all roles.
+  std::string database;          // Empty for all databases.
+  std::string setting = {};      // In lower case. Empty for RESET ALL.
+  std::optional<std::vector<std::string>> values = {};
+  bool from_current = false;
+
+  bool resets() const { return !values && !from_current; }
+};
+
+struct RenameRole {
+  std::string from;
+  std::string to;
+};
+
 struct CreateExtension {
   std::string name;
   std::string schema = {};
@@ -291,11 +307,28 @@ struct AlterTable {
     std::string from;
     std::string to;
   };
+  // An action that only tunes PostgreSQL's planner or storage. It is checked and has no effect.
+  struct Hint {
+    enum class Kind : uint8_t {
+      kStatistics,
+      kColumnOptions,
+      kStorage,
+      kCompression,
+      kClusterOn,
+      kUnlogged,
+      kResetParameters,
+      kNothing,  // It asks for what holds anyway, such as SET LOGGED.
+    };
+    Kind kind = Kind::kNothing;
+    std::string column = {};
+    std::string value = {};
+    std::vector<StorageParameter> parameters = {};
+  };
   using Action = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
                               DropConstraint, RenameColumn, RenameTable, SetStorage, SetType,
                               ValidateConstraint, AlterConstraint, RenameConstraint, SetSchema,
                               SetOwner, AddIdentity, SetIdentity, DropIdentity, DropExpression,
-                              SequenceOptions, AddLabel, RenameLabel, SetTriggers>;
+                              SequenceOptions, AddLabel, RenameLabel, SetTriggers, Hint>;
 
   ObjectKind kind = ObjectKind::kTable;
   Name table;
@@ -335,9 +368,10 @@ struct Truncate {
 };
 
 struct SchemaCommand {
-  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
-                            Refresh, CreateView, CreateSequence, CreateEnum, CreateComposite,
-                            CreateDomain, CreateSchema, CreateDatabase, CreateExtension>;
+  using Node =
+      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
+                   CreateView, CreateSequence, CreateEnum, CreateComposite, CreateDomain,
+                   CreateSchema, CreateDatabase, CreateExtension, AlterDefaults, RenameRole>;
   Node node;
 };
 

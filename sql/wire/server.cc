@@ -127,18 +127,20 @@ absl::Status ClientServer::CheckRoom(const SessionOptions& session) const {
   return SqlError(sqlstate::kTooManyConnections, "sorry, too many clients already");
 }
 
-// The built-in names need no catalog, so an operator can log in while its shard is unavailable.
+// The built-in names work without the catalog, so an operator can log in while its shard is down.
 Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session) {
   const std::string& name = session->database;
   const std::vector<std::string>& aliases = options_.database_names;
   session->database_aliases = aliases;
-  if (name == "isochron" || std::ranges::count(aliases, name) > 0) co_return absl::OkStatus();
-  if (name == "postgres") {
-    session->database_id = kPostgresDatabase;
+  const bool initial = name == "isochron" || std::ranges::count(aliases, name) > 0;
+  if (initial || name == "postgres") {
+    if (!initial) session->database_id = kPostgresDatabase;
+    session->defaults = co_await database_.CatalogIfInReach();
     co_return absl::OkStatus();
   }
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
                       co_await database_.NewestCatalog());
+  session->defaults = catalog;
   if (const Table* const database = catalog->FindDatabase(name)) {
     session->database_id = database->id;
     co_return absl::OkStatus();

@@ -1,0 +1,59 @@
+// The stored defaults of settings, and the names of roles in the catalog. The session changes the
+// roles themselves, which are not part of the catalog.
+#include <algorithm>
+#include <string>
+
+#include "runtime/status_macros.h"
+#include "sql/define/commands.h"
+#include "sql/define/names.h"
+
+namespace sql::define {
+namespace {
+
+// Returns the database that keeps the defaults. It may be named by an alias.
+absl::StatusOr<const Table*> KeeperOfDefaults(const Editor& editor, const std::string& name) {
+  if (name == editor.session().database()) return editor.Find(editor.original().scope().database);
+  if (name.empty() || std::ranges::count(editor.context().database_aliases, name) > 0) {
+    return editor.Find(kInitialDatabase);
+  }
+  return Require(editor, syntax::ObjectKind::kDatabase, {name});
+}
+
+}  // namespace
+
+absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
+  ASSIGN_OR_RETURN(const Table* const keeper, KeeperOfDefaults(*editor, written.database));
+  StoredSetting setting;
+  if (!written.setting.empty()) {
+    ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
+  }
+  if (written.role) setting.role = written.role->empty() ? editor->session().user() : *written.role;
+  setting.every_database = written.database.empty();
+  const auto is_named = [&setting](const StoredSetting& other) {
+    return other.role == setting.role && other.every_database == setting.every_database &&
+           (setting.name.empty() || other.name == setting.name);
+  };
+  if (written.resets()) {
+    if (std::ranges::any_of(keeper->settings, is_named)) {
+      std::erase_if(editor->Edit(keeper->id)->settings, is_named);
+    }
+    return absl::OkStatus();
+  }
+  std::vector<StoredSetting>& settings = editor->Edit(keeper->id)->settings;
+  const auto old = std::ranges::find_if(settings, is_named);
+  (old != settings.end() ? *old : settings.emplace_back()) = setting;
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::RenameRole& written, Editor* editor) {
+  for (const auto& object : editor->original().objects()) {
+    if (object->owner == written.from) editor->Edit(object->id)->owner = written.to;
+    for (size_t i = 0; i < object->settings.size(); ++i) {
+      if (object->settings[i].role != written.from) continue;
+      editor->Edit(object->id)->settings[i].role = written.to;
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define
