@@ -3,6 +3,7 @@ add_floor(
   SOURCES
     alter.cc
     alter_column.cc
+    alter_hints.cc
     columns.cc
     constraints.cc
     create_table.cc

@@ -65,6 +65,7 @@ absl::Status CheckActionAllowed(const AlterTable::Action& action, const Table& o
                  IsAnyOf<AlterTable::RenameTable, AlterTable::SetSchema, AlterTable::SetOwner,
                          syntax::SequenceOptions>(action);
   if (object.view) allowed |= IsAnyOf<AlterTable::RenameColumn, AlterTable::SetStorage>(action);
+  if (object.is_materialized_view()) allowed |= IsAnyOf<AlterTable::Hint>(action);
   if (object.kind == Table::Kind::kView) allowed |= IsAnyOf<AlterTable::SetDefault>(action);
   if (object.kind == Table::Kind::kComposite && written == ObjectKind::kType) {
     allowed |= IsAnyOf<AlterTable::AddColumn, AlterTable::DropColumn, AlterTable::SetType,

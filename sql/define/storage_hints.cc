@@ -58,6 +58,11 @@ constexpr Hint kVacuumHints[] = {
     {"vacuum_truncate", HintKind::kBoolean},
 };
 
+constexpr Hint kColumnHints[] = {
+    {"n_distinct", HintKind::kReal, -1, std::numeric_limits<double>::max()},
+    {"n_distinct_inherited", HintKind::kReal, -1, std::numeric_limits<double>::max()},
+};
+
 constexpr Hint kIndexHints[] = {
     {"fillfactor", HintKind::kInteger, 10, 100},
     {"deduplicate_items", HintKind::kBoolean},
@@ -132,6 +137,10 @@ absl::Status CheckTableHint(const syntax::StorageParameter& parameter) {
   const Hint* hint = FindHint(kTableHints, parameter.name);
   if (hint == nullptr) hint = FindHint(kVacuumHints, absl::StripPrefix(parameter.name, "toast."));
   return CheckHint(hint, parameter);
+}
+
+absl::Status CheckColumnHint(const syntax::StorageParameter& parameter) {
+  return CheckHint(FindHint(kColumnHints, parameter.name), parameter);
 }
 
 absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters,

@@ -14,6 +14,7 @@ namespace sql {
 
 // Fails with 22023 if the parameter is unknown or its value is invalid.
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter);
+absl::Status CheckColumnHint(const syntax::StorageParameter& parameter);
 absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters,
                              bool inverted = false);
 

@@ -1,4 +1,5 @@
 // Converts the ALTER statements of all kinds of schema objects.
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/syntax/convert_table.h"
@@ -59,6 +60,41 @@ absl::StatusOr<AlterTable::Action> ToSetIdentity(const PgQuery__AlterTableCmd& c
   return set;
 }
 
+absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command, int position,
+                                          Conversion* conversion) {
+  using Hint = AlterTable::Hint;
+  const auto with_parameters = [&](Hint::Kind kind) -> absl::StatusOr<AlterTable::Action> {
+    const PgQuery__List& options = *command.def->list;
+    Hint hint{kind, command.name};
+    ASSIGN_OR_RETURN(hint.parameters, ToStorage(List(options.n_items, options.items), conversion));
+    return hint;
+  };
+  switch (command.subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
+      if (*command.name == '\0') return NotSupported("SET STATISTICS by column number", position);
+      return Hint{Hint::Kind::kStatistics, command.name, absl::StrCat(command.def->integer->ival)};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions:
+      return with_parameters(Hint::Kind::kColumnOptions);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions:
+      return with_parameters(Hint::Kind::kResetParameters);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage:
+      return Hint{Hint::Kind::kStorage, command.name, command.def->string->sval};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression:
+      return Hint{Hint::Kind::kCompression, command.name, command.def->string->sval};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
+      return Hint{Hint::Kind::kClusterOn, "", command.name};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged:
+      return Hint{Hint::Kind::kUnlogged};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids:
+      return Hint{Hint::Kind::kNothing, command.name};
+    default:
+      return NotSupported(FeatureOf(command.subtype), position);
+  }
+}
+
 absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& command, int position,
                                             Conversion* conversion) {
   switch (command.subtype) {
@@ -116,7 +152,7 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
       return AlterTable::DropIdentity{.column = command.name, .if_exists = command.missing_ok != 0};
     default:
-      return NotSupported(FeatureOf(command.subtype), position);
+      return ToHint(command, position, conversion);
   }
 }
 

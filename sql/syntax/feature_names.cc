@@ -26,20 +26,9 @@ constexpr absl::string_view kCompoundKinds[] = {"OPERATOR CLASS", "OPERATOR FAMI
                                                 "USER MAPPING"};
 
 constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] = {
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics, "COLUMN ... SET STATISTICS"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions, "COLUMN ... SET (...)"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions, "COLUMN ... RESET (...)"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage, "COLUMN ... SET STORAGE"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression, "COLUMN ... SET COMPRESSION"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnGenericOptions, "COLUMN ... OPTIONS"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn, "TABLE ... CLUSTER ON"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster, "TABLE ... SET WITHOUT CLUSTER"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "TABLE ... SET LOGGED"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged, "TABLE ... SET UNLOGGED"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids, "TABLE ... SET WITHOUT OIDS"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod, "TABLE ... SET ACCESS METHOD"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace, "TABLE ... SET TABLESPACE"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions, "TABLE ... RESET (...)"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrig, "TABLE ... ENABLE TRIGGER with a name"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableAlwaysTrig, "TABLE ... ENABLE TRIGGER with a name"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaTrig, "TABLE ... ENABLE TRIGGER with a name"},

@@ -1,0 +1,99 @@
+// The actions of ALTER TABLE that tune PostgreSQL's planner or its heap. They are checked as
+// PostgreSQL checks them, and a notice says that they have no effect.
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/storage_hints.h"
+#include "sql/define/storage_parameters.h"
+
+namespace sql::define {
+namespace {
+
+absl::Status CheckStorageKind(const std::string& written, const Type& type) {
+  const std::string kind = absl::AsciiStrToLower(written);
+  if (kind == "plain") return absl::OkStatus();
+  if (kind != "external" && kind != "extended" && kind != "main") {
+    return Error(sqlstate::kInvalidParameter, "invalid storage type ", Quoted(written));
+  }
+  if (LengthOf(type) < 0) return absl::OkStatus();
+  return Error(sqlstate::kFeatureNotSupported, "column data type ", TypeName(type),
+               " can only have storage PLAIN");
+}
+
+absl::Status CheckCompressionMethod(const std::string& method, const Type& type) {
+  if (method == "default") return absl::OkStatus();
+  if (LengthOf(type) > 0) {
+    return Error(sqlstate::kFeatureNotSupported, "column data type ", TypeName(type),
+                 " does not support compression");
+  }
+  if (method == "pglz" || method == "lz4") return absl::OkStatus();
+  return Error(sqlstate::kInvalidParameter, "invalid compression method ", Quoted(method));
+}
+
+// Hints are not stored, so only Isochron's own parameters would have anything to reset.
+absl::Status CheckResettable(const syntax::StorageParameter& parameter) {
+  TablePlacement placement;
+  const bool is_own = ReadPlacement(parameter, &placement).value_or(true) ||
+                      parameter.name == "split_at" || parameter.name == "interleave_in";
+  if (!is_own) return absl::OkStatus();
+  return NotSupported(absl::StrCat("RESET of ", parameter.name), parameter.position);
+}
+
+}  // namespace
+
+absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor) {
+  using Kind = AlterTable::Hint::Kind;
+  Type type;
+  if (!action.column.empty()) {
+    ASSIGN_OR_RETURN(const size_t position, RequireColumn(*table, action.column));
+    type = table->columns[position].type;
+  }
+  switch (action.kind) {
+    case Kind::kStatistics:
+      if (int target = 0; absl::SimpleAtoi(action.value, &target) && target < -1) {
+        return Error(sqlstate::kInvalidParameter, "statistics target ", target, " is too low");
+      }
+      editor->Notice("SET STATISTICS has no effect: the planner keeps no statistics of columns");
+      break;
+    case Kind::kColumnOptions:
+      for (const syntax::StorageParameter& parameter : action.parameters) {
+        RETURN_IF_ERROR(CheckColumnHint(parameter));
+        editor->Notice(absl::StrCat("column option ", Quoted(parameter.name), " has no effect"));
+      }
+      break;
+    case Kind::kStorage:
+      RETURN_IF_ERROR(CheckStorageKind(action.value, type));
+      editor->Notice("SET STORAGE has no effect");
+      break;
+    case Kind::kCompression:
+      RETURN_IF_ERROR(CheckCompressionMethod(action.value, type));
+      editor->Notice("SET COMPRESSION has no effect");
+      break;
+    case Kind::kClusterOn:
+      if (table->FindIndex(action.value) == nullptr) {
+        return Error(sqlstate::kUndefinedObject, "index ", Quoted(action.value), " for table ",
+                     Quoted(table->name), " does not exist");
+      }
+      editor->Notice("CLUSTER ON has no effect: rows are stored in the order of the primary key");
+      break;
+    case Kind::kUnlogged:
+      editor->Notice("UNLOGGED has no effect: every table is replicated");
+      break;
+    case Kind::kResetParameters:
+      for (const syntax::StorageParameter& parameter : action.parameters) {
+        RETURN_IF_ERROR(CheckResettable(parameter));
+      }
+      break;
+    case Kind::kNothing:
+      break;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define
