@@ -1,7 +1,9 @@
 // Runs DO blocks (sql/syntax/do_block.h).
 #include <algorithm>
+#include <map>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "runtime/status_macros.h"
 #include "sql/session/first_value.h"
 #include "sql/session/session_core.h"
@@ -24,6 +26,41 @@ const DoStep* HandlerFor(const DoStep& block, const absl::Status& error) {
     if (std::ranges::any_of(handler.sqlstates, matches)) return &handler;
   }
   return nullptr;
+}
+
+// Builds the report of a RAISE from the values of its options.
+absl::StatusOr<ErrorReport> RaisedReport(const DoStep& raise, const Array& values) {
+  std::map<std::string, std::string> given;
+  for (size_t i = 0; i < raise.options.size(); ++i) {
+    const Datum& value = values.elements[i];
+    if (value.is_null()) return SqlError("22004", "RAISE statement option cannot be null");
+    given[raise.options[i]] = value.text();
+  }
+  std::string state = raise.severity == "WARNING" ? sqlstate::kWarning : "00000";
+  if (given.contains("ERRCODE")) {
+    ASSIGN_OR_RETURN(state, syntax::SqlstateOfCondition(given["ERRCODE"]));
+  }
+  if (raise.severity == "EXCEPTION" && state == "00000") state = syntax::kRaisedException;
+  given.try_emplace("ERRCODE", state);
+  return ErrorReport{.sqlstate = state,
+                     .message = given[given.contains("MESSAGE") ? "MESSAGE" : "ERRCODE"],
+                     .detail = given["DETAIL"],
+                     .hint = given["HINT"],
+                     .table = given["TABLE"],
+                     .column = given["COLUMN"],
+                     .constraint = given["CONSTRAINT"],
+                     .schema = given["SCHEMA"],
+                     .data_type = given["DATATYPE"]};
+}
+
+// `lowest` is the value of client_min_messages.
+bool ReachesClient(const std::string& severity, const std::string& lowest) {
+  if (severity == "INFO") return true;
+  for (const char* const level : {"error", "warning", "notice", "info", "log"}) {
+    if (absl::EqualsIgnoreCase(severity, level)) return true;
+    if (lowest == level) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -86,9 +123,12 @@ class Session::Core::DoRun {
     }
     if (value->is_null()) co_return SqlError("22004", "query string argument of EXECUTE is null");
     if (step->kind == DoStep::Kind::kExecute) co_return (co_await RunSql(value->text())).status();
-    const std::string& state = step->sqlstates.front();
-    if (state == syntax::kRaisedException) co_return SqlError(state, value->text());
-    session_.Warn(state, value->text());
+    CO_ASSIGN_OR_RETURN(ErrorReport report, RaisedReport(*step, value->array()));
+    if (step->severity == "EXCEPTION") co_return SqlError(std::move(report));
+    report.severity = step->severity;
+    if (ReachesClient(report.severity, session_.Setting("client_min_messages").value_or(""))) {
+      session_.notices_.push_back(std::move(report));
+    }
     co_return absl::OkStatus();
   }
 

@@ -253,6 +253,7 @@ void Session::Core::Failed() {
 std::vector<ErrorReport> Session::Core::TakeNotices() {
   const SettingEffects& effects = settings_.effects();
   std::erase_if(notices_, [&](const ErrorReport& notice) {
+    if (!notice.severity.empty()) return false;
     return !(IsWarning(notice.sqlstate) ? effects.send_warnings : effects.send_notices);
   });
   return std::exchange(notices_, {});

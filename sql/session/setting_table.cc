@@ -374,7 +374,7 @@ constexpr SettingDefinition kSettings[] = {
      "auto, force_generic_plan, force_custom_plan"},
     PlannerNumber("random_page_cost", "4"),
     PlannerNumber("recursive_worktable_factor", "10", 0.001, 1e6),
-    {"role", "none", "All roles have the same privileges", Fixed},
+    {"role", "none", "Either none or the role that logged in", Text},
     {"row_security", "off", "Row-level security is not supported", FixedBoolean},
     {"search_path", "\"$user\", public", "The schemas searched for unqualified table names",
      SchemaList},

@@ -115,6 +115,11 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
     if (setting.name == "session_authorization" && values->known[*index] != reset.known[*index]) {
       return NotSupported("SET SESSION AUTHORIZATION to another role");
     }
+    if (const std::string& role = values->known[*index];
+        setting.name == "role" && role != "none" &&
+        role != Known(reset.known, "session_authorization")) {
+      return NotSupported("SET ROLE to another role");
+    }
     if (setting.name == "default_transaction_deferrable") {
       values->known[*FindSetting("transaction_deferrable")] = values->known[*index];
     }

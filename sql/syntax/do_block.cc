@@ -70,6 +70,11 @@ class DoParser {
     if (next_ >= tokens_.size()) return {};
     return body_.substr(tokens_[next_].begin, tokens_[next_].end - tokens_[next_].begin);
   }
+  absl::string_view Take() {
+    const absl::string_view word = Peek();
+    ++next_;
+    return word;
+  }
   bool Sees(Words words) const {
     return std::ranges::any_of(
         words, [this](absl::string_view word) { return absl::EqualsIgnoreCase(Peek(), word); });
@@ -182,22 +187,51 @@ class DoParser {
 
   absl::StatusOr<DoStep> Raise() {
     if (Sees({";"})) return DoStep{.kind = Kind::kRethrow};
-    const char* state = kRaisedException;
-    if (Accept("notice")) {
-      state = "00000";
-    } else if (Accept("warning")) {
-      state = "01000";
-    } else {
-      Accept("exception");
+    DoStep raise{.kind = Kind::kRaise, .severity = "EXCEPTION"};
+    if (Sees({"debug", "log", "info", "notice", "warning", "exception"})) {
+      raise.severity = absl::AsciiStrToUpper(Take());
     }
-    if (!absl::EndsWith(Peek(), "'")) return Refuse();
-    std::string sql = "SELECT format(" + absl::StrReplaceAll(Peek(), {{"%%", "%%"}, {"%", "%s"}});
-    for (++next_; Accept(",");) {
+    if (absl::EndsWith(Peek(), "'")) {
+      ASSIGN_OR_RETURN(const std::string message, FormattedMessage());
+      RETURN_IF_ERROR(AddOption("MESSAGE", message, &raise));
+    } else if (!Sees({"using"})) {
+      if (Sees({"", ";"})) return Unexpected();
+      const std::string name = absl::AsciiStrToLower(Peek());
+      ASSIGN_OR_RETURN(const std::string prefix, Condition());
+      const std::string condition = name == "sqlstate" ? (prefix + "000").substr(0, 5) : name;
+      RETURN_IF_ERROR(AddOption("ERRCODE", "'" + condition + "'", &raise));
+    }
+    for (bool more = Accept("using"); more; more = Accept(",")) {
+      if (!Sees({"errcode", "message", "detail", "hint", "column", "constraint", "datatype",
+                 "table", "schema"})) {
+        return Unexpected();
+      }
+      const std::string option = absl::AsciiStrToUpper(Take());
+      if (!Accept(":=")) RETURN_IF_ERROR(Expect("="));
+      ASSIGN_OR_RETURN(const std::string value, TextUntil({";", ","}));
+      RETURN_IF_ERROR(AddOption(option, value, &raise));
+    }
+    raise.sql = "SELECT ARRAY[" + raise.sql + "]";
+    return raise;
+  }
+
+  // Returns the expression for the format string of RAISE and its arguments.
+  absl::StatusOr<std::string> FormattedMessage() {
+    std::string sql = "format(" + absl::StrReplaceAll(Take(), {{"%%", "%%"}, {"%", "%s"}});
+    while (Accept(",")) {
       ASSIGN_OR_RETURN(const std::string value, TextUntil({";", ",", "using"}));
       absl::StrAppend(&sql, ", coalesce((", value, ")::text, '<NULL>')");
     }
-    if (Sees({"using"})) return Refuse();
-    return DoStep{.kind = Kind::kRaise, .sql = sql + ")", .sqlstates = {state}};
+    return sql + ")";
+  }
+
+  static absl::Status AddOption(const std::string& name, const std::string& value, DoStep* raise) {
+    if (std::ranges::count(raise->options, name) > 0) {
+      return SqlError(sqlstate::kSyntaxError, "RAISE option already specified: " + name);
+    }
+    absl::StrAppend(&raise->sql, raise->options.empty() ? "(" : ", (", value, ")::text");
+    raise->options.push_back(name);
+    return absl::OkStatus();
   }
 
   const absl::string_view body_;
@@ -206,6 +240,15 @@ class DoParser {
 };
 
 }  // namespace
+
+absl::StatusOr<std::string> SqlstateOfCondition(const std::string& condition) {
+  const auto is_code = [](char c) { return absl::ascii_isdigit(c) || absl::ascii_isupper(c); };
+  if (condition.size() == 5 && std::ranges::all_of(condition, is_code)) return condition;
+  for (const auto& [name, prefix] : kConditionNames) {
+    if (name == condition && name != "others") return absl::StrCat(prefix, "000").substr(0, 5);
+  }
+  return NotSupported(absl::StrCat("the exception condition \"", condition, "\""));
+}
 
 absl::StatusOr<DoStep> ParseDoBlock(const std::string& body) {
   ASSIGN_OR_RETURN(std::vector<SourceToken> tokens, Tokenize(body));

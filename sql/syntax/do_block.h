@@ -19,7 +19,7 @@ struct DoStep {
     kSql,
     kPerform,  // Runs `sql` and discards its rows.
     kExecute,  // Runs the statements that `sql` computes.
-    kRaise,    // Reports the message that `sql` computes, with the one entry of `sqlstates`.
+    kRaise,    // Reports at `severity`. `sql` computes an array with the values of `options`.
     kRethrow,
     kReturn,
   };
@@ -29,10 +29,15 @@ struct DoStep {
   std::vector<std::string> sqlstates = {};  // Prefixes: "23" is a class, and "" is OTHERS.
   std::vector<DoStep> steps = {};
   std::vector<DoStep> branches = {};
+  std::string severity = {};              // From "DEBUG" to "EXCEPTION".
+  std::vector<std::string> options = {};  // In upper case, such as "MESSAGE" and "ERRCODE".
 };
 
 // The SQLSTATE of RAISE EXCEPTION.
 inline constexpr char kRaisedException[] = "P0001";
+
+// `condition` is an SQLSTATE or its name, such as "unique_violation".
+absl::StatusOr<std::string> SqlstateOfCondition(const std::string& condition);
 
 // Fails with 42601 for a syntax error, and with 0A000 for variables, loops and the like.
 absl::StatusOr<DoStep> ParseDoBlock(const std::string& body);

@@ -138,6 +138,8 @@ struct ErrorReport {
   std::string schema = {};     // The schema of `table` or `data_type`.
   std::string data_type = {};  // The domain whose constraint is violated.
   std::string context = {};    // Where the error occurred, such as the line of a COPY.
+  // For a notice that has passed client_min_messages: its severity. If empty, see IsWarning().
+  std::string severity = {};
 };
 
 absl::Status SqlError(ErrorReport report);

@@ -20,7 +20,7 @@ void Store(Integer value, char* bytes) {
 }
 
 // As in PostgreSQL, a likely mistake such as COMMIT outside a block is a WARNING, not a NOTICE.
-absl::string_view SeverityName(Severity severity, absl::string_view sqlstate) {
+absl::string_view SeverityName(Severity severity, const ErrorReport& report) {
   switch (severity) {
     case Severity::kError:
       return "ERROR";
@@ -29,7 +29,8 @@ absl::string_view SeverityName(Severity severity, absl::string_view sqlstate) {
     case Severity::kNotice:
       break;
   }
-  return IsWarning(sqlstate) ? "WARNING" : "NOTICE";
+  if (!report.severity.empty()) return report.severity;
+  return IsWarning(report.sqlstate) ? "WARNING" : "NOTICE";
 }
 
 }  // namespace
@@ -154,7 +155,7 @@ void ServerMessages::ErrorField(char field, absl::string_view text) {
 
 void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::string_view text) {
   Begin(severity == Severity::kNotice ? 'N' : 'E');
-  const absl::string_view name = SeverityName(severity, report.sqlstate);
+  const absl::string_view name = SeverityName(severity, report);
   ErrorField('S', name);
   ErrorField('V', name);  // The untranslated severity.
   ErrorField('C', report.sqlstate);
