@@ -20,13 +20,19 @@ struct StatementHelp {
 };
 
 constexpr StatementHelp kStatementHelp[] = {
-    {"ALTER DATABASE", "renames a database", "ALTER DATABASE name RENAME TO new_name"},
+    {"ALTER DATABASE", "renames a database, or sets a default for its new sessions",
+     R"(ALTER DATABASE name
+    SET setting TO value | SET setting FROM CURRENT | RESET setting | RESET ALL
+  | RENAME TO new_name)"},
     {"ALTER DOMAIN", "changes a domain", R"(ALTER DOMAIN name
     SET DEFAULT expression | DROP DEFAULT | SET NOT NULL | DROP NOT NULL
   | ADD [CONSTRAINT name] CHECK (condition) | DROP CONSTRAINT name | RENAME TO new_name)"},
     {"ALTER INDEX", "renames an index", "ALTER INDEX [IF EXISTS] name RENAME TO new_name"},
     {"ALTER ROLE,ALTER USER", "changes a role; \\password keeps the password out of the history",
-     "ALTER ROLE name [LOGIN | NOLOGIN] [PASSWORD 'password' | PASSWORD NULL]"},
+     R"(ALTER ROLE name [LOGIN | NOLOGIN] [PASSWORD 'password' | PASSWORD NULL]
+ALTER ROLE name RENAME TO new_name
+ALTER ROLE {name | ALL} [IN DATABASE database]
+    SET setting TO value | SET setting FROM CURRENT | RESET setting | RESET ALL)"},
     {"ALTER SCHEMA", "renames a schema", "ALTER SCHEMA name RENAME TO new_name"},
     {"ALTER SEQUENCE", "changes a sequence",
      "ALTER SEQUENCE [IF EXISTS] name [options of CREATE SEQUENCE] [RESTART [WITH n]]"},

@@ -57,6 +57,24 @@ class Dump(unittest.TestCase):
         there.psql(copy.run("pg_dump"))
         self.assertEqual(dump(self.theirs), dump(there))
 
+    def test_stored_defaults_restore(self):
+        script = """
+            ALTER DATABASE tuned SET search_path = "Sales", public, '$user';
+            ALTER DATABASE tuned SET TIME ZONE 'Asia/Tokyo';
+            ALTER DATABASE tuned SET app.motto = 'it''s a=b';
+            ALTER ROLE clerk IN DATABASE tuned SET datestyle = iso, dmy;
+            ALTER ROLE clerk SET statement_timeout = 5000;
+        """
+        for server in (self.ours, self.theirs):
+            server.create("tuned").psql("CREATE ROLE clerk;" + script)
+        expected = self.theirs.psql("\\drds")
+        self.assertIn("(3 rows)", expected)
+        self.assertEqual(expected, self.ours.psql("\\drds"))
+        for source, target in ((self.ours, self.theirs), (self.theirs, self.ours)):
+            target.psql("DROP DATABASE tuned")
+            target.psql(source.run("pg_dump", "--create", "--no-owner", "tuned"))
+            self.assertEqual(expected, target.psql("\\drds"))
+
     def test_large_objects_restore(self):
         source, there = self.ours.create("files"), self.theirs.create("files")
         source.psql("SELECT lo_from_bytea(20000, repeat('abc', 9000)::bytea), lo_create(20001)")

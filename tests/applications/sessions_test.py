@@ -103,6 +103,33 @@ class Sessions(unittest.TestCase):
         for user in users:
             self.assertRaises(psycopg2.OperationalError, user.execute, "SELECT 1")
 
+    def test_stored_defaults_reach_the_next_login_on_every_node(self):
+        admin = self.connect(0)
+        for name in ("postgres", self.nodes[0].create("tuned").name):
+            for node in range(3):
+                admin.execute(f"ALTER DATABASE {name} SET app.turn = {node}")
+                admin.execute(f"ALTER DATABASE {name} SET timezone = 'Etc/GMT+{node}'")
+                session = self.connect(node, name)
+                zone = session.connection.get_parameter_status("TimeZone")
+                session.execute("SHOW app.turn")
+                self.assertEqual((f"Etc/GMT+{node}", str(node)), (zone, *session.fetchone()))
+            admin.execute(f"ALTER DATABASE {name} RESET ALL")
+
+    def test_raise_sends_its_severity_and_options(self):
+        session = self.connect(0)
+        session.execute("""DO $$ BEGIN
+            RAISE WARNING USING ERRCODE = 'undefined_table', MESSAGE = 'a', DETAIL = 'b';
+            RAISE DEBUG 'unheard';
+            RAISE NOTICE unique_violation USING HINT = 'c';
+            SET LOCAL client_min_messages = error;
+            RAISE WARNING 'unheard';
+            RAISE INFO 'd';
+        END $$""")
+        self.assertEqual(
+            ["WARNING:  a\nDETAIL:  b\n", "NOTICE:  unique_violation\nHINT:  c\n", "INFO:  d\n"],
+            session.connection.notices,
+        )
+
     def test_statistics_estimate_the_rows(self):
         node = self.nodes[2]
         node.psql("CREATE TABLE counted AS SELECT generate_series(1, 50)")
