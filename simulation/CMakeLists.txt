@@ -55,6 +55,7 @@ add_floor(
     steering.cc
     steered/aimed_harms.cc
     steered/lease_watcher.cc
+    steered/schema_moments.cc
     steered/server_moments.cc
     steered/transaction_moments.cc
     leap_scenario.cc

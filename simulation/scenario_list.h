@@ -47,6 +47,7 @@ Scenario ReshapeFaultsScenario();
 Scenario ForgetScenario();
 Scenario ClocksScenario();
 Scenario SqlClocksScenario();
+Scenario SqlLeaseScenario();
 Scenario SqlMasterScenario();
 
 }  // namespace simulation

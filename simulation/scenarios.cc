@@ -106,6 +106,7 @@ std::vector<Scenario> SqlScenarios() {
         "steered.sql.wait.sequence_commit"}},
       SqlUpgradeScenario(),
       SqlClocksScenario(),
+      SqlLeaseScenario(),
       SqlMasterScenario(),
   };
 }

@@ -111,7 +111,7 @@ Task<absl::Status> SqlEditions::Writer() {
 
 Task<absl::Status> SqlEditions::Changer() {
   for (int edition = 1; !stopped_; ++edition) {
-    // Nodes take a schema lease only after a second without a change.
+    // Nodes take the short schema lease only after a second without a change.
     const runtime::Duration pause = random_.Chance(0.6) ? 1200ms : 0ms;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause + random_.Exponential(100ms)));
     std::unique_ptr<SqlConnection> connection;  // Each change goes to the next node.

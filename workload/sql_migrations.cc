@@ -245,7 +245,7 @@ Task<void> SqlMigrations::RunOwnerDeleter() {
 
 Task<void> SqlMigrations::RunMigrator() {
   PatientClient client(&connector_, options_.patience);
-  // After the longer pauses, the writers have a schema lease.
+  // After the longer pauses, the writers have a schema lease at any level.
   while (working() && (co_await runtime::SleepFor(random_.Chance(0.15) ? 1500ms : 20ms)).ok()) {
     failure_.Update(co_await Migrate(&client));
   }

@@ -130,7 +130,7 @@ absl::StatusOr<std::vector<CommitWaitLine>> MeasureLines(
     Measuring* measuring, const CommitWaitPlan& plan,
     const std::function<void(const CommitWaitLine&)>& heard) {
   RETURN_IF_ERROR(measuring->Prepare());
-  // For a second after CREATE TABLE there is no schema lease, and commits take a slower path.
+  // Below level 2 there is no schema lease for a second after CREATE TABLE, so commits are slower.
   constexpr double kWarmUpMilliseconds = 1500;
   for (const Stopwatch warming; warming.milliseconds() < kWarmUpMilliseconds;) {
     RETURN_IF_ERROR(measuring->Measure(Duration(0), /*commits=*/10).status());

@@ -89,6 +89,7 @@ Harm SuspensionDuringChange(Universe* universe, const int* changes) {
 
 void RunSqlClocks(Universe* universe) {
   ServerCluster cluster(universe);
+  cluster.founding().plan.level = runtime::Level::k1;  // The short lease; sql-lease has the other.
   server::NodeOptions& options = cluster.node_options();
   options.host = {};  // Tiny Paxos windows would leave few commits within one schema lease.
   options.shards.machine = {};

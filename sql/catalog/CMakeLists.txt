@@ -12,6 +12,9 @@ add_floor(
     table_ids.cc
     versioned_catalog.cc
     comments.cc
-  PROTOS catalog.proto
+    change_announcer.cc
+    loop_lease.cc
+    schema_lease.cc
+  PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::flat_hash_map absl::status absl::statusor absl::strings)

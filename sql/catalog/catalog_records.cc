@@ -66,6 +66,7 @@ void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
   out->set_identity(sequence.identity);
   if (sequence.owner_table) out->set_owner_table(sequence.owner_table->value());
   out->set_owner_column(sequence.owner_column.value());
+  if (sequence.home) out->set_home(sequence.home->value());
 }
 
 void Encode(const ViewDefinition& view, proto::View* out) {
@@ -207,6 +208,7 @@ absl::StatusOr<SequenceDefinition> Decode(const proto::Sequence& in) {
                               .owner_column = ColumnId(in.owner_column()),
                               .identity = in.identity()};
   if (in.has_owner_table()) sequence.owner_table = TableId(in.owner_table());
+  if (in.has_home()) sequence.home = TableId(in.home());
   return sequence;
 }
 
@@ -392,6 +394,7 @@ std::string EncodeRemoved(const RemovedIndex& removed) {
   out.set_index(removed.index.value());
   out.set_from(removed.from.nanoseconds());
   out.set_claim(removed.claim);
+  if (removed.home) out.set_home(removed.home->value());
   return out.SerializeAsString();
 }
 
@@ -402,6 +405,7 @@ absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes) {
                        .index = IndexId(in.index()),
                        .from = runtime::Timestamp(in.from()),
                        .claim = in.claim()};
+  if (in.has_home()) removed.home = TableId(in.home());
   bool found = in.tables().empty();  // Without a definition, the record stands for a key range.
   for (const proto::Table& table : in.tables()) {
     ASSIGN_OR_RETURN(Table decoded, Decode(table));

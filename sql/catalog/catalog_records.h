@@ -41,7 +41,8 @@ struct RemovedIndex {
   IndexId index;
   // No transaction writes to the index from this timestamp on.
   runtime::Timestamp from;
-  uint64_t claim = 0;  // If not 0, the entries are kept while this claim is valid.
+  uint64_t claim = 0;                // If not 0, the entries are kept while this claim is valid.
+  std::optional<TableId> home = {};  // The home of a dropped sequence.
 };
 std::string EncodeRemoved(const RemovedIndex& removed);
 absl::StatusOr<RemovedIndex> DecodeRemoved(absl::string_view bytes);

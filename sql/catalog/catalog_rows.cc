@@ -21,6 +21,23 @@ namespace {
 constexpr uint64_t kChangeLists = 256;
 // If more definitions have changed, a scan of all of them replaces the reads by key.
 constexpr size_t kChangesMax = 1000;
+// The nodes share this many lease rows. So a change can lock them all by key, in one request, and a
+// renewal seldom waits for another.
+constexpr uint64_t kLeaseRows = 16;
+
+storage::Key LeaseKey(uint64_t node) {
+  return SystemKey(SystemRows::kSchemaLeases, node % kLeaseRows);
+}
+
+absl::Status AddLeases(const std::optional<std::string>& row, LeaseEnds* ends) {
+  if (!row) return absl::OkStatus();
+  storage::Decoder record(*row);
+  while (!record.at_end() && !record.failed()) {
+    const runtime::NodeId node(static_cast<uint32_t>(record.TakeVarint()));
+    ends->emplace(node, runtime::Timestamp(static_cast<int64_t>(record.TakeFixed64())));
+  }
+  return record.Finish("a row of schema leases");
+}
 
 storage::Key ChangeListKey(uint64_t version) {
   return SystemKey(SystemRows::kCatalogChanges, version % kChangeLists);
@@ -133,10 +150,31 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
   co_return std::make_shared<const Catalog>(version, std::move(objects));
 }
 
+Task<absl::StatusOr<std::map<storage::Key, std::string>>> ReadRoleRows(txn::ReadOnly* reads) {
+  std::map<storage::Key, std::string> rows;
+  txn::ScanQuery query{.range = storage::PrefixRange(SystemPrefix(SystemRows::kRoles))};
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
+    for (txn::ScannedRow& row : page.rows) rows.emplace(std::move(row.key), std::move(row.value));
+    if (!page.rest) co_return rows;
+    query.range = *page.rest;
+  }
+}
+
 Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction) {
   CO_ASSIGN_OR_RETURN(const txn::Values values,
                       co_await transaction->GetLast({SystemPrefix(SystemRows::kCatalogVersion)},
                                                     txn::LockMode::kExclusive));
+  co_return VersionIn(values);
+}
+
+Task<absl::StatusOr<CatalogVersion>> LockVersionAndLeases(txn::Transaction* transaction,
+                                                          LeaseEnds* holders) {
+  std::vector<txn::Key> keys = {SystemPrefix(SystemRows::kCatalogVersion)};
+  for (uint64_t row = 0; row < kLeaseRows; ++row) keys.push_back(LeaseKey(row));
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await transaction->GetLast(std::move(keys), txn::LockMode::kExclusive));
+  for (size_t i = 1; i < values.size(); ++i) CO_RETURN_IF_ERROR(AddLeases(values[i], holders));
   co_return VersionIn(values);
 }
 
@@ -151,6 +189,25 @@ absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
   storage::AppendVarint(version, &record);
   for (const auto& [id, definition] : changes) storage::AppendVarint(id.value(), &record);
   return transaction->Put(ChangeListKey(version), std::move(record));
+}
+
+Task<absl::StatusOr<LeaseEnds>> LockLeaseRow(txn::Transaction* transaction, runtime::NodeId node) {
+  CO_ASSIGN_OR_RETURN(
+      const txn::Values values,
+      co_await transaction->GetLast({LeaseKey(node.value())}, txn::LockMode::kExclusive));
+  LeaseEnds ends;
+  CO_RETURN_IF_ERROR(AddLeases(values.front(), &ends));
+  co_return ends;
+}
+
+absl::Status WriteLeaseRow(txn::Transaction* transaction, runtime::NodeId node,
+                           const LeaseEnds& ends) {
+  std::string record;
+  for (const auto& [holder, end] : ends) {
+    storage::AppendVarint(holder.value(), &record);
+    storage::AppendFixed64(static_cast<uint64_t>(end.nanoseconds()), &record);
+  }
+  return transaction->Put(LeaseKey(node.value()), std::move(record));
 }
 
 }  // namespace sql

@@ -1,13 +1,16 @@
-// Reads and writes the catalog's rows: the definitions, the version, and the list of recent
-// changes.
+// Reads and writes the catalog's rows: the definitions, the version, the list of recent changes,
+// and the schema leases.
 #ifndef SQL_CATALOG_CATALOG_ROWS_H_
 #define SQL_CATALOG_CATALOG_ROWS_H_
 
 #include <map>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/strong_id.h"
 #include "runtime/task.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/catalog_records.h"
@@ -18,6 +21,10 @@ namespace sql {
 
 // New definitions by id. Null stands for a dropped object.
 using CatalogChanges = std::map<TableId, std::shared_ptr<const Table>>;
+// New rows of SystemRows::kRoles. Nullopt stands for a dropped role.
+using RoleChanges = std::map<storage::Key, std::optional<std::string>>;
+// When the schema lease of each node ends.
+using LeaseEnds = std::map<runtime::NodeId, runtime::Timestamp>;
 
 Catalog::Objects ApplyChanges(const Catalog::Objects& objects, const CatalogChanges& changes);
 // The inverse of ApplyChanges(). It compares pointers.
@@ -30,13 +37,25 @@ runtime::Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads);
 // predecessor, only the changed definitions are read. It may be null.
 runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
     txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known);
+runtime::Task<absl::StatusOr<std::map<storage::Key, std::string>>> ReadRoleRows(
+    txn::ReadOnly* reads);
 
 // Locks the version row without wounding its holder. This must be the transaction's last lock.
 runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);
-// These two require LockVersion().
+// The same, but also locks all lease rows, and stores their content in `holders`.
+runtime::Task<absl::StatusOr<CatalogVersion>> LockVersionAndLeases(txn::Transaction* transaction,
+                                                                   LeaseEnds* holders);
+// These two require the version row's lock.
 absl::Status WriteVersion(txn::Transaction* transaction, const CatalogVersion& version);
 absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
                              const CatalogChanges& changes);
+
+// Locks the row with a node's lease, which other nodes may share, without wounding its holder. The
+// transaction may hold no other lock than that of the version row.
+runtime::Task<absl::StatusOr<LeaseEnds>> LockLeaseRow(txn::Transaction* transaction,
+                                                      runtime::NodeId node);
+absl::Status WriteLeaseRow(txn::Transaction* transaction, runtime::NodeId node,
+                           const LeaseEnds& ends);
 
 }  // namespace sql
 

@@ -42,6 +42,12 @@ storage::Key IndexPrefix(TableId table, IndexId index) {
 
 storage::KeyRange TableRange(TableId table) { return storage::PrefixRange(TablePrefix(table)); }
 
+storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home) {
+  const storage::Key own = TableRange(sequence).start;
+  // The mark sorts before the table's other keys, so that no range between two of them covers it.
+  return home ? IndexPrefix(*home, IndexId(0)) + "#" + own : own;
+}
+
 std::vector<storage::KeyRange> FoundingRanges(int shards) {
   CHECK(shards >= 1 && shards <= kFoundingShardsMax) << shards << " shards";
   std::vector<storage::KeyRange> ranges(static_cast<size_t>(shards));

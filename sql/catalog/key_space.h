@@ -14,6 +14,7 @@
 #define SQL_CATALOG_KEY_SPACE_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "sql/catalog/table.h"
@@ -45,6 +46,7 @@ enum class SystemRows : uint8_t {
   kAdvisoryLeases = 11,  // The leases that keep advisory locks alive.
   kCatalogChanges = 12,  // The objects that each catalog version changed.
   kNotifications = 13,   // The recent messages of NOTIFY.
+  kSchemaLeases = 14,    // The ends of the nodes' schema leases.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.
@@ -65,6 +67,8 @@ storage::Key SystemKey(SystemRows rows, uint64_t number);
 storage::Key IndexPrefix(TableId table, IndexId index);
 // Returns the key range of a non-interleaved table, including the rows interleaved in it.
 storage::KeyRange TableRange(TableId table);
+// Returns the key prefix of a sequence's counters. `home` is SequenceDefinition::home.
+storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home);
 
 // FoundingRanges() returns the ranges of a cluster's initial shards, which cover all keys below
 // kOwnShardsPart. The first holds the system rows. CHECKs that `shards` is from 1 to

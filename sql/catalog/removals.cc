@@ -35,6 +35,7 @@ RemovedIndex RemovalOf(const Catalog& catalog, const Table& table, IndexId index
                        .index = index,
                        .from = runtime::Timestamp::Min(),
                        .claim = claim};
+  if (table.sequence) removed.home = table.sequence->home;
   if (index == kNoIndex) return removed;
   removed.tables.push_back(std::make_shared<const Table>(table));
   while (const std::optional<TableId> parent = removed.tables.back()->interleave_in) {

@@ -132,6 +132,8 @@ struct SequenceDefinition {
   std::optional<TableId> owner_table = {};
   ColumnId owner_column = {};
   bool identity = false;
+  // The table among whose keys the counter is stored, even after its drop. It never changes.
+  std::optional<TableId> home = {};
 
   friend bool operator==(const SequenceDefinition&, const SequenceDefinition&) = default;
 };

@@ -4,10 +4,14 @@
 #include <deque>
 #include <utility>
 
+#include "runtime/cluster_level.h"
 #include "runtime/event.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "runtime/world.h"
 #include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/change_announcer.h"
+#include "sql/catalog/schema_lease.h"
 
 namespace sql {
 
@@ -17,9 +21,9 @@ using runtime::Timestamp;
 
 namespace {
 
-// A lease with less time than kLeftMin is not used, and one with less than kLeftGood is renewed.
-constexpr Duration kLeftMin = VersionedCatalog::kLeaseLength / 4;
-constexpr Duration kLeftGood = VersionedCatalog::kLeaseLength / 2;
+// A short lease with less than kLeftMin is not used, and one with less than kLeftGood is renewed.
+constexpr Duration kLeftMin = VersionedCatalog::kShortLease / 4;
+constexpr Duration kLeftGood = VersionedCatalog::kShortLease / 2;
 // The slowest renewal that the length of a lease allows for.
 constexpr Duration kRenewalMax = std::chrono::seconds(1);
 // Changes tend to come in series, so there is no lease for this long after a change.
@@ -43,27 +47,42 @@ struct InForce {
 
 class VersionedCatalog::Core {
  public:
-  Core(txn::Gateway* gateway, truetime::TrueTime* truetime, Duration overrun)
-      : gateway_(*gateway),
+  Core(runtime::World* world, txn::Gateway* gateway, truetime::TrueTime* truetime,
+       const SchemaLease* lease, Duration overrun)
+      : world_(*world),
+        gateway_(*gateway),
         truetime_(*truetime),
         overrun_(overrun),
+        node_has_lease_(lease != nullptr),
+        lease_(lease != nullptr ? lease->OfThisLoop() : std::make_shared<LoopLease>(truetime)),
+        announcer_(world, truetime),
         scope_(runtime::Executor::Current()) {
     not_loading_.Set();
   }
 
   std::optional<CatalogLease> Leased();
+  std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   Task<absl::StatusOr<CatalogLease>> Newest();
-  Task<absl::StatusOr<CatalogLease>> Read(txn::ReadBound bound);
+  Task<absl::StatusOr<CatalogLease>> ReadNewest();
+  Task<absl::StatusOr<std::optional<std::string>>> NewestRoleRow(storage::Key key);
+  ChangeAnnouncer& announcer() { return announcer_; }
   Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(Timestamp timestamp);
   uint64_t NewDraftVersion() {
     requests_ = 0;  // A migration's own statements must not ask for a lease that it then waits for.
     return ++draft_version_;
   }
   truetime::TrueTime& truetime() { return truetime_; }
-  Task<void> Close() { return scope_.Close(); }
+  runtime::World& world() { return world_; }
+  Task<void> Close() {
+    co_await scope_.Close();
+    co_await announcer_.Close();
+  }
 
  private:
   InForce* Find(uint64_t version);
+  void Keep(std::shared_ptr<const Catalog> catalog);
+  std::shared_ptr<const Catalog> CatalogOf(const LeaseTerm& term);
+  Task<absl::StatusOr<CatalogLease>> Read(txn::ReadBound bound);
   // Records that a read at `at` found this version row. Its catalog must be in the cache.
   CatalogLease Observe(const CatalogVersion& version, Timestamp at);
   // Adds the catalog that `reads` sees to the cache.
@@ -71,13 +90,18 @@ class VersionedCatalog::Core {
   // Reads the version row at its leader, which need not wait for unrelated commits.
   Task<absl::StatusOr<CatalogLease>> Confirm();
 
+  std::optional<CatalogLease> ShortLease();
   bool WantsRenewal(Timestamp now) const;
   Task<void> RunRenewal();
   Task<absl::Status> Renew();
 
+  runtime::World& world_;
   txn::Gateway& gateway_;
   truetime::TrueTime& truetime_;
   const Duration overrun_;
+  const bool node_has_lease_;
+  const std::shared_ptr<LoopLease> lease_;
+  ChangeAnnouncer announcer_;
   uint64_t draft_version_ = uint64_t{1} << 63;
 
   InForce newest_;
@@ -103,6 +127,24 @@ InForce* VersionedCatalog::Core::Find(uint64_t version) {
   return nullptr;
 }
 
+void VersionedCatalog::Core::Keep(std::shared_ptr<const Catalog> catalog) {
+  if (Find(catalog->version()) != nullptr) return;
+  InForce kept{.catalog = std::move(catalog)};
+  if (newest_.catalog == nullptr || newest_.catalog->version() < kept.catalog->version()) {
+    std::swap(kept, newest_);
+  }
+  if (kept.catalog != nullptr) past_.push_front(std::move(kept));
+  if (past_.size() > kPastMax) past_.pop_back();
+}
+
+std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeaseTerm& term) {
+  const LeasedCatalog& leased = term.catalog();
+  if (const InForce* const known = Find(leased.version)) return known->catalog;
+  auto catalog = std::make_shared<const Catalog>(leased.version, leased.objects);
+  Keep(catalog);
+  return catalog;
+}
+
 CatalogLease VersionedCatalog::Core::Observe(const CatalogVersion& version, Timestamp at) {
   InForce& known = *Find(version.version);
   known.from = std::min(known.from, std::max(at, version.in_force_from));
@@ -119,11 +161,7 @@ Task<absl::Status> VersionedCatalog::Core::Load(txn::ReadOnly* reads, uint64_t v
   auto catalog = co_await ReadCatalog(reads, version, newest_.catalog);
   not_loading_.Set();
   CO_RETURN_IF_ERROR(catalog.status());
-  InForce loaded{.catalog = *std::move(catalog)};
-  if (newest_.catalog == nullptr || newest_.catalog->version() < version)
-    std::swap(loaded, newest_);
-  if (loaded.catalog != nullptr) past_.push_front(std::move(loaded));
-  if (past_.size() > kPastMax) past_.pop_back();
+  Keep(*std::move(catalog));
   co_return absl::OkStatus();
 }
 
@@ -150,12 +188,40 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Confirm() {
 }
 
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::Newest() {
+  if (lease_->state().announced) co_await lease_->AwaitOutcomes();
   if (std::optional<CatalogLease> lease = Leased()) co_return *std::move(lease);
   co_return co_await Confirm();
 }
 
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::ReadNewest() {
+  co_await lease_->AwaitOutcomes();
+  const Timestamp now = truetime_.Now().latest;
+  if (lease_->IsCurrent()) {
+    LeaseTerm& term = *lease_->terms().front();
+    const Timestamp at = std::max(now, term.catalog().from);
+    if (term.Covers(at)) co_return CatalogLease{CatalogOf(term), at};
+  }
+  co_return co_await Read(txn::ReadBound::Strong());
+}
+
+Task<absl::StatusOr<std::optional<std::string>>> VersionedCatalog::Core::NewestRoleRow(
+    storage::Key key) {
+  co_await lease_->AwaitOutcomes();
+  if (lease_->IsCurrent()) {
+    const std::map<storage::Key, std::string>& roles = lease_->state().catalog->roles;
+    const auto found = roles.find(key);
+    co_return found == roles.end() ? std::nullopt : std::optional(found->second);
+  }
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
+  CO_ASSIGN_OR_RETURN(txn::Values values, co_await reads->Get({key}));
+  co_return std::move(values.front());
+}
+
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
     Timestamp timestamp) {
+  for (const std::shared_ptr<LeaseTerm>& term : lease_->terms()) {
+    if (term->catalog().from <= timestamp && term->Covers(timestamp)) co_return CatalogOf(*term);
+  }
   if (newest_.Contains(timestamp)) co_return newest_.catalog;
   for (const InForce& past : past_) {
     if (past.Contains(timestamp)) co_return past.catalog;
@@ -164,9 +230,29 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
   co_return std::move(read.catalog);
 }
 
-// --- The lease ---
+// --- The leases ---
 
 std::optional<CatalogLease> VersionedCatalog::Core::Leased() {
+  if (!lease_->IsCurrent()) return ShortLease();
+  // With a wide interval, a snapshot's timestamp could be out of the lease's reach.
+  if (truetime_.Now().width() > kLeaseReach / 2) return std::nullopt;
+  const std::shared_ptr<LeaseTerm>& term = lease_->terms().front();
+  return CatalogLease{CatalogOf(*term), lease_->state().end, term};
+}
+
+std::optional<CommitLease> VersionedCatalog::Core::LeaseCommit(
+    const LoopLease::ObjectIds& objects) {
+  if (std::unique_ptr<LoopLease::Commit> commit = LoopLease::Commit::Begin(lease_, objects)) {
+    const Timestamp deadline = commit->deadline();
+    return CommitLease{CatalogOf(*lease_->terms().front()), deadline, std::move(commit)};
+  }
+  std::optional<CatalogLease> lease = ShortLease();
+  if (!lease) return std::nullopt;
+  return CommitLease{std::move(lease->catalog), lease->through};
+}
+
+std::optional<CatalogLease> VersionedCatalog::Core::ShortLease() {
+  if (node_has_lease_ && world_.level().Allows(runtime::Level::k2)) return std::nullopt;
   const Timestamp now = truetime_.Now().latest;
   if (std::exchange(last_request_, now) < now - kBusyPauseMax) requests_ = 0;
   requests_ = std::min(requests_ + 1, kBusyRequests);
@@ -202,7 +288,7 @@ Task<absl::Status> VersionedCatalog::Core::Renew() {
   newest_.through = std::max(newest_.through, version.frozen_through);
   if (!WantsRenewal(truetime_.Now().latest)) co_return absl::OkStatus();
   // An unsafe clock could choose a distant end, which would block all changes until then.
-  const Timestamp end = truetime_.Now().latest + kLeaseLength + 3 * renewal_;
+  const Timestamp end = truetime_.Now().latest + kShortLease + 3 * renewal_;
   CO_RETURN_IF_ERROR(truetime_.CheckSafe());
   version.frozen_through = std::max(version.frozen_through, end);
   CO_RETURN_IF_ERROR(WriteVersion(transaction.get(), version));
@@ -215,22 +301,29 @@ Task<absl::Status> VersionedCatalog::Core::Renew() {
 
 // --- VersionedCatalog ---
 
-VersionedCatalog::VersionedCatalog(txn::Gateway* gateway, truetime::TrueTime* truetime,
+VersionedCatalog::VersionedCatalog(runtime::World* world, txn::Gateway* gateway,
+                                   truetime::TrueTime* truetime, const SchemaLease* lease,
                                    Duration overrun)
-    : core_(std::make_unique<Core>(gateway, truetime, overrun)) {}
+    : core_(std::make_unique<Core>(world, gateway, truetime, lease, overrun)) {}
 
 VersionedCatalog::~VersionedCatalog() = default;
 
 std::optional<CatalogLease> VersionedCatalog::Leased() { return core_->Leased(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Newest() { return core_->Newest(); }
-Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() {
-  return core_->Read(txn::ReadBound::Strong());
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() { return core_->ReadNewest(); }
+std::optional<CommitLease> VersionedCatalog::LeaseCommit(const LoopLease::ObjectIds& objects) {
+  return core_->LeaseCommit(objects);
 }
+Task<absl::StatusOr<std::optional<std::string>>> VersionedCatalog::NewestRoleRow(storage::Key key) {
+  return core_->NewestRoleRow(std::move(key));
+}
+ChangeAnnouncer& VersionedCatalog::announcer() { return core_->announcer(); }
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::At(Timestamp timestamp) {
   return core_->At(timestamp);
 }
 uint64_t VersionedCatalog::NewDraftVersion() { return core_->NewDraftVersion(); }
 truetime::TrueTime& VersionedCatalog::truetime() { return core_->truetime(); }
+runtime::World& VersionedCatalog::world() { return core_->world(); }
 Task<void> VersionedCatalog::Close() { return core_->Close(); }
 
 }  // namespace sql

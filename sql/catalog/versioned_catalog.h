@@ -1,12 +1,12 @@
-// VersionedCatalog: a cache of the catalog, and the schema lease that keeps it valid.
+// VersionedCatalog: one loop's cache of the catalog.
 //
-// The catalog at a timestamp is the content of its rows at that timestamp (SC-VERSIONED). The
-// version row also holds the schema lease: a timestamp at or below which no change may commit
-// (SC-LEASE). Within the lease, the cache answers without a message. Otherwise each request reads
-// the version row.
+// The catalog at a timestamp is the content of its rows at that timestamp (SC-VERSIONED). Under the
+// node's schema lease (schema_lease.h), the cache answers without a message. Otherwise each request
+// reads the version row.
 //
-// A change must wait for the end of the lease. So the lease is extended only while requests are
-// frequent and the catalog has not changed recently.
+// Below level 2 there is only the short lease in the version row (SC-SHORT-LEASE). Every change
+// waits for its end, so it is extended only while requests are frequent and the catalog has not
+// changed recently.
 //
 // Place:       one per gateway, on its loop. The gateway outlives it.
 // Concurrency: one loop; any number of calls at a time.
@@ -15,45 +15,71 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/loop_lease.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql {
 
+class ChangeAnnouncer;
+class SchemaLease;
+
+// A catalog, and the timestamps for which a snapshot may use it.
 struct CatalogLease {
+  // Returns whether no later catalog is in force at `timestamp`. If true, that stays true.
+  bool Covers(runtime::Timestamp timestamp) const {
+    return term != nullptr ? term->Covers(timestamp) : timestamp <= through;
+  }
+
   std::shared_ptr<const Catalog> catalog;
-  // The catalog does not change at or below this timestamp, which may have passed.
+  // The end of the lease, which may have passed, but had not when the lease was requested.
   runtime::Timestamp through;
+  std::shared_ptr<LeaseTerm> term = {};  // Null unless a change can end the lease earlier.
+};
+
+// A catalog with which a transaction may commit up to `deadline`.
+struct CommitLease {
+  std::shared_ptr<const Catalog> catalog;
+  runtime::Timestamp deadline;
+  std::unique_ptr<LoopLease::Commit> in_flight = {};  // Null under the short lease.
 };
 
 class VersionedCatalog {
  public:
-  // The length of a schema lease, apart from an allowance for the time that a renewal takes.
-  static constexpr runtime::Duration kLeaseLength = std::chrono::milliseconds(200);
+  // The length of the short lease, apart from an allowance for the time that a renewal takes.
+  static constexpr runtime::Duration kShortLease = std::chrono::milliseconds(200);
 
-  // A positive `overrun` trusts the cache beyond its lease, which breaks SC-VERSIONED.
-  VersionedCatalog(txn::Gateway* gateway, truetime::TrueTime* truetime,
-                   runtime::Duration overrun = {});
+  // Without the node's `lease`, it uses the short one at every level. A positive `overrun` trusts
+  // the cache beyond the short lease, which breaks SC-VERSIONED.
+  VersionedCatalog(runtime::World* world, txn::Gateway* gateway, truetime::TrueTime* truetime,
+                   const SchemaLease* lease, runtime::Duration overrun = {});
   ~VersionedCatalog();
   VersionedCatalog(const VersionedCatalog&) = delete;
   VersionedCatalog& operator=(const VersionedCatalog&) = delete;
 
-  // Returns the cached catalog if its lease leaves enough time for a commit.
+  // Returns the cached catalog if a lease says that it is the newest.
   std::optional<CatalogLease> Leased();
+  // Returns the cached catalog if a lease keeps these objects unchanged during a commit.
+  std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   // Returns a catalog with all changes that were acknowledged before the call.
   runtime::Task<absl::StatusOr<CatalogLease>> Newest();
-  // Like Newest(), but always reads. `through` is the timestamp of that strong read.
+  // Like Newest(), but `through` is a timestamp for a strong snapshot, and no change can revoke it.
   runtime::Task<absl::StatusOr<CatalogLease>> ReadNewest();
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(runtime::Timestamp timestamp);
+  // Returns the newest value of a row of SystemRows::kRoles, which the node's lease covers too.
+  runtime::Task<absl::StatusOr<std::optional<std::string>>> NewestRoleRow(storage::Key key);
 
+  ChangeAnnouncer& announcer();
   // Returns a version number for an uncommitted catalog. No other catalog on this loop has it.
   uint64_t NewDraftVersion();
   truetime::TrueTime& truetime();
+  runtime::World& world();
 
   // Stops the background work.
   runtime::Task<void> Close();

@@ -3,20 +3,28 @@
 #include <algorithm>
 #include <atomic>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/event.h"
 #include "runtime/experiments.h"
+#include "runtime/rpc.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/coordination/sequences.pb.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql {
 
+using isochron::sql::RecallReply;
+using isochron::sql::RecallRequest;
 using runtime::Task;
 using runtime::Timestamp;
 
@@ -33,37 +41,85 @@ class Sequences::Block {
   explicit Block(Reservation reservation) : reservation_(std::move(reservation)) {}
 
   const Reservation& reservation() const { return reservation_; }
-  bool used_up() const { return taken_ >= run().count; }
-  int64_t last_taken() const { return Last(taken_); }
+  uint64_t taken() const { return std::min<uint64_t>(taken_, run().count); }
+  uint64_t left() const { return run().count - taken(); }
+  int64_t last_taken() const { return run()[taken() - 1]; }
 
   std::optional<int64_t> Take() {
     const uint64_t index = taken_++;
     return index < run().count ? std::optional(run()[index]) : std::nullopt;
   }
-  // Makes all later calls of Take() fail, and returns the last value taken.
-  int64_t Seal() { return Last(taken_.exchange(run().count)); }
+  // Makes all later calls of Take() fail. Returns the last value taken and the values after it.
+  SequenceRun Seal() {
+    const uint64_t last = std::min(taken_.exchange(run().count), run().count) - 1;
+    return {.first = run()[last], .increment = run().increment, .count = run().count - last};
+  }
 
  private:
   const SequenceRun& run() const { return reservation_.run; }
-  int64_t Last(uint64_t taken) const { return run()[std::min(taken, run().count) - 1]; }
 
   const Reservation reservation_;
-  std::atomic<uint64_t> taken_ = 1;  // The first value goes to the session that reserved the block.
+  // The first value goes to the session that reserved the block, or was handed out before.
+  std::atomic<uint64_t> taken_ = 1;
 };
 
 // This node's state for one sequence that is in use.
 struct Sequences::Supply {
+  // The values drawn from `block` in `period`, at its average rate.
+  uint64_t DemandIn(runtime::Duration period) const {
+    const runtime::Duration age = std::max(runtime::Now() - received, kLease / 4);
+    return (block->taken() - 1) * static_cast<uint64_t>(period.count()) /
+           static_cast<uint64_t>(age.count());
+  }
+  // Quick use gives up the order between nodes.
+  bool DrawsQuickly() const {
+    constexpr uint64_t kQuickValues = 8;
+    return block != nullptr && block->taken() > kQuickValues && DemandIn(kLease) > kQuickValues;
+  }
+  void Install(const Block::Reservation& reserved) {
+    block = std::make_shared<Block>(reserved);
+    received = runtime::Now();
+  }
+  void Release() {
+    writing = 0;
+    idle.Set();
+  }
+
   std::shared_ptr<Block> block;
-  runtime::MonotonicTime received;  // When `block` became available.
-  // Acts as a lock: IdleSupply() resets it, and its caller sets it when `block` is up to date.
+  // When the last block became available.
+  runtime::MonotonicTime received = runtime::MonotonicTime::Min();
+  // Until when a block is kept ready, unless it is used again.
+  runtime::MonotonicTime ahead_until = runtime::MonotonicTime::Min();
+  bool quick = false;    // The demand was quick when `block` was reserved.
+  uint64_t writing = 0;  // The version of the counter that a commit in flight writes, or 0.
+  // Acts as a lock: IdleSupply() resets it, and Release() sets it when `block` is up to date.
   runtime::Event idle;
+};
+
+// One transaction on a counter.
+struct Sequences::Update {
+  const SequenceRules* rules;
+  Supply* supply;
+  Edit edit;  // Receives the counter with its new version.
+  bool keeps_block = false;
+  bool takes_over = false;
+  // The last values handed out from blocks that were given up, by the version that reserved them.
+  std::map<uint64_t, int64_t> returned = {};
 };
 
 namespace {
 
+constexpr runtime::Method<RecallRequest, RecallReply> kRecall{
+    "/isochron.sql.SequenceBlocks/Recall"};
+constexpr runtime::Duration kRecallTimeout = std::chrono::seconds(1);
+constexpr runtime::Duration kRecallPause = std::chrono::milliseconds(2);
+// A counter is far if every change of it has taken at least this long.
+constexpr runtime::Duration kFarCounter = std::chrono::milliseconds(20);
+constexpr uint64_t kAheadMin = 32;
+constexpr uint64_t kSizeMax = 1 << 16;
+
 // Aims at blocks that last between an eighth and a half of their lease.
 uint64_t NextBlockSize(uint64_t size, runtime::Duration lasted) {
-  constexpr uint64_t kSizeMax = 1 << 16;
   if (lasted < Sequences::kLease / 8) return std::min(4 * size, kSizeMax);
   return lasted > Sequences::kLease / 2 ? size / 2 : size;
 }
@@ -74,23 +130,67 @@ absl::StatusOr<SequenceCounter> CounterOf(const SequenceRules& rules,
   return SequenceCounter{.position = {.value = rules.first}};
 }
 
-Task<absl::Status> EditCounter(txn::Transaction* transaction, const SequenceRules* rules,
-                               std::function<absl::Status(SequenceCounter*)> edit) {
-  CO_ASSIGN_OR_RETURN(const txn::Values rows,
-                      co_await transaction->Get({rules->key}, txn::LockMode::kExclusive));
-  CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(*rules, rows.front()));
-  CO_RETURN_IF_ERROR(edit(&counter));
-  co_return transaction->Put(rules->key, EncodeCounter(counter));
+RecallRequest RecallOf(const SequenceRules& rules, uint64_t version,
+                       RecallRequest::Purpose purpose) {
+  RecallRequest request;
+  request.set_key(rules.key);
+  request.set_version(version);
+  request.set_purpose(purpose);
+  return request;
+}
+
+Task<absl::Status> InsistOnRecall(runtime::Network* network, runtime::NodeId holder,
+                                  RecallRequest request) {
+  while (!(co_await runtime::Call(network, kRecall, holder, request, kRecallTimeout)).ok()) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRecallTimeout / 10));
+  }
+  co_return absl::OkStatus();
+}
+
+// Returns when a node has given up its block, or its lease has ended.
+Task<absl::Status> EndBlockOf(runtime::World* world, truetime::TrueTime* truetime, uint64_t node,
+                              Timestamp until, RecallRequest request) {
+  std::vector<Task<absl::Status>> ways;
+  ways.push_back(truetime->WaitUntilAfter(until));
+  if (world->level().Allows(runtime::Level::k2)) {
+    const runtime::NodeId holder(static_cast<uint32_t>(node));
+    ways.push_back(InsistOnRecall(&world->network(), holder, std::move(request)));
+  }
+  world->experiments().Probe("sql.wait.sequence_blocks");
+  co_return (co_await runtime::WhenAny(std::move(ways))).second;
+}
+
+// Returns the last value of `counter` and up to `wanted` values that follow it without a wrap.
+SequenceRun RunFrom(const SequenceRules& rules, const SequenceCounter& counter, uint64_t wanted) {
+  SequenceRun run{.first = counter.position.value, .increment = rules.increment, .count = 1};
+  const absl::StatusOr<SequenceRun> more = RunAfter(rules, counter.position, wanted);
+  if (more.ok() && more->count > 1 && more->first == run[1]) run.count += more->count;
+  return run;
 }
 
 }  // namespace
 
 Sequences::Sequences(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway)
-    : node_(world->node().value()),
+    : world_(*world),
+      node_(world->node().value()),
       truetime_(*truetime),
       gateway_(*gateway),
       home_(runtime::Executor::Current()),
-      scope_(home_) {}
+      scope_(home_),
+      recalls_(runtime::Serve<RecallRequest, RecallReply>(
+          &world->network(), kRecall, &home_, [this](runtime::NodeId, RecallRequest request) {
+            return AnswerRecall(std::move(request));
+          })) {}
+
+Task<void> Sequences::Close() {
+  co_await scope_.Close();
+  std::vector<Task<absl::Status>> returns;
+  for (const auto& [key, supply] : supplies_) {
+    if (home_.Now() < supply->ahead_until) returns.push_back(Return(supply));
+  }
+  co_await runtime::WithTimeout(kLease, runtime::WhenAll(std::move(returns)));
+  recalls_ = {};
+}
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::Next(SequenceRules rules,
                                                        std::shared_ptr<Block> block) {
@@ -119,13 +219,18 @@ std::optional<int64_t> Sequences::Take(const SequenceRules& rules, Block* block)
 }
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules) {
+  // A block stays in use while it is refilled.
+  if (const auto found = supplies_.find(rules.key); found != supplies_.end()) {
+    const std::shared_ptr<Block>& block = found->second->block;
+    if (const auto value = Take(rules, block.get())) co_return Drawn{*value, block};
+  }
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
   if (const auto value = Take(rules, supply->block.get())) {
-    supply->idle.Set();
+    supply->Release();
     co_return Drawn{*value, supply->block};
   }
   absl::StatusOr<Drawn> drawn = co_await Reserve(&rules, supply.get());
-  supply->idle.Set();
+  supply->Release();
   // An uncertain reservation leaves at most a gap. The client's transaction has not committed.
   if (absl::IsUnknown(drawn.status())) {
     co_return absl::AbortedError(
@@ -136,54 +241,68 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* rules,
                                                           Supply* supply) {
-  auto wanted = static_cast<uint64_t>(rules->cache);
-  if (supply->block != nullptr && supply->block->used_up()) {
-    wanted = std::max(wanted, NextBlockSize(supply->block->reservation().run.count,
-                                            home_.Now() - supply->received));
+  const bool may_keep = world_.level().Allows(runtime::Level::k2);
+  const bool far = may_keep && quickest_ >= kFarCounter && quickest_ != runtime::Duration::max();
+  const runtime::Duration lasted = home_.Now() - supply->received;
+  uint64_t wanted = std::max(static_cast<uint64_t>(rules->cache), far ? kAheadMin : 1);
+  if (supply->block != nullptr && supply->block->left() == 0) {
+    wanted = std::max(wanted, NextBlockSize(supply->block->reservation().run.count, lasted));
   }
+  supply->quick = lasted < kLease / 8 || supply->DrawsQuickly();
   Block::Reservation reserved{.rules = *rules};
   const Edit reserve = [&](SequenceCounter* counter) -> absl::Status {
     ASSIGN_OR_RETURN(reserved.run, RunAfter(*rules, counter->position, wanted));
     reserved.version = counter->version;
-    reserved.until = truetime_.Now().latest + kLease;
+    reserved.until = truetime_.Now().latest + (far ? kAheadLease : kLease);
     counter->position = {.value = reserved.run[reserved.run.count - 1], .called = true};
     if (reserved.run.count > 1) counter->leases.emplace(node_, reserved.until);
     return absl::OkStatus();
   };
-  CO_RETURN_IF_ERROR(co_await Change(rules, supply, reserve));
-  supply->block = std::make_shared<Block>(reserved);
-  supply->received = home_.Now();
+  CO_RETURN_IF_ERROR(
+      co_await Change({.rules = rules, .supply = supply, .edit = reserve, .takes_over = true}));
+  supply->Install(reserved);
+  const bool ahead = may_keep && quickest_ >= kFarCounter;
+  supply->ahead_until = ahead ? home_.Now() + kAheadFor : runtime::MonotonicTime::Min();
   co_return Drawn{reserved.run.first, supply->block};
 }
 
 Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition position) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
-  std::map<uint64_t, Timestamp> leases;
+  SequenceCounter written;
   const Edit set = [&](SequenceCounter* counter) {
     counter->position = position;
-    leases = counter->leases;
+    written = *counter;
     return absl::OkStatus();
   };
-  const absl::Status changed = co_await Change(&rules, supply.get(), set);
-  supply->idle.Set();
+  const absl::Status changed = co_await Change({&rules, supply.get(), set});
+  supply->Release();
   CO_RETURN_IF_ERROR(changed);
-  for (const auto& lease : leases) {
-    gateway_.experiments().Probe("sql.wait.sequence_blocks");
-    CO_RETURN_IF_ERROR(co_await truetime_.WaitUntilAfter(lease.second));
+  const RecallRequest request = RecallOf(rules, written.version, RecallRequest::END);
+  std::vector<Task<absl::Status>> ends;
+  ends.reserve(written.leases.size());
+  for (const auto& [node, until] : written.leases) {
+    ends.push_back(EndBlockOf(&world_, &truetime_, node, until, request));
+  }
+  for (const absl::Status& ended : co_await runtime::WhenAll(std::move(ends))) {
+    CO_RETURN_IF_ERROR(ended);
   }
   co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<SequencePosition>> Sequences::ReadAtHome(SequenceRules rules) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
-  const std::shared_ptr<const Block> block = supply->block;
-  const int64_t last_taken = block != nullptr ? block->last_taken() : 0;
-  supply->idle.Set();
+  // The supply stays taken, because a refill in between would hide the last value.
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
-  CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await reads->Get({rules.key}));
-  CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(rules, rows.front()));
+  const absl::StatusOr<txn::Values> rows = co_await reads->Get({rules.key});
+  const std::shared_ptr<const Block> block = supply->block;
+  supply->Release();
+  CO_RETURN_IF_ERROR(rows.status());
+  CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(rules, rows->front()));
   if (block != nullptr && block->reservation().version == counter.version) {
-    counter.position.value = last_taken;
+    counter.position.value = block->last_taken();
+  } else if (const std::optional<int64_t> last =
+                 co_await Recall(&counter, RecallOf(rules, counter.version, RecallRequest::READ))) {
+    counter.position = {.value = *last, .called = true};
   }
   co_return counter.position;
 }
@@ -195,7 +314,7 @@ Task<absl::StatusOr<std::shared_ptr<Sequences::Supply>>> Sequences::IdleSupply(
     if (supply == nullptr) {
       supply = supplies_[rules->key] = std::make_shared<Supply>();
       supply->idle.Set();
-      scope_.Spawn(Retire(*rules, supply));
+      scope_.Spawn(Maintain(rules->key, supply));
     }
     if (supply->idle.is_set()) {
       supply->idle.Reset();
@@ -205,41 +324,151 @@ Task<absl::StatusOr<std::shared_ptr<Sequences::Supply>>> Sequences::IdleSupply(
   }
 }
 
-Task<absl::Status> Sequences::Change(const SequenceRules* rules, Supply* supply, Edit edit) {
-  const std::shared_ptr<Block> block = std::exchange(supply->block, nullptr);
-  const int64_t last_taken = block != nullptr ? block->Seal() : 0;
-  const Edit give_up_and_edit = [&](SequenceCounter* counter) {
-    const bool is_last_block = block != nullptr && block->reservation().version == counter->version;
-    if (is_last_block) counter->position.value = last_taken;
-    ++counter->version;
-    std::erase_if(counter->leases, [this](const auto& lease) {
-      return lease.first == node_ || truetime_.After(lease.second);
-    });
-    gateway_.experiments().Probe("sql.wait.sequence_commit");
-    return edit(counter);
-  };
-  const absl::StatusOr<Timestamp> committed =
-      co_await gateway_.Run([&](txn::Transaction* transaction) {
-        return EditCounter(transaction, rules, give_up_and_edit);
-      });
-  co_return committed.status();
+// --- The counter ---
+
+Task<absl::Status> Sequences::Change(Update update) {
+  if (!update.keeps_block && update.supply->block != nullptr) {
+    const std::shared_ptr<Block> block = std::exchange(update.supply->block, nullptr);
+    update.returned[block->reservation().version] = block->Seal().first;
+  }
+  const runtime::MonotonicTime began = home_.Now();
+  CO_RETURN_IF_ERROR(
+      (co_await gateway_.Run(std::bind_front(&Sequences::TryChange, this, &update))).status());
+  quickest_ = std::min(quickest_, home_.Now() - began - truetime_.Now().width());
+  co_return absl::OkStatus();
 }
 
-Task<void> Sequences::Retire(SequenceRules rules, std::shared_ptr<Supply> supply) {
-  do {
-    if (!(co_await runtime::SleepFor(kLease / 4)).ok()) co_return;
-  } while (!supply->idle.is_set() ||
-           (supply->block != nullptr && truetime_.Before(supply->block->reservation().until)));
-  if (supply->block != nullptr && !supply->block->used_up()) {
-    // The row of a dropped sequence must not be written again. A failure only leaves a gap.
-    const Edit require_row = [](SequenceCounter* counter) {
-      return counter->version > 1 ? absl::OkStatus() : absl::NotFoundError("the sequence is gone");
-    };
-    supply->idle.Reset();
-    (co_await Change(&rules, supply.get(), require_row)).IgnoreError();
-    supply->idle.Set();
+Task<absl::Status> Sequences::TryChange(Update* update, txn::Transaction* transaction) {
+  const SequenceRules& rules = *update->rules;
+  update->supply->writing = 0;
+  CO_ASSIGN_OR_RETURN(const txn::Values rows,
+                      co_await transaction->Get({rules.key}, txn::LockMode::kExclusive));
+  CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(rules, rows.front()));
+  if (update->takes_over && !update->returned.contains(counter.version)) {
+    const std::optional<int64_t> last =
+        co_await Recall(&counter, RecallOf(rules, counter.version, RecallRequest::TAKE_OVER));
+    if (last) update->returned[counter.version] = *last;
   }
-  supplies_.erase(rules.key);
+  if (update->returned.contains(counter.version)) {
+    counter.position.value = update->returned.at(counter.version);
+  }
+  ++counter.version;
+  std::erase_if(counter.leases, [this](const auto& lease) {
+    return lease.first == node_ || truetime_.After(lease.second);
+  });
+  gateway_.experiments().Probe("sql.wait.sequence_commit");
+  CO_RETURN_IF_ERROR(update->edit(&counter));
+  update->supply->writing = counter.version;
+  co_return transaction->Put(rules.key, EncodeCounter(counter));
+}
+
+// --- Blocks that are kept ready ---
+
+Task<void> Sequences::Maintain(storage::Key key, std::shared_ptr<Supply> supply) {
+  while (true) {
+    if (!(co_await runtime::SleepFor(kLease / 4)).ok()) co_return;
+    if (!supply->idle.is_set()) continue;
+    const runtime::Duration age = home_.Now() - supply->received;
+    if (supply->block == nullptr) break;
+    const Timestamp until = supply->block->reservation().until;
+    if (home_.Now() >= supply->ahead_until) {
+      if (!truetime_.Before(until)) break;
+    } else if (supply->block->left() < std::max(kAheadMin / 2, supply->DemandIn(2 * kLease)) ||
+               !truetime_.Before(until - kAheadLease / 2) || (supply->quick && age > kLease)) {
+      supply->idle.Reset();
+      const absl::Status refilled = co_await Refill(supply.get());
+      supply->Release();
+      if (absl::IsNotFound(refilled)) break;
+    }
+  }
+  supply->idle.Reset();
+  (co_await Return(supply)).IgnoreError();  // A failure only leaves a gap.
+  supply->Release();
+  supplies_.erase(key);
+}
+
+// Fails with NOT_FOUND if the node should keep no block ready any longer.
+Task<absl::Status> Sequences::Refill(Supply* supply) {
+  const std::shared_ptr<Block> old = supply->block;
+  const SequenceRules& rules = old->reservation().rules;
+  const bool quick = supply->DrawsQuickly();
+  const uint64_t size = std::max({std::min(supply->DemandIn(4 * kLease), 16 * kSizeMax), kAheadMin,
+                                  static_cast<uint64_t>(rules.cache)});
+  Block::Reservation reserved{.rules = rules};
+  bool continues = false;
+  const Edit extend = [&](SequenceCounter* counter) -> absl::Status {
+    if (counter->version == 1) return absl::NotFoundError("the sequence is gone");
+    continues = counter->version == old->reservation().version + 1;
+    if (supply->block != old || !counter->position.called || (!continues && !quick)) {
+      return absl::NotFoundError("another node has taken over");
+    }
+    const uint64_t left = continues ? old->left() : 0;
+    reserved.run = RunFrom(rules, *counter, size - std::min(size, left));
+    if (left + reserved.run.count <= kAheadMin / 2) return absl::NotFoundError("few values remain");
+    reserved.version = counter->version;
+    reserved.until = truetime_.Now().latest + kAheadLease;
+    counter->position.value = reserved.run[reserved.run.count - 1];
+    counter->leases.emplace(node_, reserved.until);
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(
+      co_await Change({.rules = &rules, .supply = supply, .edit = extend, .keeps_block = true}));
+  if (supply->block != old) co_return absl::OkStatus();
+  const SequenceRun rest = old->Seal();
+  if (rest.count < old->reservation().run.count) supply->ahead_until = home_.Now() + kAheadFor;
+  if (continues) reserved.run = {rest.first, rest.increment, rest.count - 1 + reserved.run.count};
+  supply->Install(reserved);
+  supply->quick = quick;
+  world_.experiments().Probe("sql.sequence_refilled");
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Sequences::Return(std::shared_ptr<Supply> supply) {
+  if (supply->block == nullptr || supply->block->left() == 0) co_return absl::OkStatus();
+  const Block::Reservation reserved = supply->block->reservation();
+  // Another write would keep the holder of a later block from returning its rest.
+  const Edit require_last = [&reserved](SequenceCounter* counter) {
+    if (counter->version == reserved.version + 1) return absl::OkStatus();
+    return absl::NotFoundError("another node has reserved since, or the sequence is gone");
+  };
+  co_return co_await Change({&reserved.rules, supply.get(), require_last});
+}
+
+Task<std::optional<int64_t>> Sequences::Recall(const SequenceCounter* counter,
+                                               RecallRequest request) {
+  std::vector<Task<absl::StatusOr<RecallReply>>> calls;
+  for (const auto& [node, until] : counter->leases) {
+    // A block that is kept ready is renewed long before its end.
+    if (node == node_ || until < truetime_.Now().latest + 2 * kLease) continue;
+    const runtime::NodeId holder(static_cast<uint32_t>(node));
+    calls.push_back(runtime::Call(&world_.network(), kRecall, holder, request, kRecallTimeout));
+  }
+  for (const absl::StatusOr<RecallReply>& reply : co_await runtime::WhenAll(std::move(calls))) {
+    if (reply.ok() && reply->has_last_taken()) co_return reply->last_taken();
+  }
+  co_return std::nullopt;
+}
+
+Task<absl::StatusOr<RecallReply>> Sequences::AnswerRecall(RecallRequest request) {
+  RecallReply reply;
+  const auto found = supplies_.find(request.key());
+  if (found == supplies_.end()) co_return reply;
+  const std::shared_ptr<Supply> supply = found->second;
+  // The caller may have seen a commit of this node whose reply is still on its way.
+  while (supply->writing != 0 && supply->writing <= request.version()) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRecallPause));
+  }
+  if (supply->block == nullptr) co_return reply;
+  const uint64_t version = supply->block->reservation().version;
+  const bool quick = supply->quick || supply->DrawsQuickly();
+  if (request.purpose() == RecallRequest::READ) {
+    if (version >= request.version() && !quick) reply.set_last_taken(supply->block->last_taken());
+  } else if (version <= request.version() && (request.purpose() == RecallRequest::END || !quick)) {
+    const int64_t last = std::exchange(supply->block, nullptr)->Seal().first;
+    if (version == request.version()) reply.set_last_taken(last);
+    world_.experiments().Probe("sql.sequence_recalled");
+  }
+  co_return reply;
 }
 
 }  // namespace sql

@@ -5,8 +5,11 @@
 // Blocks:      a node reserves a block of values, which all its sessions share. The first block has
 //              one value, so a sequence that is used slowly counts 1, 2, 3 over the whole cluster.
 //              Blocks grow with the demand.
-// Leases:      a block is valid for kLease. Set() waits for the other nodes' leases to expire, so
-//              no node hands out an old value after it returns, even a node that is cut off.
+// Leases:      a block is valid for kLease. Set() recalls the other nodes' blocks or waits for them
+//              to expire, so no node hands out an old value after it returns, even one cut off.
+// Ahead:       where a reservation crosses a long distance, a node keeps a block ready and renews
+//              it in the background (SQ-AHEAD). Another node that needs a value recalls that block
+//              first, so slow use still counts 1, 2, 3.
 // Gaps:        the unused rest of a block is returned, unless another node has reserved since.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
 #ifndef SQL_COORDINATION_SEQUENCES_H_
@@ -20,10 +23,15 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/network.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "sql/coordination/sequence_counter.h"
 
+namespace isochron::sql {
+class RecallReply;
+class RecallRequest;
+}  // namespace isochron::sql
 namespace runtime {
 class World;
 }
@@ -40,6 +48,9 @@ namespace sql {
 class Sequences {
  public:
   static constexpr runtime::Duration kLease = std::chrono::seconds(1);
+  // The lease of a block that is kept ready, and for how long after its last use it is renewed.
+  static constexpr runtime::Duration kAheadLease = std::chrono::seconds(10);
+  static constexpr runtime::Duration kAheadFor = std::chrono::minutes(10);
 
   class Block;
   // A session keeps the block of its last value. It then draws without leaving its loop.
@@ -50,18 +61,20 @@ class Sequences {
 
   // The arguments must outlive this object.
   Sequences(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
-  runtime::Task<void> Close() { return scope_.Close(); }
+  // Returns the blocks that are kept ready, if their counters answer soon.
+  runtime::Task<void> Close();
 
   // Implements nextval(). `block` is from an earlier result, or null.
   runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, std::shared_ptr<Block> block);
   // Implements setval(). Fails with 22003 if the value is out of bounds.
   runtime::Task<absl::Status> Set(SequenceRules rules, SequencePosition position);
   // Returns a position at or after every value handed out. It is exact unless another node holds a
-  // block.
+  // block for quick use.
   runtime::Task<absl::StatusOr<SequencePosition>> Read(SequenceRules rules);
 
  private:
   struct Supply;
+  struct Update;
   using Edit = std::function<absl::Status(SequenceCounter*)>;
 
   std::optional<int64_t> Take(const SequenceRules& rules, Block* block) const;
@@ -73,17 +86,29 @@ class Sequences {
   // Waits until this node is not changing the sequence's counter.
   runtime::Task<absl::StatusOr<std::shared_ptr<Supply>>> IdleSupply(const SequenceRules* rules);
   runtime::Task<absl::StatusOr<Drawn>> Reserve(const SequenceRules* rules, Supply* supply);
-  // Gives up the block of an idle supply and applies `edit` to the counter, in one transaction.
-  runtime::Task<absl::Status> Change(const SequenceRules* rules, Supply* supply, Edit edit);
-  // Returns the rest of the last block when the demand ends, and then forgets the supply.
-  runtime::Task<void> Retire(SequenceRules rules, std::shared_ptr<Supply> supply);
+  // Changes the counter in one transaction. The caller has taken the update's supply.
+  runtime::Task<absl::Status> Change(Update update);
+  runtime::Task<absl::Status> TryChange(Update* update, txn::Transaction* transaction);
+  // Asks the nodes that keep a block ready for the last value that was handed out.
+  runtime::Task<std::optional<int64_t>> Recall(const SequenceCounter* counter,
+                                               isochron::sql::RecallRequest request);
+  // Keeps a block ready while that pays. Then returns the rest of it, and forgets the supply.
+  runtime::Task<void> Maintain(storage::Key key, std::shared_ptr<Supply> supply);
+  runtime::Task<absl::Status> Refill(Supply* supply);
+  runtime::Task<absl::Status> Return(std::shared_ptr<Supply> supply);
+  runtime::Task<absl::StatusOr<isochron::sql::RecallReply>> AnswerRecall(
+      isochron::sql::RecallRequest request);
 
+  runtime::World& world_;
   const uint64_t node_;
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
   runtime::Executor& home_;
   std::map<storage::Key, std::shared_ptr<Supply>> supplies_;
+  // The quickest change of a counter so far, without commit wait.
+  runtime::Duration quickest_ = runtime::Duration::max();
   runtime::TaskScope scope_;
+  runtime::Network::Registration recalls_;
 };
 
 }  // namespace sql

@@ -111,6 +111,7 @@ absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Edito
     return Error(sqlstate::kInvalidTableDefinition, "only a table with a primary key can be split");
   }
   if (!options.interleave_in.empty()) RETURN_IF_ERROR(Interleave(*editor, options, table));
+  for (const Table* owned : SequencesOwnedBy(*editor, table->id)) PlaceCounter(owned->id, editor);
   table->split_at = options.split_at;
   ASSIGN_OR_RETURN(editor->result().new_shards, SplitRanges(editor->catalog(), *table));
   if (!options.placement.empty()) editor->result().placement = {table->id, options.placement};

@@ -80,6 +80,8 @@ struct EditContext {
   const SessionFacts* session = nullptr;
   // Returns an unused id. Its error is passed on, so the caller can fetch more ids and try again.
   std::function<absl::StatusOr<TableId>(bool own_shards)> new_id = {};
+  // Whether the counter of a new owned sequence is stored with its table. That needs level 2.
+  bool counters_with_tables = false;
   std::vector<Type> parameter_types = {};  // For the query of CREATE TABLE AS.
   // Returns the name of the session's temporary schema. Called only to create a temporary object.
   std::function<std::string()> temporary_schema = {};

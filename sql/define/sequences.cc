@@ -106,7 +106,9 @@ absl::Status InitializeSequence(SequenceOptions options, const SequenceDefinitio
   for (auto* option : {&options.min, &options.max, &options.start, &options.restart}) {
     if (!*option) option->emplace();
   }
-  return Apply(options, object, editor);
+  RETURN_IF_ERROR(Apply(options, object, editor));
+  PlaceCounter(object->id, editor);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -186,6 +188,16 @@ absl::StatusOr<Table*> AddOwnedSequence(const SequenceOptions& options, const Ta
   column->default_text =
       absl::StrCat("nextval(", QuoteLiteral(QualifiedName(*object)), "::regclass)");
   return object;
+}
+
+void PlaceCounter(TableId sequence, Editor* editor) {
+  if (!editor->context().counters_with_tables) return;
+  SequenceDefinition& defined = *editor->Edit(sequence)->sequence;
+  // An interleaved table has no keys of its own.
+  for (std::optional<TableId> table = defined.owner_table; table;
+       table = editor->Find(*table)->interleave_in) {
+    defined.home = table;
+  }
 }
 
 std::vector<const Table*> SequencesOwnedBy(const Editor& editor, TableId table) {

@@ -21,6 +21,8 @@ bool HasOptions(const syntax::SequenceOptions& options);
 // Creates the sequence of a serial or identity column, and makes it the column's default.
 absl::StatusOr<Table*> AddOwnedSequence(const syntax::SequenceOptions& options, const Table& table,
                                         Column* column, Editor* editor);
+// Stores the counter of a new sequence with the table that owns it, if any (SQ-AHEAD).
+void PlaceCounter(TableId sequence, Editor* editor);
 std::vector<const Table*> SequencesOwnedBy(const Editor& editor, TableId table);
 // Returns null for an identity column with spread ids.
 const Table* FindIdentitySequence(const Editor& editor, const Table& table, const Column& column);

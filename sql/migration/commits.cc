@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/migration/transaction_catalog.h"
 
 namespace sql {
 
@@ -28,8 +30,12 @@ Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(txn::Gateway* gateway,
   co_return unknown;
 }
 
-Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body,
-                                  std::optional<txn::Age> age) {
+namespace {
+
+using AttemptEnded = std::function<void(const absl::StatusOr<runtime::Timestamp>&)>;
+
+Task<absl::Status> RunAttempts(txn::Gateway* gateway, txn::Gateway::Body body,
+                               std::optional<txn::Age> age, AttemptEnded ended) {
   runtime::Duration pause = gateway->options().backoff_min;
   for (int attempt = 1;; ++attempt) {
     std::unique_ptr<txn::Transaction> transaction = gateway->Begin(age);
@@ -39,11 +45,13 @@ Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body
     if (!status.ok() && !transaction->lost()) co_return status;
     if (status.ok()) {
       gateway->experiments().Probe("sql.wait.build_step");
-      status = (co_await transaction->Commit()).status();
-    }
-    if (absl::IsUnknown(status)) {
-      gateway->experiments().Probe("sql.build_step_unknown");
-      status = (co_await ConcludeCommit(gateway, transaction.get(), status)).status();
+      absl::StatusOr<runtime::Timestamp> committed = co_await transaction->Commit();
+      if (absl::IsUnknown(committed.status())) {
+        gateway->experiments().Probe("sql.build_step_unknown");
+        committed = co_await ConcludeCommit(gateway, transaction.get(), committed.status());
+      }
+      if (ended != nullptr) ended(committed);
+      status = committed.status();
     }
     // The client's own transaction has certainly not committed.
     if (absl::IsUnknown(status))
@@ -53,6 +61,26 @@ Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
     pause = std::min(2 * pause, gateway->options().backoff_max);
   }
+}
+
+}  // namespace
+
+Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body,
+                                  std::optional<txn::Age> age) {
+  return RunAttempts(gateway, std::move(body), age, nullptr);
+}
+
+Task<absl::Status> RunChangeExactlyOnce(txn::Gateway* gateway, VersionedCatalog* catalogs,
+                                        ChangeBody body, std::optional<txn::Age> age) {
+  std::unique_ptr<TransactionCatalog> catalog;
+  const txn::Gateway::Body attempt = [&](txn::Transaction* transaction) {
+    catalog = std::make_unique<TransactionCatalog>(catalogs);
+    return body(catalog.get(), transaction);
+  };
+  const AttemptEnded ended = [&catalog](const absl::StatusOr<runtime::Timestamp>& committed) {
+    catalog->AfterCommit(committed);
+  };
+  co_return co_await RunAttempts(gateway, attempt, age, ended);
 }
 
 }  // namespace sql

@@ -2,6 +2,9 @@
 #ifndef SQL_MIGRATION_COMMITS_H_
 #define SQL_MIGRATION_COMMITS_H_
 
+#include <functional>
+#include <optional>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
@@ -9,6 +12,9 @@
 #include "txn/gateway/gateway.h"
 
 namespace sql {
+
+class TransactionCatalog;
+class VersionedCatalog;
 
 // Asks for the outcome of a commit that returned the error `unknown`. Returns the timestamp,
 // ABORTED, or `unknown` if the coordinator stays unreachable.
@@ -19,6 +25,14 @@ runtime::Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(
 // committed. After an error, the schema change must be abandoned, because one may still commit.
 runtime::Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body,
                                            std::optional<txn::Age> age = std::nullopt);
+
+// The same for a transaction that changes definitions. Each attempt has its own TransactionCatalog,
+// on which `body` calls PrepareCommit() last.
+using ChangeBody =
+    std::function<runtime::Task<absl::Status>(TransactionCatalog*, txn::Transaction*)>;
+runtime::Task<absl::Status> RunChangeExactlyOnce(txn::Gateway* gateway, VersionedCatalog* catalogs,
+                                                 ChangeBody body,
+                                                 std::optional<txn::Age> age = std::nullopt);
 
 }  // namespace sql
 

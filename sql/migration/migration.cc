@@ -4,7 +4,9 @@
 #include <functional>
 
 #include "absl/cleanup/cleanup.h"
+#include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "runtime/world.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/removals.h"
@@ -79,6 +81,7 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     if (!wants_own_shards.has_value()) wants_own_shards = own_shards;
     return absl::UnavailableError("no table id is reserved");
   };
+  context.counters_with_tables = service_.catalogs().world().level().Allows(runtime::Level::k2);
   const auto run = [&] { return EditSchema(*statement, context); };
   absl::StatusOr<SchemaEdit> edit = Guarded(run);
   while (wants_own_shards.has_value()) {

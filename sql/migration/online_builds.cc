@@ -68,8 +68,9 @@ Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Ran
 // With the client's age, this does not wait for a transaction that waits for the client.
 Task<absl::Status> OnlineBuilds::Claim(std::set<TableId> tables,
                                        const std::vector<RemovedIndex>* outputs) {
-  CO_RETURN_IF_ERROR(co_await RunExactlyOnce(
-      &service_.gateway(), std::bind_front(&OnlineBuilds::TryClaim, this, &tables, outputs), age_));
+  CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(
+      &service_.gateway(), &service_.catalogs(),
+      std::bind_front(&OnlineBuilds::TryClaim, this, &tables, outputs), age_));
   for (const TableId id : tables) ++*catalog_.Use(id).revision;
   claimed_.merge(tables);
   co_return co_await catalog_.Refresh();
@@ -77,6 +78,7 @@ Task<absl::Status> OnlineBuilds::Claim(std::set<TableId> tables,
 
 Task<absl::Status> OnlineBuilds::TryClaim(const std::set<TableId>* tables,
                                           const std::vector<RemovedIndex>* outputs,
+                                          TransactionCatalog* claiming,
                                           txn::Transaction* transaction) {
   const Catalog& committed = *catalog_.committed();
   std::vector<RemovedIndex> removals = *outputs;
@@ -93,10 +95,9 @@ Task<absl::Status> OnlineBuilds::TryClaim(const std::set<TableId>* tables,
   for (const RemovedIndex& removal : removals) {
     CO_RETURN_IF_ERROR(transaction->Put(RemovalKey(removal), EncodeRemoved(removal)));
   }
-  TransactionCatalog claiming(&service_.catalogs());
-  CO_RETURN_IF_ERROR(claiming.Advance(catalog_.committed()));
-  claiming.Change(changes);
-  co_return (co_await claiming.PrepareCommit(transaction, claim_)).status();
+  CO_RETURN_IF_ERROR(claiming->Advance(catalog_.committed()));
+  claiming->Change(changes);
+  co_return (co_await claiming->PrepareCommit(transaction, claim_)).status();
 }
 
 // --- Finishing ---

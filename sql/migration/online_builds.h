@@ -57,7 +57,7 @@ class OnlineBuilds {
                                     const std::vector<RemovedIndex>* outputs);
   runtime::Task<absl::Status> TryClaim(const std::set<TableId>* tables,
                                        const std::vector<RemovedIndex>* outputs,
-                                       txn::Transaction* transaction);
+                                       TransactionCatalog* claiming, txn::Transaction* transaction);
   runtime::Task<absl::Status> Complete();
   runtime::Task<absl::Status> LockLog(TableId root);
   // Deletes the part of a log that `replayed` sees, and returns its number of rows.

@@ -11,6 +11,7 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/claims.h"
 #include "sql/rows/row_codec.h"
+#include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
@@ -63,6 +64,10 @@ Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const
 }
 
 Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed) {
+  if (removed.home) {
+    const txn::Key counters = CounterPrefix(removed.table, removed.home);
+    co_return co_await RemoveRange(gateway, storage::PrefixRange(counters), nullptr);
+  }
   if (removed.index == kNoIndex) {
     const txn::KeyRange range =
         removed.claim != 0 ? BuildRange(removed.table, removed.claim) : TableRange(removed.table);

@@ -6,6 +6,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/migration/claims.h"
+#include "sql/migration/commits.h"
 #include "sql/migration/transaction_catalog.h"
 
 namespace sql {
@@ -19,16 +20,15 @@ constexpr runtime::Duration kServiceSweepInterval = 2 * kClaimLength;
 
 Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
 
-Task<absl::Status> ClearClaim(VersionedCatalog* catalogs, uint64_t claim,
+Task<absl::Status> ClearClaim(uint64_t claim, TransactionCatalog* catalog,
                               txn::Transaction* transaction) {
-  TransactionCatalog catalog(catalogs);
-  CO_RETURN_IF_ERROR(co_await catalog.Refresh());
+  CO_RETURN_IF_ERROR(co_await catalog->Refresh());
   CatalogChanges claimed;
-  for (const auto& table : catalog.committed()->tables()) {
+  for (const auto& table : catalog->committed()->tables()) {
     if (table->build_claim == claim) claimed[table->id] = table;
   }
-  catalog.Change(claimed);
-  co_return (co_await catalog.PrepareCommit(transaction, /*build_claim=*/0)).status();
+  catalog->Change(claimed);
+  co_return (co_await catalog->PrepareCommit(transaction, /*build_claim=*/0)).status();
 }
 
 }  // namespace
@@ -96,8 +96,8 @@ Task<void> SchemaService::Revoke(uint64_t claim) {
 
 // The tables get new revisions, so the claim's transaction can no longer commit.
 Task<absl::Status> SchemaService::ClearFromTables(uint64_t claim) {
-  const txn::Gateway::Body clear = std::bind_front(ClearClaim, &catalogs_, claim);
-  CO_RETURN_IF_ERROR((co_await gateway_.Run(clear)).status());
+  CO_RETURN_IF_ERROR(
+      co_await RunChangeExactlyOnce(&gateway_, &catalogs_, std::bind_front(ClearClaim, claim)));
   co_return co_await GiveUpClaim(&gateway_, claim);
 }
 

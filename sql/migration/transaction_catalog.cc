@@ -19,6 +19,8 @@ namespace {
 
 // A larger commit might outlast the schema lease.
 constexpr size_t kLeasedBytesMax = 256 << 10;
+// A transaction that has missed the deadline of a lease this often locks its definitions instead.
+constexpr int kLeasedCommitsMax = 2;
 
 std::optional<uint64_t> RevisionIn(const Catalog& catalog, TableId id) {
   const Table* const object = catalog.FindTable(id);
@@ -27,6 +29,10 @@ std::optional<uint64_t> RevisionIn(const Catalog& catalog, TableId id) {
 }
 
 }  // namespace
+
+TransactionCatalog::~TransactionCatalog() {
+  if (announced_ != nullptr) AfterCommit(absl::UnknownError("the commit was abandoned"));
+}
 
 TransactionCatalog::Usage& TransactionCatalog::Use(TableId id) {
   auto* const found = std::ranges::lower_bound(uses_, id, {}, &Usage::id);
@@ -116,6 +122,10 @@ void TransactionCatalog::RollBackTo(CatalogChanges changes) {
   Rebuild();
 }
 
+void TransactionCatalog::NoteSystemWrite(const txn::Key& key) {
+  if (key.starts_with(SystemPrefix(SystemRows::kRoles))) role_keys_.insert(key);
+}
+
 void TransactionCatalog::Rebuild() {
   if (changes_.empty()) return;
   for (auto& [id, object] : changes_) {
@@ -135,19 +145,48 @@ void TransactionCatalog::Rebuild() {
 
 Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transaction* transaction,
                                                                   uint64_t build_claim) {
-  if (!changes_.empty()) {
-    CO_RETURN_IF_ERROR(co_await WriteChanges(transaction, build_claim));
+  // A reopened change has written its rows already, and holds their locks again.
+  if (announced_ != nullptr) co_return Timestamp::Max();
+  if (!changes_.empty() || !role_keys_.empty()) {
+    const absl::Status written = co_await WriteChanges(transaction, build_claim);
+    if (written.ok()) co_return Timestamp::Max();
+    AfterCommit(absl::AbortedError("the commit was not requested"));
+    co_return written;
+  }
+  AfterCommit(absl::AbortedError("the transaction was reopened"));
+  if (uses_.empty()) co_return Timestamp::Max();
+  co_return co_await KeepDefinitions(transaction);
+}
+
+void TransactionCatalog::AfterCommit(const absl::StatusOr<Timestamp>& committed) {
+  if (in_flight_ != nullptr && !absl::IsUnknown(committed.status())) in_flight_->Ended();
+  in_flight_.reset();
+  if (announced_ != nullptr) catalogs_.announcer().Settle(*announced_, committed);
+  announced_.reset();
+}
+
+Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transaction* transaction) {
+  LoopLease::ObjectIds objects;
+  bool logs_changes = false;
+  for (const Usage& usage : uses_) {
+    objects.push_back(usage.id);
+    logs_changes = logs_changes || (usage.written && usage.build_claim != 0);
+  }
+  // A build locks its log and then waits for the commits under a lease, so these must not wait too.
+  CO_RETURN_IF_ERROR(co_await (logs_changes ? transaction->LockWrites() : transaction->Flush()));
+  std::optional<CommitLease> lease;
+  if (transaction->writes().bytes() <= kLeasedBytesMax && leased_commits_++ < kLeasedCommitsMax) {
+    lease = catalogs_.LeaseCommit(objects);
+  }
+  if (!lease) {
+    CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
     co_return Timestamp::Max();
   }
-  if (uses_.empty()) co_return Timestamp::Max();
-  CO_RETURN_IF_ERROR(co_await transaction->Flush());
-  const bool small = transaction->writes().bytes() <= kLeasedBytesMax;
-  if (std::optional<CatalogLease> lease = small ? catalogs_.Leased() : std::nullopt) {
-    CO_RETURN_IF_ERROR(Advance(std::move(lease->catalog)));
-    co_return lease->through;
-  }
-  CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
-  co_return Timestamp::Max();
+  in_flight_ = std::move(lease->in_flight);
+  const absl::Status unchanged = Advance(std::move(lease->catalog));
+  if (unchanged.ok()) co_return lease->deadline;
+  AfterCommit(unchanged);
+  co_return unchanged;
 }
 
 // Without a lease, read locks keep the used definitions in force until the commit.
@@ -160,6 +199,8 @@ Task<absl::Status> TransactionCatalog::LockDefinitions(txn::Transaction* transac
     keys.push_back(DefinitionKey(usage.id));
   }
   if (keys.empty()) co_return absl::OkStatus();
+  // A build's claim waits for these locks, so their holder must not wait for the build's client.
+  CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
   CO_ASSIGN_OR_RETURN(const txn::Values records,
                       co_await transaction->Get(std::move(keys), txn::LockMode::kShared));
   for (size_t i = 0; i < stored.size(); ++i) {
@@ -170,9 +211,10 @@ Task<absl::Status> TransactionCatalog::LockDefinitions(txn::Transaction* transac
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transaction,
-                                                    uint64_t build_claim) {
+Task<absl::Status> TransactionCatalog::WriteRecords(txn::Transaction* transaction,
+                                                    uint64_t build_claim, Announcement* change) {
   for (const auto& [id, object] : changes_) {
+    std::optional<std::string>& encoded = change->definitions[id];
     if (object == nullptr) {
       CO_RETURN_IF_ERROR(transaction->Delete(DefinitionKey(id)));
       continue;
@@ -180,17 +222,36 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
     Table record = *object;
     record.revision = Use(id).revision.value_or(0) + 1;
     record.build_claim = build_claim;
-    CO_RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), EncodeTable(record)));
+    encoded = EncodeTable(record);
+    CO_RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), *encoded));
   }
+  if (role_keys_.empty()) co_return absl::OkStatus();
+  // A savepoint may have undone some of these writes.
+  const std::vector<txn::Key> keys(role_keys_.begin(), role_keys_.end());
+  CO_ASSIGN_OR_RETURN(txn::Values rows, co_await transaction->Get(keys, txn::LockMode::kShared));
+  for (size_t i = 0; i < keys.size(); ++i) change->roles[keys[i]] = std::move(rows[i]);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transaction,
+                                                    uint64_t build_claim) {
+  Announcement change;
+  CO_RETURN_IF_ERROR(co_await WriteRecords(transaction, build_claim, &change));
   CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
-  // From here to the commit, no other change commits and the lease is not extended.
-  CO_ASSIGN_OR_RETURN(const CatalogVersion last, co_await LockVersion(transaction));
-  if (last.version != committed_->version()) CO_RETURN_IF_ERROR(co_await Refresh());
+  // From here to the commit, no other change commits and no lease is extended.
+  CO_ASSIGN_OR_RETURN(const CatalogVersion last,
+                      co_await LockVersionAndLeases(transaction, &change.holders));
+  if (committed_ == nullptr || last.version != committed_->version()) {
+    CO_RETURN_IF_ERROR(co_await Refresh());
+  }
   if (last.version != committed_->version()) {
     co_return absl::AbortedError("the catalog changed during the commit");
   }
   truetime::TrueTime& truetime = catalogs_.truetime();
-  CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-LEASE
+  CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-SHORT-LEASE
+  change.version = last.version + 1;
+  announced_ = std::make_unique<Announcement>(std::move(change));
+  CO_RETURN_IF_ERROR(co_await catalogs_.announcer().Announce(announced_.get()));  // SC-LEASE
   CO_RETURN_IF_ERROR(WriteChangeList(transaction, last.version + 1, changes_));
   co_return WriteVersion(transaction,
                          {.version = last.version + 1, .in_force_from = truetime.Now().earliest});

@@ -22,6 +22,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/change_announcer.h"
 #include "sql/catalog/versioned_catalog.h"
 
 namespace sql {
@@ -29,6 +30,9 @@ namespace sql {
 class TransactionCatalog {
  public:
   explicit TransactionCatalog(VersionedCatalog* catalogs) : catalogs_(*catalogs) {}
+  ~TransactionCatalog();
+  TransactionCatalog(const TransactionCatalog&) = delete;
+  TransactionCatalog& operator=(const TransactionCatalog&) = delete;
 
   // Moves to the newest committed version. The accessors below return null before the first call.
   runtime::Task<absl::Status> Refresh();
@@ -58,11 +62,18 @@ class TransactionCatalog {
   void Change(const CatalogChanges& changes);
   // Returns to an earlier value of changes().
   void RollBackTo(CatalogChanges changes);
+  // Call for each write of a system row. The nodes cache the roles with the catalog, so a write of
+  // one commits as a change does.
+  void NoteSystemWrite(const txn::Key& key);
 
   // The last step before a commit. It writes the changes, and returns the latest timestamp at which
-  // the transaction may commit. The changed tables get `build_claim`.
+  // the transaction may commit. The changed tables get `build_claim`. After an error, the
+  // transaction must not commit. Call it again after Transaction::Reopen().
   runtime::Task<absl::StatusOr<runtime::Timestamp>> PrepareCommit(txn::Transaction* transaction,
                                                                   uint64_t build_claim = 0);
+  // Reports the final result of the commit. Without this call, it counts as unknown, which delays
+  // other transactions.
+  void AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed);
 
  private:
   // A database, a schema and a name in it.
@@ -72,7 +83,10 @@ class TransactionCatalog {
   absl::Status Changed(TableId id) const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;
   void Rebuild();
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> KeepDefinitions(txn::Transaction* transaction);
   runtime::Task<absl::Status> LockDefinitions(txn::Transaction* transaction);
+  runtime::Task<absl::Status> WriteRecords(txn::Transaction* transaction, uint64_t build_claim,
+                                           Announcement* change);
   runtime::Task<absl::Status> WriteChanges(txn::Transaction* transaction, uint64_t build_claim);
 
   VersionedCatalog& catalogs_;
@@ -83,6 +97,12 @@ class TransactionCatalog {
   // The objects and names of all changes so far, since a rollback can bring any of them back.
   std::set<TableId> edited_ids_;
   std::set<Name> edited_names_;
+  std::set<txn::Key> role_keys_;
+
+  // The commit, between PrepareCommit() and AfterCommit().
+  int leased_commits_ = 0;
+  std::unique_ptr<LoopLease::Commit> in_flight_;
+  std::unique_ptr<Announcement> announced_;
 };
 
 }  // namespace sql

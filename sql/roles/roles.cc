@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/versioned_catalog.h"
 #include "sql/roles/role.pb.h"
 #include "sql/roles/scram.h"
 #include "sql/types/error.h"
@@ -83,6 +84,14 @@ Task<absl::StatusOr<std::optional<Role>>> FindRole(RowAccess* rows, std::string 
   CO_ASSIGN_OR_RETURN(const txn::Values values, co_await rows->Get({key}, lock));
   if (!values.front().has_value()) co_return std::nullopt;
   co_return Decode(key, *values.front());
+}
+
+Task<absl::StatusOr<std::optional<Role>>> FindNewestRole(VersionedCatalog* catalogs,
+                                                         std::string name) {
+  const storage::Key key = KeyOf(name);
+  CO_ASSIGN_OR_RETURN(const std::optional<std::string> row, co_await catalogs->NewestRoleRow(key));
+  if (!row.has_value()) co_return std::nullopt;
+  co_return Decode(key, *row);
 }
 
 Task<absl::StatusOr<std::vector<Role>>> ReadRoles(RowAccess* rows, RowLock lock) {

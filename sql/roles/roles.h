@@ -19,6 +19,8 @@
 
 namespace sql {
 
+class VersionedCatalog;
+
 struct Role {
   std::string name;
   uint32_t oid = 0;
@@ -30,6 +32,9 @@ struct Role {
 // Returns nullopt if there is no such role.
 runtime::Task<absl::StatusOr<std::optional<Role>>> FindRole(RowAccess* rows, std::string name,
                                                             RowLock lock);
+// The same outside a transaction. Under the schema lease it sends no message.
+runtime::Task<absl::StatusOr<std::optional<Role>>> FindNewestRole(VersionedCatalog* catalogs,
+                                                                  std::string name);
 // Returns all roles, sorted by name.
 runtime::Task<absl::StatusOr<std::vector<Role>>> ReadRoles(RowAccess* rows, RowLock lock);
 

@@ -29,13 +29,13 @@ Task<void> Database::Close() {
   co_await core_->schema().Close();
   if (core_->options().primary == nullptr) co_await core_->coordination().Close();
   co_await core_->catalogs().Close();
+  if (core_->options().primary == nullptr && core_->schema_lease() != nullptr) {
+    co_await core_->schema_lease()->Close();
+  }
 }
 
 Task<absl::StatusOr<std::optional<Role>>> Database::FindRole(std::string name) {
-  const std::unique_ptr<txn::ReadOnly> reads =
-      core_->gateway().BeginReadOnly(txn::ReadBound::Strong());
-  SnapshotRows rows(reads.get());
-  co_return co_await sql::FindRole(&rows, std::move(name), RowLock::kShared);
+  co_return co_await FindNewestRole(&core_->catalogs(), std::move(name));
 }
 
 void Database::Core::RecordInternalError(const ErrorReport& report) {

@@ -13,6 +13,7 @@
 #include "runtime/metrics.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
+#include "sql/catalog/schema_lease.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/coordination/coordination.h"
 #include "sql/exec/execute.h"
@@ -44,7 +45,8 @@ class Database::Core {
                                            : std::make_shared<NodeShared>(world)),
         own_part_(shared_->PartOfThisLoop()),
         long_texts_(world, options.workspace),
-        catalogs_(gateway, truetime, LeaseOverrun(world)),
+        own_schema_lease_(MakeSchemaLease()),
+        catalogs_(world, gateway, truetime, schema_lease(), LeaseOverrun(world)),
         schema_(gateway, &catalogs_, options.table_shards),
         sizes_(options.row_counter, &catalogs_),
         temporary_schemas_(database),
@@ -60,6 +62,10 @@ class Database::Core {
 
   runtime::World& world() { return world_; }
   txn::Gateway& gateway() { return gateway_; }
+  // Null if SC-VERSIONED is switched off.
+  SchemaLease* schema_lease() {
+    return (options_.primary != nullptr ? options_.primary->core() : *this).own_schema_lease_.get();
+  }
   VersionedCatalog& catalogs() { return catalogs_; }
   SchemaService& schema() { return schema_; }
   StatementCache& statements() { return statements_; }
@@ -111,6 +117,10 @@ class Database::Core {
   static runtime::Duration LeaseOverrun(runtime::World* world) {
     return std::chrono::seconds(world->experiments().Without("SC-VERSIONED") ? 2 : 0);
   }
+  std::unique_ptr<SchemaLease> MakeSchemaLease() {
+    if (options_.primary != nullptr || LeaseOverrun(&world_) > runtime::Duration(0)) return nullptr;
+    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_);
+  }
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
@@ -120,6 +130,7 @@ class Database::Core {
   const std::shared_ptr<NodeShared> shared_;
   NodeShared::LoopPart& own_part_;
   LongTexts long_texts_;
+  const std::unique_ptr<SchemaLease> own_schema_lease_;
   VersionedCatalog catalogs_;
   SchemaService schema_;
   StatementCache statements_;

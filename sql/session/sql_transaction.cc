@@ -173,6 +173,7 @@ void SqlTransaction::NoteRead(const txn::Key& key) {
 
 absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
   const TableId table = TableOfKey(key);
+  if (table == TableId(0)) catalog_.NoteSystemWrite(key);
   if (catalog_.committed() == nullptr || table.value() < kFirstTableId) return absl::OkStatus();
   TransactionCatalog::Usage& usage = catalog_.Use(table);
   usage.written = true;
@@ -190,7 +191,7 @@ absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
 absl::Status SqlTransaction::CheckSnapshot() const {
   if (snapshot_ == nullptr || past_.has_value()) return absl::OkStatus();
   const std::optional<Timestamp> timestamp = snapshot_->timestamp();
-  if (!timestamp.has_value() || *timestamp <= lease_.through) return absl::OkStatus();
+  if (!timestamp.has_value() || lease_.Covers(*timestamp)) return absl::OkStatus();
   return absl::AbortedError("the snapshot is newer than this node's schema lease");
 }
 
@@ -279,11 +280,7 @@ absl::Status SqlTransaction::LimitCommit(Timestamp schema_lease) {
 
 Task<absl::StatusOr<Timestamp>> SqlTransaction::CommitAgain() {
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
-  Timestamp lease = Timestamp::Max();
-  // A schema change has written its definitions already, and holds their locks again.
-  if (catalog_.changes().empty()) {
-    CO_ASSIGN_OR_RETURN(lease, co_await catalog_.PrepareCommit(transaction_.get()));
-  }
+  CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
   CO_RETURN_IF_ERROR(LimitCommit(lease));
   co_return co_await runtime::Shielded(transaction_->Commit());
 }
@@ -307,6 +304,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
     committed = co_await runtime::Shielded(
         ConcludeCommit(&schema_.gateway(), transaction_.get(), committed.status()));
   }
+  catalog_.AfterCommit(committed);
   if (migration_ != nullptr) migration_->AfterCommit();
   CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
   if (options_.timeline != nullptr) KeepTimeline();

@@ -25,7 +25,7 @@ namespace {
 
 SequenceRules RulesOf(const Table& sequence) {
   const SequenceDefinition& defined = *sequence.sequence;
-  return {.key = absl::StrCat(TableRange(sequence.id).start, defined.generation),
+  return {.key = absl::StrCat(CounterPrefix(sequence.id, defined.home), defined.generation),
           .name = sequence.name,
           .first = defined.first,
           .increment = defined.increment,

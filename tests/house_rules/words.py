@@ -36,7 +36,7 @@ def check_words(path: str, text: str) -> Iterator[Violation]:
             )
 
 
-_RULE_NAME = re.compile(r"\b(?:TT|PX|TX|SH|SC|NET)-[A-Z]+(?:-[A-Z]+)*\b")
+_RULE_NAME = re.compile(r"\b(?:TT|PX|TX|SH|SC|SQ|NET)-[A-Z]+(?:-[A-Z]+)*\b")
 
 
 def protocol_rules(text: str) -> Set[str]:

@@ -7,8 +7,10 @@ add_isochron_test(
     clock_exchange_test.cc
     group_truth_test.cc
     replica_contents_test.cc
+    round_trips_test.cc
     sent_messages_test.cc
     steering_test.cc
+    zoned_cluster.cc
   LINK simulation
   LABELS simulation
   LONG "PX_LEASE$"
@@ -38,7 +40,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         ${transactional}
         reference large hand-over ${steered}
         truetime-leap
-        sql-bank sql-append sql-schema sql-migrate sql-coordinate
+        sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)

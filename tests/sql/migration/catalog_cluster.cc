@@ -6,8 +6,9 @@ using runtime::Task;
 
 namespace {
 
-Task<bool> Open(txn::TransactionNode* node, VersionedCatalog** catalog) {
-  auto made = std::make_unique<VersionedCatalog>(node->gateway(), &node->truetime());
+Task<bool> Open(runtime::World* world, txn::TransactionNode* node, VersionedCatalog** catalog) {
+  auto made =
+      std::make_unique<VersionedCatalog>(world, node->gateway(), &node->truetime(), nullptr);
   *catalog = made.get();
   node->scope().Spawn(txn::BeOwner(std::move(made)));
   co_return true;
@@ -23,8 +24,8 @@ Task<bool> Close(VersionedCatalog* catalog) {
 CatalogCluster::CatalogCluster(uint64_t seed, txn::TransactionClusterOptions options)
     : cluster_(seed, std::move(options)) {
   for (int node = 1; node <= kNodes; ++node) {
-    CHECK(
-        cluster_.Await(node, Open(cluster_.program(node), &catalogs_[static_cast<size_t>(node)])));
+    CHECK(cluster_.Await(node, Open(&cluster_.world(node), cluster_.program(node),
+                                    &catalogs_[static_cast<size_t>(node)])));
   }
 }
 

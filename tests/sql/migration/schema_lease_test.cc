@@ -1,5 +1,7 @@
 // Tests that every transaction uses the definitions in force at its timestamp (SC-VERSIONED), with
-// and without a schema lease (SC-LEASE).
+// and without a schema lease (SC-LEASE, SC-SHORT-LEASE).
+#include "sql/catalog/schema_lease.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,6 +14,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/migration/transaction_catalog.h"
 #include "tests/sql/migration/schema_cluster.h"
+#include "tests/sql/session/sql_cluster.h"
 
 namespace sql {
 
@@ -91,7 +94,121 @@ TEST(CatalogVersions, NewTablesSpreadOverTheShards) {
   EXPECT_THAT(groups, testing::SizeIs(3));
 }
 
-// --- Commits beside changes ---
+// --- The nodes' leases ---
+
+class NodeLeases : public testing::Test {
+ protected:
+  static constexpr int kHolder = 4;  // It has no replicas.
+
+  NodeLeases() {
+    sql_.Run(1, "create view v as select 'old'::text; create table t (id int primary key)");
+    sql_.cluster().RunFor(2s);
+  }
+  runtime::Duration TimeOfChange() {
+    return *sql_.cluster().Await(1, Timed(&sql_, absl::StrCat("create table t", ++tables_, " ()")));
+  }
+  void CutOffHolder() {
+    using runtime::NodeId;
+    sql_.cluster().universe().Partition({{NodeId(1), NodeId(2), NodeId(3)}, {NodeId(kHolder)}});
+  }
+  // Returns when `node` has begun to announce the change.
+  void BeginChange(int node, const std::string& text) {
+    const auto announced = [this] {
+      return sql_.cluster().universe().probes().at("sql.wait.schema_holders");
+    };
+    TimeOfChange();
+    const uint64_t before = announced();
+    sql_.cluster().Begin(node, txn::KeepResult(sql_.Start(node, text), result_));
+    ASSERT_TRUE(sql_.cluster().RunUntil([&] { return announced() > before; }));
+  }
+
+  SchemaCluster sql_{1};
+  int tables_ = 0;
+  const std::shared_ptr<std::optional<std::string>> result_ =
+      std::make_shared<std::optional<std::string>>();
+};
+
+TEST_F(NodeLeases, OnlyTheFirstChangeWaitsForADeadNode) {
+  sql_.Crash(kHolder);
+  const runtime::Duration first = TimeOfChange();
+  EXPECT_GT(first, SchemaLease::kLength - SchemaLease::kRenewEvery - 1s);
+  EXPECT_LT(first, SchemaLease::kLength + 1s);
+  sql_.cluster().RunFor(1s);
+  EXPECT_LT(TimeOfChange(), 30ms);
+}
+
+TEST_F(NodeLeases, ANodeThatIsCutOffAnswersUntilAChangeCanCommit) {
+  CutOffHolder();
+  sql_.cluster().RunFor(3s);
+  EXPECT_EQ(sql_.Run(kHolder, "table v"), "old");
+  EXPECT_EQ(sql_.Run(1, "create or replace view v as select 'new'::text"), "CREATE VIEW");
+  EXPECT_THAT(sql_.Run(kHolder, "table v"), testing::StartsWith("57P03"));
+}
+
+TEST_F(NodeLeases, OtherTablesStayWritableWhileAChangeWaitsForANode) {
+  sql_.cluster().world(kHolder).Pause();
+  sql_.cluster().Begin(1, txn::KeepResult(sql_.Start(1, "drop view v"), result_));
+  sql_.cluster().RunFor(500ms);
+  EXPECT_EQ(sql_.Run(2, "insert into t values (1)"), "(1)");
+  EXPECT_EQ(sql_.Run(2, "table v"), "old");
+  EXPECT_EQ(*result_, std::nullopt);
+  sql_.cluster().world(kHolder).Resume();
+  sql_.cluster().RunFor(500ms);
+  EXPECT_EQ(*result_, "DROP VIEW");
+}
+
+TEST_F(NodeLeases, TheHoldersRecoverFromAChangeWhoseNodeDied) {
+  BeginChange(kHolder, "drop view v");
+  sql_.cluster().RunFor(20us);
+  sql_.Crash(kHolder);
+  EXPECT_EQ(sql_.Run(2, "table v"), "old");
+  EXPECT_EQ(sql_.Run(2, "insert into t values (1)"), "(1)");
+  sql_.cluster().RunFor(20s);
+  // Only a lease lets a node answer while it is alone.
+  sql_.cluster().universe().Partition(
+      {{runtime::NodeId(1), runtime::NodeId(3)}, {runtime::NodeId(2)}});
+  EXPECT_EQ(sql_.Run(2, "table v"), "old");
+  sql_.cluster().universe().Heal();
+}
+
+TEST_F(NodeLeases, AHolderThatMissesTheOutcomeDoesNotUseTheOldCatalog) {
+  const auto commits = [this] {
+    return sql_.cluster().universe().probes().at("sql.wait.schema_commit");
+  };
+  BeginChange(1, "create or replace view v as select 'new'::text");
+  const uint64_t before = commits();
+  ASSERT_TRUE(sql_.cluster().RunUntil([&] { return commits() > before; }));
+  CutOffHolder();
+  sql_.cluster().RunFor(200ms);
+  ASSERT_EQ(*result_, "CREATE VIEW");
+  sql_.cluster().universe().Heal();
+  EXPECT_EQ(sql_.Run(kHolder, "table v"), "new");
+}
+
+TEST_F(NodeLeases, AChangeTooLargeToAnnounceIsReadFromTheStore) {
+  const std::string text(300'000, 'x');
+  sql_.Run(1, "create view large as select length('" + text + "'); drop view v");
+  EXPECT_EQ(sql_.Run(2, "table large"), "300000");
+  EXPECT_THAT(sql_.Run(3, "table v"), testing::StartsWith("42P01"));
+}
+
+TEST(CachedRoles, AChangeOfARoleReachesEveryLoginAtOnce) {
+  SqlCluster sql;
+  const auto can_login = [&sql]() -> std::optional<bool> {
+    const std::optional<Role> role = **sql.cluster().Await(4, sql.database(4)->FindRole("bob"));
+    return role ? std::optional(role->can_login) : std::nullopt;
+  };
+  sql.cluster().RunFor(2s);
+  EXPECT_EQ(can_login(), std::nullopt);
+  sql.Run("a", "CREATE ROLE bob LOGIN");
+  EXPECT_EQ(can_login(), true);
+  sql.Run("a", "BEGIN; ALTER ROLE bob NOLOGIN; SAVEPOINT s; DROP ROLE bob; ROLLBACK TO s; COMMIT");
+  EXPECT_EQ(can_login(), false);
+  sql.Run("a", "DROP ROLE bob");
+  EXPECT_EQ(can_login(), std::nullopt);
+}
+
+// --- Commits beside changes, under the short lease ---
 
 constexpr TableId kTable(kFirstTableId);
 

@@ -43,7 +43,7 @@ std::string ClientKey(absl::string_view password, const std::string& salt, int i
   return HmacSha256(std::string(salted.begin(), salted.end()), "Client Key");
 }
 
-// Creates the role ada with the password kPassword.
+// Creates the role ada with the password kPassword. No node may have cached the roles yet.
 Task<bool> MakeAda(txn::Gateway* gateway) {
   const syntax::ChangeRole ada{
       .create = true, .name = "ada", .can_login = true, .password = kPassword};
@@ -64,8 +64,8 @@ txn::TransactionClusterOptions WithPrograms() {
 }  // namespace
 
 WireStory::WireStory() : cluster_(/*seed=*/1, WithPrograms()) {
-  Restart("");
   CHECK(cluster_.Await(kNode, MakeAda(cluster_.program(kNode)->gateway())));
+  Restart("");
 }
 
 WireStory::~WireStory() { CHECK(cluster_.Await(kNode, Close(this))); }

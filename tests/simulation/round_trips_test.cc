@@ -1,0 +1,232 @@
+// Counts the round trips of ordinary statements across zones (docs/performance.md), and checks that
+// these do not depend on the first shard (SC-LEASE, SQ-AHEAD).
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "sql/catalog/schema_lease.h"
+#include "sql/coordination/sequences.h"
+#include "tests/simulation/zoned_cluster.h"
+
+namespace simulation {
+namespace {
+
+using namespace std::chrono_literals;
+using Protocol = ZonedCluster::Protocol;
+
+constexpr runtime::Duration kZoneTrip = 80ms;
+
+// In a statement, $n is a new number for each run, and $t is `zone`.
+struct TripRow {
+  const char* name;
+  double trips;
+  const char* zone;
+  std::vector<std::string> statements;
+  Protocol protocol = Protocol::kSimple;
+};
+
+std::vector<TripRow> TripRows() {
+  const std::string update = "UPDATE accounts_$t SET v = v + 1 WHERE id = $n";
+  const std::string read = "SELECT v FROM accounts_$t WHERE id = $n";
+  const std::string order = "INSERT INTO orders_$t VALUES (1000 + $n, 1000 + $n, $n, $n)";
+  const std::vector<std::string> tpcb = {"BEGIN",
+                                         update,
+                                         read,
+                                         "UPDATE tellers_$t SET v = v + 1 WHERE id = $n",
+                                         "UPDATE branches_$t SET v = v + 1 WHERE id = $n",
+                                         "INSERT INTO history_$t VALUES ($n)",
+                                         "COMMIT"};
+  const auto transfer = [&update](const std::string& other) -> std::vector<std::string> {
+    return {"BEGIN", update, "UPDATE " + other + " SET v = v - 1 WHERE id = $n", "COMMIT"};
+  };
+  return {
+      {"UPDATE, leader here", 1, "here", {update}},
+      {"UPDATE, leader away", 3, "away", {update}},
+      {"INSERT, leader away", 3, "away", {"INSERT INTO accounts_$t VALUES (1000 + $n, 0)"}},
+      {"INSERT with indexes and a foreign key, leaders here", 1, "here", {order}},
+      {"INSERT with indexes and a foreign key, leaders away", 5, "away", {order}},
+      {"INSERT with a serial key, leader here", 1, "here", {"INSERT INTO log_$t DEFAULT VALUES"}},
+      {"transfer, leaders here", 1, "here", transfer("tellers_here")},
+      {"transfer, leaders in the two other zones", 4.5, "away", transfer("accounts_far")},
+      {"TPC-B, leaders here", 1, "here", tpcb},
+      {"TPC-B, leaders away", 6, "away", tpcb},
+      {"strong read, leader here", 0, "here", {read}},
+      {"strong read by Parse, Bind and Execute", 0, "here", {read}, Protocol::kExtended},
+      {"strong read at a follower", 1, "away", {read}},
+      {"strong read through an index", 1, "away", {"SELECT * FROM orders_$t WHERE code = $n"}},
+      {"stale read at a follower", 0, "away", {"SET isochron.read_staleness = '2s'", read}},
+      {"login and read", 0, "here", {read}, Protocol::kLogin},
+      {"SELECT 1", 0, "here", {"SELECT 1"}},
+      {"nextval", 0, "here", {"SELECT nextval('tickets')"}},
+  };
+}
+
+class RoundTrips : public testing::Test {
+ protected:
+  explicit RoundTrips(runtime::Duration round_trip = kZoneTrip) : zones_(round_trip) {}
+
+  void Must(const std::string& text) { ASSERT_EQ(zones_.Run(1, {text}).status, absl::OkStatus()); }
+  void CreateAccounts(const std::string& name, int node) {
+    zones_.CreateTable(name + " (id int PRIMARY KEY, v int)", node);
+    Must("INSERT INTO " + name + " SELECT generate_series(1, 200), 0");
+  }
+  void CreateAll() {
+    for (const auto& [zone, node] : {std::pair<std::string, int>("here", 1), {"away", 2}}) {
+      for (const char* table : {"accounts_", "tellers_", "branches_"}) {
+        CreateAccounts(table + zone, node);
+      }
+      zones_.CreateTable("history_" + zone + " (v int)", node);
+      zones_.CreateTable(absl::StrCat("orders_", zone, " (id int PRIMARY KEY, code int UNIQUE, ",
+                                      "day int, account int REFERENCES accounts_", zone, ")"),
+                         node);
+      Must("CREATE INDEX ON orders_" + zone + " (day)");
+      Must("INSERT INTO orders_" + zone + " SELECT i, i, i, i FROM generate_series(1, 200) i");
+    }
+    CreateAccounts("accounts_far", 3);
+    zones_.CreateTable("log_here (id serial PRIMARY KEY)", 1);
+    Must("CREATE SEQUENCE tickets; CREATE ROLE ada LOGIN");
+    zones_.AwaitLeaders();
+  }
+  ZonedCluster::Answer Run(const TripRow& row) {
+    const std::string number = absl::StrCat(++runs_);
+    std::vector<std::string> statements;
+    for (const std::string& text : row.statements) {
+      statements.push_back(absl::StrReplaceAll(text, {{"$n", number}, {"$t", row.zone}}));
+    }
+    ZonedCluster::Answer answer = zones_.Run(1, std::move(statements), row.protocol);
+    EXPECT_EQ(answer.status, absl::OkStatus()) << row.name;
+    return answer;
+  }
+  void ExpectTrips(const char* when, runtime::Duration pause) {
+    for (const TripRow& row : TripRows()) {
+      zones_.universe().RunFor(pause);
+      EXPECT_EQ(zones_.TripsOf(Run(row)), row.trips) << row.name << ", " << when;
+    }
+  }
+
+  ZonedCluster zones_;
+  int runs_ = 0;
+};
+
+TEST_F(RoundTrips, AreTheSameForQuietAndBusyClients) {
+  CreateAll();
+  // The first runs find the leaders, and begin to fetch the sequences ahead.
+  for (const TripRow& row : TripRows()) Run(row);
+  ExpectTrips("quiet", 600ms);
+  Must("CREATE TABLE first ()");
+  ExpectTrips("after a schema change", 0ms);
+  EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"CREATE TABLE second ()"})), 5);
+  zones_.KeepBusy(1, "SELECT v FROM accounts_here WHERE id = 200");
+  ExpectTrips("busy", 200ms);
+}
+
+TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
+  CreateAccounts("accounts", 1);
+  zones_.CreateTable("log (id serial PRIMARY KEY)", 1);
+  zones_.AwaitLeaders();
+  Must("INSERT INTO log DEFAULT VALUES");
+  zones_.universe().RunFor(1s);
+  zones_.world(3).Crash();
+  const runtime::MonotonicTime end = zones_.universe().now() + 2 * sql::SchemaLease::kLength;
+  while (zones_.universe().now() < end) {
+    ASSERT_EQ(zones_.TripsOf(Run({"read", 0, "", {"TABLE accounts"}, Protocol::kLogin})), 0);
+    ASSERT_EQ(zones_.TripsOf(Run({"write", 1, "", {"INSERT INTO log DEFAULT VALUES"}})), 1);
+    zones_.universe().RunFor(200ms);
+  }
+}
+
+// --- Sequences across zones ---
+
+class FarSequence : public RoundTrips {
+ protected:
+  FarSequence() {
+    Must("CREATE SEQUENCE s");
+    EXPECT_EQ(Next(1), "1");
+    zones_.universe().RunFor(1s);
+  }
+  std::string Next(int node) { return zones_.Ask(node, "SELECT nextval('s')"); }
+};
+
+TEST_F(FarSequence, ASeldomCallWaitsForNoTrip) {
+  for (int value = 2; value < 5; ++value) {
+    zones_.universe().RunFor(sql::Sequences::kAheadLease + 1s);
+    const ZonedCluster::Answer next = zones_.Run(1, {"SELECT nextval('s')"});
+    EXPECT_EQ(next.value, absl::StrCat(value));
+    EXPECT_EQ(zones_.TripsOf(next), 0);
+  }
+}
+
+TEST_F(FarSequence, SlowCallsCountInOrderThroughAllNodes) {
+  runtime::Random random(1);
+  for (int value = 2; value < 40; ++value) {
+    const auto any_node = [&random] { return static_cast<int>(random.Uniform(1, 3)); };
+    ASSERT_EQ(Next(any_node()), absl::StrCat(value));
+    ASSERT_EQ(zones_.Ask(any_node(), "SELECT last_value FROM s"), absl::StrCat(value));
+    zones_.universe().RunFor(random.Uniform(runtime::Duration(150ms), runtime::Duration(900ms)));
+  }
+}
+
+TEST_F(FarSequence, QuickCallsThroughOneNodeLeaveNoGapAndSoonWaitNoMore) {
+  const std::string many = "SELECT max(nextval('s')) FROM generate_series(1, 50)";
+  for (int round = 1; round <= 100; ++round) {
+    const ZonedCluster::Answer drawn = zones_.Run(1, {many});
+    ASSERT_EQ(drawn.value, absl::StrCat(1 + 50 * round));
+    if (round > 40) ASSERT_EQ(zones_.TripsOf(drawn), 0) << "in round " << round;
+    zones_.universe().RunFor(50ms);
+  }
+  zones_.universe().RunFor(4s);
+  EXPECT_EQ(Next(2), "5002");
+}
+
+TEST_F(FarSequence, SetvalAndRestartEndTheBlocksOfOtherNodesAtOnce) {
+  EXPECT_LE(zones_.TripsOf(zones_.Run(2, {"SELECT setval('s', 500)"})), 4);
+  EXPECT_EQ(Next(1), "501");
+  EXPECT_EQ(zones_.Ask(3, "ALTER SEQUENCE s RESTART 7"), "");
+  EXPECT_EQ(Next(1), "7");
+  EXPECT_EQ(zones_.Ask(3, "ALTER SEQUENCE s INCREMENT 10"), "");
+  EXPECT_EQ(Next(2), "17");
+}
+
+TEST_F(FarSequence, ASilentNodeLeavesAGapButOutlivesNoSetval) {
+  zones_.world(1).Pause();
+  zones_.universe().RunFor(2s);
+  EXPECT_EQ(Next(2), "34");
+  EXPECT_EQ(zones_.Ask(2, "SELECT setval('s', 500)"), "500");
+  zones_.world(1).Resume();
+  EXPECT_EQ(Next(1), "501");
+}
+
+TEST_F(FarSequence, AStoppingNodeReturnsItsBlock) {
+  FindServerNode(zones_.world(1))->Reopen();
+  zones_.universe().RunFor(6s);
+  EXPECT_EQ(Next(2), "2");
+}
+
+class NearRoundTrips : public RoundTrips {
+ protected:
+  NearRoundTrips() : RoundTrips(200us) {}
+};
+
+// Background work visits the first shard now and then, but not in each of several short rounds.
+TEST_F(NearRoundTrips, NoOrdinaryStatementVisitsTheFirstShard) {
+  CreateAll();
+  EXPECT_TRUE(zones_.VisitsFirstShard([this] { Must("COMMENT ON TABLE log_here IS 'seen'"); }));
+  int clean_rounds = 0;
+  for (int round = 0; round < 5; ++round) {
+    zones_.universe().RunFor(700ms);
+    ASSERT_EQ(zones_.Ask(2, absl::StrCat("ALTER TABLE log_here ADD c", round, " int")), "");
+    const bool visited = zones_.VisitsFirstShard([this] {
+      for (const TripRow& row : TripRows()) {
+        if (row.name != std::string("nextval")) Run(row);  // Its counter may be in any shard.
+      }
+    });
+    clean_rounds += visited ? 0 : 1;
+  }
+  EXPECT_GT(clean_rounds, 0);
+}
+
+}  // namespace
+}  // namespace simulation
