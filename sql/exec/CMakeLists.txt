@@ -6,7 +6,7 @@ add_floor(
           row_order.cc row_steps.cc scan.cc scan_program.cc shard_sums.cc sort.cc subquery.cc
           window.cc spill/block_file.cc spill/memory_budget.cc spill/row_store.cc
           spill/sort_rows.cc spill/row_sorter.cc distinct_rows.cc join_table.cc
-          partitioned_join.cc kept_rows.cc skip_locked.cc waiting_calls.cc
+          partitioned_join.cc kept_rows.cc lock_rows.cc waiting_calls.cc
           write/constraint_queue.cc write/constraints.cc write/deferred_writes.cc
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc
           write/modify_insert.cc write/modify_update.cc write/on_conflict.cc

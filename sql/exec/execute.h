@@ -91,6 +91,7 @@ struct ExecutionContext {
   const DeferredWrites* held_writes = nullptr;  // Null unless it is `writes`.
   ConstraintQueue* constraints = nullptr;
   KeptRows* kept = nullptr;
+  bool is_referential_action = false;  // Such a plan changes the newest rows at every level.
 };
 
 // `statement` and `context` outlive the cursor.

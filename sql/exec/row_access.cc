@@ -14,12 +14,6 @@ using runtime::Task;
 
 namespace {
 
-txn::LockMode ModeOf(RowLock lock) {
-  return lock == RowLock::kExclusive || lock == RowLock::kExclusiveNoWait
-             ? txn::LockMode::kExclusive
-             : txn::LockMode::kShared;
-}
-
 bool IsNoWait(RowLock lock) {
   return lock == RowLock::kSharedNoWait || lock == RowLock::kExclusiveNoWait;
 }
@@ -63,6 +57,18 @@ Task<absl::Status> ScanInto(txn::ReadOnly* reads, txn::ScanQuery query, txn::Row
 
 }  // namespace
 
+txn::LockMode ModeOf(RowLock lock) {
+  if (lock == RowLock::kExistence) return txn::LockMode::kExistence;
+  if (lock == RowLock::kDelete) return txn::LockMode::kDelete;
+  return lock == RowLock::kExclusive || lock == RowLock::kExclusiveNoWait
+             ? txn::LockMode::kExclusive
+             : txn::LockMode::kShared;
+}
+
+Task<absl::Status> RowAccess::LockUnchanged(std::vector<txn::Key>, RowLock) {
+  co_return absl::OkStatus();
+}
+
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> RowAccess::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
   std::vector<txn::ScanPage> pages;
@@ -90,13 +96,13 @@ Task<absl::StatusOr<std::vector<bool>>> RowAccess::TryLock(std::vector<txn::Key>
 Task<absl::StatusOr<txn::Values>> TransactionRows::Get(std::vector<txn::Key> keys, RowLock lock) {
   if (lock == RowLock::kNone) return transaction_.Peek(std::move(keys));
   if (IsNoWait(lock)) return GetAtOnce(&transaction_, std::move(keys), ModeOf(lock));
-  return transaction_.Get(std::move(keys), ModeOf(lock));
+  return transaction_.Get(std::move(keys), ReadMode(lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, RowLock lock) {
   if (lock == RowLock::kNone) return transaction_.PeekScan(std::move(query));
   if (IsNoWait(lock)) return ScanAtOnce(&transaction_, std::move(query), ModeOf(lock));
-  return transaction_.Scan(std::move(query), ModeOf(lock));
+  return transaction_.Scan(std::move(query), ReadMode(lock));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
@@ -107,7 +113,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
   if (program == nullptr || !large || lock == RowLock::kNone || IsNoWait(lock)) {
     return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
   }
-  return transaction_.ScanWith(std::move(queries), ModeOf(lock), std::move(program));
+  return transaction_.ScanWith(std::move(queries), ReadMode(lock), std::move(program));
 }
 
 Task<absl::StatusOr<std::vector<bool>>> TransactionRows::LockExistence(std::vector<txn::Key> keys) {

@@ -18,6 +18,8 @@ namespace sql {
 
 class PendingChecks;  // Defined in write/pending_checks.h.
 
+txn::LockMode ModeOf(RowLock lock);
+
 class RowAccess {
  public:
   virtual ~RowAccess() = default;
@@ -39,6 +41,10 @@ class RowAccess {
   // Locks those keys that no other transaction holds, and returns which they are.
   virtual runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
                                                                    RowLock lock);
+  virtual Isolation isolation() const { return Isolation::kSerializable; }
+  // At REPEATABLE READ, locks the keys, and fails with 40001 if another transaction has written one
+  // since the snapshot (TX-FIRST-WRITER). At the other levels it does nothing.
+  virtual runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock);
   // The transaction's deferred constraints. If null, each statement checks all constraints.
   virtual PendingChecks* pending_checks() { return nullptr; }
 
@@ -52,6 +58,9 @@ class TransactionRows final : public RowAccess {
  public:
   explicit TransactionRows(txn::Transaction* transaction) : transaction_(*transaction) {}
 
+  // While this is on, Get(), Scan() and ScanEach() take update locks in place of shared ones.
+  void ReadForUpdate(bool on) { for_update_ = on; }
+
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
@@ -64,7 +73,12 @@ class TransactionRows final : public RowAccess {
   absl::Status Delete(txn::Key key) override;
 
  private:
+  txn::LockMode ReadMode(RowLock lock) const {
+    return for_update_ && IsShared(lock) ? txn::LockMode::kUpdate : ModeOf(lock);
+  }
+
   txn::Transaction& transaction_;
+  bool for_update_ = false;
 };
 
 class SnapshotRows final : public RowAccess {

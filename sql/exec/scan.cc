@@ -127,7 +127,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
 bool ScanCursor::MayReadAhead() const {
   const bool ends_soon = plan_.filter == nullptr && left_ < 8 * kBatchRows;
   return reader_.covers() && !ends_soon &&
-         (plan_.lock == RowLock::kShared || plan_.lock == RowLock::kExclusive);
+         (IsShared(plan_.lock) || plan_.lock == RowLock::kExclusive);
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {

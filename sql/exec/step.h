@@ -69,6 +69,10 @@ inline Evaluation On(const ExecutionContext* context, const Row* row) {
           .session = context->session};
 }
 
+// Sets the variables of a subquery from its outer row.
+absl::Status SetVariables(const std::vector<SubqueryArgument>& arguments, const Row& row,
+                          ExecutionContext* context);
+
 // Evaluates a LIMIT. Returns nullopt for no limit, and fails with 2201W if it is negative.
 absl::StatusOr<std::optional<uint64_t>> LimitOf(const ExpressionPtr& limit,
                                                 const ExecutionContext* context);

@@ -17,15 +17,6 @@ using runtime::Task;
 
 namespace {
 
-absl::Status SetVariables(const std::vector<SubqueryPlan::Argument>& arguments, const Row& row,
-                          ExecutionContext* context) {
-  for (const SubqueryPlan::Argument& argument : arguments) {
-    ASSIGN_OR_RETURN(context->variables[argument.variable],
-                     Evaluate(*argument.value, On(context, &row)));
-  }
-  return absl::OkStatus();
-}
-
 class SubqueryCursor final : public Cursor {
  public:
   SubqueryCursor(const SubqueryPlan* plan, ExecutionContext* context)
@@ -168,6 +159,15 @@ class LateralJoinCursor final : public Cursor {
 };
 
 }  // namespace
+
+absl::Status SetVariables(const std::vector<SubqueryArgument>& arguments, const Row& row,
+                          ExecutionContext* context) {
+  for (const SubqueryArgument& argument : arguments) {
+    ASSIGN_OR_RETURN(context->variables[argument.variable],
+                     Evaluate(*argument.value, On(context, &row)));
+  }
+  return absl::OkStatus();
+}
 
 CursorPtr OpenStep(const SubqueryPlan& node, ExecutionContext* context) {
   return std::make_unique<SubqueryCursor>(&node, context);

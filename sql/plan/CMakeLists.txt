@@ -14,6 +14,7 @@ add_floor(
     grouping.cc
     join_planner.cc
     key_tests.cc
+    lock_planner.cc
     logical.cc
     ordering.cc
     physical_planner.cc

@@ -25,9 +25,11 @@ NameUses::Column UseOf(const Scope::Column& column, int position) {
 
 }  // namespace
 
-Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes)
+Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes,
+                 Isolation isolation)
     : catalog_(catalog),
       sizes_(sizes),
+      isolation_(isolation),
       parameters_{std::move(parameter_types)},
       resolver_(&parameters_) {
   resolver_.dates().order = catalog.scope().date_order;

@@ -18,6 +18,7 @@
 #include "sql/plan/attribute.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/key_tests.h"
+#include "sql/plan/plan.h"
 #include "sql/plan/scope.h"
 #include "sql/plan/table_sizes.h"
 #include "sql/syntax/statement.h"
@@ -55,11 +56,13 @@ class Binding {
   };
 
   // `sizes` supplies row counts and may be null.
-  Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr);
+  Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr,
+          Isolation isolation = Isolation::kSerializable);
   Binding(const Binding&) = delete;
   Binding& operator=(const Binding&) = delete;
 
   const Catalog& catalog() const { return catalog_; }
+  Isolation isolation() const { return isolation_; }
   Resolver& resolver() { return resolver_; }
   ParameterTypes& parameters() { return parameters_; }
 
@@ -137,6 +140,7 @@ class Binding {
  private:
   const Catalog& catalog_;
   TableSizes* const sizes_;
+  const Isolation isolation_;
   ParameterTypes parameters_;
   Resolver resolver_;
   std::vector<AttributeInfo> attributes_;

@@ -165,12 +165,15 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
 
 absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
                                              const std::vector<syntax::FromItemPtr>& others,
-                                             const syntax::ExpressionPtr& where, int position) {
+                                             const syntax::ExpressionPtr& where, RowLock lock,
+                                             int position) {
   Scope scope(nullptr, &with_);
   Found found;
   ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &found));
-  logical::RelationPtr rows = logical::Make(
-      logical::Scan{.table = binding_.ColumnsOf(table(), first_), .lock = RowLock::kExclusive});
+  const bool scan_locks = binding_.isolation() == Isolation::kSerializable;
+  logical::RelationPtr rows =
+      logical::Make(logical::Scan{.table = binding_.ColumnsOf(table(), first_),
+                                  .lock = scan_locks ? RowLock::kExclusive : RowLock::kPlain});
   rows = ApplySubqueries(std::move(rows), std::move(found.subqueries));
   ASSIGN_OR_RETURN(rows, target_->Restrict(views, std::move(rows)));
   if (!others.empty()) {
@@ -181,6 +184,10 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
   }
   if (where != nullptr) {
     ASSIGN_OR_RETURN(rows, BindWhere(&binding_, scope, *where, kWhere, std::move(rows)));
+  }
+  if (!scan_locks) {
+    rows = logical::Make(logical::LockRows{
+        .input = std::move(rows), .tables = {binding_.ColumnsOf(table(), first_)}, .lock = lock});
   }
   return From{.relation = std::move(rows), .scope = std::move(scope)};
 }
@@ -199,7 +206,8 @@ Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& want
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
   RETURN_IF_ERROR(BindWith(update.with));
   RETURN_IF_ERROR(FindTarget(update.table, "update", update.position));
-  ASSIGN_OR_RETURN(From rows, BindRows(update.table, update.from, update.where, update.position));
+  ASSIGN_OR_RETURN(From rows, BindRows(update.table, update.from, update.where, RowLock::kExclusive,
+                                       update.position));
   Found found;
   ExpressionBinder binder(&binding_, &rows.scope, {.name = "UPDATE"}, &found);
   ASSIGN_OR_RETURN(const Values values, BindAssignments(update.assignments, first_, &binder));
@@ -224,7 +232,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Delete& deletion) {
   RETURN_IF_ERROR(BindWith(deletion.with));
   RETURN_IF_ERROR(FindTarget(deletion.table, "delete from", deletion.position));
   ASSIGN_OR_RETURN(From rows, BindRows(deletion.table, deletion.using_tables, deletion.where,
-                                       deletion.position));
+                                       RowLock::kDelete, deletion.position));
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(deletion.table, deletion.returning, /*new_rows=*/false));
   const Step input = ReadRows(std::move(rows.relation), returning.Inputs());

@@ -70,9 +70,10 @@ class ChangePlanner {
   // --- UPDATE and DELETE ---
 
   // Binds the query that finds the rows to change.
+  // At SERIALIZABLE the scan locks all that it reads. Otherwise the rows found get `lock`.
   absl::StatusOr<From> BindRows(const syntax::TableName& name,
                                 const std::vector<syntax::FromItemPtr>& others,
-                                const syntax::ExpressionPtr& where, int position);
+                                const syntax::ExpressionPtr& where, RowLock lock, int position);
   Step ReadRows(logical::RelationPtr rows, const AttributeSet& wanted);
 
   // --- INSERT and COPY (insert_planner.cc) ---

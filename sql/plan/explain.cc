@@ -142,7 +142,7 @@ class Explainer {
     Add(plan.input);
   }
   void operator()(const LockRowsPlan& plan) {
-    Title("LockRows Skip Locked");
+    Title(plan.wait == LockRowsPlan::Wait::kSkip ? "LockRows Skip Locked" : "LockRows");
     Add(plan.input);
   }
   void operator()(const DistinctPlan& plan) {
@@ -280,7 +280,8 @@ class Explainer {
     if (plan.hashed != nullptr)
       Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
     if (plan.limit != nullptr) Detail("Limit", ToText(*plan.limit));
-    if (plan.lock == RowLock::kExclusive) Detail("Lock", "exclusive");
+    if (plan.lock == RowLock::kExclusive || plan.lock == RowLock::kDelete)
+      Detail("Lock", "exclusive");
   }
 
   void AddKeys(const std::vector<ExpressionPtr>& left, const std::vector<ExpressionPtr>& right,

@@ -227,7 +227,7 @@ void MoveInto(std::vector<ExpressionPtr>* target, std::vector<ExpressionPtr> sou
 }  // namespace
 
 RelationPtr Make(Relation::Node node) {
-  auto relation = std::make_unique<Relation>(std::move(node));
+  auto relation = std::make_shared<Relation>(std::move(node));
   relation->attributes = std::visit(Given{}, relation->node);
   return relation;
 }

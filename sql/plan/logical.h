@@ -22,7 +22,8 @@
 namespace sql::logical {
 
 struct Relation;
-using RelationPtr = std::unique_ptr<Relation>;
+// Each step has one parent. Only a recheck (lock_planner.cc) shares steps with another tree.
+using RelationPtr = std::shared_ptr<Relation>;
 
 struct Computed {
   Attribute attribute = 0;
@@ -34,10 +35,12 @@ struct Computed {
 struct Values {
   std::vector<std::vector<ExpressionPtr>> rows;
   std::vector<Attribute> columns;
+  // The step has one row, in which each of `columns` has its value in the outer row.
+  bool repeats_outer_row = false;
 };
 struct Scan {
   TableColumns table;
-  RowLock lock = RowLock::kShared;
+  RowLock lock = RowLock::kPlain;
 };
 struct FunctionScan {
   std::string function;
@@ -113,11 +116,12 @@ struct Limit {
   ExpressionPtr count;   // Null without LIMIT.
   ExpressionPtr offset;  // Null without OFFSET.
 };
-// SKIP LOCKED: keeps the rows whose part in each of `tables` can be locked at once.
+// Locks each row's part in each of `tables`, as LockRowsPlan describes.
 struct LockRows {
   RelationPtr input;
   std::vector<TableColumns> tables;
   RowLock lock = RowLock::kExclusive;
+  LockRowsPlan::Wait wait = LockRowsPlan::Wait::kWait;
 };
 // UNION ALL of any number of inputs, INTERSECT and EXCEPT of two. Gives `columns` only.
 struct SetOperation {

@@ -253,8 +253,18 @@ Step PhysicalPlanner::Filter(Step input, const std::vector<ExpressionPtr>& condi
 
 // --- Row sources ---
 
-Step PhysicalPlanner::BuildNode(const logical::Values& node, const Wanted&) {
+Step PhysicalPlanner::BuildNode(const logical::Values& node, const Wanted& wanted) {
   ValuesPlan values;
+  if (node.repeats_outer_row) {
+    Layout layout;
+    std::vector<ExpressionPtr>& row = values.rows.emplace_back();
+    for (const Attribute column : node.columns) {
+      if (!wanted.attributes.Has(column)) continue;
+      layout.push_back(column);
+      row.push_back(Lower(binding_.Ref(column), {}));
+    }
+    return MakeStep(std::move(values), std::move(layout), 1);
+  }
   values.rows.reserve(node.rows.size());
   for (const auto& row : node.rows) values.rows.push_back(Lower(row, {}));
   const double rows = static_cast<double>(node.rows.size());

@@ -91,7 +91,7 @@ class PhysicalPlanner {
   const Binding& binding() const { return binding_; }
 
  private:
-  using Arguments = std::vector<SubqueryPlan::Argument>;
+  using Arguments = std::vector<SubqueryArgument>;
   // Maps each outer reference of a subquery to a variable.
   struct Frame {
     Frame* around = nullptr;
@@ -132,6 +132,9 @@ class PhysicalPlanner {
   // Gives the scan `step` a HashedScan if that pays off. `cost` is the cost of one run.
   void AddHashedScan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                      const Wanted& wanted, double cost, Step* step);
+  // Plans LockRowsPlan::recheck, whose rows start with `layout`. `frame` receives what it needs from
+  // the row.
+  PlanPtr BuildRecheck(const logical::LockRows& node, const Layout& layout, Frame* frame);
   Frame FrameFor(const AttributeSet& outer) const;
   // Reorders the columns of `input` so that its rows start with `first_columns`.
   Step StartWith(Step input, const Layout& first_columns);

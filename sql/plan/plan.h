@@ -19,6 +19,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
+#include "sql/plan/isolation.h"
 #include "sql/plan/output_column.h"
 #include "sql/syntax/expression.h"
 #include "sql/types/datum.h"
@@ -33,6 +34,12 @@ using PlanPtr = std::shared_ptr<const Plan>;
 struct SortKey {
   ExpressionPtr expression;
   SortOrder order;
+};
+
+// Sets a variable of a subquery from the outer row.
+struct SubqueryArgument {
+  size_t variable = 0;
+  ExpressionPtr value;
 };
 
 // --- Row sources ---
@@ -65,12 +72,17 @@ struct KeySpan {
 
 // The lock mode of a read in a read-write transaction (TX-LOCKS).
 enum class RowLock : uint8_t {
+  kPlain,  // A shared lock at SERIALIZABLE. The other levels read the statement's snapshot.
   kShared,
   kExclusive,
   kNone,          // Finds the candidates of SKIP LOCKED.
   kSharedNoWait,  // These two fail with 55P03 if another transaction holds a row.
   kExclusiveNoWait,
+  kExistence,  // These two are for single keys (TX-EXISTS).
+  kDelete,
 };
+
+inline bool IsShared(RowLock lock) { return lock == RowLock::kPlain || lock == RowLock::kShared; }
 
 // An alternative for a scan in a correlated subquery. After `after_runs` runs, the executor reads
 // `all` once into a hash table and answers the later runs from it, as a hash join would.
@@ -94,12 +106,19 @@ struct ScanPlan {
   bool backward = false;
   // The maximum number of rows after filtering. A null pointer or SQL NULL means no limit.
   ExpressionPtr limit = {};
-  RowLock lock = RowLock::kShared;
+  RowLock lock = RowLock::kPlain;
   // Runs the filter at the shards. Set for a selective filter on a large scan if the index has the
   // filter's columns.
   bool filter_at_shards = false;
   std::shared_ptr<const HashedScan> hashed = {};
 };
+
+// Whether the scan reads a single key of the primary index. A secondary index could need a second
+// read to fetch the row.
+inline bool ReadsOneRow(const ScanPlan& scan) {
+  return scan.index != nullptr && scan.index == &scan.table->primary() && scan.spans.size() == 1 &&
+         scan.spans[0].arrays.empty() && scan.spans[0].prefix.size() == scan.index->columns.size();
+}
 
 struct SystemViewPlan {
   const Table* view = nullptr;
@@ -135,12 +154,22 @@ struct LimitPlan {
   ExpressionPtr count = {};  // A null pointer or SQL NULL means no limit.
   ExpressionPtr offset = {};
 };
-// SKIP LOCKED: locks the table rows in each input row, which were read without locks. It drops a
-// row that another transaction holds or has changed since.
+// Locks the table rows in each input row, which were read without locks (TX-ROW-LOCKS). If another
+// transaction has changed one since, SERIALIZABLE drops the input row, REPEATABLE READ fails, and
+// READ COMMITTED runs `recheck`.
 struct LockRowsPlan {
-  PlanPtr input;  // Its rows start with all columns of `tables`.
+  PlanPtr input;  // Its rows start with all columns of `tables`, and may be wider than the output.
   std::vector<const Table*> tables;
   RowLock lock = RowLock::kExclusive;
+  // What happens to a row that another transaction holds.
+  enum class Wait : uint8_t { kWait, kSkip, kError };
+  Wait wait = Wait::kSkip;
+  size_t width = 0;          // The number of output columns.
+  ExpressionPtr limit = {};  // If set, the number of rows that the parent will take.
+  // Computes the output for one input row, or nothing if that row no longer qualifies. `arguments`
+  // are evaluated on the input row with the new versions of its table rows.
+  PlanPtr recheck = {};
+  std::vector<SubqueryArgument> arguments = {};
 };
 
 // Keeps the first row for each value of `keys`. If `keys` is empty, whole rows are compared.
@@ -268,11 +297,7 @@ struct SubqueryPlan {
   Kind kind = Kind::kScalar;
   PlanPtr input;
   PlanPtr subquery;
-  struct Argument {
-    size_t variable = 0;
-    ExpressionPtr value;
-  };
-  std::vector<Argument> arguments;
+  std::vector<SubqueryArgument> arguments;
   ExpressionPtr guard = {};  // Rows for which it does not hold get null instead.
 };
 // FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's.
@@ -280,7 +305,7 @@ struct LateralJoinPlan {
   JoinKind kind = JoinKind::kInner;  // Only kInner and kLeft are supported.
   PlanPtr input;
   PlanPtr subquery;
-  std::vector<SubqueryPlan::Argument> arguments;
+  std::vector<SubqueryArgument> arguments;
   ExpressionPtr condition = {};
 };
 
@@ -307,8 +332,8 @@ struct InsertPlan {
   std::optional<Conflict> conflict = {};
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
 };
-// Each input row starts with all columns of the old row, read with an exclusive lock. No table row
-// appears twice.
+// Each input row starts with all columns of the old row, which is locked. No table row appears
+// twice.
 struct UpdatePlan {
   const Table* table = nullptr;
   const TableRules* rules = nullptr;

@@ -26,6 +26,7 @@ struct PlannedStatement {
   size_t working_tables = 0;               // The number of recursive queries.
   // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.
   bool writes = false;
+  Isolation isolation = Isolation::kSerializable;  // Unless it writes, the plan suits all levels.
   // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;
   bool stable = true;  // If false, the plan must not be cached.

@@ -23,10 +23,7 @@ bool ReadsOneKey(const Plan& plan) {
     return ReadsOneKey(*project->input);
   if (const auto* limit = std::get_if<LimitPlan>(&plan.node)) return ReadsOneKey(*limit->input);
   const auto* const scan = std::get_if<ScanPlan>(&plan.node);
-  // A secondary index could need a second read to fetch the row.
-  return scan != nullptr && scan->index == &scan->table->primary() && scan->spans.size() == 1 &&
-         scan->spans[0].arrays.empty() &&
-         scan->spans[0].prefix.size() == scan->index->columns.size();
+  return scan != nullptr && ReadsOneRow(*scan);
 }
 
 // Fails if the type of a parameter could not be inferred.
@@ -58,6 +55,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.changes_rows = kind != PlannedStatement::Kind::kSelect || !planned.changes.empty();
   planned.holds_writes = binding->holds_writes();
   planned.writes = planned.changes_rows || binding->locks_rows();
+  planned.isolation = binding->isolation();
   planned.single_read = ReadsOneKey(*planned.plan);
   planned.relations.assign(binding->relations().begin(), binding->relations().end());
   for (const syntax::Statement& view : binding->parsed_views()) {
@@ -106,9 +104,10 @@ absl::StatusOr<PlannedStatement> PlanNode(const syntax::Statement& statement, Bi
 
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
-                                               std::vector<Type> parameters, TableSizes* sizes) {
+                                               std::vector<Type> parameters, TableSizes* sizes,
+                                               Isolation isolation) {
   const Catalog& tables = *catalog;
-  Binding binding(tables, std::move(parameters), sizes);
+  Binding binding(tables, std::move(parameters), sizes, isolation);
   ASSIGN_OR_RETURN(PlannedStatement planned,
                    Guarded([&] { return PlanNode(statement, &binding, std::move(catalog)); }));
   RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));
@@ -117,10 +116,10 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
 
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
                                                 std::shared_ptr<const Catalog> catalog,
-                                                std::vector<Type> parameters) {
+                                                std::vector<Type> parameters, Isolation isolation) {
   const auto* const change = std::get_if<syntax::Insert>(&insert.node);
   if (change == nullptr) return InternalError("only an INSERT can fill a table");
-  Binding binding(*catalog, std::move(parameters));
+  Binding binding(*catalog, std::move(parameters), /*sizes=*/nullptr, isolation);
   return Guarded([&]() -> absl::StatusOr<PlannedStatement> {
     if (change->source != nullptr) RETURN_IF_ERROR(BindChanges(&binding, change->source->with));
     return PlanChange(PlannedStatement::Kind::kInsert, *change, &binding, catalog,

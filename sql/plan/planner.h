@@ -22,12 +22,14 @@ namespace sql {
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters,
-                                               TableSizes* sizes = nullptr);
+                                               TableSizes* sizes = nullptr,
+                                               Isolation isolation = Isolation::kSerializable);
 
 // Plans the INSERT that fills a new table or a materialized view.
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
                                                 std::shared_ptr<const Catalog> catalog,
-                                                std::vector<Type> parameters);
+                                                std::vector<Type> parameters,
+                                                Isolation isolation = Isolation::kSerializable);
 
 // Plans COPY FROM as an INSERT over a placeholder source, which OpenCopyFrom() replaces. Source
 // rows have one value for each of `copy.columns`, or for all columns if that list is empty.

@@ -93,8 +93,8 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   Layout layout = LayoutOf(table, wanted.attributes, path.filter);
   ScanPlan plan = MakeScan(scan, path, layout, {});
   const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries;
-  plan.filter_at_shards = is_long && plan.filter != nullptr && scan.lock == RowLock::kShared &&
-                          2 * path.rows <= path.entries;
+  plan.filter_at_shards =
+      is_long && plan.filter != nullptr && IsShared(scan.lock) && 2 * path.rows <= path.entries;
   double rows = path.rows;
   if (path.ordering.Satisfies(wanted.order)) {
     rows = std::min(rows, wanted.rows);
@@ -102,26 +102,9 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   }
   Step step = MakeStep(std::move(plan), std::move(layout), rows, std::move(path.ordering));
   step.long_scan = is_long;
-  if (frame_ != nullptr && frame_->repeated && scan.lock == RowLock::kShared)
+  if (frame_ != nullptr && frame_->repeated && IsShared(scan.lock))
     AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
   return step;
-}
-
-Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wanted) {
-  Wanted below = wanted;
-  below.first = nullptr;  // Any number of rows may be skipped.
-  LockRowsPlan plan{.input = nullptr, .tables = {}, .lock = node.lock};
-  Layout columns;
-  for (const TableColumns& table : node.tables) {
-    plan.tables.push_back(table.table);
-    for (const Attribute column : RowLayout(*table.table, table.first)) {
-      columns.push_back(column);
-      below.attributes.Add(column);
-    }
-  }
-  const Step input = StartWith(Build(*node.input, below), columns);
-  plan.input = input.plan;
-  return MakeStep(std::move(plan), input.layout, input.plan->rows, input.ordering);
 }
 
 // --- Subqueries ---

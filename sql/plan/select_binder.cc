@@ -34,7 +34,28 @@ void CollectScans(RelationPtr* relation, std::vector<logical::Scan*>* scans) {
     CollectScans(&sort->input, scans);
   } else if (auto* limit = logical::As<logical::Limit>(*relation)) {
     CollectScans(&limit->input, scans);
+  } else if (auto* locks = logical::As<logical::LockRows>(*relation)) {
+    if (locks->wait != LockRowsPlan::Wait::kSkip) CollectScans(&locks->input, scans);
   }
+}
+
+bool IsForUpdate(const syntax::Select& select) {
+  return select.locking >= syntax::Select::Locking::kNoKeyUpdate;
+}
+
+// Returns the lock that the locking clause takes on each row.
+RowLock RowLockOf(const syntax::Select& select, Isolation isolation) {
+  if (isolation != Isolation::kSerializable) {
+    if (select.locking == syntax::Select::Locking::kKeyShare) return RowLock::kExistence;
+    if (select.locking == syntax::Select::Locking::kUpdate) return RowLock::kDelete;
+  }
+  return IsForUpdate(select) ? RowLock::kExclusive : RowLock::kShared;
+}
+
+LockRowsPlan::Wait LockWaitOf(const syntax::Select& select) {
+  if (select.lock_wait == syntax::Select::LockWait::kWait) return LockRowsPlan::Wait::kWait;
+  return select.lock_wait == syntax::Select::LockWait::kSkip ? LockRowsPlan::Wait::kSkip
+                                                             : LockRowsPlan::Wait::kError;
 }
 
 }  // namespace
@@ -68,11 +89,10 @@ absl::StatusOr<Query> SelectBinder::Bind() {
   }
   if (!order_.empty() || !distinct_on_.empty()) Sort();
   if (!unlocked.empty()) {
-    const bool update = select_.locking == syntax::Select::Locking::kUpdate;
-    relation_ =
-        logical::Make(logical::LockRows{.input = std::move(relation_),
-                                        .tables = std::move(unlocked),
-                                        .lock = update ? RowLock::kExclusive : RowLock::kShared});
+    relation_ = logical::Make(logical::LockRows{.input = std::move(relation_),
+                                                .tables = std::move(unlocked),
+                                                .lock = RowLockOf(select_, binding_.isolation()),
+                                                .wait = LockWaitOf(select_)});
   }
   RETURN_IF_ERROR(AddRowFunctions());
   ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, scope_, std::move(relation_)));
@@ -85,7 +105,7 @@ std::vector<TableColumns> SelectBinder::LockTables() {
   using Wait = syntax::Select::LockWait;
   if (select_.locking == syntax::Select::Locking::kNone) return {};
   binding_.LocksRows();
-  const bool update = select_.locking == syntax::Select::Locking::kUpdate;
+  const bool update = IsForUpdate(select_);
   std::vector<logical::Scan*> scans;
   CollectScans(&relation_, &scans);
   std::vector<TableColumns> unlocked;
@@ -97,8 +117,9 @@ std::vector<TableColumns> SelectBinder::LockTables() {
     };
     if (!select_.locked_names.empty() && std::ranges::any_of(scope_.columns(), left_out)) continue;
     if (!relation_->attributes.Has(scan->table.first)) continue;
-    if (select_.lock_wait == Wait::kSkip) {
-      scan->lock = RowLock::kNone;
+    const bool serializable = binding_.isolation() == Isolation::kSerializable;
+    if (!serializable || select_.lock_wait == Wait::kSkip) {
+      if (serializable) scan->lock = RowLock::kNone;
       unlocked.push_back(scan->table);
       binding_.CountVolatileCall();  // A second run would find other rows.
     } else if (select_.lock_wait == Wait::kError) {
@@ -308,10 +329,9 @@ absl::Status SelectBinder::CheckLocking() const {
                                ? "aggregate functions"
                                : nullptr;
   if (with == nullptr) return absl::OkStatus();
-  return SqlError(
-      sqlstate::kFeatureNotSupported,
-      absl::StrCat(select_.locking == syntax::Select::Locking::kUpdate ? "FOR UPDATE" : "FOR SHARE",
-                   " is not allowed with ", with));
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  absl::StrCat(IsForUpdate(select_) ? "FOR UPDATE" : "FOR SHARE",
+                               " is not allowed with ", with));
 }
 
 void SelectBinder::Compute(const std::vector<size_t>& columns) {

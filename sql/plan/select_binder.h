@@ -43,7 +43,7 @@ class SelectBinder {
   AttributeSet KeyAttributes() const;
 
   absl::Status CheckLocking() const;
-  // Sets the lock mode of the scans. Returns the tables that SKIP LOCKED has yet to lock.
+  // Sets the lock mode of the scans. Returns the tables whose rows a LockRows step must lock.
   std::vector<TableColumns> LockTables();
   absl::Status CheckDistinct() const;
   void Deduplicate();

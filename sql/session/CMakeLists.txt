@@ -8,7 +8,7 @@ add_floor(
           session_tables.cc table_lock.cc
           relation_sizes.cc stored_defaults.cc waiting_calls.cc
           long_texts.cc loop_access.cc node_shared.cc
-          session_do.cc
+          session_do.cc session_isolation.cc
           session_temporary.cc temporary_schemas.cc
           channels.cc large_object.cc large_object_calls.cc cluster_sessions.cc session_scroll.cc
           error_names.cc

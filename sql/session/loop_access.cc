@@ -52,6 +52,11 @@ Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> 
   return StayOnLoop(rows_->TryLock(std::move(keys), lock));
 }
 
+Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->LockUnchanged(std::move(keys), lock));
+}
+
 absl::Status LoopRows::Put(txn::Key key, std::string value) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());

@@ -29,6 +29,8 @@ class LoopRows final : public RowAccess {
       std::vector<txn::Key> keys) override;
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
                                                            RowLock lock) override;
+  Isolation isolation() const override { return rows_->isolation(); }
+  runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;

@@ -37,10 +37,11 @@ bool BoundStatement::IsPlainRead() const {
 }
 
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
-                                                TableSizes* sizes) const {
+                                                TableSizes* sizes, Isolation isolation) const {
   const auto plan_with = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
-    if (statement == &parsed->statement()) return parsed->Plan(catalog, given, sizes);
-    ASSIGN_OR_RETURN(PlannedStatement planned, PlanStatement(*statement, catalog, given, sizes));
+    if (statement == &parsed->statement()) return parsed->Plan(catalog, given, sizes, isolation);
+    ASSIGN_OR_RETURN(PlannedStatement planned,
+                     PlanStatement(*statement, catalog, given, sizes, isolation));
     return std::make_shared<const PlannedStatement>(std::move(planned));
   };
   absl::StatusOr<PlannedPtr> plan = plan_with(types);

@@ -40,8 +40,8 @@ struct BoundStatement {
   bool IsPlainRead() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
   // happened to the schema since. Where no such plan exists, this fails.
-  absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
-                                  TableSizes* sizes) const;
+  absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,
+                                  Isolation isolation) const;
 };
 
 // Fails with 0A000 unless `columns` have the names and types in `described`.

@@ -10,14 +10,16 @@
 
 namespace sql {
 
-QueryRun::QueryRun(PlannedPtr plan, RowAccess* rows, const QueryEnvironment& environment,
-                   Row parameters)
+QueryRun::QueryRun(PlannedPtr plan, SqlTransaction* transaction,
+                   const QueryEnvironment& environment, Row parameters)
     : plan_(std::move(plan)),
       compute_time_(environment.compute_time),
-      rows_(rows),
+      transaction_(*transaction),
+      snapshot_(transaction->query_snapshot()),
+      rows_(transaction),
       views_(environment.views),
       memory_(environment.memory),
-      context_{.rows = rows != nullptr ? &rows_ : nullptr,
+      context_{.rows = &rows_,
                .views = &views_,
                .session = environment.facts,
                .parameters = std::move(parameters),
@@ -37,10 +39,12 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   if (compute_time_ != nullptr && *compute_time_) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor((*compute_time_)()));
   }
+  const runtime::Timestamp outer = transaction_.ReadAt(snapshot_);
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   scope.MarkSelfContained();
   absl::StatusOr<Batch> batch = co_await runtime::Under(&scope, cursor_->Next());
   runtime::ReturnToLoop();
+  transaction_.ReadAt(outer);
   // Interrupted code may have stopped early without an error.
   if (batch.ok()) CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
   co_return batch;

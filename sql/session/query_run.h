@@ -1,7 +1,7 @@
 // QueryRun: one run of a planned SELECT, INSERT, UPDATE or DELETE.
 //
 // Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
-//              RowAccess, its transaction and the environment's objects must outlive it.
+//              transaction and the environment's objects must outlive it.
 // Concurrency: the plan is self-contained, so a long Next() computes beside the session's loop.
 // Bounds:      see MemoryBudget.
 #ifndef SQL_SESSION_QUERY_RUN_H_
@@ -18,6 +18,7 @@
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/session/loop_access.h"
+#include "sql/session/sql_transaction.h"
 #include "sql/session/statement_cache.h"
 
 namespace sql {
@@ -32,7 +33,9 @@ struct QueryEnvironment {
 
 class QueryRun {
  public:
-  QueryRun(PlannedPtr plan, RowAccess* rows, const QueryEnvironment& environment, Row parameters);
+  // The run keeps the snapshot of the transaction's last BeginQuery().
+  QueryRun(PlannedPtr plan, SqlTransaction* transaction, const QueryEnvironment& environment,
+           Row parameters);
   QueryRun(const QueryRun&) = delete;
   QueryRun& operator=(const QueryRun&) = delete;
 
@@ -62,6 +65,8 @@ class QueryRun {
  private:
   const PlannedPtr plan_;
   const std::function<runtime::Duration()>* const compute_time_;
+  SqlTransaction& transaction_;
+  const runtime::Timestamp snapshot_;
   LoopRows rows_;
   LoopViews views_;
   MemoryBudget memory_;

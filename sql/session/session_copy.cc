@@ -224,9 +224,9 @@ Task<absl::Status> Session::Core::CopyFrom(const syntax::Copy* copy, ResultSink*
 }
 
 Task<absl::Status> Session::Core::InsertRows(const Loading* loading, SqlTransaction* transaction) {
-  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->BeginQuery());
   CO_ASSIGN_OR_RETURN(PlannedStatement planned, PlanCopyInto(loading->target, VisibleCatalog()));
-  for (const TableId relation : planned.relations) transaction->Use(relation);
+  CO_RETURN_IF_ERROR(co_await transaction->Admit(&planned));
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   HideWritesFromPortals(*transaction);
   QueryRun run(std::make_shared<const PlannedStatement>(std::move(planned)), transaction,

@@ -135,6 +135,18 @@ class Session::Core final : public SessionFacts {
   void Warn(absl::string_view sqlstate, absl::string_view message);
   absl::Status RequireBlock(absl::string_view what) const;
 
+  // --- Defined in session_isolation.cc ---
+  // Returns the level that the session gets when it names one: SERIALIZABLE unless it has opted in.
+  Isolation IsolationFor(Isolation named) const;
+  Isolation DefaultIsolation() const;
+  Isolation CurrentIsolation() const;
+  SqlTransactionOptions BlockOptions(bool read_only, Isolation isolation);
+  // Sets the level of the current transaction. Does nothing for nullopt.
+  absl::Status SetIsolation(const std::optional<std::string>& name);
+  absl::Status SetIsolationInQuery(const std::optional<std::string>& name);
+  // Runs SET. The opt-in to the weaker levels may have to wait for the cluster's level.
+  runtime::Task<absl::Status> RunSet(const syntax::Set* set, ResultSink* sink);
+
   // --- Defined in session_tables.cc ---
   runtime::Task<absl::Status> LockTables(const syntax::LockTable* lock, ResultSink* sink);
   runtime::Task<absl::Status> TakeLocks(const syntax::LockTable* lock, SqlTransaction* transaction);
@@ -203,9 +215,10 @@ class Session::Core final : public SessionFacts {
                                                                      bool measure);
   runtime::Task<absl::Status> Commit(SqlTransaction* transaction);
   void Committed(std::optional<runtime::Timestamp> timestamp);
+  // The options for a single query that only reads.
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();
-  // Returns ReadOptions() if default_transaction_read_only is on, and WriteOptions() otherwise.
+  // Follows default_transaction_read_only and default_transaction_isolation.
   SqlTransactionOptions DefaultOptions();
   bool read_only() const;
   absl::Status CheckWritable(absl::string_view command) const;

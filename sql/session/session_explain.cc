@@ -77,7 +77,8 @@ Task<absl::Status> Session::Core::ExplainQuery(const BoundStatement* query,
                                                SqlTransaction* transaction, Measured* measured) {
   if (!explain->analyze) {
     CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
-    CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
+    CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes(),
+                                                           transaction->isolation()));
     const StepNote no_estimate = [](const Plan&) { return std::string(); };
     measured->lines = sql::Explain(*plan, explain->costs ? nullptr : no_estimate);
     co_return absl::OkStatus();

@@ -22,7 +22,9 @@ Task<absl::Status> Session::Core::StartPortal(Portal* portal, SqlTransaction* tr
 Task<absl::Status> Session::Core::ReadBatch(Portal* portal, SqlTransaction* transaction) {
   QueryRun& run = *portal->run;
   // The first read needs a fresh lease of the catalog.
-  if (!transaction->begun()) CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
+  if (!transaction->begun() && !transaction->takes_snapshots()) {
+    CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
+  }
   transaction->ReadWith(portal->visible_writes.get());
   absl::StatusOr<Batch> batch = co_await run.Next();
   transaction->ReadWith(nullptr);

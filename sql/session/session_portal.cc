@@ -91,7 +91,7 @@ Task<absl::Status> Session::Core::Revalidate(std::string name) {
   CO_RETURN_IF_ERROR(co_await Bounded(LoadCatalog(&bound)));
   const std::shared_ptr<const Catalog>& visible = VisibleCatalog();
   if (statement->checked_with.lock() == visible) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(bound.Plan(visible, &database_.sizes()).status());
+  CO_RETURN_IF_ERROR(bound.Plan(visible, &database_.sizes(), Served(CurrentIsolation())).status());
   statement->checked_with = visible;
   co_return absl::OkStatus();
 }

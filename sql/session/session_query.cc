@@ -62,18 +62,21 @@ absl::string_view NameOf(PlannedStatement::Kind kind) {
 SqlTransactionOptions Session::Core::ReadOptions() const {
   const SettingEffects& effects = settings_.effects();
   return {.read_only = true,
-          .time = {.at = effects.read_timestamp, .staleness = effects.read_staleness}};
+          .time = {.at = effects.read_timestamp, .staleness = effects.read_staleness},
+          .isolation = DefaultIsolation(),
+          .one_query = true};
 }
 
 SqlTransactionOptions Session::Core::WriteOptions() {
-  return {.lost_age = &lost_age_,
+  return {.isolation = DefaultIsolation(),
+          .lost_age = &lost_age_,
           .timeline = explaining_ || settings_.effects().keep_timeline ? &timeline_ : nullptr,
           .advisory_locks = &calls_.locks(),
           .lock_waited = &lock_waited_};
 }
 
 SqlTransactionOptions Session::Core::DefaultOptions() {
-  return settings_.effects().read_only ? ReadOptions() : WriteOptions();
+  return BlockOptions(settings_.effects().read_only, DefaultIsolation());
 }
 
 bool Session::Core::read_only() const {
@@ -185,16 +188,17 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
                        absl::StrCat("there is no parameter $", query->statement->parameters));
   }
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
-  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->BeginQuery());
   // DROP DATABASE ... WITH (FORCE) leaves the sessions of other nodes to find out here.
   if (scope_.database().value() >= kFirstTableId &&
       catalog_->FindTable(scope_.database()) == nullptr && !ReadOptions().time.is_past()) {
     record_.terminate();
     co_return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
   }
-  CO_ASSIGN_OR_RETURN(PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
-  for (const TableId relation : plan->relations) transaction->Use(relation);
+  CO_ASSIGN_OR_RETURN(PlannedPtr plan,
+                      query->Plan(VisibleCatalog(), &database_.sizes(), transaction->isolation()));
   if (plan->writes && transaction->read_only()) co_return ReadOnlyViolation(NameOf(plan->kind));
+  CO_RETURN_IF_ERROR(co_await transaction->Admit(plan.get()));
   if (plan->changes_rows) HideWritesFromPortals(*transaction);
   if (std::ranges::any_of(query->statement->functions, NeedsRolesOrComments) ||
       std::ranges::any_of(plan->view_functions, NeedsRolesOrComments)) {

@@ -188,14 +188,15 @@ Task<absl::StatusOr<uint64_t>> Session::Core::Populate(std::string insert,
                                                        const BoundStatement* bound,
                                                        SqlTransaction* transaction) {
   CO_ASSIGN_OR_RETURN(const std::vector<syntax::Statement> parsed, syntax::Parse(insert));
-  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
-  CO_ASSIGN_OR_RETURN(PlannedStatement plan,
-                      PlanPopulation(parsed.front(), VisibleCatalog(), bound->types));
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->BeginQuery());
+  CO_ASSIGN_OR_RETURN(
+      PlannedStatement plan,
+      PlanPopulation(parsed.front(), VisibleCatalog(), bound->types, transaction->isolation()));
   if (plan.parameters.size() > bound->parameters.size()) {
     co_return SqlError(sqlstate::kUndefinedParameter,
                        absl::StrCat("there is no parameter $", plan.parameters.size()));
   }
-  for (const TableId relation : plan.relations) transaction->Use(relation);
+  CO_RETURN_IF_ERROR(co_await transaction->Admit(&plan));
   HideWritesFromPortals(*transaction);
   if (std::ranges::any_of(parsed.front().functions, NeedsRolesOrComments) ||
       std::ranges::any_of(plan.view_functions, NeedsRolesOrComments)) {

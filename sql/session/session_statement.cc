@@ -80,9 +80,7 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
                             sink);
           },
           [&](const Control& control) { return ControlTransaction(&control, sink); },
-          [&](const syntax::Set& set) {
-            return Answer(Set(set), set.reset ? "RESET" : "SET", sink);
-          },
+          [&](const syntax::Set& set) { return RunSet(&set, sink); },
           [&](const syntax::Show& show) { return Show(&show, sink); },
           [&](const syntax::Prepare&) { return PrepareInSql(bound, sink); },
           [&](const syntax::Execute&) { return ExecuteInSql(bound, sink); },
@@ -162,11 +160,12 @@ absl::Status Session::Core::Begin(const Control& control) {
   const bool read_only = control.read_only.value_or(settings_.effects().read_only);
   if (block_.open()) {
     block_.MakeExplicit();
+    RETURN_IF_ERROR(SetIsolation(control.isolation));
     if (!control.read_only.has_value()) return absl::OkStatus();
-    return block_.SetMode(read_only ? ReadOptions() : WriteOptions());
+    return block_.SetMode(BlockOptions(read_only, block_.isolation()));
   }
-  block_.Open(/*is_explicit=*/true, read_only ? ReadOptions() : WriteOptions());
-  return absl::OkStatus();
+  block_.Open(/*is_explicit=*/true, BlockOptions(read_only, DefaultIsolation()));
+  return SetIsolation(control.isolation);
 }
 
 Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control) {
@@ -181,6 +180,7 @@ Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control
     co_return commits ? "COMMIT" : "ROLLBACK";
   }
   const bool read_only = block_.read_only();
+  const Isolation isolation = block_.isolation();
   if (commits) {
     CO_RETURN_IF_ERROR(co_await CommitBlock());
   } else {
@@ -188,7 +188,7 @@ Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control
   }
   if (control->chain) {
     calls_.locks().EndTransaction();
-    block_.Open(/*is_explicit=*/true, read_only ? ReadOptions() : WriteOptions());
+    block_.Open(/*is_explicit=*/true, BlockOptions(read_only, isolation));
   }
   co_return commits ? "COMMIT" : "ROLLBACK";
 }
@@ -262,6 +262,11 @@ absl::Status Session::Core::Set(const syntax::Set& set) {
                      IsOn(SettingDefinitions()[*FindSetting(set.name)], *set.values));
     return SetTransaction({.name = "transaction", .read_only = read_only});
   }
+  if (set.name == "transaction_isolation" && set.values.has_value()) {
+    const SettingDefinition& setting = SettingDefinitions()[*FindSetting(set.name)];
+    ASSIGN_OR_RETURN(const std::string name, setting.check(setting, *set.values));
+    return SetIsolation(name);
+  }
   if (set.name.empty()) {
     settings_.ResetAll();
     UpdateFormat();
@@ -279,7 +284,7 @@ absl::Status Session::Core::Set(const syntax::Set& set) {
   UpdateFormat();  // Later statements of the same text use the new format.
   // A read-only block that has not read yet adopts the new read timestamp.
   if (absl::StartsWith(set.name, "isochron.read_") && block_.open() && block_.read_only()) {
-    return block_.SetMode(ReadOptions());
+    return block_.SetMode(BlockOptions(/*read_only=*/true, block_.isolation()));
   }
   return absl::OkStatus();
 }
@@ -292,6 +297,7 @@ absl::Status Session::Core::SetConfig(const std::string& name,
       (absl::StartsWith(name, "isochron.read_") && block_.is_explicit() && block_.read_only())) {
     return NotSupported(absl::StrCat("set_config() of ", name, " for the current transaction"));
   }
+  if (name == "transaction_isolation") return SetIsolationInQuery(value);
   std::optional<std::vector<std::string>> values;
   if (value.has_value()) values.emplace(1, *value);
   RETURN_IF_ERROR(settings_.Set(name, values, local));
@@ -302,6 +308,9 @@ absl::Status Session::Core::SetConfig(const std::string& name,
 absl::Status Session::Core::SetTransaction(const syntax::Set& set) {
   if (set.name == "session characteristics") {
     RETURN_IF_ERROR(SetDeferrable(set.deferrable, /*as_default=*/true, &settings_));
+    if (set.isolation.has_value()) {
+      RETURN_IF_ERROR(settings_.Set("default_transaction_isolation", {{*set.isolation}}, false));
+    }
     if (!set.read_only.has_value()) return absl::OkStatus();
     return settings_.Set("default_transaction_read_only", {{*set.read_only ? "on" : "off"}}, false);
   }
@@ -309,14 +318,21 @@ absl::Status Session::Core::SetTransaction(const syntax::Set& set) {
     Warn(sqlstate::kNoActiveTransaction, "SET TRANSACTION can only be used in transaction blocks");
     return absl::OkStatus();
   }
+  RETURN_IF_ERROR(SetIsolation(set.isolation));
   RETURN_IF_ERROR(SetDeferrable(set.deferrable, /*as_default=*/false, &settings_));
   if (!set.read_only.has_value()) return absl::OkStatus();
-  return block_.SetMode(*set.read_only ? ReadOptions() : WriteOptions());
+  return block_.SetMode(BlockOptions(*set.read_only, block_.isolation()));
 }
 
 std::optional<std::string> Session::Core::Setting(absl::string_view name) const {
   if (absl::EqualsIgnoreCase(name, "transaction_read_only")) {
     return read_only() ? "on" : "off";
+  }
+  if (absl::EqualsIgnoreCase(name, "transaction_isolation")) {
+    return std::string(IsolationName(CurrentIsolation()));
+  }
+  if (absl::EqualsIgnoreCase(name, "default_transaction_isolation")) {
+    return std::string(IsolationName(DefaultIsolation()));
   }
   if (absl::EqualsIgnoreCase(name, "isochron.commit_timestamp")) {
     return last_commit_.has_value() ? ExactText(*last_commit_) : "";

@@ -72,6 +72,7 @@ Task<absl::Status> Session::Core::RunOnCommitActions(SqlTransaction* transaction
   std::string text = OnCommitStatements(catalog());
   if (text.empty()) co_return absl::OkStatus();
   transaction->RefuseWrites(false);
+  if (transaction->read_only()) co_return absl::OkStatus();
   co_return co_await RunSilently(std::move(text), transaction);
 }
 

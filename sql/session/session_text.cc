@@ -152,9 +152,13 @@ Task<absl::Status> Session::Core::RunAll(std::shared_ptr<const ParsedText> state
   };
   if (!alone && !block_.open() &&
       std::all_of(statements->begin(), statements->end(), is_repeatable)) {
-    const bool writes = std::any_of(
-        statements->begin(), statements->end(),
-        [](const ParsedStatementPtr& parsed) { return !BoundStatement::Of(parsed).IsPlainRead(); });
+    // At READ COMMITTED, queries cannot share a snapshot even if they only read.
+    const bool shares =
+        Served(DefaultIsolation()) != Isolation::kReadCommitted || ReadOptions().time.is_past();
+    const bool writes = !shares || std::any_of(statements->begin(), statements->end(),
+                                               [](const ParsedStatementPtr& parsed) {
+                                                 return !BoundStatement::Of(parsed).IsPlainRead();
+                                               });
     const Work work = [this, queries = statements.get()](SqlTransaction* transaction,
                                                          ResultSink* results) {
       return RunQueries(queries, transaction, results);

@@ -208,15 +208,15 @@ Checked DateStyle(const SettingDefinition& setting, const Values& values) {
   return resets ? "DEFAULT" : "ISO";
 }
 
-// All levels are served as serializable.
-Checked Isolation(const SettingDefinition& setting, const Values& values) {
+// In the order of enum Isolation.
+constexpr absl::string_view kIsolationNames[] = {"serializable", "repeatable read",
+                                                 "read committed", "read uncommitted"};
+
+Checked IsolationLevel(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(std::string value, One(setting, values));
   absl::AsciiStrToLower(&value);
-  for (const absl::string_view level :
-       {"serializable", "repeatable read", "read committed", "read uncommitted"}) {
-    if (value == level) return "serializable";
-  }
-  return Invalid(setting, value);
+  if (!FindIsolation(value).has_value()) return Invalid(setting, value);
+  return value;
 }
 
 Checked Choice(const SettingDefinition& setting, const Values& values) {
@@ -284,8 +284,8 @@ constexpr SettingDefinition kSettings[] = {
     {"default_tablespace", "", "The only tablespace is pg_default", Tablespace},
     {"default_table_access_method", "heap", "The only access method is heap", Fixed},
     {"default_transaction_deferrable", "off", "Snapshots never wait", Boolean},
-    {"default_transaction_isolation", "serializable", "All levels are served as serializable",
-     Isolation},
+    {"default_transaction_isolation", "serializable", "The isolation level of new transactions",
+     IsolationLevel},
     {"default_transaction_read_only", "off", "Whether new transactions are read-only", Boolean,
      true},
     {"default_with_oids", "off", "Rows have no OIDs", FixedBoolean},
@@ -333,6 +333,9 @@ constexpr SettingDefinition kSettings[] = {
      "postgres, postgres_verbose, sql_standard, iso_8601"},
     {"is_superuser", "on", "All roles have the same privileges", nullptr, true},
     {"isochron.commit_timestamp", "", "The timestamp of the session's last commit", nullptr},
+    {"isochron.isolation_levels", "off",
+     "Whether a transaction gets the isolation level that it names, or always serializable",
+     Boolean},
     {"isochron.keep_timeline", "off",
      "Whether isochron.timeline says where the time of the last commit went", Boolean},
     {"isochron.online_build_rows", "1000",
@@ -393,7 +396,8 @@ constexpr SettingDefinition kSettings[] = {
     {"synchronize_seqscans", "off", "No effect; accepted for pg_dump", Boolean},
     {"TimeZone", "UTC", "The zone in which timestamptz is read and written", Zone, true},
     {"transaction_deferrable", "off", "Snapshots never wait", Boolean},
-    {"transaction_isolation", "serializable", "All levels are served as serializable", Isolation},
+    {"transaction_isolation", "serializable", "The isolation level of the current transaction",
+     IsolationLevel},
     {"transaction_read_only", "off", "Whether the current transaction is read-only", Boolean},
     {"work_mem", "4MB", "Memory of a sort or hash table before it uses a temporary file", Memory},
     {"xmloption", "content", "No effect: there is no XML type", Choice, false, "content, document"},
@@ -408,6 +412,17 @@ std::optional<size_t> FindSetting(absl::string_view name) {
     if (absl::EqualsIgnoreCase(kSettings[i].name, name)) return i;
   }
   return std::nullopt;
+}
+
+std::optional<Isolation> FindIsolation(absl::string_view name) {
+  for (size_t i = 0; i < std::size(kIsolationNames); ++i) {
+    if (kIsolationNames[i] == name) return static_cast<Isolation>(i);
+  }
+  return std::nullopt;
+}
+
+absl::string_view IsolationName(Isolation isolation) {
+  return kIsolationNames[static_cast<size_t>(isolation)];
 }
 
 SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view value) {

@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "runtime/time.h"
+#include "sql/plan/isolation.h"
 
 namespace sql {
 
@@ -31,6 +32,10 @@ struct SettingDefinition {
 absl::Span<const SettingDefinition> SettingDefinitions();
 // Returns the setting's index in SettingDefinitions(). The name is case-insensitive.
 std::optional<size_t> FindSetting(absl::string_view name);
+
+// These convert between an isolation level and its name in lower case.
+std::optional<Isolation> FindIsolation(absl::string_view name);
+absl::string_view IsolationName(Isolation isolation);
 
 // How pg_settings shows a value: a quantity is a number in the setting's base unit.
 struct SettingDisplay {

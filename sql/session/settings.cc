@@ -61,6 +61,9 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.bytea_escape = Known(values, "bytea_output") == "escape";
   CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
   effects.read_only = Known(values, "default_transaction_read_only") == "on";
+  effects.isolation = FindIsolation(Known(values, "default_transaction_isolation"))
+                          .value_or(Isolation::kSerializable);
+  effects.isolation_levels = Known(values, "isochron.isolation_levels") == "on";
   effects.statement_timeout = TimeoutOf(values, "statement_timeout");
   effects.lock_timeout = TimeoutOf(values, "lock_timeout");
   effects.idle_session_timeout = TimeoutOf(values, "idle_session_timeout");

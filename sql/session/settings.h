@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
+#include "sql/plan/isolation.h"
 #include "sql/types/format.h"
 #include "sql/types/time_zone.h"
 
@@ -35,6 +36,9 @@ struct SettingEffects {
   bool replica = false;  // The setting session_replication_role.
   int extra_float_digits = 1;
   bool read_only = false;  // The setting default_transaction_read_only.
+  // The setting default_transaction_isolation, which counts only with isochron.isolation_levels.
+  Isolation isolation = Isolation::kSerializable;
+  bool isolation_levels = false;
   bool keep_timeline = false;
   size_t work_mem = 0;  // In bytes.
   // Each of the following is nullopt when it is turned off.

@@ -16,6 +16,7 @@
 #include "sql/session/timeout_scope.h"
 #include "sql/types/error.h"
 #include "txn/calls/shard_map.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -40,6 +41,32 @@ Task<Result> WithLockTimeout(std::optional<runtime::Duration> timeout, runtime::
   if (scope.cancelled()) co_return scope.reason();
   if (waited != nullptr) *waited += runtime::Now() - began;
   co_return result;
+}
+
+// Returns 40001 without the code ABORTED, because another attempt with the same snapshot would fail
+// in the same way.
+absl::Status SnapshotOutdated(absl::string_view reason, std::string detail = {}) {
+  const absl::Status error =
+      SqlError({.sqlstate = sqlstate::kSerializationFailure,
+                .message = absl::StrCat("could not serialize access due to concurrent ", reason),
+                .detail = std::move(detail)});
+  absl::Status final = absl::FailedPreconditionError(error.message());
+  error.ForEachPayload(
+      [&](absl::string_view type, const absl::Cord& payload) { final.SetPayload(type, payload); });
+  return final;
+}
+
+absl::Status DefinitionOutdated(const Table& table) {
+  return SnapshotOutdated("schema change",
+                          absl::StrCat("Another transaction has altered or dropped \"", table.name,
+                                       "\" since this one took its snapshot."));
+}
+
+// Runs `read`, which makes one call of the RowAccess that it gets, on `snapshot`.
+template <typename Read>
+auto InSnapshot(std::unique_ptr<txn::ReadOnly> snapshot, Read read) -> decltype(read(nullptr)) {
+  SnapshotRows rows(snapshot.get());
+  co_return co_await read(&rows);
 }
 
 }  // namespace
@@ -75,7 +102,7 @@ absl::Status SqlTransaction::NoteLoss(absl::Status status) {
 
 RowAccess& SqlTransaction::Rows() {
   if (rows_ != nullptr) return *rows_;
-  if (options_.read_only) {
+  if (is_snapshot()) {
     txn::ReadBound bound{.single = one_read_};
     if (past_.has_value()) {
       // If no timestamp could be chosen, the gateway tries again and reports its failure.
@@ -96,13 +123,75 @@ RowAccess& SqlTransaction::Rows() {
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
     beginning_ = transaction_->Save();
     rows_ = std::make_unique<TransactionRows>(transaction_.get());
+    ReadForUpdate(for_update_);
   }
   return *rows_;
+}
+
+// --- Queries ---
+
+Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::BeginQuery() {
+  queried_ = true;
+  query_only_reads_ = false;
+  if (!takes_snapshots()) co_return co_await Catalog();
+  if (!block_snapshot_.has_value()) {
+    if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
+    const std::optional<Timestamp> repeated = std::exchange(repeat_at_, std::nullopt);
+    CO_RETURN_IF_ERROR(co_await TakeSnapshot(repeated));
+    if (isolation() == Isolation::kRepeatableRead) {
+      block_snapshot_ = query_snapshot_;
+    } else if (repeated && snapshot_catalog_->version() != catalog_.committed()->version()) {
+      // An earlier statement of this attempt already uses newer definitions.
+      CO_RETURN_IF_ERROR(co_await TakeSnapshot(std::nullopt));
+    }
+  }
+  co_return catalog_.current();
+}
+
+Task<absl::Status> SqlTransaction::TakeSnapshot(std::optional<Timestamp> repeated) {
+  VersionedCatalog& catalogs = schema_.catalogs();
+  const Timestamp snapshot = repeated.value_or(catalogs.truetime().Now().latest);
+  if (absl::Status safe = catalogs.truetime().CheckSafe(); !safe.ok()) {
+    co_return txn::ReadError(safe);
+  }
+  catalogs.Leased();  // Asks for the lease, with which At() needs no message.
+  CO_ASSIGN_OR_RETURN(snapshot_catalog_, co_await catalogs.At(snapshot));
+  query_snapshot_ = snapshot;
+  co_return NoteLoss(catalog_.Advance(snapshot_catalog_));
+}
+
+// SC-VERSIONED: a snapshot is read with the definitions of its time, and rows are written with
+// those of the commit. At REPEATABLE READ these can differ.
+Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
+  query_only_reads_ = !plan->writes;
+  if (plan->writes || !takes_snapshots()) {
+    for (const TableId relation : plan->relations) Use(relation);
+  }
+  if (!block_snapshot_.has_value()) co_return absl::OkStatus();
+  std::shared_ptr<const sql::Catalog> newest = catalog_.committed();
+  if (plan->writes) {
+    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await schema_.catalogs().Newest());
+    newest = std::move(lease.catalog);
+  }
+  for (const TableId id : plan->relations) {
+    const Table* const then = snapshot_catalog_->FindTable(id);
+    if (then == nullptr || catalog_.changes().contains(id)) continue;
+    const Table* const now = newest->FindTable(id);
+    if (now == nullptr || now->revision != then->revision) co_return DefinitionOutdated(*then);
+  }
+  co_return absl::OkStatus();
+}
+
+std::optional<Timestamp> SqlTransaction::statement_snapshot() const {
+  if (block_snapshot_.has_value()) return block_snapshot_;
+  if (takes_snapshots() && query_only_reads_) return query_snapshot_;
+  return std::nullopt;
 }
 
 // --- The schema ---
 
 Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalog() {
+  if (block_snapshot_.has_value()) co_return catalog_.current();
   if (!is_snapshot()) {
     if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
     CO_RETURN_IF_ERROR(NoteLoss(co_await catalog_.Refresh()));
@@ -135,7 +224,7 @@ Migration& SqlTransaction::migration() {
 }
 
 Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
-  if (!begun()) co_return absl::OkStatus();
+  if (!begun() || (takes_snapshots() && !plan->writes)) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(CheckSnapshot());
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> current, co_await Catalog());
   // The transaction may have begun after the plan was made.
@@ -187,6 +276,23 @@ absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
 }
 
 // --- Reads ---
+
+void SqlTransaction::ReadForUpdate(bool on) {
+  for_update_ = on && isolation() == Isolation::kSerializable;
+  if (transaction_ != nullptr) static_cast<TransactionRows&>(*rows_).ReadForUpdate(for_update_);
+}
+
+// A schema change works on the newest rows, so its index entries fit no snapshot.
+bool SqlTransaction::ReadsSnapshot(const txn::Key& key, RowLock lock) const {
+  return lock == RowLock::kPlain && takes_snapshots() &&
+         !catalog_.changes().contains(TableOfKey(key));
+}
+
+std::unique_ptr<txn::ReadOnly> SqlTransaction::OpenSnapshot() {
+  const txn::ReadBound bound = txn::ReadBound::At(read_at_);
+  if (transaction_ == nullptr) return schema_.gateway().BeginReadOnly(bound);
+  return transaction_->Snapshot(bound);
+}
 
 absl::Status SqlTransaction::CheckSnapshot() const {
   if (snapshot_ == nullptr || past_.has_value()) return absl::OkStatus();
@@ -356,17 +462,33 @@ Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> rea
 }
 
 Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
+  if (!keys.empty() && ReadsSnapshot(keys.front(), lock)) {
+    return InSnapshot(OpenSnapshot(), [keys = std::move(keys)](RowAccess* rows) mutable {
+      return rows->Get(std::move(keys), RowLock::kPlain);
+    });
+  }
   for (const txn::Key& key : keys) NoteRead(key);
   return Read(Rows().Get(std::move(keys), lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
+  if (ReadsSnapshot(query.range.start, lock)) {
+    return InSnapshot(OpenSnapshot(), [query = std::move(query)](RowAccess* rows) mutable {
+      return rows->Scan(std::move(query), RowLock::kPlain);
+    });
+  }
   NoteRead(query.range.start);
   return Read(Rows().Scan(std::move(query), lock));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  if (!queries.empty() && ReadsSnapshot(queries.front().range.start, lock)) {
+    return InSnapshot(OpenSnapshot(),
+                      [queries = std::move(queries), program](RowAccess* rows) mutable {
+                        return rows->ScanEach(std::move(queries), RowLock::kPlain, program);
+                      });
+  }
   for (const txn::ScanQuery& query : queries) NoteRead(query.range.start);
   return Read(Rows().ScanEach(std::move(queries), lock, std::move(program)));
 }
@@ -380,6 +502,28 @@ Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::TryLock(std::vector<txn:
                                                                 RowLock lock) {
   for (const txn::Key& key : keys) NoteRead(key);
   return Read(Rows().TryLock(std::move(keys), lock));
+}
+
+Task<absl::Status> SqlTransaction::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
+  if (!block_snapshot_.has_value() || keys.empty()) co_return absl::OkStatus();
+  const Timestamp since = *block_snapshot_;
+  // The rows of such a table were read with locks, so they are the newest.
+  if (!ReadsSnapshot(keys.front(), RowLock::kPlain)) {
+    co_return (co_await Get(std::move(keys), lock)).status();
+  }
+  std::vector<txn::Lock> locks;
+  locks.reserve(keys.size());
+  for (txn::Key& key : keys) {
+    NoteRead(key);
+    locks.push_back({txn::PointRange(std::move(key)), ModeOf(lock)});
+  }
+  Begin();
+  CO_ASSIGN_OR_RETURN(std::optional<txn::Key> changed,
+                      co_await Read(transaction_->LockUnchanged(std::move(locks), since)));
+  if (!changed.has_value()) co_return absl::OkStatus();
+  std::vector<txn::Key> key = {*std::move(changed)};
+  CO_ASSIGN_OR_RETURN(const txn::Values newest, co_await Get(std::move(key), lock));
+  co_return SnapshotOutdated(newest.front().has_value() ? "update" : "delete");
 }
 
 std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange> ranges) const {

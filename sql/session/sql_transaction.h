@@ -4,7 +4,10 @@
 // Begins:      at the first read or write of a row. Reading the catalog does not begin it.
 // Catalog:     the definitions that it uses must be in force at its commit timestamp
 //              (SC-VERSIONED). Otherwise the transaction fails with ABORTED and can be retried.
-// Read only:   rows come from one snapshot, without locks. Writes fail with 25006.
+// Read only:   rows come from snapshots, without locks. Writes fail with 25006.
+// Isolation:   at SERIALIZABLE, all reads lock. At the weaker levels, plain reads see a snapshot
+//              under the transaction's own writes: one for each query at READ COMMITTED, and one
+//              for all at REPEATABLE READ (TX-LEVELS).
 // Ends:        with Commit(), or with a rollback in the destructor.
 // Concurrency: one loop, one call at a time.
 #ifndef SQL_SESSION_SQL_TRANSACTION_H_
@@ -13,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -36,6 +40,8 @@ class HeldLocks;
 struct SqlTransactionOptions {
   bool read_only = false;
   ReadTime time = {};  // Applies only to a read-only transaction.
+  Isolation isolation = Isolation::kSerializable;
+  bool one_query = false;  // If read-only, the transaction needs just one snapshot at any level.
   // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
   // stores its own if it is aborted. If null, it starts as the youngest transaction.
   std::optional<txn::Age>* lost_age = nullptr;
@@ -60,14 +66,40 @@ class SqlTransaction final : public RowAccess {
   ~SqlTransaction() override;
 
   bool read_only() const { return options_.read_only || writes_refused_; }
-  bool is_snapshot() const { return options_.read_only; }
+  // Whether the transaction is a single snapshot that can take no lock.
+  bool is_snapshot() const {
+    return options_.read_only && (isolation() == Isolation::kSerializable || options_.one_query ||
+                                  options_.time.is_past());
+  }
+  // Whether it reads snapshots and can take locks too, as at the weaker levels.
+  bool takes_snapshots() const { return isolation() != Isolation::kSerializable && !is_snapshot(); }
   // Makes a transaction that takes locks read-only, or read-write again.
   void RefuseWrites(bool refuse) { writes_refused_ = refuse; }
-  bool begun() const { return rows_ != nullptr; }
+  // Whether a new attempt would lose something: locks, writes or the snapshot of all queries.
+  bool begun() const { return rows_ != nullptr || block_snapshot_.has_value(); }
+  bool queried() const { return queried_; }
   // For a statement that touches no row, but whose effect a new attempt would lose.
   void Begin() { Rows(); }
   // Returns nullopt for a snapshot, and before the transaction has begun.
   std::optional<txn::TransactionId> id() const;
+
+  // --- Queries ---
+
+  // Takes the snapshot of the next query, if the level has one, and returns the catalog for it.
+  runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> BeginQuery();
+  // Call with the query's plan before it runs. Fails with 40001 if a definition that it uses is too
+  // new for the snapshot, or too old for a write.
+  runtime::Task<absl::Status> Admit(const PlannedStatement* plan);
+  // The timestamp that the last BeginQuery() chose. Meaningless unless takes_snapshots().
+  runtime::Timestamp query_snapshot() const { return query_snapshot_; }
+  // Makes plain reads see this result of query_snapshot(). Returns the previous one.
+  runtime::Timestamp ReadAt(runtime::Timestamp snapshot) {
+    return std::exchange(read_at_, snapshot);
+  }
+  // The snapshot at which another attempt must repeat the last query. Nullopt means a new one.
+  std::optional<runtime::Timestamp> statement_snapshot() const;
+  // Makes the next query use this result of an earlier attempt's statement_snapshot().
+  void RepeatStatementAt(std::optional<runtime::Timestamp> snapshot) { repeat_at_ = snapshot; }
 
   // --- The schema ---
 
@@ -90,6 +122,8 @@ class SqlTransaction final : public RowAccess {
   void ExpectSeveral() { several_ = true; }
   // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
   void SetLockTimeout(std::optional<runtime::Duration> timeout) { lock_timeout_ = timeout; }
+  // While this is on, reads at SERIALIZABLE take update locks in place of shared ones.
+  void ReadForUpdate(bool on);
   // Fails with ABORTED if the snapshot's timestamp is past the end of the schema lease. Call it
   // after the first read.
   absl::Status CheckSnapshot() const;
@@ -139,12 +173,18 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
                                                            RowLock lock) override;
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
+  Isolation isolation() const override { return Served(options_.isolation); }
+  runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
   PendingChecks* pending_checks() override { return &pending_checks_; }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
  private:
   RowAccess& Rows();
+  // Whether a read of `key` with this lock goes to the query's snapshot.
+  bool ReadsSnapshot(const txn::Key& key, RowLock lock) const;
+  std::unique_ptr<txn::ReadOnly> OpenSnapshot();
+  runtime::Task<absl::Status> TakeSnapshot(std::optional<runtime::Timestamp> repeated);
   void NoteRead(const txn::Key& key);
   absl::Status NoteWrite(const txn::Key& key);
   // Runs a read after the builds that NoteRead() found unfinished, and under `lock_timeout_`.
@@ -179,7 +219,17 @@ class SqlTransaction final : public RowAccess {
   CatalogLease lease_;
   std::unique_ptr<txn::ReadOnly> snapshot_;
 
+  // The state of a transaction that takes snapshots.
+  bool queried_ = false;
+  bool query_only_reads_ = false;
+  runtime::Timestamp query_snapshot_ = runtime::Timestamp::Min();
+  runtime::Timestamp read_at_ = runtime::Timestamp::Min();
+  std::optional<runtime::Timestamp> block_snapshot_;      // Set only at REPEATABLE READ.
+  std::shared_ptr<const sql::Catalog> snapshot_catalog_;  // In force at `query_snapshot_`.
+  std::optional<runtime::Timestamp> repeat_at_;
+
   // The state of a read-write transaction.
+  bool for_update_ = false;
   TransactionCatalog catalog_;
   std::optional<txn::Age> age_;
   std::unique_ptr<txn::Transaction> transaction_;

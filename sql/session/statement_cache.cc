@@ -25,19 +25,21 @@ absl::StatusOr<std::vector<syntax::Statement>> ParseBesideLoop(const std::string
 
 absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
                                                  const std::vector<Type>& parameters,
-                                                 TableSizes* sizes) {
+                                                 TableSizes* sizes, Isolation isolation) {
   if (sizes_version_ != sizes->version()) plans_.clear();
   sizes_version_ = sizes->version();
   for (const Made& made : plans_) {
     if (made.plan->catalog->version() != catalog->version()) break;
     if (made.parameters == parameters &&
+        (!made.plan->writes || made.plan->isolation == isolation) &&
         made.plan->catalog->scope().database == catalog->scope().database &&
         made.plan->catalog->scope().date_order == catalog->scope().date_order &&
         made.plan->catalog->lookup_path() == catalog->lookup_path()) {
       return made.plan;
     }
   }
-  ASSIGN_OR_RETURN(PlannedStatement planned, PlanStatement(statement_, catalog, parameters, sizes));
+  ASSIGN_OR_RETURN(PlannedStatement planned,
+                   PlanStatement(statement_, catalog, parameters, sizes, isolation));
   auto plan = std::make_shared<const PlannedStatement>(std::move(planned));
   if (!plan->stable) return plan;
   if (plans_.size() >= kPlansMax ||

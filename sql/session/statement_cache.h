@@ -38,7 +38,8 @@ class ParsedStatement {
 
   // Like PlanStatement(), but reuses a cached plan if possible.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
-                                  const std::vector<Type>& parameters, TableSizes* sizes);
+                                  const std::vector<Type>& parameters, TableSizes* sizes,
+                                  Isolation isolation = Isolation::kSerializable);
 
  private:
   struct Made {

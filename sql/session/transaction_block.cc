@@ -39,7 +39,8 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   if (read_only() == options.read_only && options_.time == options.time) return absl::OkStatus();
   // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks
   // of a snapshot would block its own writes.
-  if (!transaction_->begun() &&
+  const bool has_snapshots = transaction_->takes_snapshots() && transaction_->queried();
+  if (!transaction_->begun() && !has_snapshots &&
       ((savepoints_.empty() && !snapshot_locks_) || (options_.read_only && options.read_only))) {
     options_ = options;
     writes_refused_ = false;
@@ -57,6 +58,22 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   }
   writes_refused_ = true;
   transaction_->RefuseWrites(true);
+  return absl::OkStatus();
+}
+
+absl::Status TransactionBlock::SetIsolation(Isolation isolation) {
+  if (!transaction_) return InternalError("the level of a transaction is set outside a block");
+  if (isolation == options_.isolation) return absl::OkStatus();
+  if (transaction_->begun() || transaction_->queried() || snapshot_locks_) {
+    return SqlError(sqlstate::kActiveTransaction,
+                    "SET TRANSACTION ISOLATION LEVEL must be called before any query");
+  }
+  if (!savepoints_.empty()) {
+    return SqlError(sqlstate::kActiveTransaction,
+                    "SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
+  }
+  options_.isolation = isolation;
+  MakeTransaction();
   return absl::OkStatus();
 }
 

@@ -31,6 +31,7 @@ class TransactionBlock {
   bool is_explicit() const { return explicit_; }
   bool failed() const { return failed_; }
   bool read_only() const { return options_.read_only || writes_refused_; }
+  Isolation isolation() const { return options_.isolation; }
   // Returns null if no block is open, or if it has failed without savepoints.
   SqlTransaction* transaction() { return transaction_ ? &*transaction_ : nullptr; }
   const SqlTransaction* transaction() const { return transaction_ ? &*transaction_ : nullptr; }
@@ -42,6 +43,8 @@ class TransactionBlock {
   // Implements SET TRANSACTION. `options` are those of a new transaction in the wanted mode. Fails
   // with 25001 if it is too late for READ WRITE or for another read timestamp.
   absl::Status SetMode(SqlTransactionOptions options);
+  // Fails with 25001 if the level differs and the block has run a query or has a savepoint.
+  absl::Status SetIsolation(Isolation isolation);
 
   // Ends the block, even on failure. Returns the commit timestamp if there was anything to commit.
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(

@@ -170,6 +170,19 @@ absl::Status CheckWindowNames(const Conversion& conversion) {
   return absl::OkStatus();
 }
 
+Select::Locking StrengthOf(const PgQuery__LockingClause& clause) {
+  switch (clause.strength) {
+    case PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORKEYSHARE:
+      return Select::Locking::kKeyShare;
+    case PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORSHARE:
+      return Select::Locking::kShare;
+    case PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORNOKEYUPDATE:
+      return Select::Locking::kNoKeyUpdate;
+    default:
+      return Select::Locking::kUpdate;
+  }
+}
+
 absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
   for (const PgQuery__Node* node : List(written.n_locking_clause, written.locking_clause)) {
     const PgQuery__LockingClause& clause = *node->locking_clause;
@@ -189,8 +202,7 @@ absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
         select->locked_names.emplace_back(name->range_var->relname);
     }
     // The strongest of several locking clauses applies to all tables.
-    select->locking =
-        std::max(select->locking, update ? Select::Locking::kUpdate : Select::Locking::kShare);
+    select->locking = std::max(select->locking, StrengthOf(clause));
   }
   return absl::OkStatus();
 }

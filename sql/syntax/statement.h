@@ -78,7 +78,7 @@ struct CommonTable {
 // A SELECT, a VALUES list, or a set operation (UNION, INTERSECT, EXCEPT) on two queries.
 struct Select {
   enum class SetOperation : uint8_t { kNone, kUnion, kIntersect, kExcept };
-  enum class Locking : uint8_t { kNone, kShare, kUpdate };
+  enum class Locking : uint8_t { kNone, kKeyShare, kShare, kNoKeyUpdate, kUpdate };
   enum class LockWait : uint8_t { kWait, kSkip, kError };  // SKIP LOCKED and NOWAIT.
 
   std::vector<CommonTable> with = {};
@@ -212,7 +212,7 @@ struct TransactionControl {
   Kind kind = Kind::kBegin;
   bool start = false;  // Spelled START TRANSACTION, which has its own command tag.
   std::string savepoint = {};
-  // The modes given with BEGIN. Every isolation level is accepted and runs as serializable.
+  // The modes given with BEGIN.
   std::optional<std::string> isolation = {};
   std::optional<bool> read_only = {};
   std::optional<bool> deferrable = {};

@@ -103,7 +103,8 @@ Task<absl::Status> ConstraintQueue::Act(Work work) {
                        .catalog = context_.catalog,
                        .memory = context_.memory,
                        .writes = context_.rows,
-                       .constraints = this};
+                       .constraints = this,
+                       .is_referential_action = true};
   run.working_tables.push_back(work.keys.get());
   const CursorPtr action = OpenPlan(*plan, &run);
   co_return (co_await action->Next()).status();

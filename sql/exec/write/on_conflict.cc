@@ -83,9 +83,18 @@ Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
 }
 
 Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
+  const Isolation isolation = context_.rows->isolation();
+  // DO NOTHING locks no row that the snapshot has.
+  if (isolation != Isolation::kSerializable && !updates()) {
+    CO_RETURN_IF_ERROR(co_await writer_.DropVisibleConflicts(rows, conflict_.index));
+  }
   CO_RETURN_IF_ERROR(co_await writer_.ReadConflicts(rows));
   CO_ASSIGN_OR_RETURN(Decision decision, Guarded([&] { return Decide(std::move(*rows)); }));
   rows->clear();
+  if (isolation == Isolation::kRepeatableRead) {
+    CO_RETURN_IF_ERROR(
+        co_await context_.rows->LockUnchanged(std::move(decision.conflicts), RowLock::kExclusive));
+  }
   std::vector<Row> existing;
   if (!decision.refused.empty()) {
     CO_ASSIGN_OR_RETURN(existing, co_await writer_.ReadRows(decision.refused_by));
@@ -117,6 +126,7 @@ absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
   absl::flat_hash_set<txn::Key> claimed;  // Unique keys taken by this batch's inserts.
   for (Row& row : rows) {
     ASSIGN_OR_RETURN(std::optional<txn::Key> there, writer_.ConflictOf(row, conflict_.index));
+    if (there) decision.conflicts.push_back(*there);
     if (there && !updates()) continue;
     if (there) {
       decision.refused.push_back(std::move(row));

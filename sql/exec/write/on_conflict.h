@@ -33,6 +33,7 @@ class OnConflict {
     std::vector<Row> inserted;
     std::vector<Row> refused;          // Proposed rows whose conflict leads to an update.
     std::vector<txn::Key> refused_by;  // The keys of the existing rows that they conflict with.
+    std::vector<txn::Key> conflicts;   // The same for all conflicts, also those of DO NOTHING.
     std::vector<bool> is_insert;       // One flag per row that is not skipped, in input order.
   };
   // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the

@@ -119,6 +119,10 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
     }
     return absl::OkStatus();
   }));
+  std::vector<txn::Key> unchanged;
+  if (context_.rows->isolation() != Isolation::kSerializable) {
+    CO_RETURN_IF_ERROR(co_await LockChanges(&entries, pass, &unchanged));
+  }
   const bool can_scan = context_.held_writes == nullptr;
   if (changes.size() > 1 && pass == Pass::kBoth && can_scan) {
     for (Part& part : parts_) CO_RETURN_IF_ERROR(co_await CheckAsRange(&part, &entries));
@@ -134,6 +138,11 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
   }
   if (!keys.empty()) CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
   CO_RETURN_IF_ERROR(Guarded([&] { return Check(entries); }));
+  // A duplicate key is reported as such, however new it is.
+  if (!unchanged.empty()) {
+    CO_RETURN_IF_ERROR(
+        co_await context_.rows->LockUnchanged(std::move(unchanged), RowLock::kExclusive));
+  }
   // The writes below make the cached reads stale.
   locked_.Forget();
   for (Entry& entry : entries) {
@@ -145,6 +154,26 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
   co_return absl::OkStatus();
+}
+
+// With the removed entries locked, the constraint checks of other transactions wait for this one's
+// outcome, as they do in PostgreSQL.
+Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, Pass pass,
+                                            std::vector<txn::Key>* unchanged) {
+  const bool repeatable = context_.rows->isolation() == Isolation::kRepeatableRead;
+  const bool action = context_.is_referential_action;
+  std::vector<txn::Key> removed;
+  for (const Entry& entry : *entries) {
+    if (repeatable && entry.is_checked && pass != Pass::kRemovals)
+      unchanged->push_back(entry.added->key);
+    if (pass == Pass::kAdditions || entry.part->index->inverted) continue;
+    if (repeatable && action && entry.part->primary)
+      unchanged->push_back(KeyOf(*entry.change->before));
+    const bool locked_by_delete = entry.part->primary && entry.change->after == nullptr && !action;
+    if (entry.removed && !locked_by_delete) removed.push_back(*entry.removed);
+  }
+  if (removed.empty()) co_return absl::OkStatus();
+  co_return (co_await context_.rows->Get(std::move(removed), RowLock::kDelete)).status();
 }
 
 Task<absl::Status> TableWriter::CheckAsRange(Part* part, std::vector<Entry>* entries) {
@@ -188,6 +217,27 @@ absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
     locked_.NoteWrite(entry.added->key, true);
   }
   return absl::OkStatus();
+}
+
+Task<absl::Status> TableWriter::DropVisibleConflicts(std::vector<Row>* rows, const Index* index) {
+  std::vector<txn::Key> keys;
+  std::vector<size_t> ends;  // Where the keys of each row end.
+  for (const Row& row : *rows) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::Key> own, Guarded([&] { return UniqueKeys(row, index); }));
+    for (txn::Key& key : own) keys.push_back(std::move(key));
+    ends.push_back(keys.size());
+  }
+  if (keys.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await context_.writes->Get(std::move(keys), RowLock::kPlain));
+  std::vector<Row> kept;
+  for (size_t i = 0, next = 0; i < rows->size(); ++i) {
+    bool conflicts = false;
+    for (; next < ends[i]; ++next) conflicts = conflicts || values[next].has_value();
+    if (!conflicts) kept.push_back(std::move((*rows)[i]));
+  }
+  *rows = std::move(kept);
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> TableWriter::ReadConflicts(const std::vector<Row>* rows) {

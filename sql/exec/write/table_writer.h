@@ -49,6 +49,9 @@ class TableWriter {
 
   // --- For ON CONFLICT, before Write() ---
 
+  // Removes the rows that conflict in `index` with a row that a plain read finds. A null `index`
+  // means all unique indexes.
+  runtime::Task<absl::Status> DropVisibleConflicts(std::vector<Row>* rows, const Index* index);
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
   runtime::Task<absl::Status> ReadConflicts(const std::vector<Row>* rows);
   // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.
@@ -89,6 +92,10 @@ class TableWriter {
 
   // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
   runtime::Task<absl::Status> CheckAsRange(Part* part, std::vector<Entry>* entries);
+  // Takes the locks that the weaker isolation levels need before the statement ends, and adds to
+  // `unchanged` the keys that REPEATABLE READ has yet to check.
+  runtime::Task<absl::Status> LockChanges(const std::vector<Entry>* entries, Pass pass,
+                                          std::vector<txn::Key>* unchanged);
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(const std::vector<Entry>& entries);
 

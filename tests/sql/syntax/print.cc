@@ -210,6 +210,9 @@ std::string Print(const Select& select) {
   if (!select.order_by.empty()) absl::StrAppend(&result, " order ", Printed(select.order_by));
   if (select.limit) absl::StrAppend(&result, " limit ", Print(select.limit));
   if (select.offset) absl::StrAppend(&result, " offset ", Print(select.offset));
+  if (select.locking == Select::Locking::kKeyShare) absl::StrAppend(&result, " for key share");
+  if (select.locking == Select::Locking::kNoKeyUpdate)
+    absl::StrAppend(&result, " for no key update");
   if (select.locking == Select::Locking::kShare) absl::StrAppend(&result, " for share");
   if (select.locking == Select::Locking::kUpdate) absl::StrAppend(&result, " for update");
   return result;

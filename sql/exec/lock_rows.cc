@@ -1,0 +1,166 @@
+// The cursor that locks rows after they were read (TX-ROW-LOCKS). It serves SKIP LOCKED, and at the
+// weaker isolation levels also UPDATE, DELETE and the other locking clauses.
+#include <algorithm>
+#include <memory>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/step.h"
+#include "sql/rows/row_codec.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+class LockRowsCursor final : public Cursor {
+ public:
+  LockRowsCursor(const LockRowsPlan* plan, ExecutionContext* context)
+      : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {}
+
+  // Locks no more rows than a LIMIT above will take, so that the rest stay free for others.
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (!std::exchange(begun_, true)) {
+      CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
+      wanted_ = std::min<uint64_t>(wanted_, limit.value_or(SIZE_MAX));
+    }
+    for (;;) {
+      rows_ = std::exchange(rest_, {});
+      if (rows_.empty()) {
+        CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
+        if (rows_.empty()) co_return Batch();
+      }
+      rest_ = SplitBatch(&rows_, std::clamp<size_t>(wanted_, 1, rows_.size()));
+      states_.assign(rows_.size(), State::kUnchanged);
+      ptrdiff_t first = 0;
+      for (const Table* const table : plan_.tables) {
+        CO_RETURN_IF_ERROR(co_await Lock(table, first));
+        first += std::ssize(table->columns);
+      }
+      CO_ASSIGN_OR_RETURN(Batch kept, co_await TakeQualifying());
+      wanted_ -= std::min(wanted_, kept.size());
+      if (!kept.empty()) co_return kept;
+    }
+  }
+  void Expect(size_t rows) override {
+    constexpr size_t kLikelySkipped = 16;
+    wanted_ = rows;
+    input_->Expect(rows + kLikelySkipped);
+  }
+
+ private:
+  enum class State : uint8_t { kUnchanged, kChanged, kDropped };
+  // One table's row within an input row, as it was read.
+  struct Seen {
+    size_t position = 0;  // In `rows_`.
+    StoredRow stored;
+  };
+
+  static std::vector<txn::Key> KeysOf(const std::vector<Seen>& seen) {
+    std::vector<txn::Key> keys;
+    keys.reserve(seen.size());
+    for (const Seen& row : seen) keys.push_back(row.stored.key);
+    return keys;
+  }
+
+  // Locks each row's part in `table`, which starts at `first`, and replaces it with its newest
+  // version.
+  Task<absl::Status> Lock(const Table* table, ptrdiff_t first) {
+    const IndexCodec codec(*context_.catalog, *table, table->primary());
+    std::vector<Seen> seen;
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      if (states_[i] == State::kDropped) continue;
+      const auto begin = rows_[i].begin() + first;
+      const Row own(begin, begin + std::ssize(table->columns));
+      const bool missing_in_outer_join = own[table->primary().columns[0].column].is_null();
+      if (!missing_in_outer_join) seen.push_back({i, codec.Encode(own)});
+    }
+    if (!seen.empty() && plan_.wait != LockRowsPlan::Wait::kWait) {
+      CO_RETURN_IF_ERROR(co_await KeepFree(table, &seen));
+    }
+    if (seen.empty()) co_return absl::OkStatus();
+    if (context_.rows->isolation() == Isolation::kRepeatableRead) {
+      co_return co_await context_.rows->LockUnchanged(KeysOf(seen), plan_.lock);
+    }
+    CO_ASSIGN_OR_RETURN(const txn::Values values,
+                        co_await context_.rows->Get(KeysOf(seen), plan_.lock));
+    std::vector<size_t> all(table->columns.size());
+    std::iota(all.begin(), all.end(), 0);
+    for (size_t i = 0; i < seen.size(); ++i) {
+      const auto& [position, stored] = seen[i];
+      const std::optional<std::string>& value = values[i];
+      if (value && (plan_.lock == RowLock::kExistence || *value == stored.value)) continue;
+      std::optional<Row> newest;
+      if (value) {
+        CO_ASSIGN_OR_RETURN(newest, codec.Decode(stored.key, *value, all));
+      }
+      // The stored bytes may predate a change of the table's columns, so encode the row again.
+      if (newest && codec.Encode(*newest).value == stored.value) continue;
+      states_[position] = newest && plan_.recheck != nullptr ? State::kChanged : State::kDropped;
+      if (newest) std::ranges::move(*newest, rows_[position].begin() + first);
+    }
+    co_return absl::OkStatus();
+  }
+
+  // Locks the rows that no other transaction holds. SKIP LOCKED drops the others, and NOWAIT fails.
+  Task<absl::Status> KeepFree(const Table* table, std::vector<Seen>* seen) {
+    CO_ASSIGN_OR_RETURN(const std::vector<bool> granted,
+                        co_await context_.rows->TryLock(KeysOf(*seen), plan_.lock));
+    std::vector<Seen> held;
+    for (size_t i = 0; i < granted.size(); ++i) {
+      if (granted[i]) {
+        held.push_back(std::move((*seen)[i]));
+      } else if (plan_.wait == LockRowsPlan::Wait::kSkip) {
+        states_[(*seen)[i].position] = State::kDropped;
+      } else {
+        co_return SqlError(
+            sqlstate::kLockNotAvailable,
+            absl::StrCat("could not obtain lock on row in relation \"", table->name, "\""));
+      }
+    }
+    *seen = std::move(held);
+    co_return absl::OkStatus();
+  }
+
+  // Returns the rows that are unchanged, or that pass the recheck.
+  Task<absl::StatusOr<Batch>> TakeQualifying() {
+    Batch kept;
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      if (states_[i] == State::kDropped) continue;
+      if (states_[i] == State::kChanged) {
+        CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, rows_[i], &context_));
+        const CursorPtr recheck = OpenPlan(*plan_.recheck, &context_);
+        CO_ASSIGN_OR_RETURN(Batch again, co_await recheck->Next());
+        if (again.empty()) continue;
+        rows_[i] = std::move(again.front());
+      }
+      kept.push_back(std::move(rows_[i]));
+      kept.back().resize(plan_.width);
+    }
+    co_return kept;
+  }
+
+  const LockRowsPlan& plan_;
+  const CursorPtr input_;
+  ExecutionContext& context_;
+  bool begun_ = false;
+  size_t wanted_ = SIZE_MAX;
+  Batch rows_;                 // The input rows that are being locked.
+  std::vector<State> states_;  // One for each of `rows_`.
+  Batch rest_;
+};
+
+}  // namespace
+
+CursorPtr OpenStep(const LockRowsPlan& node, ExecutionContext* context) {
+  return std::make_unique<LockRowsCursor>(&node, context);
+}
+
+}  // namespace sql
