@@ -62,6 +62,8 @@ constexpr FunctionEntry kWaitingFunctions[] = {
     {"lo_truncate(int4, int4) int4", NeedsSession, kWaits},
     {"lo_truncate64(int4, int8) int4", NeedsSession, kWaits},
 
+    {"pg_blocking_pids(int4) int4[]", NeedsSession, kWaits},
+    {"pg_isolation_test_session_is_blocked(int4, int4[]) bool", NeedsSession, kWaits},
     {"pg_cancel_backend(int4) bool", NeedsSession, kWaits},
     {"pg_terminate_backend(int4) bool", NeedsSession, kWaits},
     {"pg_terminate_backend(int4, int8) bool", NeedsSession, kWaits},

@@ -27,7 +27,7 @@ constexpr char kMissingFunctions[] =
     "pg_create_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
     // The server and its sessions.
     "current_query inet_client_addr inet_client_port inet_server_addr inet_server_port "
-    "pg_blocking_pids pg_column_size pg_conf_load_time pg_describe_object pg_listening_channels "
+    "pg_column_size pg_conf_load_time pg_describe_object pg_listening_channels "
     "pg_ls_dir pg_notification_queue_usage pg_postmaster_start_time pg_read_file "
     "pg_relation_filepath pg_reload_conf";
 

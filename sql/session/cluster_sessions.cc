@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -87,6 +88,33 @@ Task<void> WatchForRowLockDeadlock(Database::Core* database, const SessionFacts*
       SqlError({.sqlstate = "40P01",
                 .message = "deadlock detected",
                 .detail = "Sessions wait for each other's advisory locks and row locks."}));
+}
+
+Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, Database::Core* database,
+                                         const SessionFacts* session) {
+  const NodeAndProcess waiter(database->world().node().value(), arguments[0].integer());
+  std::set<int64_t> blockers;
+  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(database, session));
+  for (const auto& [waiting, holder] : row_waits) {
+    if (waiting == waiter) blockers.insert(holder.second);
+  }
+  CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
+                      co_await database->coordination().advisory_locks().List());
+  for (const auto& [key, queue] : queues) {
+    for (const AdvisoryRequest& request : queue) {
+      if (request.granted || NodeAndProcess(request.node, request.process_id) != waiter) continue;
+      for (const AdvisoryRequest& other : BlockersOf(request, queue))
+        blockers.insert(other.process_id);
+    }
+  }
+  if (arguments.size() > 1) {
+    co_return Datum(std::ranges::any_of(arguments[1].array().elements, [&](const Datum& pid) {
+      return !pid.is_null() && blockers.contains(pid.integer());
+    }));
+  }
+  Array pids;
+  for (const int64_t pid : blockers) pids.elements.emplace_back(pid);
+  co_return Datum(std::move(pids));
 }
 
 Task<absl::Status> AwaitNoSessionsIn(std::string name, Database::Core* database,

@@ -26,6 +26,11 @@ runtime::Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string na
 runtime::Task<void> WatchForRowLockDeadlock(Database::Core* database, const SessionFacts* session,
                                             runtime::CancelScope* wait);
 
+// Implements pg_blocking_pids(pid) and pg_isolation_test_session_is_blocked(pid, pids), for waits
+// on row locks, table locks and advisory locks. `pid` is a session of this node.
+runtime::Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, Database::Core* database,
+                                                  const SessionFacts* session);
+
 // Waits up to five seconds for the sessions of a database to end, and then fails with 55006.
 runtime::Task<absl::Status> AwaitNoSessionsIn(std::string name, Database::Core* database,
                                               const SessionFacts* session);

@@ -108,6 +108,8 @@ Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
         name == "pg_cancel_backend" ? SessionSignal::kCancel : SessionSignal::kTerminate;
     return SignalBackend(&database_.shared(), signal, std::move(arguments), &notices_);
   }
+  if (name == "pg_blocking_pids" || name == "pg_isolation_test_session_is_blocked")
+    return FindBlockers(std::move(arguments), &database_, session);
   if (name.ends_with("_size"))
     return CallSizeFunction(&database_, std::move(name), std::move(arguments), session);
   return CallOnSequence(std::move(name), std::move(arguments), session);
