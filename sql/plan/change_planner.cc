@@ -186,8 +186,10 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
     ASSIGN_OR_RETURN(rows, BindWhere(&binding_, scope, *where, kWhere, std::move(rows)));
   }
   if (!scan_locks) {
-    rows = logical::Make(logical::LockRows{
-        .input = std::move(rows), .tables = {binding_.ColumnsOf(table(), first_)}, .lock = lock});
+    rows = logical::Make(logical::LockRows{.input = std::move(rows),
+                                           .tables = {binding_.ColumnsOf(table(), first_)},
+                                           .lock = lock,
+                                           .for_change = true});
   }
   return From{.relation = std::move(rows), .scope = std::move(scope)};
 }

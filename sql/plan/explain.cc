@@ -294,10 +294,10 @@ class Explainer {
   void AddCondition(const ExpressionPtr& condition) {
     if (condition != nullptr) Detail("Join Filter", ToText(*condition));
   }
-  void AddArguments(const std::vector<SubqueryPlan::Argument>& arguments) {
+  void AddArguments(const std::vector<SubqueryArgument>& arguments) {
     if (arguments.empty()) return;
     std::vector<std::string> terms;
-    for (const SubqueryPlan::Argument& argument : arguments) {
+    for (const SubqueryArgument& argument : arguments) {
       terms.push_back(absl::StrCat(
           ToText(*MakeExpression(argument.value->type, VariableRef{argument.variable})), " = ",
           ToText(*argument.value)));

@@ -1,8 +1,8 @@
 // Plans the step that locks rows after they were read, and its recheck (TX-ROW-LOCKS).
 //
 // READ COMMITTED evaluates a query again for a row that has changed since the snapshot, as
-// PostgreSQL's EvalPlanQual does. The recheck is a copy of the query in which each table of FROM has
-// only the row that it contributed. Subqueries still read the snapshot.
+// PostgreSQL's EvalPlanQual does. The recheck is a copy of the query in which each table of FROM
+// has only the row that it contributed. Subqueries still read the snapshot.
 #include <algorithm>
 #include <utility>
 
@@ -123,9 +123,10 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
   for (const auto& [attribute, variable] : frame.variables) below.attributes.Add(attribute);
 
   Step input = StartWith(Build(*node.input, below), layout);
-  // A row that is named by its key alone needs no snapshot: the scan can lock it and read it.
+  // A change of a row that is named by its key alone needs no snapshot: the scan can lock and read
+  // it. That also locks an absent key, which a locking clause is expected not to do.
   if (auto* const scan = std::get_if<ScanPlan>(&input.plan->node);
-      scan != nullptr && rechecks && node.wait == LockRowsPlan::Wait::kWait && ReadsOneRow(*scan) &&
+      scan != nullptr && rechecks && node.for_change && ReadsOneRow(*scan) &&
       scan->filter == nullptr) {
     scan->lock = node.lock;
     scan->hashed = nullptr;

@@ -122,6 +122,7 @@ struct LockRows {
   std::vector<TableColumns> tables;
   RowLock lock = RowLock::kExclusive;
   LockRowsPlan::Wait wait = LockRowsPlan::Wait::kWait;
+  bool for_change = false;  // The rows are those of an UPDATE or DELETE.
 };
 // UNION ALL of any number of inputs, INTERSECT and EXCEPT of two. Gives `columns` only.
 struct SetOperation {

@@ -132,8 +132,8 @@ class PhysicalPlanner {
   // Gives the scan `step` a HashedScan if that pays off. `cost` is the cost of one run.
   void AddHashedScan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                      const Wanted& wanted, double cost, Step* step);
-  // Plans LockRowsPlan::recheck, whose rows start with `layout`. `frame` receives what it needs from
-  // the row.
+  // Plans LockRowsPlan::recheck, whose rows start with `layout`. `frame` receives what it needs
+  // from the changed row.
   PlanPtr BuildRecheck(const logical::LockRows& node, const Layout& layout, Frame* frame);
   Frame FrameFor(const AttributeSet& outer) const;
   // Reorders the columns of `input` so that its rows start with `first_columns`.

@@ -166,7 +166,8 @@ Task<absl::Status> Session::Core::LoadCatalog(const BoundStatement* query) {
 Task<absl::StatusOr<StatementDescription>> Session::Core::DescribeQuery(
     const BoundStatement* query) {
   CO_RETURN_IF_ERROR(co_await LoadCatalog(query));
-  CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes()));
+  CO_ASSIGN_OR_RETURN(const PlannedPtr plan, query->Plan(VisibleCatalog(), &database_.sizes(),
+                                                         Served(CurrentIsolation())));
   StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
   if (QueryRun::HasColumns(*plan)) description.columns = plan->plan->output;
   co_return description;

@@ -62,11 +62,11 @@ absl::Status DefinitionOutdated(const Table& table) {
                                        "\" since this one took its snapshot."));
 }
 
-// Runs `read`, which makes one call of the RowAccess that it gets, on `snapshot`.
-template <typename Read>
-auto InSnapshot(std::unique_ptr<txn::ReadOnly> snapshot, Read read) -> decltype(read(nullptr)) {
+// Runs `call`, which makes one call of the RowAccess that it gets, on `snapshot`.
+template <typename Call>
+auto InSnapshot(std::unique_ptr<txn::ReadOnly> snapshot, Call call) -> decltype(call(nullptr)) {
   SnapshotRows rows(snapshot.get());
-  co_return co_await read(&rows);
+  co_return co_await call(&rows);
 }
 
 }  // namespace

@@ -101,10 +101,17 @@ std::string LogicStory::Play(const Block& block) {
   if (verb == "begin") {
     ++statements_;
     cluster_.Begin(session_, text);
+    if (rest == "waiting") {
+      cluster_.cluster().RunFor(std::chrono::milliseconds(200));
+      if (!cluster_.client(session_)->running())
+        return absl::StrCat("begin\n", Joined(block.lines));
+    }
     return as_it_was;
   }
   if (verb == "await") {
     CHECK(cluster_.Await(session_)) << session_ << " waits for ever";
+    if (Client& client = *cluster_.client(session_); rest == "rows" && client.status().ok())
+      return absl::StrCat("await rows\n----\n", Joined(client.results().back().rows));
     return absl::StrCat("await ", Outcome(rest), "\n");
   }
   if (verb == "let") {

@@ -10,6 +10,8 @@
 //   copy 2                      runs COPY FROM STDIN with the data after "----"
 //   begin ok                    starts a statement that may block, and does not wait for it
 //   await ok                    waits for the statement that the current session has started
+//   begin waiting               also checks that the statement does block
+//   await rows                  also expects its rows after "----"
 //   let name                    saves a query's value, which later lines use as "${name}"
 //   sleep 100ms
 //

@@ -33,7 +33,7 @@ INSTANTIATE_TEST_SUITE_P(
                   "select a from t order 1- b^ limit 3 offset $1"},
         QueryCase{"select a from t limit all", "select a from t limit null"},
         QueryCase{"select a from t for update", "select a from t for update"},
-        QueryCase{"select a from t for key share", "select a from t for share"},
+        QueryCase{"select a from t for key share", "select a from t for key share"},
         QueryCase{"select sum(a) over w from t window w as (order by b)",
                   "select sum(a) over [][b] from t"},
         QueryCase{"values (1, 'a'), (2, default)", "values [1 'a'] [2 default]"},
