@@ -41,5 +41,9 @@ add_floor(
     read_errors.cc
     stored_groups.cc
     file_names.cc
+    dead_stretches.cc
+    key_order.cc
+    key_walk.cc
+    stretch_finder.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

@@ -34,6 +34,12 @@ namespace storage {
 // Identifies one opening of a store. It increases with each reopening.
 using StoreEpoch = runtime::StrongId<struct StoreEpochTag, uint64_t>;
 
+// A range of stored keys that is mostly deleted.
+struct DeadRange {
+  KeyRange stored;
+  size_t tombstones = 0;  // The number of entries that were deleted, if it is known.
+};
+
 class ApplyBatch {
  public:
   explicit ApplyBatch(StoreEpoch epoch) : epoch_(epoch) {}
@@ -58,9 +64,11 @@ class ApplyBatch {
   void SetHorizon(GroupId group, runtime::Timestamp horizon);
 
   // Tells the store that a range of stored keys is mostly deleted after this batch, so that it can
-  // free the disk space.
-  void MarkDead(KeyRange stored) { dead_.push_back(std::move(stored)); }
-  std::vector<KeyRange> TakeDead() { return std::exchange(dead_, {}); }
+  // free the disk space, and drop LevelDB's tombstones.
+  void MarkDead(KeyRange stored, size_t tombstones = 0) {
+    dead_.push_back({std::move(stored), tombstones});
+  }
+  std::vector<DeadRange> TakeDead() { return std::exchange(dead_, {}); }
 
   // Appends the changes of `other`, which must have the same epoch.
   void Append(const ApplyBatch& other);
@@ -85,7 +93,7 @@ class ApplyBatch {
   std::unique_ptr<leveldb::WriteBatch> changes_ = std::make_unique<leveldb::WriteBatch>();
   size_t versions_ = 0;
   runtime::Timestamp newest_ = runtime::Timestamp::Min();
-  std::vector<KeyRange> dead_;
+  std::vector<DeadRange> dead_;
   // Scratch buffers, reused to avoid allocations.
   std::string stored_key_;
   std::string sealed_;

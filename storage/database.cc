@@ -14,6 +14,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
+#include "storage/key_order.h"
 #include "storage/manifest.h"
 #include "storage/memory_overlay.h"
 #include "storage/write_ahead_log.h"
@@ -99,7 +100,8 @@ Database::Database(leveldb::Env* files, DatabaseOptions options)
       files_(options.in_memory ? overlay_.get() : files, options.read_failed),
       options_(std::move(options)),
       cache_(leveldb::NewLRUCache(options_.block_cache_bytes)),
-      chain_(options_.write_buffer_bytes / kLinksPerBuffer) {}
+      chain_(options_.write_buffer_bytes / kLinksPerBuffer),
+      dead_stretches_(options_.heavy_stretch) {}
 
 Database::~Database() {
   // LevelDB's destructor waits for its background work. Where that runs on this very thread, in the
@@ -141,6 +143,7 @@ absl::Status Database::OpenLevelDb() {
   options.write_buffer_size = options_.write_buffer_bytes;
   options.max_file_size = std::clamp<size_t>(options_.write_buffer_bytes, 1 << 20, kTableBytesMax);
   options.block_cache = cache_.get();
+  options.comparator = CountingKeyOrder();
   leveldb::DB* opened = nullptr;
   const leveldb::Status status = leveldb::DB::Open(options, options_.directory, &opened);
   leveldb_.reset(opened);
@@ -219,7 +222,10 @@ absl::Status Database::CheckChain() {
 absl::Status Database::Write(leveldb::WriteBatch* changes) {
   RETURN_IF_ERROR(Readable());
   chain_.Append(changes);
-  return Judge(FromLevelDb(leveldb_->Write(leveldb::WriteOptions(), changes)));
+  dead_stretches_.BeginWrite(*changes);
+  const leveldb::Status written = leveldb_->Write(leveldb::WriteOptions(), changes);
+  dead_stretches_.EndWrite();
+  return Judge(FromLevelDb(written));
 }
 
 absl::Status Database::Sync(runtime::UnsyncedLogs::Backlog unsynced) {
@@ -272,7 +278,9 @@ absl::StatusOr<GroupRecord> Database::ReadGroupRecord(const leveldb::Snapshot* s
 absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, GroupId group,
                                        Installing installing) {
   RETURN_IF_ERROR(database->Readable());
+  const uint64_t writes_ended = database->dead_stretches_.writes_ended();
   View view(database, database->leveldb_->GetSnapshot(), group);
+  view.writes_ = {.min = writes_ended, .max = database->dead_stretches_.writes_begun()};
   ASSIGN_OR_RETURN(const GroupRecord record, database->ReadGroupRecord(view.snapshot_, group));
   if (record.install.has_value() && installing == Installing::kRefused) {
     return absl::FailedPreconditionError(

@@ -21,6 +21,7 @@
 #include "runtime/unsynced_logs.h"
 #include "storage/apply_batch.h"
 #include "storage/damage.h"
+#include "storage/dead_stretches.h"
 #include "storage/ids.h"
 #include "storage/manifest_twins.h"
 #include "storage/read_errors.h"
@@ -43,6 +44,7 @@ struct DatabaseOptions {
   std::function<void(const absl::Status&)> read_failed = {};
   // The files are only read, and all changes stay in memory.
   bool in_memory = false;
+  uint64_t heavy_stretch = DeadStretches::kHeavy;
 };
 
 // Converts a LevelDB status: DATA_LOSS for corrupt or missing data, RESOURCE_EXHAUSTED for a full
@@ -106,6 +108,7 @@ class Database {
   static void RecordDamage(const Damage& damage, ApplyBatch* batch);
   bool in_memory() const { return options_.in_memory; }
 
+  DeadStretches& dead_stretches() { return dead_stretches_; }
   leveldb::DB& leveldb() { return *leveldb_; }
   // Bytes that were cut off the log when it was opened.
   uint64_t log_bytes_dropped() const { return log_bytes_dropped_; }
@@ -127,6 +130,7 @@ class Database {
   std::unique_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::DB> leveldb_;
   WriteChain chain_;
+  DeadStretches dead_stretches_;
   Damage recorded_damage_;
   uint64_t log_bytes_dropped_ = 0;
   std::atomic<bool> damaged_{false};

@@ -23,9 +23,9 @@ using RowVisitor = absl::FunctionRef<bool(absl::string_view key, runtime::Timest
 inline constexpr size_t kDeadKeysPerPage = 16'384;
 
 // Visits the rows up to the request's limits. The scan also ends, perhaps without any row, after
-// `dead_keys_max` keys that were deleted or not yet written at its timestamp. A row that is stored
-// in pieces ends the scan, and is the only row of the result instead. After an error, discard all
-// that the visitor has seen.
+// `dead_keys_max` keys that were deleted or not yet written at its timestamp. Keys that it skips as
+// known to be dead do not count (key_walk.h). A row that is stored in pieces ends the scan, and is
+// the only row of the result instead. After an error, discard all that the visitor has seen.
 absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit,
                                      size_t dead_keys_max = kDeadKeysPerPage);
 

@@ -36,7 +36,7 @@ class GarbageWalk {
       RETURN_IF_ERROR(CollectKey());
     }
     if (deleted_pieces_ || kDeadShare * deleted_bytes_ > examined_bytes_) {
-      work_.batch.MarkDead({start, work_.step.resume.value_or(end_)});
+      work_.batch.MarkDead({start, work_.step.resume.value_or(end_)}, work_.step.deleted);
     }
     return absl::OkStatus();
   }
@@ -128,7 +128,7 @@ absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std:
   for (const KeyRange& range : stored) {
     const KeyRange rest{std::max(resume, range.start), range.end};
     if (rest.empty() || work->step.resume) continue;
-    const size_t bytes_before = bytes;
+    const size_t deleted_before = work->step.deleted;
     for (it->Seek(rest.start); it->Valid() && CurrentKey(*it) < rest.end; it->Next()) {
       if (++work->step.examined > kEntriesPerStep || bytes > kBytesPerStep) {
         work->step.resume = it->key().ToString();
@@ -138,8 +138,9 @@ absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std:
       ++work->step.deleted;
       bytes += it->key().size() + it->value().size();
     }
-    if (bytes > bytes_before)
-      work->batch.MarkDead({rest.start, work->step.resume.value_or(rest.end)});
+    if (const size_t deleted = work->step.deleted - deleted_before; deleted > 0) {
+      work->batch.MarkDead({rest.start, work->step.resume.value_or(rest.end)}, deleted);
+    }
   }
   return view->IteratorStatus();
 }

@@ -135,6 +135,8 @@ Task<absl::Status> Store::OpenDatabase() {
   options.write_buffer_bytes = options_.write_buffer_bytes;
   options.block_cache_bytes = options_.block_cache_bytes;
   options.in_memory = medium_ == Medium::kMemory;
+  // Simulated workloads delete too few rows to make a heavy stretch.
+  if (world_.experiments().Buggify("storage.short_dead_stretches")) options.heavy_stretch = 1;
   options.read_failed = [loop = &runtime::Executor::Current(),
                          weak = std::weak_ptr<Link>(link_)](const absl::Status& why) {
     loop->Post([weak, why] {

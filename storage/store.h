@@ -179,7 +179,7 @@ class Store {
 
   // --- Freeing disk space: store_compaction.cc ---
 
-  void NoteDead(std::vector<KeyRange> stored);
+  void NoteDead(std::vector<DeadRange> ranges);
   runtime::Task<void> RunCompactions();
   runtime::Task<absl::Status> CompactDead();
   // Runs in the writer task, and returns when writes may continue.
@@ -202,7 +202,7 @@ class Store {
   bool syncing_ = false;
   Medium medium_ = Medium::kDisk;
   size_t unsynced_bytes_ = 0;           // An estimate of the bytes written since the last sync.
-  std::vector<KeyRange> dead_;          // Ranges of stored keys that are mostly deleted.
+  std::vector<DeadRange> dead_;         // The ranges that wait for a compaction.
   size_t dead_memory_ = 0;              // The bytes that dead_ takes.
   std::optional<KeyRange> to_compact_;  // A request to the writer task.
   runtime::Event compacted_;

@@ -1,8 +1,9 @@
 // How a Store frees the disk space of deleted entries.
 //
 // LevelDB compacts a range only when new writes or reads reach it, so a dropped table could keep
-// its space forever. The store therefore compacts the ranges that batches have marked as dead. The
-// marks are hints, which a restart or an error loses.
+// its space forever, and every seek into it would pass its tombstones. The store therefore compacts
+// the ranges that batches have marked as dead. The marks are hints, which a restart or an error
+// loses.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -24,6 +25,8 @@ constexpr size_t kDeadMemoryMax = 16 << 20;
 // A smaller range is not worth the flush of a memtable. A larger one would delay Close().
 constexpr uint64_t kSliceBytesMin = 4 << 20;
 constexpr uint64_t kSliceBytesMax = 64 << 20;
+// Passing this number of tombstones takes milliseconds, so even a small range is worth the flush.
+constexpr size_t kSliceTombstonesMin = 32'768;
 // Compaction waits for deletions to end, but at most for this number of periods.
 constexpr int kBusyPeriodsMax = 30;
 // The pause after a slice, as a multiple of the time that it took.
@@ -32,30 +35,38 @@ constexpr Duration kCompactionRestMax = std::chrono::seconds(5);
 constexpr Duration kMemtablePoll = std::chrono::microseconds(200);
 
 // Joins adjacent ranges into disjoint slices of a size that suits one compaction.
-std::vector<KeyRange> MakeSlices(const Database& database, std::vector<KeyRange> dead) {
-  std::ranges::sort(dead, {}, &KeyRange::start);
-  std::vector<KeyRange> slices;
-  for (KeyRange& range : dead) {
-    if (!slices.empty() && range.end <= slices.back().end) continue;
-    if (slices.empty() || slices.back().end < range.start) {
-      slices.push_back(std::move(range));
-    } else if (database.TableBytes(slices.back()) < kSliceBytesMax) {
-      slices.back().end = std::move(range.end);
+std::vector<KeyRange> MakeSlices(const Database& database, std::vector<DeadRange> dead) {
+  std::ranges::sort(dead, {}, [](const DeadRange& one) -> const Key& { return one.stored.start; });
+  std::vector<DeadRange> joined;
+  for (DeadRange& range : dead) {
+    if (joined.empty() || joined.back().stored.end < range.stored.start) {
+      joined.push_back(std::move(range));
+      continue;
+    }
+    KeyRange& last = joined.back().stored;
+    if (range.stored.end <= last.end || database.TableBytes(last) < kSliceBytesMax) {
+      last.end = std::max(last.end, range.stored.end);
+      joined.back().tombstones += range.tombstones;
     } else {
-      slices.push_back({slices.back().end, std::move(range.end)});
+      joined.push_back({{last.end, std::move(range.stored.end)}, range.tombstones});
     }
   }
-  std::erase_if(slices,
-                [&](const KeyRange& slice) { return database.TableBytes(slice) < kSliceBytesMin; });
+  std::vector<KeyRange> slices;
+  for (DeadRange& range : joined) {
+    if (range.tombstones >= kSliceTombstonesMin ||
+        database.TableBytes(range.stored) >= kSliceBytesMin) {
+      slices.push_back(std::move(range.stored));
+    }
+  }
   return slices;
 }
 
 }  // namespace
 
-void Store::NoteDead(std::vector<KeyRange> stored) {
+void Store::NoteDead(std::vector<DeadRange> ranges) {
   if (options_.compact_period == Duration(0) || dead_memory_ > kDeadMemoryMax) return;
-  for (KeyRange& range : stored) {
-    dead_memory_ += sizeof(range) + range.start.size() + range.end.size();
+  for (DeadRange& range : ranges) {
+    dead_memory_ += sizeof(range) + range.stored.start.size() + range.stored.end.size();
     dead_.push_back(std::move(range));
   }
 }

@@ -1,5 +1,6 @@
 #include "storage/stored_key.h"
 
+#include "absl/strings/match.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
@@ -23,6 +24,8 @@ constexpr size_t kGroupBytes = 8;
 constexpr char kVersionEnd = 1;
 constexpr char kPieceEnd = 2;
 constexpr size_t kPieceSuffixBytes = 6;
+// Replacing kVersionEnd with these bytes appends an escaped zero to the key.
+constexpr absl::string_view kZeroAndVersionEnd("\xff\0\1", 3);
 
 void AppendBigEndian64(uint64_t value, std::string* out) {
   for (int i = 7; i >= 0; --i) out->push_back(static_cast<char>(value >> (8 * i)));
@@ -32,6 +35,12 @@ uint64_t ReadBigEndian64(absl::string_view bytes) {
   uint64_t value = 0;
   for (size_t i = 0; i < 8; ++i) value = value << 8 | static_cast<uint8_t>(bytes[i]);
   return value;
+}
+
+// Flipping the sign bit makes timestamps sort as bytes; the complement puts the newest first.
+void AppendStoredTimestamp(runtime::Timestamp timestamp, std::string* out) {
+  const auto bits = static_cast<uint64_t>(timestamp.nanoseconds());
+  AppendBigEndian64(~(bits ^ (uint64_t{1} << 63)), out);
 }
 
 std::string OfGroup(char tag, GroupId group) {
@@ -72,9 +81,7 @@ std::string StateKey(GroupId group, absl::string_view key) {
 void AppendDataKey(absl::string_view key, runtime::Timestamp timestamp, std::string* out) {
   out->push_back(kData);
   AppendEscaped(key, out);
-  // Flipping the sign bit makes timestamps sort as bytes; the complement puts the newest first.
-  const auto bits = static_cast<uint64_t>(timestamp.nanoseconds());
-  AppendBigEndian64(~(bits ^ (uint64_t{1} << 63)), out);
+  AppendStoredTimestamp(timestamp, out);
 }
 
 std::string DataKey(absl::string_view key, runtime::Timestamp timestamp) {
@@ -88,6 +95,35 @@ std::string DataPrefix(absl::string_view key) {
   std::string prefix(1, kData);
   AppendEscaped(key, &prefix);
   return prefix;
+}
+
+std::string VersionKey(absl::string_view prefix, runtime::Timestamp timestamp) {
+  std::string stored(prefix);
+  AppendStoredTimestamp(timestamp, &stored);
+  return stored;
+}
+
+std::string PrefixAfter(absl::string_view prefix) {
+  std::string after(prefix);
+  MakePrefixAfter(&after);
+  return after;
+}
+
+void MakePrefixAfter(std::string* prefix) {
+  prefix->pop_back();
+  for (const char byte : kZeroAndVersionEnd) prefix->push_back(byte);
+}
+
+bool IsPrefixAfter(absl::string_view after, absl::string_view prefix) {
+  prefix.remove_suffix(1);
+  return absl::StartsWith(after, prefix) && after.substr(prefix.size()) == kZeroAndVersionEnd;
+}
+
+std::optional<std::string> PrefixBefore(absl::string_view prefix) {
+  if (!absl::EndsWith(prefix, kZeroAndVersionEnd)) return std::nullopt;
+  prefix.remove_suffix(kZeroAndVersionEnd.size());
+  if (prefix.empty() || prefix.back() != '\0') return std::nullopt;
+  return std::string(prefix) + kVersionEnd;
 }
 
 std::string PieceKey(absl::string_view version, uint32_t index) {
@@ -128,10 +164,19 @@ KeyRange StoredData(const KeyRange& range) {
 }
 
 absl::StatusOr<DataKeyParts> SplitDataKey(absl::string_view stored_key) {
-  if (stored_key.size() < 1 + 2 + kStoredTimestampBytes || stored_key[0] != kData) return BadKey();
-  const size_t size = stored_key.size() - kStoredTimestampBytes;
-  const uint64_t bits = ~ReadBigEndian64(stored_key.substr(size)) ^ (uint64_t{1} << 63);
-  return DataKeyParts{stored_key.substr(0, size), runtime::Timestamp(static_cast<int64_t>(bits))};
+  if (!IsDataKey(stored_key)) return BadKey();
+  return DataKeyParts{stored_key.substr(0, stored_key.size() - kStoredTimestampBytes),
+                      TimestampOfDataKey(stored_key)};
+}
+
+bool IsDataKey(absl::string_view stored_key) {
+  return stored_key.size() >= 1 + 2 + kStoredTimestampBytes && stored_key[0] == kData;
+}
+
+runtime::Timestamp TimestampOfDataKey(absl::string_view stored_key) {
+  const uint64_t stored =
+      ReadBigEndian64(stored_key.substr(stored_key.size() - kStoredTimestampBytes));
+  return runtime::Timestamp(static_cast<int64_t>(~stored ^ (uint64_t{1} << 63)));
 }
 
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix) {

@@ -38,6 +38,15 @@ void AppendDataKey(absl::string_view key, runtime::Timestamp timestamp, std::str
 std::string DataKey(absl::string_view key, runtime::Timestamp timestamp);
 // The common prefix of all stored versions of `key`.
 std::string DataPrefix(absl::string_view key);
+// The stored key of the version at `timestamp` of the key with this prefix.
+std::string VersionKey(absl::string_view prefix, runtime::Timestamp timestamp);
+
+// The prefix of KeyAfter() of the key with this prefix. All its versions and pieces lie below.
+std::string PrefixAfter(absl::string_view prefix);
+void MakePrefixAfter(std::string* prefix);
+bool IsPrefixAfter(absl::string_view after, absl::string_view prefix);
+// The inverse of PrefixAfter(); nullopt if no key directly precedes this one.
+std::optional<std::string> PrefixBefore(absl::string_view prefix);
 
 // The stored key of a piece of the version whose data key is `version`.
 std::string PieceKey(absl::string_view version, uint32_t index);
@@ -60,6 +69,9 @@ struct DataKeyParts {
   runtime::Timestamp timestamp;
 };
 absl::StatusOr<DataKeyParts> SplitDataKey(absl::string_view stored_key);
+// Whether SplitDataKey() succeeds, and the timestamp that it would return.
+bool IsDataKey(absl::string_view stored_key);
+runtime::Timestamp TimestampOfDataKey(absl::string_view stored_key);
 // The key whose versions or pieces begin with `prefix`.
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix);
 absl::StatusOr<GroupId> GroupOfStoredKey(absl::string_view stored_key);

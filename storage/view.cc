@@ -9,6 +9,8 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/database.h"
+#include "storage/key_order.h"
+#include "storage/key_walk.h"
 #include "storage/range_scan.h"
 #include "storage/stored_key.h"
 
@@ -19,6 +21,28 @@ absl::string_view ToView(const leveldb::Slice& slice) { return {slice.data(), sl
 
 absl::Status CheckRow(const Damage& damage, absl::string_view key) {
   return damage.empty() ? absl::OkStatus() : CheckRows(damage, {Key(key), KeyAfter(key)});
+}
+
+// The caller must check the iterator's status.
+absl::StatusOr<ChangeSearch> WalkToChange(KeyWalk walk, bool only_deletions, size_t* steps) {
+  ChangeSearch search;
+  while (!search.changed) {
+    ASSIGN_OR_RETURN(const bool more, walk.Next());
+    if (!more) break;
+    if (*steps == 0) {
+      ASSIGN_OR_RETURN(search.resume, KeyOfDataPrefix(walk.prefix()));
+      break;
+    }
+    --*steps;
+    if (!walk.changed_later()) continue;
+    if (only_deletions) {
+      ASSIGN_OR_RETURN(const bool deleted, walk.FindLaterDeletion());
+      if (!deleted) continue;
+    }
+    ASSIGN_OR_RETURN(search.changed, KeyOfDataPrefix(walk.prefix()));
+  }
+  walk.Finish();
+  return search;
 }
 
 }  // namespace
@@ -32,6 +56,7 @@ View::View(View&& other) noexcept
       iterator_(std::move(other.iterator_)),
       group_(other.group_),
       horizon_(other.horizon_),
+      writes_(other.writes_),
       brief_(other.brief_) {}
 
 View& View::operator=(View&& other) noexcept {
@@ -42,6 +67,7 @@ View& View::operator=(View&& other) noexcept {
   iterator_ = std::move(other.iterator_);
   group_ = other.group_;
   horizon_ = other.horizon_;
+  writes_ = other.writes_;
   brief_ = other.brief_;
   return *this;
 }
@@ -100,7 +126,18 @@ absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
 
 absl::StatusOr<std::optional<Cell>> View::Get(absl::string_view key, runtime::Timestamp at) {
   RETURN_IF_ERROR(CheckHorizon(at));
+  RETURN_IF_ERROR(database_->Readable());
+  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  DeadStretches& stretches = database_->dead_stretches();
+  if (stretches.Covers(DataPrefix(key), {at, writes_.min})) {
+    return std::optional<Cell>();
+  }
+  const uint64_t comparisons = KeyComparisons();
   ASSIGN_OR_RETURN(std::optional<Version> version, VersionAt(key, at));
+  if (!version && KeyComparisons() - comparisons > stretches.heavy() * kComparisonsPerWeight) {
+    // The seek has passed many tombstones behind the key. A scan records them.
+    RETURN_IF_ERROR(Scan({.range = {Key(key), KeyAfter(key)}, .at = at}).status());
+  }
   if (!version.has_value() || !version->value.has_value()) return std::optional<Cell>();
   return std::optional<Cell>(Cell{version->timestamp, *std::move(version->value)});
 }
@@ -148,29 +185,10 @@ absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Ti
   RETURN_IF_ERROR(CheckHorizon(since));
   RETURN_IF_ERROR(CheckRows(database_->recorded_damage(), range));
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kLeave));
-  const KeyRange stored = StoredData(range);
-  ChangeSearch search;
-  std::string prefix;
-  for (it->Seek(stored.start); it->Valid() && ToView(it->key()) < stored.end; it->Next()) {
-    ASSIGN_OR_RETURN(const DataKeyParts parts, database_->Judge(SplitDataKey(ToView(it->key()))));
-    if (IsPiecePrefix(parts.prefix)) continue;
-    if (parts.prefix != prefix) {
-      if (*steps == 0) {
-        ASSIGN_OR_RETURN(search.resume, database_->Judge(KeyOfDataPrefix(parts.prefix)));
-        break;
-      }
-      --*steps;
-      prefix.assign(parts.prefix.data(), parts.prefix.size());
-    }
-    if (parts.timestamp <= since) continue;
-    ASSIGN_OR_RETURN(const StoredVersion version,
-                     database_->Judge(UnsealVersion(ToView(it->key()), ToView(it->value()))));
-    if (only_deletions && version.kind != VersionKind::kDeletion) continue;
-    ASSIGN_OR_RETURN(search.changed, database_->Judge(KeyOfDataPrefix(parts.prefix)));
-    break;
-  }
+  absl::StatusOr<ChangeSearch> search =
+      WalkToChange(KeyWalk(this, it, range, since, ScanOrder::kForward), only_deletions, steps);
   RETURN_IF_ERROR(IteratorStatus());
-  return search;
+  return database_->Judge(std::move(search));
 }
 
 absl::StatusOr<Version> View::CurrentVersion(absl::string_view key) {

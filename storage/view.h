@@ -113,7 +113,8 @@ class View {
   absl::StatusOr<std::vector<Version>> Versions(absl::string_view key, runtime::Timestamp from,
                                                 size_t count_max);
   absl::StatusOr<ScanResult> Scan(const ScanRequest& request);
-  // Searches for a version, or only for a deletion, above `since`. Each key takes one of `*steps`.
+  // Searches for a version, or only for a deletion, above `since`. Each key takes one of `*steps`,
+  // unless it is skipped as known to be dead.
   absl::StatusOr<ChangeSearch> FindChange(const KeyRange& range, runtime::Timestamp since,
                                           bool only_deletions, size_t* steps);
 
@@ -138,6 +139,12 @@ class View {
   // above. Scans of whole ranges use Caching::kLeave, so as not to evict cached blocks.
   Database& database() { return *database_; }
   const leveldb::Snapshot* snapshot() const { return snapshot_; }
+  // Bounds on the number of the database's writes that the view includes.
+  struct Writes {
+    uint64_t min = 0;
+    uint64_t max = 0;
+  };
+  Writes writes() const { return writes_; }
   enum class Caching { kFill, kLeave };
   absl::StatusOr<leveldb::Iterator*> iterator(Caching caching);
   // Returns the iterator's error, if any. Check it before using any result: LevelDB's iterators
@@ -160,6 +167,7 @@ class View {
   std::unique_ptr<leveldb::Iterator> iterator_;  // Made by the first read that needs it.
   GroupId group_;
   runtime::Timestamp horizon_;
+  Writes writes_;
   bool brief_ = false;
 };
 

@@ -20,6 +20,11 @@ EXEMPTIONS: List[Exemption] = [
         "metrics are made from any loop; the lock guards their registry only",
     ),
     Exemption(
+        "storage/dead_stretches.*",
+        {"lock"},
+        "reads on any thread share what they find, as they share LevelDB's cache",
+    ),
+    Exemption(
         "runtime/random.h",
         {"randomness"},
         "an engine that is all seed; the seed comes from the World",

@@ -26,12 +26,15 @@ constexpr GroupId kRealGroup{1};
 constexpr int kBatches = 300;
 constexpr int kRows = 40;
 
-// Each batch writes all rows, so every view must see all rows with one timestamp.
+// Each batch writes all rows, so every view must see all rows with one timestamp. Half of them move
+// through keys that the readers have found dead (TX-DEAD-KEYS).
 Task<absl::Status> WriteBatches(Store* store) {
   for (int batch = 1; batch <= kBatches; ++batch) {
     ApplyBatch changes(store->epoch());
     for (int row = 0; row < kRows; ++row) {
-      changes.Put(absl::StrCat("row", row), Timestamp(batch), std::string(200, 'v'));
+      const auto key = [row](int in) { return absl::StrCat(row % 2 * (in % 5 + 1), "/", row); };
+      changes.Put(key(batch), Timestamp(batch), std::string(200, 'v'));
+      if (key(batch - 1) != key(batch)) changes.Delete(key(batch - 1), Timestamp(batch));
     }
     changes.SetApplied(kRealGroup, absl::StrCat(batch));
     CO_RETURN_IF_ERROR(co_await store->Write(std::move(changes)));
