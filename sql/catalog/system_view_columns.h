@@ -435,7 +435,7 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "interval, coordinator int8, query text"},
     {15008, "isochron", "sessions",
      "node int8, session int4, user_name text, application_name text, client_address text, "
-     "state text, since timestamptz, query text, transaction text, database text"},
+     "state text, since timestamptz, query text, transaction text, database text, replays int8"},
     {15009, "isochron", "settings", "name text, setting text, description text"},
     {15011, "isochron", "placements",
      "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "

@@ -12,6 +12,8 @@ add_floor(
           session_temporary.cc temporary_schemas.cc
           channels.cc large_object.cc large_object_calls.cc cluster_sessions.cc session_scroll.cc
           error_names.cc
+          block_log.cc learned_locks.cc lock_learner.cc portal_reader.cc replayer.cc step_inputs.cc
+          traced_results.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
-  PACKAGES absl::span absl::status absl::statusor absl::strings)
+  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

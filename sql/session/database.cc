@@ -63,7 +63,7 @@ Task<std::vector<Row>> Database::Core::ReadSessions() {
                     text(session.client_address), Datum(session.state),
                     Datum(ToTimestamptz(session.since)), Datum(session.query),
                     session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum(),
-                    Datum(session.database)});
+                    Datum(session.database), Datum(session.replays)});
   }
   co_return rows;
 }

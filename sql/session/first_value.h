@@ -11,7 +11,22 @@
 
 namespace sql {
 
-class FirstValue final : public ResultSink {
+// The base of sinks that lead to no client. Only a DO block can run COPY into one.
+class SinkWithoutCopy : public ResultSink {
+ public:
+  runtime::Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return NoCopy(); }
+  runtime::Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
+    co_return NoCopy();
+  }
+  runtime::Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return NoCopy(); }
+  runtime::Task<absl::Status> PutCopyData(std::string) override { co_return NoCopy(); }
+  runtime::Task<absl::Status> EndCopyOut() override { co_return NoCopy(); }
+
+ private:
+  static absl::Status NoCopy() { return NotSupported("COPY in a DO block"); }
+};
+
+class FirstValue final : public SinkWithoutCopy {
  public:
   // Returns nullopt if the statement has no result set, and null if the set is empty.
   const std::optional<Datum>& value() const { return value_; }
@@ -25,17 +40,8 @@ class FirstValue final : public ResultSink {
     co_return absl::OkStatus();
   }
   runtime::Task<absl::Status> Complete(std::string) override { co_return absl::OkStatus(); }
-  runtime::Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return NoCopy(); }
-  runtime::Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
-    co_return NoCopy();
-  }
-  runtime::Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return NoCopy(); }
-  runtime::Task<absl::Status> PutCopyData(std::string) override { co_return NoCopy(); }
-  runtime::Task<absl::Status> EndCopyOut() override { co_return NoCopy(); }
 
  private:
-  static absl::Status NoCopy() { return NotSupported("COPY in a DO block"); }
-
   std::optional<Datum> value_;
 };
 

@@ -38,9 +38,26 @@ Task<absl::Status> CountTablesOf(PartPtr part) {
   co_return co_await part->sizes->CountAll();
 }
 
+ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
+  const auto replays = [metrics](const char* outcome) -> runtime::Counter& {
+    return metrics->GetCounter("isochron_sql_replays_total",
+                               "Aborted transaction blocks, by what came of replaying them",
+                               {{"outcome", outcome}});
+  };
+  return {
+      .same = replays("same"),
+      .changed = replays("changed"),
+      .impossible = replays("impossible"),
+      .learned = metrics->GetCounter("isochron_sql_learned_locks_total",
+                                     "Kinds of SELECT that the node began to lock for update", {})};
+}
+
 }  // namespace
 
-NodeShared::NodeShared(runtime::World* world) : world_(*world), row_ids_(world->node()) {
+NodeShared::NodeShared(runtime::World* world)
+    : world_(*world),
+      row_ids_(world->node()),
+      replay_counters_(MakeReplayCounters(&world->metrics())) {
   for (int i = 0; i < world->loop_count(); ++i) parts_.push_back(std::make_shared<LoopPart>());
 }
 

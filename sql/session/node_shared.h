@@ -15,11 +15,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/metrics.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
 #include "sql/expression/row_ids.h"
 #include "sql/migration/index_progress.h"
+#include "sql/session/learned_locks.h"
 #include "txn/kernel/transaction_id.h"
 
 namespace sql {
@@ -49,12 +51,21 @@ struct SessionRecord {
   std::string database = {};
   CopyProgress copy = {};
   IndexProgress index = {};
+  int64_t replays = 0;  // How often a block of the session has gone on in a new attempt.
   // Call these only on the session's loop, and never through a copy of the record.
   std::function<void()> cancel = {};
   std::function<void()> terminate = {};
 };
 
 enum class SessionSignal : uint8_t { kNone, kCancel, kTerminate };
+
+struct ReplayCounters {
+  // The outcomes of aborts in transaction blocks.
+  runtime::Counter& same;
+  runtime::Counter& changed;
+  runtime::Counter& impossible;
+  runtime::Counter& learned;  // Kinds of statements.
+};
 
 class NodeShared {
  public:
@@ -67,6 +78,8 @@ class NodeShared {
 
   LoopPart& PartOfThisLoop();
   RowIds& row_ids() { return row_ids_; }
+  LearnedLocks& learned_locks() { return learned_locks_; }
+  const ReplayCounters& replay_counters() const { return replay_counters_; }
   int32_t NewProcessId();
 
   // Returns copies of the records of all loops, in the order of their process ids.
@@ -84,6 +97,8 @@ class NodeShared {
 
   runtime::World& world_;
   RowIds row_ids_;
+  LearnedLocks learned_locks_;
+  const ReplayCounters replay_counters_;
   std::atomic<uint64_t> sessions_opened_ = 0;
   // Indexed by loop. A message may outlive this object, so it shares its part.
   std::vector<std::shared_ptr<LoopPart>> parts_;

@@ -17,9 +17,10 @@
 #include "sql/session/row_queue.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_cache.h"
-#include "txn/gateway/write_buffer.h"
 
 namespace sql {
+
+class PortalReader;  // Defined in portal_reader.h.
 
 // A statement with the types and values of its parameters.
 struct BoundStatement {
@@ -63,7 +64,7 @@ using PreparedStatements = std::map<std::string, std::shared_ptr<PreparedStateme
 struct Portal {
   enum class State : uint8_t {
     kNew,
-    kOpen,    // Its rows are in `read`, followed by those of `run`.
+    kOpen,    // Its rows are in `read`, followed by those of `reader`.
     kAtEnd,   // All rows were fetched.
     kClosed,  // It cannot run again: it has failed, or it was a command without rows.
   };
@@ -77,13 +78,13 @@ struct Portal {
   bool committed = false;  // The cursor has outlived its transaction.
 
   State state = State::kNew;
-  std::unique_ptr<QueryRun> run = {};
+  // Null until the portal starts, or until the transaction writes something that it must not see.
+  std::shared_ptr<PortalReader> reader = {};
+  bool has_more = false;  // `reader` has started, and has not reached the end.
   RowQueue read = {};
   int64_t position = 0;             // Rows count from 1. It may be just before or just after them.
   std::optional<Row> current = {};  // The row that FETCH 0 returns.
   std::string tag = {};             // The command tag of INSERT, UPDATE and DELETE.
-  // The transaction's writes when the portal was made. Null until the transaction writes again.
-  std::shared_ptr<const txn::WriteBuffer> visible_writes = {};
 };
 using Portals = std::map<std::string, Portal, std::less<>>;
 

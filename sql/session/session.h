@@ -6,8 +6,8 @@
 // Simple:      Run() takes text with any number of statements, as psql sends them.
 // Extended:    Prepare(), Describe...(), Bind() and Execute() mirror the messages of the extended
 //              protocol. The client chooses the names of statements and portals.
-// Retries:     after a conflict, the session retries a statement outside a transaction block, or a
-//              block whose results the client has not seen yet. Other conflicts fail with 40001.
+// Retries:     after an abort, the session runs the statement or the block again. The client gets
+//              40001 only if it has seen a result that is now different (replayer.h).
 // Errors:      after an error in a block, statements fail with 25P02 until it is rolled back.
 // Concurrency: the loop of the database's gateway; one call at a time, except for Cancel().
 #ifndef SQL_SESSION_SESSION_H_

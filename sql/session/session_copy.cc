@@ -138,6 +138,8 @@ syntax::Select SelectAll(const syntax::Copy& copy) {
 
 // The state of a running COPY FROM.
 struct Session::Core::Loading {
+  Loading(CopyTarget into, const MemoryLimits& limits) : target(std::move(into)), memory(limits) {}
+
   CopyTarget target;
   MemoryBudget memory;
   RowStore rows{&memory};
@@ -156,10 +158,12 @@ Task<absl::Status> Session::Core::Copy(const BoundStatement* bound, ResultSink* 
     query = BoundStatement::Of(
         std::make_shared<ParsedStatement>(syntax::Statement{.node = SelectAll(copy)}));
   }
-  const Work work = [&](SqlTransaction* transaction, ResultSink* results) {
+  const auto work = [this, &copy, options, query](
+                        const BoundStatement*, SqlTransaction* transaction, ResultSink* results) {
     return CopyTo(&copy, &query, &options, transaction, results);
   };
-  co_return co_await Transact(work, /*writes=*/false, sink);
+  BlockStep step{.work = work, .statement = bound};
+  co_return co_await Transact(std::move(step), /*writes=*/false, sink);
 }
 
 Task<absl::Status> Session::Core::CopyTo(const syntax::Copy* copy, const BoundStatement* query,
@@ -185,6 +189,7 @@ Task<absl::Status> Session::Core::CopyTo(const syntax::Copy* copy, const BoundSt
   }
   if (copy->query == nullptr && !run->plan().relations.empty())
     record_.copy.relation = static_cast<int64_t>(run->plan().relations[0].value());
+  record_.copy.rows = record_.copy.bytes = 0;  // An earlier attempt may have counted some.
   while (!batch.empty()) {
     for (const Row& row : batch) {
       std::string data = std::exchange(header, {}) + writer.Write(row);
@@ -213,14 +218,15 @@ Task<absl::Status> Session::Core::CopyFrom(const syntax::Copy* copy, ResultSink*
   CO_RETURN_IF_ERROR(co_await sink->BeginCopyIn(
       {.binary = options.format == CopyOptions::Format::kBinary, .columns = columns.size()}));
   CopyReader reader(options, std::move(columns), &format_);
-  Loading loading{.target = std::move(target), .memory = MemoryBudget(Environment().memory)};
-  CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &loading.rows, &record_.copy));
-  const Work work = [this, &loading](SqlTransaction* transaction, ResultSink*) {
-    return InsertRows(&loading, transaction);
-  };
-  if (!loading.rows.empty())
-    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, /*sink=*/nullptr));
-  co_return co_await sink->Complete(absl::StrCat("COPY ", loading.rows.size()));
+  const auto loading = std::make_shared<Loading>(std::move(target), Environment().memory);
+  const RowStore& rows = loading->rows;
+  CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &loading->rows, &record_.copy));
+  const auto work = [this, loading](const BoundStatement*, SqlTransaction* transaction,
+                                    ResultSink*) { return InsertRows(loading.get(), transaction); };
+  BlockStep step{.work = work, .bytes = rows.bytes() + loading->memory.file_bytes()};
+  if (!rows.empty())
+    CO_RETURN_IF_ERROR(co_await Transact(std::move(step), /*writes=*/true, /*sink=*/nullptr));
+  co_return co_await sink->Complete(absl::StrCat("COPY ", rows.size()));
 }
 
 Task<absl::Status> Session::Core::InsertRows(const Loading* loading, SqlTransaction* transaction) {

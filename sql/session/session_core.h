@@ -21,7 +21,9 @@
 #include "sql/session/database_core.h"
 #include "sql/session/held_results.h"
 #include "sql/session/portal.h"
+#include "sql/session/portal_reader.h"
 #include "sql/session/query_run.h"
+#include "sql/session/replayer.h"
 #include "sql/session/search_path.h"
 #include "sql/session/session.h"
 #include "sql/session/session_views.h"
@@ -76,11 +78,11 @@ class Session::Core final : public SessionFacts {
   int64_t transaction_start() const override { return format_.now; }
   int64_t statement_start() const override { return statement_start_; }
   int64_t clock() const override;
-  runtime::Random& random() const override { return random_; }
+  runtime::Random& random() const override { return inputs_.random(); }
   const std::string& user() const override { return record_.user; }
   const std::string& database() const override { return database_name_; }
   int32_t process_id() const override { return record_.process_id; }
-  int64_t NewRowId() const override { return database_.row_ids().Next(clock()); }
+  int64_t NewRowId() const override;
   std::optional<std::string> Setting(absl::string_view name) const override;
   const Catalog& catalog() const override { return *VisibleCatalog(); }
   const RolesAndComments* roles_and_comments() const override { return &roles_and_comments_; }
@@ -127,8 +129,7 @@ class Session::Core final : public SessionFacts {
   absl::Status SetTransaction(const syntax::Set& set);
   runtime::Task<absl::Status> Show(const syntax::Show* show, ResultSink* sink);
   absl::StatusOr<StatementDescription> DescribeShow(const std::string& name) const;
-  runtime::Task<absl::Status> RunChannelCommand(const syntax::ChannelCommand* command,
-                                                ResultSink* sink);
+  runtime::Task<absl::Status> RunChannelCommand(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> AddChannelCommand(const syntax::ChannelCommand* command,
                                                 SqlTransaction* transaction);
   absl::Status DiscardAll();
@@ -148,7 +149,7 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> RunSet(const syntax::Set* set, ResultSink* sink);
 
   // --- Defined in session_tables.cc ---
-  runtime::Task<absl::Status> LockTables(const syntax::LockTable* lock, ResultSink* sink);
+  runtime::Task<absl::Status> LockTables(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> TakeLocks(const syntax::LockTable* lock, SqlTransaction* transaction);
 
   // --- Defined in session_schema.cc ---
@@ -168,8 +169,12 @@ class Session::Core final : public SessionFacts {
                                            SqlTransaction* transaction);
   // Sets `catalog_` to the block's catalog, or outside a block to the newest one.
   runtime::Task<absl::Status> UseNewestCatalog();
+  runtime::Task<absl::Status> UseCatalogOf(SqlTransaction* transaction);
   runtime::Task<absl::Status> Maintain(const syntax::Maintenance* command, ResultSink* sink);
-  runtime::Task<absl::Status> SetConstraints(const syntax::SetConstraints* set, ResultSink* sink);
+  runtime::Task<absl::Status> SetConstraints(const BoundStatement* bound, ResultSink* sink);
+  // `transaction` is null outside a block.
+  runtime::Task<absl::Status> ApplyConstraints(const syntax::SetConstraints* set,
+                                               SqlTransaction* transaction);
 
   // --- Defined in session_do.cc ---
   class DoRun;
@@ -201,10 +206,12 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::Status> CatchUpOnDefaults(const ParsedText* statements);
 
   // --- session_query.cc ---
-  // Runs `work` in the open block, or else in its own transaction, which is retried on conflicts.
+  // Runs a step in the open block, or else in its own transaction, which is retried on conflicts.
+  runtime::Task<absl::Status> Transact(BlockStep step, bool writes, ResultSink* sink);
+  // For work that refers to its caller's variables. Its block cannot be replayed afterwards.
   runtime::Task<absl::Status> Transact(Work work, bool writes, ResultSink* sink);
-  runtime::Task<absl::Status> InBlock(Work work, ResultSink* sink);
-  runtime::Task<absl::Status> Alone(Work work, SqlTransactionOptions options, ResultSink* sink);
+  runtime::Task<absl::Status> Alone(BlockStep step, SqlTransactionOptions options,
+                                    ResultSink* sink);
   runtime::Task<absl::Status> RunQuery(const BoundStatement* query, SqlTransaction* transaction,
                                        ResultSink* sink);
   runtime::Task<absl::Status> RunQueries(const ParsedText* queries, SqlTransaction* transaction,
@@ -244,11 +251,10 @@ class Session::Core final : public SessionFacts {
   static absl::Status CheckRunnable(const Portal& portal, absl::string_view name);
 
   // --- session_fetch.cc ---
-  // Opens a portal in the block and reads its first rows.
-  runtime::Task<absl::Status> StartPortal(Portal* portal, SqlTransaction* transaction);
-  // Appends a batch to `read`. After the last one, `run` is null.
-  runtime::Task<absl::Status> ReadBatch(Portal* portal, SqlTransaction* transaction);
-  runtime::Task<absl::Status> ReadAll(Portal* portal, SqlTransaction* transaction);
+  // Returns the step that starts the portal's reader. Its sink must be a PortalFiller.
+  BlockStep StartPortal(Portal* portal, PortalReader::Extent extent);
+  // Appends a batch to `read`, or clears `has_more`. `rows_wanted` is 0 for all rows.
+  runtime::Task<absl::Status> ReadBatch(Portal* portal, uint64_t rows_wanted);
   // Called before a statement writes: a portal returns the rows as they were when it was made.
   void HideWritesFromPortals(const SqlTransaction& transaction);
   // Sends up to `rows_max` rows and returns their number. A null `sink` discards them.
@@ -266,7 +272,6 @@ class Session::Core final : public SessionFacts {
                                                        const std::vector<Type>* types);
   absl::Status Deallocate(const std::string& name);
   runtime::Task<absl::Status> DeclareCursor(const BoundStatement* bound, ResultSink* sink);
-  runtime::Task<absl::Status> OpenCursor(Portal* cursor, SqlTransaction* transaction);
   runtime::Task<absl::Status> Fetch(const syntax::Fetch* fetch, ResultSink* sink);
   absl::Status CloseCursor(const std::string& name);
 
@@ -298,8 +303,8 @@ class Session::Core final : public SessionFacts {
   const std::vector<std::string> database_aliases_;
   mutable SessionScope scope_;
   SessionRecord record_;
-  // The session's own stream, because a statement may compute beside the loop.
-  mutable runtime::Random random_ = database_.world().random().Fork();
+  // The session has its own random stream, because a statement may compute beside the loop.
+  mutable StepInputs inputs_{database_.world().random().Fork()};
   Settings settings_;
   bool lacks_defaults_ = false;
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
@@ -320,7 +325,7 @@ class Session::Core final : public SessionFacts {
     bool lasting = false;  // The request has committed something, or may have.
   };
   Progress progress_;
-  WaitingCalls calls_{&database_, &settings_, &block_, &channels_, &notices_};
+  WaitingCalls calls_{&database_, &settings_, &block_, &channels_, &notices_, &inputs_};
   SessionViews views_;
 
   // The catalog of the current or most recent statement.
@@ -337,6 +342,14 @@ class Session::Core final : public SessionFacts {
   std::vector<txn::TimelineStep> timeline_;  // The most recently recorded commit timeline.
   bool explaining_ = false;                  // EXPLAIN ANALYZE needs the next commit's timeline.
   std::vector<ErrorReport> notices_;
+  Replayer replayer_{{.database = &database_,
+                      .block = &block_,
+                      .settings = &settings_,
+                      .calls = &calls_,
+                      .notices = &notices_,
+                      .record = &record_,
+                      .statement_start = &statement_start_,
+                      .apply_settings = [this] { UpdateFormat(); }}};
 };
 
 }  // namespace sql

@@ -80,20 +80,21 @@ Task<absl::StatusOr<Row>> Session::Core::EvaluateArguments(const BoundStatement*
          .detail = absl::StrCat("Expected ", types->size(), " parameters but got ", count, ".")});
   }
   if (count == 0) co_return Row();
-  const BoundStatement arguments = bound->Within(*execute.arguments);
   SqlTransaction nowhere(&database_.schema(), {.read_only = true});
-  SqlTransaction* const transaction = block_.open() ? block_.transaction() : &nowhere;
-  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
-                      co_await OpenQuery(&arguments, transaction, /*measure=*/false));
-  CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
-  if (batch.size() != 1) {
+  Portal arguments{.statement = nullptr, .bound = bound->Within(*execute.arguments)};
+  PortalFiller filler(&arguments, Environment().memory);
+  BlockStep step = StartPortal(&arguments, PortalReader::Extent::kFirstRows);
+  CO_RETURN_IF_ERROR(co_await (block_.open() ? replayer_.Run(step, &filler)
+                                             : step.work(step.statement, &nowhere, &filler)));
+  if (arguments.read.size() != 1) {
     co_return SqlError(sqlstate::kFeatureNotSupported,
                        "set-returning functions are not allowed in EXECUTE parameters");
   }
-  Row row = std::move(batch.front());
+  CO_ASSIGN_OR_RETURN(Row row, arguments.read.CopyOf(0));
+  const std::vector<OutputColumn>& columns = arguments.reader->plan()->plan->output;
   for (size_t i = 0; i < count; ++i) {
-    CO_ASSIGN_OR_RETURN(row[i], ToParameter(run->plan().plan->output[i].type, std::move(row[i]),
-                                            (*types)[i], *this));
+    CO_ASSIGN_OR_RETURN(row[i],
+                        ToParameter(columns[i].type, std::move(row[i]), (*types)[i], *this));
   }
   co_return row;
 }
@@ -115,26 +116,17 @@ Task<absl::Status> Session::Core::DeclareCursor(const BoundStatement* bound, Res
   CO_ASSIGN_OR_RETURN(auto statement,
                       co_await MakePrepared(bound->Within(*declare.query), declare.query->text));
   Portal cursor = MakePortal(std::move(statement));
-  const Work work = [this, &cursor](SqlTransaction* transaction, ResultSink*) {
-    return OpenCursor(&cursor, transaction);
-  };
-  CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/false, sink));
+  using Extent = PortalReader::Extent;
+  PortalFiller filler(&cursor, Environment().memory);
+  CO_RETURN_IF_ERROR(
+      co_await Transact(StartPortal(&cursor, block_.open() ? Extent::kNothing : Extent::kAll),
+                        /*writes=*/false, &filler));
   cursor.hold = declare.hold;
   cursor.scroll = declare.scroll;
   cursor.committed = !block_.open();
   cursor.state = Portal::State::kOpen;
   portals_[declare.name] = std::move(cursor);
   co_return co_await sink->Complete("DECLARE CURSOR");
-}
-
-Task<absl::Status> Session::Core::OpenCursor(Portal* cursor, SqlTransaction* transaction) {
-  cursor->read.clear();
-  CO_ASSIGN_OR_RETURN(cursor->run,
-                      co_await OpenQuery(&cursor->bound, transaction, /*measure=*/false));
-  if (block_.open()) co_return co_await transaction->FixSnapshot();
-  const absl::Status read = co_await ReadAll(cursor, transaction);
-  cursor->run.reset();
-  co_return read;
 }
 
 Task<absl::Status> Session::Core::Fetch(const syntax::Fetch* fetch, ResultSink* sink) {

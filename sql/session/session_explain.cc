@@ -43,12 +43,15 @@ Task<absl::Status> Session::Core::Explain(const BoundStatement* bound, ResultSin
   const bool writes =
       explain.analyze && (select == nullptr || select->locking != syntax::Select::Locking::kNone);
   Measured measured;
-  const Work work = [this, &query, &explain, &measured](SqlTransaction* transaction, ResultSink*) {
+  const auto work = [this, &query, &explain, &measured](const BoundStatement*,
+                                                        SqlTransaction* transaction, ResultSink*) {
     return ExplainQuery(&query, &explain, transaction, &measured);
   };
+  using Kind = BlockStep::Kind;
+  BlockStep action{.work = work, .kind = explain.analyze ? Kind::kUnrepeatable : Kind::kLookup};
   const runtime::MonotonicTime begun = Executor::Current().Now();
   explaining_ = explain.analyze;
-  const absl::Status done = co_await Transact(work, writes, /*sink=*/nullptr);
+  const absl::Status done = co_await Transact(std::move(action), writes, /*sink=*/nullptr);
   explaining_ = false;
   CO_RETURN_IF_ERROR(done);
   if (explain.analyze && explain.summary) {

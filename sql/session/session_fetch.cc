@@ -8,39 +8,18 @@ namespace sql {
 
 using runtime::Task;
 
-Task<absl::Status> Session::Core::StartPortal(Portal* portal, SqlTransaction* transaction) {
-  portal->read.clear();  // Discard the rows of an earlier attempt.
-  CO_ASSIGN_OR_RETURN(portal->run,
-                      co_await OpenQuery(&portal->bound, transaction, /*measure=*/false));
-  if (!portal->run->plan().changes_rows) {
-    co_return co_await ReadBatch(portal, transaction);
-  }
-  // A write runs to completion, however few of its RETURNING rows the client fetches.
-  co_return co_await ReadAll(portal, transaction);
+BlockStep Session::Core::StartPortal(Portal* portal, PortalReader::Extent extent) {
+  if (portal->reader == nullptr) portal->reader = std::make_shared<PortalReader>();
+  portal->has_more = true;
+  const auto open = [this](const BoundStatement* query, SqlTransaction* transaction) {
+    return OpenQuery(query, transaction, /*measure=*/false);
+  };
+  return portal->reader->Open(&portal->bound, open, extent);
 }
 
-Task<absl::Status> Session::Core::ReadBatch(Portal* portal, SqlTransaction* transaction) {
-  QueryRun& run = *portal->run;
-  // The first read needs a fresh lease of the catalog.
-  if (!transaction->begun() && !transaction->takes_snapshots()) {
-    CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
-  }
-  transaction->ReadWith(portal->visible_writes.get());
-  absl::StatusOr<Batch> batch = co_await run.Next();
-  transaction->ReadWith(nullptr);
-  CO_RETURN_IF_ERROR(batch.status());
-  CO_RETURN_IF_ERROR(co_await transaction->CheckReadsOf(&run.plan()));
-  if (batch->empty()) {
-    if (run.plan().kind != PlannedStatement::Kind::kSelect) portal->tag = run.Tag(0);
-    portal->run.reset();
-    portal->visible_writes.reset();
-  }
-  co_return portal->read.Add(*std::move(batch), Environment().memory);
-}
-
-Task<absl::Status> Session::Core::ReadAll(Portal* portal, SqlTransaction* transaction) {
-  while (portal->run != nullptr) CO_RETURN_IF_ERROR(co_await ReadBatch(portal, transaction));
-  co_return absl::OkStatus();
+Task<absl::Status> Session::Core::ReadBatch(Portal* portal, uint64_t rows_wanted) {
+  PortalFiller filler(portal, Environment().memory);
+  co_return co_await replayer_.Run(portal->reader->Read(&portal->bound, rows_wanted), &filler);
 }
 
 Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t rows_max,
@@ -49,19 +28,16 @@ Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t 
   // After an error below, the portal stays closed.
   if (std::exchange(portal->state, Portal::State::kClosed) == Portal::State::kNew) {
     if (!block_.open()) block_.Open(/*is_explicit=*/false, DefaultOptions());
-    const Work work = [this, portal](SqlTransaction* transaction, ResultSink*) {
-      return StartPortal(portal, transaction);
-    };
-    CO_RETURN_IF_ERROR(co_await InBlock(work, /*sink=*/nullptr));
+    PortalFiller filler(portal, Environment().memory);
+    CO_RETURN_IF_ERROR(
+        co_await replayer_.Run(StartPortal(portal, PortalReader::Extent::kFirstRows), &filler));
   }
   if (sink != nullptr)
     CO_RETURN_IF_ERROR(co_await sink->Columns(*portal->bound.described->columns));
-  if (portal->run != nullptr && rows_max > 0 && rows_max < kBatchRows)
-    portal->run->Expect(rows_max);
   uint64_t given = 0;
   while (rows_max == 0 || given < rows_max) {
-    if (portal->read.empty() && portal->run != nullptr) {
-      CO_RETURN_IF_ERROR(co_await ReadBatch(portal, block_.transaction()));
+    if (portal->read.empty() && portal->has_more) {
+      CO_RETURN_IF_ERROR(co_await ReadBatch(portal, rows_max));
     }
     if (portal->read.empty()) {
       portal->state = Portal::State::kAtEnd;
@@ -81,16 +57,21 @@ Task<absl::StatusOr<uint64_t>> Session::Core::GiveRows(Portal* portal, uint64_t 
 }
 
 void Session::Core::HideWritesFromPortals(const SqlTransaction& transaction) {
-  std::shared_ptr<const txn::WriteBuffer> writes;
+  if (inputs_.repeating()) return;  // The log does it, for the portals of that time.
+  std::vector<PortalReader*> readers;
   for (auto& [name, portal] : portals_) {
-    const bool will_read = portal.state == Portal::State::kNew || portal.run != nullptr;
-    if (!will_read || portal.visible_writes != nullptr || portal.bound.parsed == nullptr ||
+    const bool will_read = portal.state == Portal::State::kNew ||
+                           (portal.state == Portal::State::kOpen && portal.has_more);
+    if (!will_read || portal.bound.parsed == nullptr ||
         !std::holds_alternative<syntax::Select>(portal.bound.statement->node)) {
       continue;
     }
-    if (writes == nullptr) writes = transaction.CopyWrites();
-    portal.visible_writes = writes;
+    if (portal.reader == nullptr) portal.reader = std::make_shared<PortalReader>();
+    if (!portal.reader->hides_writes()) readers.push_back(portal.reader.get());
   }
+  if (readers.empty()) return;
+  BlockAction action = PortalReader::HideWrites(readers, transaction);
+  if (block_.open()) block_.log().Add(std::move(action));
 }
 
 void Session::Core::ClosePortals() {
@@ -102,8 +83,9 @@ Task<absl::Status> Session::Core::KeepHeldCursors() {
     return !entry.second.hold || entry.second.state == Portal::State::kClosed;
   });
   // No other statement of this session runs, so the map does not change during the waits.
-  for (auto& entry : portals_)
-    CO_RETURN_IF_ERROR(co_await ReadAll(&entry.second, block_.transaction()));
+  for (auto& [name, portal] : portals_) {
+    while (portal.has_more) CO_RETURN_IF_ERROR(co_await ReadBatch(&portal, /*rows_wanted=*/0));
+  }
   co_return absl::OkStatus();
 }
 

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/object_lookup.h"
+#include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
@@ -151,7 +152,7 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::Describe(const BoundSt
 
 Task<absl::Status> Session::Core::LoadCatalog(const BoundStatement* query) {
   if (block_.open()) {
-    CO_ASSIGN_OR_RETURN(catalog_, co_await block_.transaction()->Catalog());
+    CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
   } else if (const ReadTime time = ReadOptions().time;
              time.is_past() && query != nullptr && query->IsPlainRead()) {
     CO_ASSIGN_OR_RETURN(const runtime::Timestamp at, time.Choose(database_.catalogs().truetime()));
@@ -175,7 +176,7 @@ Task<absl::StatusOr<StatementDescription>> Session::Core::DescribeQuery(
 
 Portal Session::Core::MakePortal(std::shared_ptr<const PreparedStatement> statement) const {
   Portal portal{.statement = std::move(statement),
-                .created_at = clock(),
+                .created_at = ToTimestamptz(database_.Now()),
                 .savepoint = block_.last_savepoint()};
   portal.bound = portal.statement->bound;
   return portal;
@@ -223,7 +224,7 @@ Task<absl::StatusOr<bool>> Session::Core::Execute(std::string name, uint64_t row
   const bool has_rows = portal->bound.IsQuery() && portal->bound.described->columns.has_value();
   // A result that is fetched in parts needs a transaction that outlasts this call.
   const bool in_parts = has_rows && (rows_max > 0 || portal->state != Portal::State::kNew ||
-                                     portal->visible_writes != nullptr);
+                                     portal->reader != nullptr);
   if (!block_.open() && (!last || in_parts) &&
       !std::holds_alternative<syntax::TransactionControl>(statement.node)) {
     block_.Open(/*is_explicit=*/false,

@@ -4,8 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/object_lookup.h"
@@ -15,34 +13,10 @@
 
 namespace sql {
 
-using runtime::Duration;
 using runtime::Task;
 using runtime::Timestamp;
 
 namespace {
-
-// The buffer limit for results. Larger results are streamed, which rules out a retry.
-constexpr size_t kHeldBytesMax = 1 << 20;
-
-// Exponential backoff with jitter between the attempts of a statement.
-class Attempts {
- public:
-  explicit Attempts(Database::Core* database)
-      : database_(*database), pause_(database->gateway().options().backoff_min) {}
-
-  // Sleeps until the next attempt. Returns `lost`, the last attempt's error, if none is left.
-  Task<absl::Status> Next(absl::Status lost) {
-    if (++made_ >= database_.options().attempts_max) co_return lost;
-    const Duration pause = database_.world().random().Uniform(pause_ / 2, pause_);
-    pause_ = std::min(2 * pause_, database_.gateway().options().backoff_max);
-    co_return co_await runtime::SleepFor(pause);
-  }
-
- private:
-  Database::Core& database_;
-  Duration pause_;
-  int made_ = 0;
-};
 
 absl::string_view NameOf(PlannedStatement::Kind kind) {
   switch (kind) {
@@ -102,65 +76,66 @@ QueryEnvironment Session::Core::Environment() {
           .compute_time = &database_.options().compute_time};
 }
 
-Task<absl::Status> Session::Core::Transact(Work work, bool writes, ResultSink* sink) {
-  if (block_.open()) return InBlock(std::move(work), sink);
-  return Alone(std::move(work), writes ? DefaultOptions() : ReadOptions(), sink);
+Task<absl::Status> Session::Core::Transact(BlockStep step, bool writes, ResultSink* sink) {
+  if (block_.open()) return replayer_.Run(std::move(step), sink);
+  return Alone(std::move(step), writes ? DefaultOptions() : ReadOptions(), sink);
 }
 
-Task<absl::Status> Session::Core::Alone(Work work, SqlTransactionOptions options,
+Task<absl::Status> Session::Core::Transact(Work work, bool writes, ResultSink* sink) {
+  BlockStep step{.kind = BlockStep::Kind::kUnrepeatable};
+  step.work = [work = std::move(work)](const BoundStatement*, SqlTransaction* transaction,
+                                       ResultSink* results) { return work(transaction, results); };
+  return Transact(std::move(step), writes, sink);
+}
+
+Task<absl::Status> Session::Core::Alone(BlockStep step, SqlTransactionOptions options,
                                         ResultSink* sink) {
   Attempts attempts(&database_);
-  calls_.BeginAttempt();
+  calls_.locks().BeginAttempt();
   const Settings::Mark settings = settings_.Save();  // A query may call set_config().
   const size_t notices = notices_.size();
+  StepInputs::Record inputs;
+  TracedResults traced(sink, settings_.effects().replay ? BlockLog::kResultBytesMax : 0);
+  absl::Status cause;
   while (true) {
-    HeldResults held(sink, options.read_only ? 0 : kHeldBytesMax);
+    // Rows that have been sent must come again before the commit, so they are not held back.
+    HeldResults held(options.read_only ? sink : &traced,
+                     options.read_only || traced.seen() ? 0 : kHeldBytesMax);
     options.shown_id = &record_.transaction;
     SqlTransaction transaction(&database_.schema(), options);
     calls_.set_lone_transaction(&transaction);
-    absl::Status status = co_await work(&transaction, &held);
+    inputs_.Begin(&inputs, /*finished=*/false);
+    absl::Status status = co_await step.work(step.statement, &transaction, &held);
+    inputs_.End();
     calls_.set_lone_transaction(nullptr);
+    if (!absl::IsAborted(status) && !traced.caught_up()) {
+      settings_.RollBackTo(settings);
+      co_return GiveUp(std::move(cause), kSentRowsChanged, transaction.isolation());
+    }
     status = co_await (status.ok() ? Commit(&transaction) : transaction.Reconsider(status));
     if (status.ok()) {
       settings_.Commit();
+      traced.StopTracing();
       co_return co_await held.Release();
     }
     settings_.RollBackTo(settings);
-    if (held.seen()) co_return status;
+    if (options.read_only && held.seen()) co_return status;
     // The statement looked like a plain read, but a query nested in it locks rows.
     if (options.read_only && !read_only() && HasState(status, sqlstate::kReadOnlyTransaction)) {
       options = WriteOptions();
-      calls_.UndoAttempt();
+      calls_.locks().UndoAttempt();
       continue;
     }
     if (!absl::IsAborted(status)) co_return status;
+    if (const std::optional<std::string> obstacle = attempts.Count(traced)) {
+      const bool replays = settings_.effects().replay;
+      co_return GiveUp(std::move(status), replays ? *obstacle : "", transaction.isolation());
+    }
+    cause = std::move(status);
+    traced.StartOver();
     notices_.resize(std::min(notices, notices_.size()));
-    calls_.UndoAttempt();
-    CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
-  }
-}
-
-// A block's first statement that touches rows can be retried, as the client has seen no data yet.
-Task<absl::Status> Session::Core::InBlock(Work work, ResultSink* sink) {
-  calls_.BeginAttempt();
-  if (block_.transaction()->begun()) {
-    absl::Status status = co_await work(block_.transaction(), sink);
-    if (!status.ok()) status = co_await block_.transaction()->Reconsider(std::move(status));
-    co_return status;
-  }
-  const size_t notices = notices_.size();
-  Attempts attempts(&database_);
-  HeldResults held(sink, kHeldBytesMax);
-  while (true) {
-    absl::Status status = co_await work(block_.transaction(), &held);
-    if (status.ok()) co_return co_await held.Release();
-    status = co_await block_.transaction()->Reconsider(std::move(status));
-    if (!absl::IsAborted(status) || held.seen()) co_return status;
-    held.Forget();
-    notices_.resize(std::min(notices, notices_.size()));
-    calls_.UndoAttempt();
-    block_.Restart();
-    CO_RETURN_IF_ERROR(co_await attempts.Next(std::move(status)));
+    calls_.locks().UndoAttempt();
+    CO_RETURN_IF_ERROR(co_await attempts.Pause());
   }
 }
 
@@ -169,8 +144,9 @@ Task<absl::Status> Session::Core::Commit(SqlTransaction* transaction) {
     CO_RETURN_IF_ERROR(co_await RunOnCommitActions(transaction));
   }
   if (transaction->id().has_value()) last_transaction_ = transaction->id();
-  CO_ASSIGN_OR_RETURN(const std::optional<Timestamp> timestamp,
-                      co_await transaction->Commit(&format_));
+  CO_ASSIGN_OR_RETURN(
+      const std::optional<Timestamp> timestamp,
+      co_await (block_.open() ? block_.Commit(&format_) : transaction->Commit(&format_)));
   Committed(timestamp);
   co_return absl::OkStatus();
 }
@@ -209,6 +185,7 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
       std::ranges::none_of(plan->view_functions, UsesLargeObjects)) {
     transaction->ExpectOneRead();
   }
+  replayer_.NotePlan(*plan);
   auto run =
       std::make_unique<QueryRun>(std::move(plan), transaction, Environment(), query->parameters);
   if (measure) run->Measure();

@@ -44,8 +44,9 @@ absl::Status CheckNotInUse(const SchemaStep& step, absl::string_view command,
     const Table* const table = step.before->FindTable(id);
     if (table == nullptr) continue;
     const bool has_cursor = std::ranges::any_of(portals, [table](const auto& entry) {
-      return entry.second.run != nullptr &&
-             std::ranges::count(entry.second.run->plan().relations, table->id) > 0;
+      const std::shared_ptr<PortalReader>& reader = entry.second.reader;
+      return reader != nullptr && reader->plan() != nullptr &&
+             std::ranges::count(reader->plan()->relations, table->id) > 0;
     });
     if (!has_cursor && !checks.Concerns(id)) continue;
     return SqlError(sqlstate::kObjectInUse,
@@ -112,6 +113,7 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
                                                               SqlTransaction* transaction) {
   std::string tag = std::get<syntax::SchemaChange>(bound->statement->node).tag;
   if (transaction->read_only()) co_return ReadOnlyViolation(tag);
+  inputs_.UseFreshRandom();  // The claim of an online build must differ from an earlier attempt's.
   transaction->SetLockTimeout(settings_.effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
@@ -210,9 +212,20 @@ Task<absl::StatusOr<uint64_t>> Session::Core::Populate(std::string insert,
   co_return run.rows_changed();
 }
 
+Task<absl::Status> Session::Core::UseCatalogOf(SqlTransaction* transaction) {
+  CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> Session::Core::UseNewestCatalog() {
-  if (block_.transaction() != nullptr) {
-    CO_ASSIGN_OR_RETURN(catalog_, co_await block_.transaction()->Catalog());
+  if (block_.open() && !block_.failed()) {
+    const auto work = [this](const BoundStatement*, SqlTransaction* transaction, ResultSink*) {
+      return UseCatalogOf(transaction);
+    };
+    BlockStep step{.work = work, .kind = BlockStep::Kind::kLookup};
+    CO_RETURN_IF_ERROR(co_await replayer_.Run(std::move(step), /*sink=*/nullptr));
+  } else if (block_.transaction() != nullptr) {
+    CO_RETURN_IF_ERROR(co_await UseCatalogOf(block_.transaction()));
   } else {
     CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await database_.catalogs().Newest());
     catalog_ = std::move(lease.catalog);
@@ -222,10 +235,12 @@ Task<absl::Status> Session::Core::UseNewestCatalog() {
 
 Task<absl::Status> Session::Core::Comment(const BoundStatement* bound, ResultSink* sink) {
   CO_RETURN_IF_ERROR(CheckWritable("COMMENT"));
-  const Work work = [this, bound](SqlTransaction* transaction, ResultSink*) {
-    return WriteComment(&std::get<syntax::Comment>(bound->statement->node), transaction);
+  const auto work = [this](const BoundStatement* comment, SqlTransaction* transaction,
+                           ResultSink*) {
+    return WriteComment(&std::get<syntax::Comment>(comment->statement->node), transaction);
   };
-  CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
+  BlockStep step{.work = work, .statement = bound};
+  CO_RETURN_IF_ERROR(co_await Transact(std::move(step), /*writes=*/true, sink));
   co_return co_await sink->Complete("COMMENT");
 }
 
@@ -257,20 +272,30 @@ Task<absl::Status> Session::Core::Maintain(const syntax::Maintenance* command, R
   co_return co_await sink->Complete(command->tag);
 }
 
-Task<absl::Status> Session::Core::SetConstraints(const syntax::SetConstraints* set,
-                                                 ResultSink* sink) {
-  if (!block_.open()) {
+Task<absl::Status> Session::Core::SetConstraints(const BoundStatement* bound, ResultSink* sink) {
+  const auto* const set = &std::get<syntax::SetConstraints>(bound->statement->node);
+  if (block_.open()) {
+    const auto work = [this, set](const BoundStatement*, SqlTransaction* transaction, ResultSink*) {
+      return ApplyConstraints(set, transaction);
+    };
+    BlockStep step{.work = work, .statement = bound};
+    CO_RETURN_IF_ERROR(co_await replayer_.Run(std::move(step), sink));
+  } else {
     Warn(sqlstate::kNoActiveTransaction, "SET CONSTRAINTS can only be used in transaction blocks");
+    CO_RETURN_IF_ERROR(co_await ApplyConstraints(set, nullptr));
   }
-  CO_RETURN_IF_ERROR(co_await UseNewestCatalog());
-  SqlTransaction* const transaction = block_.transaction();
+  co_return co_await sink->Complete("SET CONSTRAINTS");
+}
+
+Task<absl::Status> Session::Core::ApplyConstraints(const syntax::SetConstraints* set,
+                                                   SqlTransaction* transaction) {
+  CO_RETURN_IF_ERROR(
+      co_await (transaction != nullptr ? UseCatalogOf(transaction) : UseNewestCatalog()));
   PendingChecks none;  // Without a transaction that can write, only the names are checked.
   const bool writable = transaction != nullptr && !transaction->is_snapshot();
   if (writable) transaction->Begin();
   const CheckContext context{.rows = transaction, .catalog = &catalog(), .format = &format_};
-  CO_RETURN_IF_ERROR(
-      co_await (writable ? transaction->pending_checks() : &none)->Set(context, set));
-  co_return co_await sink->Complete("SET CONSTRAINTS");
+  co_return co_await (writable ? transaction->pending_checks() : &none)->Set(context, set);
 }
 
 }  // namespace sql

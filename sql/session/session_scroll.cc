@@ -48,8 +48,8 @@ Task<absl::StatusOr<uint64_t>> Session::Core::Scroll(Portal* cursor, const synta
   const bool from_end = fetch->kind == FetchKind::kAbsolute && fetch->count < 0;
   int64_t target = FetchTarget(*cursor, *fetch);
   cursor->state = Portal::State::kClosed;  // After an error, it stays so.
-  while (cursor->run != nullptr && (from_end || std::ssize(cursor->read) < target)) {
-    CO_RETURN_IF_ERROR(co_await ReadBatch(cursor, block_.transaction()));
+  while (cursor->has_more && (from_end || std::ssize(cursor->read) < target)) {
+    CO_RETURN_IF_ERROR(co_await ReadBatch(cursor, /*rows_wanted=*/0));
   }
   cursor->state = Portal::State::kOpen;
   const int64_t rows = std::ssize(cursor->read);

@@ -63,10 +63,11 @@ absl::Status Session::Core::CheckAccepted(const syntax::Statement& statement) co
 Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, ResultSink* sink) {
   CO_RETURN_IF_ERROR(CheckAccepted(*bound->statement));
   const auto query = [&](bool writes) {
-    const Work work = [this, bound](SqlTransaction* transaction, ResultSink* results) {
-      return RunQuery(bound, transaction, results);
+    const auto work = [this](const BoundStatement* statement, SqlTransaction* transaction,
+                             ResultSink* results) {
+      return RunQuery(statement, transaction, results);
     };
-    return Transact(work, writes, sink);
+    return Transact({.work = work, .statement = bound}, writes, sink);
   };
   co_return co_await std::visit(
       Overloaded{
@@ -76,8 +77,9 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Delete&) { return query(true); },
           [&](const syntax::Copy&) { return Copy(bound, sink); },
           [&](const syntax::SchemaChange&) {
-            return Transact(std::bind_front(&Core::RunSchemaChange, this, bound), /*writes=*/true,
-                            sink);
+            return Transact(
+                {.work = std::bind_front(&Core::RunSchemaChange, this), .statement = bound},
+                /*writes=*/true, sink);
           },
           [&](const Control& control) { return ControlTransaction(&control, sink); },
           [&](const syntax::Set& set) { return RunSet(&set, sink); },
@@ -97,9 +99,9 @@ Task<absl::Status> Session::Core::RunStatement(const BoundStatement* bound, Resu
           [&](const syntax::Explain&) { return Explain(bound, sink); },
           [&](const syntax::Discard& discard) { return Discard(&discard, sink); },
           [&](const syntax::Do& block) { return Do(&block, sink); },
-          [&](const syntax::ChannelCommand& command) { return RunChannelCommand(&command, sink); },
-          [&](const syntax::LockTable& lock) { return LockTables(&lock, sink); },
-          [&](const syntax::SetConstraints& set) { return SetConstraints(&set, sink); },
+          [&](const syntax::ChannelCommand&) { return RunChannelCommand(bound, sink); },
+          [&](const syntax::LockTable&) { return LockTables(bound, sink); },
+          [&](const syntax::SetConstraints&) { return SetConstraints(bound, sink); },
           [&](const syntax::Comment&) { return Comment(bound, sink); },
           [&](const syntax::Maintenance& command) { return Maintain(&command, sink); },
           [&](const syntax::ChangeRole& role) { return ChangeRole(&role, sink); },
@@ -194,23 +196,18 @@ Task<absl::StatusOr<std::string>> Session::Core::EndBlock(const Control* control
 }
 
 Task<absl::Status> Session::Core::CommitBlock() {
-  absl::Status ready = co_await KeepHeldCursors();
-  if (ready.ok() && !scope_.temporary_schema().empty()) {
-    ready = co_await RunOnCommitActions(block_.transaction());
-  }
-  if (!ready.ok()) {
+  absl::Status status = co_await KeepHeldCursors();
+  const auto work = [this](const BoundStatement*, SqlTransaction* transaction, ResultSink*) {
+    return Commit(transaction);
+  };
+  BlockStep commit{.work = work, .kind = BlockStep::Kind::kCommit};
+  if (status.ok()) status = co_await replayer_.Run(std::move(commit), /*sink=*/nullptr);
+  if (!status.ok()) {
     RollBackBlock();
-    co_return ready;
+    co_return status;
   }
-  if (block_.transaction()->id().has_value()) last_transaction_ = block_.transaction()->id();
-  const absl::StatusOr<std::optional<runtime::Timestamp>> timestamp =
-      co_await block_.Commit(&format_);
-  if (!timestamp.ok()) {
-    ClosePortals();
-    co_return timestamp.status();
-  }
+  block_.EndCommitted();
   for (auto& [name, portal] : portals_) portal.committed = true;
-  Committed(*timestamp);
   co_return absl::OkStatus();
 }
 
@@ -228,17 +225,19 @@ absl::Status Session::Core::RollBackTo(const std::string& savepoint) {
 
 // --- LISTEN and NOTIFY ---
 
-Task<absl::Status> Session::Core::RunChannelCommand(const syntax::ChannelCommand* command,
-                                                    ResultSink* sink) {
+Task<absl::Status> Session::Core::RunChannelCommand(const BoundStatement* bound, ResultSink* sink) {
   using Kind = syntax::ChannelCommand::Kind;
+  const auto* const command = &std::get<syntax::ChannelCommand>(bound->statement->node);
   // Connection pools send UNLISTEN after each use, so it must be cheap when there is nothing to do.
-  const bool has_channels =
-      channels_.listening() || (block_.open() && !block_.transaction()->channel_commands().empty());
+  const bool has_channels = channels_.listening() || !block_.loss().ok() ||
+                            (block_.open() && !block_.transaction()->channel_commands().empty());
   if (command->kind != Kind::kUnlisten || has_channels) {
-    const Work work = [this, command](SqlTransaction* transaction, ResultSink*) {
+    const auto work = [this, command](const BoundStatement*, SqlTransaction* transaction,
+                                      ResultSink*) {
       return AddChannelCommand(command, transaction);
     };
-    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
+    BlockStep step{.work = work, .statement = bound};
+    CO_RETURN_IF_ERROR(co_await Transact(std::move(step), /*writes=*/true, sink));
   }
   if (command->kind == Kind::kNotify) co_return co_await sink->Complete("NOTIFY");
   co_return co_await sink->Complete(command->kind == Kind::kListen ? "LISTEN" : "UNLISTEN");
@@ -300,6 +299,7 @@ absl::Status Session::Core::SetConfig(const std::string& name,
   if (name == "transaction_isolation") return SetIsolationInQuery(value);
   std::optional<std::vector<std::string>> values;
   if (value.has_value()) values.emplace(1, *value);
+  inputs_.NoteEffect({Datum(name), value ? Datum(*value) : Datum(), Datum(local)});
   RETURN_IF_ERROR(settings_.Set(name, values, local));
   UpdateFormat();
   return absl::OkStatus();

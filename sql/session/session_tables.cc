@@ -19,15 +19,18 @@ constexpr runtime::Duration kNowaitTimeout = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Task<absl::Status> Session::Core::LockTables(const syntax::LockTable* lock, ResultSink* sink) {
+Task<absl::Status> Session::Core::LockTables(const BoundStatement* bound, ResultSink* sink) {
+  const auto* const lock = &std::get<syntax::LockTable>(bound->statement->node);
   CO_RETURN_IF_ERROR(RequireBlock("LOCK TABLE"));
-  const Work work = [this, lock](SqlTransaction* transaction, ResultSink*) {
+  const auto work = [this, lock](const BoundStatement*, SqlTransaction* transaction, ResultSink*) {
     return TakeLocks(lock, transaction);
   };
   // A new attempt of a snapshot would not renew the transaction that holds its locks.
   const bool once =
       block_.transaction()->is_snapshot() && lock->mode != syntax::LockTable::Mode::kAccessShare;
-  CO_RETURN_IF_ERROR(co_await (once ? work(block_.transaction(), sink) : InBlock(work, sink)));
+  BlockStep step{.work = work, .statement = bound};
+  CO_RETURN_IF_ERROR(co_await (once ? TakeLocks(lock, block_.transaction())
+                                    : replayer_.Run(std::move(step), sink)));
   co_return co_await sink->Complete("LOCK TABLE");
 }
 

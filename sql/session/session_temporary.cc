@@ -80,13 +80,17 @@ Task<absl::Status> Session::Core::Discard(const syntax::Discard* discard, Result
   using Kind = syntax::Discard::Kind;
   // DISCARD ALL frees the prepared statement that holds `discard`.
   const auto [kind, tag] = *discard;
-  if (kind == Kind::kSequences) calls_.ForgetSequences();
+  if (kind == Kind::kSequences) {
+    calls_.ForgetSequences();
+    if (block_.begun()) block_.log().Drop("it ran DISCARD SEQUENCES");
+  }
   if (kind == Kind::kAll) CO_RETURN_IF_ERROR(DiscardAll());
   if ((kind == Kind::kAll || kind == Kind::kTemp) && !scope_.temporary_schema().empty()) {
-    const Work work = [this](SqlTransaction* transaction, ResultSink*) {
+    const auto work = [this](const BoundStatement*, SqlTransaction* transaction, ResultSink*) {
       return RunSilently("DROP SCHEMA IF EXISTS pg_temp CASCADE", transaction);
     };
-    CO_RETURN_IF_ERROR(co_await Transact(work, /*writes=*/true, sink));
+    BlockStep step{.work = work};
+    CO_RETURN_IF_ERROR(co_await Transact(std::move(step), /*writes=*/true, sink));
   }
   co_return co_await sink->Complete(tag);
 }

@@ -66,7 +66,11 @@ void Session::Core::SetState(absl::string_view state) {
   record_.since = database_.Now();
 }
 
-int64_t Session::Core::clock() const { return ToTimestamptz(database_.Now()); }
+int64_t Session::Core::clock() const { return inputs_.Clock(ToTimestamptz(database_.Now())); }
+
+int64_t Session::Core::NewRowId() const {
+  return inputs_.RowId(database_.row_ids().Next(ToTimestamptz(database_.Now())));
+}
 
 void Session::Core::UpdateFormat() {
   const SettingEffects& effects = settings_.effects();
@@ -195,7 +199,8 @@ Task<absl::Status> Session::Core::Bounded(Task<absl::Status> statement) {
   // unknown commit outcome must still be reported as unknown.
   if (!status.ok() && scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
   if (status.ok()) co_return status;
-  co_return WithProgress(co_await WithBlocker(ForPeople(std::move(status)), session));
+  absl::Status explained = co_await WithBlocker(ForPeople(status), session);
+  co_return WithProgress(WithReplayOutcome(std::move(explained), status));
 }
 
 absl::Status Session::Core::ForPeople(absl::Status error) const {

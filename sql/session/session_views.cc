@@ -332,7 +332,8 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Call(std::string function, 
                                                           const SessionFacts* session) {
   if (function == "pg_catalog.pg_sleep") {
     if (arguments.at(0).is_null()) co_return std::vector<Row>{{Datum()}};
-    const double seconds = std::clamp(arguments[0].real(), 0.0, kSleepMax);
+    const double seconds =
+        calls_.inputs().repeating() ? 0 : std::clamp(arguments[0].real(), 0.0, kSleepMax);
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(
         std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(seconds))));
     co_return std::vector<Row>{{Datum("")}};
@@ -343,6 +344,7 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Call(std::string function, 
     co_return std::vector<Row>{{std::move(value)}};
   }
   if (database_.cluster_views() != nullptr) {
+    CO_RETURN_IF_ERROR(calls_.inputs().NoteUnrepeatable(function));
     cluster_called_ = true;
     co_return co_await database_.cluster_views()->Call(std::move(function), std::move(arguments),
                                                        session);

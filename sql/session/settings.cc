@@ -71,6 +71,8 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   // PostgreSQL's minimum of 64 kB applies to smaller values.
   effects.work_mem = std::max<size_t>(MemoryBytesOf(Known(values, "work_mem")), 64 << 10);
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
+  effects.replay = Known(values, "isochron.replay") == "on";
+  effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
   effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));
   const std::string& timestamp = Known(values, "isochron.read_timestamp");
   if (!timestamp.empty()) {

@@ -40,6 +40,8 @@ struct SettingEffects {
   Isolation isolation = Isolation::kSerializable;
   bool isolation_levels = false;
   bool keep_timeline = false;
+  bool replay = true;
+  bool learn_locks = true;
   size_t work_mem = 0;  // In bytes.
   // Each of the following is nullopt when it is turned off.
   std::optional<runtime::Duration> statement_timeout = {};

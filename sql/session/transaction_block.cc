@@ -16,7 +16,18 @@ void TransactionBlock::MakeTransaction() {
   options_.shown_id = &record_.transaction;
   transaction_.emplace(&database_.schema(), options_);
   transaction_->RefuseWrites(writes_refused_);
-  for (Savepoint& savepoint : savepoints_) savepoint.writes = {};
+  for (Savepoint& savepoint : savepoints_) *savepoint.writes = {};
+}
+
+void TransactionBlock::Restart(absl::Status cause) {
+  loss_ = std::move(cause);
+  log_.Rewind();
+  MakeTransaction();
+}
+
+void TransactionBlock::Apply(BlockAction action) {
+  if (loss_.ok() && transaction_) action.apply(&*transaction_);
+  log_.Add(std::move(action));
 }
 
 SqlTransaction& TransactionBlock::lock_holder() {
@@ -40,7 +51,7 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks
   // of a snapshot would block its own writes.
   const bool has_snapshots = transaction_->takes_snapshots() && transaction_->queried();
-  if (!transaction_->begun() && !has_snapshots &&
+  if (!begun() && !has_snapshots &&
       ((savepoints_.empty() && !snapshot_locks_) || (options_.read_only && options.read_only))) {
     options_ = options;
     writes_refused_ = false;
@@ -64,7 +75,7 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
 absl::Status TransactionBlock::SetIsolation(Isolation isolation) {
   if (!transaction_) return InternalError("the level of a transaction is set outside a block");
   if (isolation == options_.isolation) return absl::OkStatus();
-  if (transaction_->begun() || transaction_->queried() || snapshot_locks_) {
+  if (begun() || transaction_->queried() || snapshot_locks_) {
     return SqlError(sqlstate::kActiveTransaction,
                     "SET TRANSACTION ISOLATION LEVEL must be called before any query");
   }
@@ -78,6 +89,9 @@ absl::Status TransactionBlock::SetIsolation(Isolation isolation) {
 }
 
 void TransactionBlock::End() {
+  learner_.EndBlock(&log_);
+  log_ = {};
+  loss_ = absl::OkStatus();
   transaction_.reset();
   savepoints_.clear();
   settings_before_.reset();
@@ -94,13 +108,12 @@ Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit(
   if (committed.ok() && snapshot_locks_ && !transaction_->channel_commands().empty()) {
     committed = co_await transaction_->Commit(format);
   }
-  if (committed.ok()) {
-    settings_.Commit();
-  } else {
-    settings_.RollBackTo(*settings_before_);
-  }
-  End();
   co_return committed;
+}
+
+void TransactionBlock::EndCommitted() {
+  settings_.Commit();
+  End();
 }
 
 void TransactionBlock::RollBack() {
@@ -114,13 +127,16 @@ void TransactionBlock::Fail() {
   failed_ = true;
   // Without savepoints the block cannot recover, so release its locks now.
   if (!savepoints_.empty()) return;
+  log_.Drop("it has failed");
   transaction_.reset();
   snapshot_locks_.reset();
 }
 
 void TransactionBlock::Save(std::string name) {
-  savepoints_.push_back({std::move(name), transaction_->Save(), settings_.Save(), writes_refused_,
-                         ++last_savepoint_});
+  const auto writes = std::make_shared<SqlTransaction::Savepoint>();
+  Apply({.apply = [writes](SqlTransaction* attempt) { *writes = attempt->Save(); }});
+  savepoints_.push_back(
+      {std::move(name), writes, settings_.Save(), writes_refused_, ++last_savepoint_});
 }
 
 absl::StatusOr<size_t> TransactionBlock::Find(absl::string_view name) const {
@@ -147,7 +163,8 @@ absl::Status TransactionBlock::Release(absl::string_view name) {
 absl::StatusOr<uint64_t> TransactionBlock::RollBackTo(absl::string_view name) {
   ASSIGN_OR_RETURN(const size_t index, Find(name));
   savepoints_.erase(savepoints_.begin() + static_cast<int64_t>(index) + 1, savepoints_.end());
-  transaction_->RollBackTo(savepoints_.back().writes);
+  const std::shared_ptr<SqlTransaction::Savepoint> writes = savepoints_.back().writes;
+  Apply({.apply = [writes](SqlTransaction* attempt) { attempt->RollBackTo(*writes); }});
   settings_.RollBackTo(savepoints_.back().settings);
   writes_refused_ = savepoints_.back().writes_refused;
   transaction_->RefuseWrites(writes_refused_);

@@ -1,5 +1,5 @@
 // TransactionBlock: a session's state between BEGIN and COMMIT: the transaction, its savepoints,
-// its changes to settings, and whether it has failed.
+// its changes to settings, its log for a replay, and whether it has failed.
 //
 // A block is explicit (BEGIN) or implicit (statements sent together). After an error, everything
 // except COMMIT, ROLLBACK and ROLLBACK TO fails with 25P02.
@@ -7,6 +7,7 @@
 #define SQL_SESSION_TRANSACTION_BLOCK_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,7 +16,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/session/block_log.h"
 #include "sql/session/database_core.h"
+#include "sql/session/lock_learner.h"
 #include "sql/session/settings.h"
 #include "sql/session/sql_transaction.h"
 
@@ -30,6 +33,8 @@ class TransactionBlock {
   bool open() const { return open_; }
   bool is_explicit() const { return explicit_; }
   bool failed() const { return failed_; }
+  // Whether an attempt has begun (SqlTransaction::begun()), even one that is now lost.
+  bool begun() const { return !loss_.ok() || (transaction_ && transaction_->begun()); }
   bool read_only() const { return options_.read_only || writes_refused_; }
   Isolation isolation() const { return options_.isolation; }
   // Returns null if no block is open, or if it has failed without savepoints.
@@ -46,14 +51,22 @@ class TransactionBlock {
   // Fails with 25001 if the level differs and the block has run a query or has a savepoint.
   absl::Status SetIsolation(Isolation isolation);
 
-  // Ends the block, even on failure. Returns the commit timestamp if there was anything to commit.
+  // Returns the commit timestamp if there was anything to commit. The block stays open for a replay,
+  // until EndCommitted() or RollBack().
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(
       const FormatOptions* format);
+  void EndCommitted();
   void RollBack();
   // Marks the block as failed. Without savepoints, its transaction is rolled back at once.
   void Fail();
-  // Starts a new attempt. The client must not have seen results of the current attempt.
-  void Restart() { MakeTransaction(); }
+
+  // Starts a new, empty attempt after the ABORTED `cause`, which loss() returns until Recovered()
+  // declares that the log has been replayed.
+  void Restart(absl::Status cause);
+  const absl::Status& loss() const { return loss_; }
+  void Recovered() { loss_ = absl::OkStatus(); }
+  BlockLog& log() { return log_; }
+  LockLearner& learner() { return learner_; }
 
   void Save(std::string name);
   // Fails with 3B001 if there is no such savepoint.
@@ -70,13 +83,14 @@ class TransactionBlock {
  private:
   struct Savepoint {
     std::string name;
-    SqlTransaction::Savepoint writes;
+    std::shared_ptr<SqlTransaction::Savepoint> writes;  // A replay sets it anew.
     Settings::Mark settings;
     bool writes_refused;
     uint64_t number;
   };
   absl::StatusOr<size_t> Find(absl::string_view name) const;
   void MakeTransaction();
+  void Apply(BlockAction action);
   void End();
 
   Database::Core& database_;
@@ -94,6 +108,9 @@ class TransactionBlock {
   uint64_t last_savepoint_ = 0;
   std::optional<Settings::Mark> settings_before_;
   std::vector<Savepoint> savepoints_;  // Oldest first.
+  absl::Status loss_;
+  BlockLog log_;
+  LockLearner learner_{&database_.shared(), &settings_, &record_};
 };
 
 }  // namespace sql

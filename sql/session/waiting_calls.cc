@@ -16,6 +16,7 @@
 #include "sql/session/relation_sizes.h"
 #include "sql/session/timeout_scope.h"
 #include "sql/session/transaction_block.h"
+#include "sql/types/value_coding.h"
 
 namespace sql {
 
@@ -89,41 +90,46 @@ Task<absl::StatusOr<Datum>> SignalBackend(NodeShared* node, SessionSignal signal
 
 WaitingCalls::WaitingCalls(Database::Core* database, const Settings* settings,
                            TransactionBlock* block, SessionChannels* channels,
-                           std::vector<ErrorReport>* notices)
+                           std::vector<ErrorReport>* notices, StepInputs* inputs)
     : database_(*database),
       settings_(*settings),
       block_(*block),
       channels_(*channels),
       notices_(*notices),
+      inputs_(*inputs),
       locks_(&database->coordination().advisory_locks()) {}
 
 Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
                                                const SessionFacts* session) {
-  if (absl::StrContains(name, "_advisory_"))
-    return CallOnLock(std::move(name), std::move(arguments), session);
   if (name == "pg_notify" || UsesLargeObjects(name))
     return CallInTransaction(std::move(name), std::move(arguments), session);
-  if (name.ends_with("_backend")) {
+  if (name == "nextval" || name == "currval" || name == "setval" ||
+      name == "pg_sequence_last_value")
+    return CallOnSequence(std::move(name), std::move(arguments), session);
+  return CallOutside(std::move(name), std::move(arguments), session);
+}
+
+Task<absl::StatusOr<Datum>> WaitingCalls::CallOutside(std::string name, Row arguments,
+                                                      const SessionFacts* session) {
+  StepInputs::Call call{.text = name};
+  for (const Datum& argument : arguments) AppendDatum(argument, &call.text);
+  if (std::optional<absl::StatusOr<Datum>> old = inputs_.Recall(call)) co_return *std::move(old);
+  if (name == "lastval") {
+    call.result = LastValue(session->catalog());
+  } else if (name.ends_with("_backend")) {
     const auto signal =
         name == "pg_cancel_backend" ? SessionSignal::kCancel : SessionSignal::kTerminate;
-    return SignalBackend(&database_.shared(), signal, std::move(arguments), &notices_);
+    call.result =
+        co_await SignalBackend(&database_.shared(), signal, std::move(arguments), &notices_);
+  } else if (name == "pg_blocking_pids" || name == "pg_isolation_test_session_is_blocked") {
+    call.result = co_await FindBlockers(std::move(arguments), &database_, session);
+  } else if (name.ends_with("_size")) {
+    call.result =
+        co_await CallSizeFunction(&database_, std::move(name), std::move(arguments), session);
+  } else {
+    call.result = co_await CallOnLock(std::move(name), std::move(arguments), session);
   }
-  if (name == "pg_blocking_pids" || name == "pg_isolation_test_session_is_blocked")
-    return FindBlockers(std::move(arguments), &database_, session);
-  if (name.ends_with("_size"))
-    return CallSizeFunction(&database_, std::move(name), std::move(arguments), session);
-  return CallOnSequence(std::move(name), std::move(arguments), session);
-}
-
-void WaitingCalls::BeginAttempt() {
-  repeatable_.clear();
-  repeated_ = 0;
-  locks_.BeginAttempt();
-}
-
-void WaitingCalls::UndoAttempt() {
-  repeated_ = 0;
-  locks_.UndoAttempt();
+  co_return inputs_.Note(std::move(call));
 }
 
 SqlTransaction* WaitingCalls::transaction() {
@@ -154,9 +160,27 @@ Task<absl::StatusOr<SequencePosition>> WaitingCalls::ReadSequence(const Table* s
 
 Task<absl::StatusOr<Datum>> WaitingCalls::CallOnSequence(std::string name, Row arguments,
                                                          const SessionFacts* session) {
-  if (name == "lastval") co_return LastValue(session->catalog());
+  using Kind = StepInputs::Call::Kind;
   CO_ASSIGN_OR_RETURN(const Table* const sequence,
                       SequenceOfOid(session->catalog(), arguments.at(0).integer()));
+  StepInputs::Call call{.text = absl::StrCat(name, " ", sequence->schema, ".", sequence->name),
+                        .counter = RulesOf(*sequence).key};
+  if (name == "nextval") call.kind = Kind::kNextValue;
+  if (name == "setval") call.kind = Kind::kSetValue;
+  for (size_t i = 1; i < arguments.size(); ++i) AppendDatum(arguments[i], &call.text);
+  const bool sets_current =
+      call.kind != Kind::kOther && (arguments.size() < 3 || arguments[2].boolean());
+  if (std::optional<absl::StatusOr<Datum>> old = inputs_.Recall(call)) {
+    if (old->ok() && sets_current) drawn_[sequence->id].value = (*old)->integer();
+    if (old->ok() && call.kind == Kind::kNextValue) last_sequence_ = sequence->id;
+    co_return *std::move(old);
+  }
+  call.result = co_await UseSequence(sequence, std::move(name), std::move(arguments));
+  co_return inputs_.Note(std::move(call));
+}
+
+Task<absl::StatusOr<Datum>> WaitingCalls::UseSequence(const Table* sequence, std::string name,
+                                                      Row arguments) {
   const TableId id = sequence->id;
   if (name == "currval") {
     if (drawn_.contains(id)) co_return Datum(drawn_.at(id).value);
@@ -172,26 +196,13 @@ Task<absl::StatusOr<Datum>> WaitingCalls::CallOnSequence(std::string name, Row a
   if (name == "setval") {
     const SequencePosition position{.value = arguments[1].integer(),
                                     .called = arguments.size() < 3 || arguments[2].boolean()};
-    repeatable_.resize(repeated_);
     CO_RETURN_IF_ERROR(co_await sequences.Set(RulesOf(*sequence), position));
     if (position.called) drawn_[id] = {.value = position.value};
     co_return Datum(position.value);
   }
-  co_return co_await NextValue(id, RulesOf(*sequence));
-}
-
-Task<absl::StatusOr<Datum>> WaitingCalls::NextValue(TableId id, SequenceRules rules) {
-  constexpr size_t kRepeatableMax = 1000;
-  Sequences::Drawn drawn = drawn_.contains(id) ? drawn_.at(id) : Sequences::Drawn();
-  if (repeated_ < repeatable_.size() && repeatable_[repeated_].first == rules.key) {
-    drawn.value = repeatable_[repeated_++].second;
-  } else {
-    CO_ASSIGN_OR_RETURN(drawn,
-                        co_await database_.coordination().sequences().Next(rules, drawn.block));
-    repeatable_.resize(repeated_);
-    if (repeated_ < kRepeatableMax) repeatable_.emplace_back(std::move(rules.key), drawn.value);
-    repeated_ = repeatable_.size();
-  }
+  std::shared_ptr<Sequences::Block> block = drawn_.contains(id) ? drawn_.at(id).block : nullptr;
+  CO_ASSIGN_OR_RETURN(const Sequences::Drawn drawn,
+                      co_await sequences.Next(RulesOf(*sequence), std::move(block)));
   drawn_[id] = drawn;
   last_sequence_ = id;
   co_return Datum(drawn.value);

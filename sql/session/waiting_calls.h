@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -19,6 +18,7 @@
 #include "sql/coordination/sequences.h"
 #include "sql/expression/evaluate.h"
 #include "sql/session/database.h"
+#include "sql/session/step_inputs.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -32,7 +32,7 @@ class WaitingCalls {
  public:
   // The arguments must outlive this object.
   WaitingCalls(Database::Core* database, const Settings* settings, TransactionBlock* block,
-               SessionChannels* channels, std::vector<ErrorReport>* notices);
+               SessionChannels* channels, std::vector<ErrorReport>* notices, StepInputs* inputs);
 
   // `name` has no schema. Only pg_notify() has null arguments.
   runtime::Task<absl::StatusOr<Datum>> Call(std::string name, Row arguments,
@@ -41,10 +41,8 @@ class WaitingCalls {
   // Implements DISCARD SEQUENCES.
   void ForgetSequences() { drawn_.clear(); }
 
-  // After UndoAttempt(), a retried statement draws the same sequence values again, so it leaves no
-  // gaps. Its advisory locks count only once.
-  void BeginAttempt();
-  void UndoAttempt();
+  // Calls that no rollback undoes are recorded here, and not made again by a replay.
+  StepInputs& inputs() { return inputs_; }
 
   // The transaction of the running statement, or null. Outside a block, the session must set it.
   SqlTransaction* transaction();
@@ -57,9 +55,12 @@ class WaitingCalls {
  private:
   runtime::Task<absl::StatusOr<Datum>> CallInTransaction(std::string name, Row arguments,
                                                          const SessionFacts* session);
+  runtime::Task<absl::StatusOr<Datum>> CallOutside(std::string name, Row arguments,
+                                                   const SessionFacts* session);
   runtime::Task<absl::StatusOr<Datum>> CallOnSequence(std::string name, Row arguments,
                                                       const SessionFacts* session);
-  runtime::Task<absl::StatusOr<Datum>> NextValue(TableId id, SequenceRules rules);
+  runtime::Task<absl::StatusOr<Datum>> UseSequence(const Table* sequence, std::string name,
+                                                   Row arguments);
   absl::StatusOr<Datum> LastValue(const Catalog& catalog) const;
   runtime::Task<absl::StatusOr<Datum>> CallOnLock(std::string name, Row arguments,
                                                   const SessionFacts* session);
@@ -70,11 +71,9 @@ class WaitingCalls {
   SqlTransaction* lone_transaction_ = nullptr;
   SessionChannels& channels_;
   std::vector<ErrorReport>& notices_;
+  StepInputs& inputs_;
   std::map<TableId, Sequences::Drawn> drawn_;  // The results of currval().
   TableId last_sequence_;                      // The sequence of the latest nextval().
-  // The first results of nextval() in this statement, and how many of them this attempt has used.
-  std::vector<std::pair<storage::Key, int64_t>> repeatable_;
-  size_t repeated_ = 0;
   HeldLocks locks_;
 };
 
