@@ -12,6 +12,7 @@ add_isochron_test(
     logic_story.cc
     logic_test.cc
     portal_test.cc
+    replay_test.cc
     retry_test.cc
     settings_test.cc
     sql_cluster.cc
