@@ -21,6 +21,7 @@ add_floor(
     register_machine.cc
     register_protocol.cc
     register_service.cc
+    replay_scenario.cc
     replica_contents.cc
     rules.cc
     runtime_scenario.cc

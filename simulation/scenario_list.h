@@ -38,6 +38,7 @@ void RunSqlPassingFaultsScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
+void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlUpgradeScenario();
 

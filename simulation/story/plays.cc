@@ -83,7 +83,8 @@ void PlayDeadlock(Universe* universe) {
   stage.Expect(alice, "lock account 1", "BEGIN; " + lock(1), "locked");
   universe->RunFor(20ms);
   stage.Say("Bob begins later, locks account 2, and then asks for account 1.");
-  stage.Expect(bob, "lock account 2", "BEGIN; " + lock(2), "locked");
+  // Otherwise his node would repeat his transaction, and hide the abort.
+  stage.Expect(bob, "lock account 2", "BEGIN; SET isochron.replay = off; " + lock(2), "locked");
   stage.Send(bob, "lock account 1, commit", lock(1) + "; COMMIT");
   universe->RunFor(20ms);
   stage.Say("Alice asks for account 2, which closes the cycle. Neither shard sees both waits.");

@@ -37,7 +37,7 @@ class LearnedLocks {
   // is newly learned.
   bool Blame(StatementKind kind);
 
-  // What became of an update lock that was taken for a learned kind.
+  // The outcome of an update lock that was taken for a learned kind.
   enum class Use : uint8_t { kWritten, kNotWritten, kNotGranted };
   void Report(StatementKind kind, Use use);
 

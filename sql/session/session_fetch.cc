@@ -83,7 +83,8 @@ Task<absl::Status> Session::Core::KeepHeldCursors() {
     return !entry.second.hold || entry.second.state == Portal::State::kClosed;
   });
   // No other statement of this session runs, so the map does not change during the waits.
-  for (auto& [name, portal] : portals_) {
+  for (auto& entry : portals_) {
+    Portal& portal = entry.second;
     while (portal.has_more) CO_RETURN_IF_ERROR(co_await ReadBatch(&portal, /*rows_wanted=*/0));
   }
   co_return absl::OkStatus();

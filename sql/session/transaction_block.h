@@ -51,8 +51,8 @@ class TransactionBlock {
   // Fails with 25001 if the level differs and the block has run a query or has a savepoint.
   absl::Status SetIsolation(Isolation isolation);
 
-  // Returns the commit timestamp if there was anything to commit. The block stays open for a replay,
-  // until EndCommitted() or RollBack().
+  // Returns the commit timestamp if there was anything to commit. The block stays open for a
+  // replay, until EndCommitted() or RollBack().
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(
       const FormatOptions* format);
   void EndCommitted();
