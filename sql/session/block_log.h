@@ -66,7 +66,7 @@ struct LoggedStep {
   Settings::Mark settings = {};
   int64_t statement_start = 0;
   bool read_only = false;
-  std::optional<runtime::Timestamp> snapshot = {};  // Only at the weaker isolation levels.
+  std::optional<runtime::Timestamp> snapshot = {};  // Set if it is older than all locks.
   StepInputs::Record inputs = {};
   Digest outcome = {};
 

@@ -110,6 +110,7 @@ absl::Status WithReplayOutcome(absl::Status error, const absl::Status& original)
 struct Replayer::Current {
   LoggedStep step;
   size_t notices;  // The number of notices from before the step.
+  bool begun;      // The block had begun before the step.
   TracedResults traced;
   Attempts attempts;
   HeldResults held{&traced, kHeldBytesMax};
@@ -139,6 +140,7 @@ Task<absl::Status> Replayer::Run(BlockStep step, ResultSink* sink) {
                            .statement_start = *session_.statement_start,
                            .read_only = transaction().read_only()},
                   .notices = session_.notices->size(),
+                  .begun = block.begun(),
                   .traced = TracedResults(sink, traces ? block.log().result_bytes_left() : 0),
                   .attempts = Attempts(session_.database)};
   session_.calls->locks().BeginAttempt();
@@ -272,7 +274,8 @@ void Replayer::Log(Current* current, const absl::Status& status) const {
   } else if (!session_.settings->effects().replay && block.begun()) {
     log.Drop("isochron.replay was off");
   } else {
-    step.snapshot = transaction().statement_snapshot();
+    // A snapshot that follows a lock must show all that the lock's earlier holders have written.
+    if (!current->begun) step.snapshot = transaction().statement_snapshot();
     step.outcome = OutcomeOf(status, current->traced, std::move(current->effects));
     log.Add(std::move(step), current->traced.bytes());
   }

@@ -419,14 +419,28 @@ TEST_F(ReplayTest, WithoutReplayOnlyTheFirstStatementIsRetried) {
   EXPECT_EQ(Await("ada"), "COMMIT");
 }
 
-TEST_F(ReplayTest, ReadCommittedRepeatsAReadAtItsOwnSnapshot) {
+TEST_F(ReplayTest, AtTheWeakerLevelsAReadBeforeAllLocksKeepsItsSnapshot) {
   Ada("SET isochron.isolation_levels = on");
-  Begin("BEGIN ISOLATION LEVEL READ COMMITTED");
-  Ada("INSERT INTO fuse VALUES (1); SELECT n FROM t WHERE id = 1");
-  Bob("UPDATE t SET n = 100 WHERE id = 1");
-  Ada("UPDATE t SET n = n + 1 WHERE id = 1");
-  CommitAfterReplay();
-  EXPECT_EQ(Bob("SELECT n FROM t WHERE id = 1"), "101");
+  for (const std::string level : {"READ COMMITTED", "REPEATABLE READ"}) {
+    Bob("BEGIN; UPDATE t SET n = n WHERE id = 3");
+    Ada("BEGIN ISOLATION LEVEL " + level + "; SELECT n FROM t WHERE id = 1");
+    Run("eve", "UPDATE t SET n = n + 1 WHERE id = 1");
+    Ada("UPDATE t SET n = n + 1 WHERE id = 2");
+    EXPECT_TRUE(Waits("ada", "UPDATE t SET n = n + 1 WHERE id = 3; COMMIT"));
+    EXPECT_EQ(Bob("UPDATE t SET n = n WHERE id = 2; ROLLBACK"), "ROLLBACK");
+    EXPECT_EQ(Await("ada"), "COMMIT");
+  }
+  EXPECT_EQ(Replays(), "2");
+  EXPECT_EQ(Bob("SELECT n FROM t ORDER BY id"), "12 22 32");
+}
+
+// Row 1 serves as the lock of row 2.
+TEST_F(ReplayTest, AtReadCommittedAReadUnderALockIsCheckedAgain) {
+  Ada("SET isochron.isolation_levels = on");
+  Ada("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT id FROM t WHERE id = 1 FOR UPDATE;"
+      "SELECT n FROM t WHERE id = 2; INSERT INTO fuse VALUES (20)");
+  BlowFor("SELECT id FROM t WHERE id = 1 FOR UPDATE; UPDATE t SET n = 21 WHERE id = 2");
+  ExpectFailure("the result of \"SELECT n FROM t WHERE id = 2\"");
 }
 
 TEST_F(ReplayTest, ADeadlockThatStaysIs40P01AtAWeakerLevel) {
