@@ -15,9 +15,9 @@ uint64_t Fold(uint64_t hash, uint64_t value) {
 }
 
 SeedResult RunOnceOrTwice(const Scenario& scenario, uint64_t seed, const CampaignOptions& options) {
-  SeedResult result = RunSeed(scenario, seed, options.without, nullptr);
+  SeedResult result = RunSeed(scenario, seed, options.without, nullptr, options.shape);
   if (!options.twice || !result.violation.ok()) return result;
-  const SeedResult again = RunSeed(scenario, seed, options.without, nullptr);
+  const SeedResult again = RunSeed(scenario, seed, options.without, nullptr, options.shape);
   if (again.hash != result.hash) {
     result.violation = absl::InternalError(absl::StrFormat(
         "determinism: the same seed gave hash %016x, then %016x", result.hash, again.hash));

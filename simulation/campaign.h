@@ -25,6 +25,7 @@ struct CampaignOptions {
   bool twice = false;             // Runs each seed twice and fails where the hashes differ.
   // An optional callback after each seed. Returning false stops the campaign.
   std::function<bool(const SeedResult&)> on_seed;
+  ClusterShape shape = {};
 };
 
 struct CampaignResult {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -46,9 +47,15 @@ struct SeedResult {
   std::map<std::string, uint64_t> probes;
 };
 
+// Replaces what a seed would draw for a cluster of complete nodes (server_cluster.h).
+struct ClusterShape {
+  std::optional<int> nodes = {};
+  std::optional<runtime::Duration> delay = {};  // The mean delay of a message, one way.
+};
+
 // Runs one seed. `without` names the protocol rules to switch off. `trace` may be null.
 SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without,
-                   simulated::TraceSink* trace);
+                   simulated::TraceSink* trace, const ClusterShape& shape = {});
 
 }  // namespace simulation
 

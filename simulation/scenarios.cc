@@ -136,9 +136,11 @@ const Scenario* FindScenario(absl::string_view name) {
 }
 
 SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without,
-                   simulated::TraceSink* trace) {
+                   simulated::TraceSink* trace, const ClusterShape& shape) {
   simulated::UniverseOptions options;
   options.without = without;
+  options.nodes = shape.nodes;
+  options.delay = shape.delay;
   simulated::Universe universe(seed, std::move(options));
   universe.SetTrace(trace);
   scenario.run(&universe);

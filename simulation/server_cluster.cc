@@ -60,7 +60,10 @@ bool MajorityHasAdopted(simulated::Universe* universe, storage::GroupId id,
 ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copies copies)
     : universe_(*universe) {
   Random& random = universe_.random();
-  const int nodes = copies == Copies::kEverywhere ? kReplicas : OneOf<int>(&random, {3, 3, 4, 5});
+  const simulated::UniverseOptions& asked = universe_.options();
+  const int nodes = copies == Copies::kEverywhere
+                        ? kReplicas
+                        : asked.nodes.value_or(OneOf<int>(&random, {3, 3, 4, 5}));
   const auto shards = static_cast<int>(random.Uniform(1, 3));
   founding_.plan = cluster::PlanFounding(&random, nodes, shards, kReplicas);
   DrawOptions(master);
@@ -69,7 +72,7 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copie
   }
   for (const NodeId id : founding_.plan.nodes) AddNode(id);
   const simulated::LinkFaults usual;
-  frame_.SetDistance(OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms}));
+  frame_.SetDistance(asked.delay.value_or(OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms})));
 }
 
 void ServerCluster::AddNode(NodeId id) {

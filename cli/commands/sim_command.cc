@@ -42,6 +42,8 @@ struct SimFlags {
   std::string trace;
   std::string show;
   std::string svg;
+  std::string delay;
+  int nodes = 0;
   bool story = false;
   bool twice = false;
   bool verbose = false;
@@ -55,6 +57,7 @@ struct SimPlan {
   std::vector<const simulation::Scenario*> scenarios;
   SeedRange seeds;
   std::set<std::string> without;
+  simulation::ClusterShape shape;
 };
 
 // Writes the whole trace to a stream.
@@ -66,6 +69,26 @@ class StreamTrace final : public simulated::TraceSink {
  private:
   std::ostream* const out_;
 };
+
+absl::StatusOr<simulation::ClusterShape> ShapeOf(const SimFlags& flags, const SimPlan& plan) {
+  simulation::ClusterShape shape;
+  if (flags.nodes != 0) shape.nodes = flags.nodes;
+  if (!flags.delay.empty()) {
+    ASSIGN_OR_RETURN(const runtime::Duration delay, ParseDuration(flags.delay));
+    if (delay <= runtime::Duration(0)) return absl::InvalidArgumentError("--delay must be above 0");
+    shape.delay = delay;
+  }
+  for (const simulation::Scenario* scenario : plan.scenarios) {
+    const std::string name = scenario->name;
+    if ((shape.nodes || shape.delay) && !name.starts_with("sql-")) {
+      return absl::InvalidArgumentError("--nodes and --delay are for the scenarios named sql-...");
+    }
+    if (shape.nodes && name == "sql-recover") {
+      return absl::InvalidArgumentError(name + " always has three nodes");
+    }
+  }
+  return shape;
+}
 
 absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
   SimPlan plan;
@@ -91,6 +114,7 @@ absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
   }
   if (flags.story && plan.scenarios.size() != 1)
     return absl::InvalidArgumentError("a story is about one scenario");
+  ASSIGN_OR_RETURN(plan.shape, ShapeOf(flags, plan));
   return plan;
 }
 
@@ -114,15 +138,18 @@ std::string ReplayCommand(const simulation::Scenario& scenario, uint64_t seed,
   return absl::StrCat(
       "isochron sim --scenario ", scenario.name, " --seeds ", seed,
       plan.without.empty() ? "" : absl::StrCat(" --without ", absl::StrJoin(plan.without, ",")),
+      plan.shape.nodes ? absl::StrCat(" --nodes ", *plan.shape.nodes) : "",
+      plan.shape.delay ? absl::StrCat(" --delay ", plan.shape.delay->count(), "ns") : "",
       " --trace trace.txt");
 }
 
 void PrintFailure(const simulation::Scenario& scenario, const SimPlan& plan,
                   const simulation::SeedResult& failure, bool verbose) {
-  absl::PrintF("\n%s\n", DrawStoryAsText(TellStory(scenario, failure.seed, plan.without)));
+  absl::PrintF("\n%s\n",
+               DrawStoryAsText(TellStory(scenario, failure.seed, plan.without, plan.shape)));
   if (verbose) {
     simulated::TraceRing tail(kTailLines);
-    simulation::RunSeed(scenario, failure.seed, plan.without, &tail);
+    simulation::RunSeed(scenario, failure.seed, plan.without, &tail, plan.shape);
     std::printf("  the last events before it:\n");
     for (const std::string& line : tail.lines()) std::printf("    %s\n", line.c_str());
   }
@@ -157,6 +184,10 @@ class SimCommand final : public Command {
     seeds_ = sim->add_option("--seeds", flags_.seeds, "One seed or a range: 7 or 1-200")
                  ->capture_default_str();
     sim->add_option("--without", flags_.without, "Protocol rules to switch off, comma-separated");
+    sim->add_option("--nodes", flags_.nodes, "The number of nodes in a sql- scenario")
+        ->check(CLI::Range(3, 100));
+    sim->add_option("--delay", flags_.delay,
+                    "The mean delay of a message in a sql- scenario, such as 40ms");
     sim->add_option("--trace", flags_.trace,
                     "Write every event of one seed to this file (- is standard output)");
     sim->add_flag("--twice", flags_.twice,
@@ -217,12 +248,12 @@ class SimCommand final : public Command {
     const simulation::Scenario& scenario = *plan.scenarios.front();
     uint64_t seed = plan.seeds.first;
     while (seed < plan.seeds.last &&
-           RunSeed(scenario, seed, plan.without, nullptr).violation.ok()) {
+           RunSeed(scenario, seed, plan.without, nullptr, plan.shape).violation.ok()) {
       if (Interrupted()) return kExitFailed;
       if (IsTerminal()) absl::FPrintF(stderr, "%s, seed %d\r", scenario.name, seed);
       ++seed;
     }
-    const simulation::Story story = TellStory(scenario, seed, plan.without);
+    const simulation::Story story = TellStory(scenario, seed, plan.without, plan.shape);
     absl::PrintF("%s\n  replay: %s\n", DrawStoryAsText(story), ReplayCommand(scenario, seed, plan));
     if (!plan.without.empty()) {
       absl::PrintF("  with all rules: isochron sim --scenario %s --seeds %d --story\n",
@@ -239,7 +270,8 @@ class SimCommand final : public Command {
                                         .last_seed = plan.seeds.last,
                                         .without = plan.without,
                                         .twice = flags_.twice,
-                                        .on_seed = {}};
+                                        .on_seed = {},
+                                        .shape = plan.shape};
     const bool live = IsTerminal() && !flags_.json;
     options.on_seed = [&](const simulation::SeedResult& seed) {
       if (flags_.verbose) {
@@ -293,7 +325,7 @@ class SimCommand final : public Command {
     }
     StreamTrace trace(flags_.trace == "-" ? &std::cout : &file);
     const simulation::SeedResult result =
-        simulation::RunSeed(*plan.scenarios[0], plan.seeds.first, plan.without, &trace);
+        simulation::RunSeed(*plan.scenarios[0], plan.seeds.first, plan.without, &trace, plan.shape);
     absl::FPrintF(stderr, "%s seed %d: %s, %s events, hash %016x\n", plan.scenarios[0]->name,
                   result.seed, result.violation.ok() ? "ok" : result.violation.message(),
                   FormatCount(result.events), result.hash);

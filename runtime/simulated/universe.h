@@ -48,6 +48,9 @@ struct UniverseOptions {
   bool buggify = true;
   // The initial settings of every network link.
   LinkFaults link = {};
+  // What the user asks of the scenario's cluster: its size, and the mean delay of a message.
+  std::optional<int> nodes = {};
+  std::optional<Duration> delay = {};
   // A run fails as SIM-STUCK after this many events without time advancing.
   uint64_t events_at_one_moment_max = 10'000'000;
 };
@@ -61,6 +64,7 @@ class Universe {
   Universe& operator=(const Universe&) = delete;
 
   uint64_t seed() const { return seed_; }
+  const UniverseOptions& options() const { return options_; }
   // The current true time (t_abs), which no node can read, and the virtual time since the start.
   Timestamp true_time() const { return recorder_.true_time(); }
   MonotonicTime now() const { return recorder_.now(); }

@@ -240,9 +240,10 @@ std::vector<std::string> Narrator::Sentences(const std::set<std::string>& withou
 
 }  // namespace
 
-Story TellStory(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without) {
+Story TellStory(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without,
+                const ClusterShape& shape) {
   Narrator narrator;
-  const absl::Status violation = RunSeed(scenario, seed, without, &narrator).violation;
+  const absl::Status violation = RunSeed(scenario, seed, without, &narrator, shape).violation;
   Story story{.title = absl::StrCat(scenario.name, ", seed ", seed,
                                     without.empty() ? ", with all rules" : ", without ",
                                     absl::StrJoin(without, " and ")),

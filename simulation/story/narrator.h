@@ -17,7 +17,8 @@
 namespace simulation {
 
 // Runs the seed with the rules in `without` switched off.
-Story TellStory(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without);
+Story TellStory(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without,
+                const ClusterShape& shape = {});
 
 }  // namespace simulation
 
