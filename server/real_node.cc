@@ -448,6 +448,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   cache_bytes = std::min(cache_bytes, (static_cast<size_t>(MemoryLimit(node->options_)) << 20) / 8);
   options.host.store.compact_period = std::chrono::seconds(2);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
+  options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
   options.front.console = node->options_.console;
   options.front.database.workspace = &node->workspace_;

@@ -88,6 +88,7 @@ struct RealNodeOptions {
   int keep_versions = 3600;
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
+  bool wound_wait = false;  // See txn::ParticipantOptions.
   // Polled during long waits. Returns true to stop the node.
   std::function<bool()> stopped = [] { return false; };
   // If empty, the log goes to standard error.

@@ -2,6 +2,8 @@ add_floor(
   simulation
   SOURCES
     campaign.cc
+    deadlock_scenarios.cc
+    deadlock_watcher.cc
     drawn_options.cc
     group_truth.cc
     harms.cc

@@ -24,7 +24,7 @@ const std::vector<RuleSwitch>& RuleSwitches() {
       {"TX-COMMIT-WAIT", "bank", "a commit is visible before its timestamp has passed"},
       {"TX-SAFE-TIME", "bank",
        "a commit appears below the timestamp of an earlier read (stale-read)"},
-      {"TX-LOCKS", "bank", "older transactions wait for younger ones, so transactions deadlock"},
+      {"TX-LOCKS", "bank", "requests wait, and nothing breaks a cycle, so transactions deadlock"},
       {"TX-EPOCH", "append", "a transaction commits although a change of leader lost its locks"},
       {"NET-RELAY", "sql-broken-link", "one broken link stops the transactions that cross it"},
       {"SH-SPLIT", "rebalance", "two shards serve the same key during a split"},

@@ -41,6 +41,8 @@ void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlUpgradeScenario();
+Scenario CyclesScenario();
+Scenario WoundWaitScenario();
 
 // The scenarios of steered/, with their required probes.
 Scenario ReshapeScenario();

@@ -66,6 +66,8 @@ std::vector<Scenario> TransactionScenarios() {
        RunHandOverScenario},
       {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",
        RunTransactionLiarScenario},
+      CyclesScenario(),
+      WoundWaitScenario(),
       ReshapeScenario(),
       ReshapeFaultsScenario(),
       ForgetScenario(),

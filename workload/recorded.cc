@@ -42,7 +42,9 @@ RecordedTransaction::RecordedTransaction(WorkloadClient* client, std::optional<t
     : client_(*client),
       journal_(*client->journal),
       transaction_(client->gateway->Begin(age)),
-      entry_(client->journal->Begin(client->process)) {}
+      entry_(client->journal->Begin(client->process)) {
+  if (client->timing.patient) transaction_->WaitPatiently([] { return std::string(); });
+}
 
 runtime::Task<void> RecordedTransaction::Think() {
   if (!client_.random->Chance(0.1)) co_return;

@@ -140,6 +140,9 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--log", &options_.log_file, "Log file (default: standard error)");
   start_->add_flag("--experiments", options_.experiments,
                    "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
+  start_->add_flag("--wound-wait", options_.wound_wait,
+                   "In the shards that this node leads, an older transaction aborts a younger one "
+                   "instead of waiting for it");
   start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
   DescribeSecurity();
   start_->add_option(

@@ -98,6 +98,26 @@ void PlayDeadlock(Universe* universe) {
     universe->Fail("TX-LOCKS: the older transaction must commit, and the younger one must abort.");
 }
 
+void PlayWound(Universe* universe) {
+  Stage stage(universe, /*lease=*/3s, /*wound_wait=*/true);
+  stage.PlaceLeaders(1, 2);
+  Stage::Client* const alice = stage.Connect("Alice", 1);
+  Stage::Client* const bob = stage.Connect("Bob", 2);
+  stage.Say("The leaders use wound-wait. Alice begins a transaction and reads account 2.");
+  stage.Expect(alice, "look at account 2", "BEGIN; SELECT balance FROM accounts WHERE id = 2",
+               "100");
+  universe->RunFor(20ms);
+  stage.Say("Bob begins later, and adds 50 to account 1. He does not commit yet.");
+  stage.Expect(bob, "lock, read, add 50", StrCat("BEGIN; ", kDeposit, " RETURNING balance"), "150");
+  const std::string older = stage.Run(alice, "add 50, commit", StrCat(kDeposit, "; COMMIT"));
+  stage.Say(StrCat("Alice does the same and commits. There is no cycle. She gets ", older, "."));
+  if (older != "ok")
+    return universe->Fail("TX-LOCKS: under wound-wait, the older one never waits.");
+  const std::string younger = stage.Run(bob, "commit", "COMMIT");
+  stage.Say(StrCat("Bob's commit returns ", younger, "."));
+  if (younger != "error 40001") universe->Fail("TX-LOCKS: a wounded transaction must abort.");
+}
+
 void PlayLostUpdate(Universe* universe) {
   Stage stage(universe);
   stage.PlaceLeaders(3, 1);
@@ -285,6 +305,7 @@ const std::vector<Play>& Plays() {
       {{"half-transfer", "Bob adds up two shards during a two-phase commit", PlayHalfTransfer},
        "TX-SAFE-TIME"},
       {{"deadlock", "Alice and Bob lock two rows in opposite orders", PlayDeadlock}, "TX-LOCKS"},
+      {{"wound", "under wound-wait, Alice takes the lock of the younger Bob", PlayWound}, ""},
       {{"lost-update", "a leader crashes with Alice's lock in its memory", PlayLostUpdate},
        "TX-EPOCH"},
       {{"two-leaders", "a leader with delayed lease votes is cut off", PlayTwoLeaders}, "PX-LEASE"},

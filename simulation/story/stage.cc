@@ -31,7 +31,8 @@ std::string Summarize(const SessionLine::Answer& answer) {
 
 }  // namespace
 
-Stage::Stage(simulated::Universe* universe, runtime::Duration lease) : universe_(*universe) {
+Stage::Stage(simulated::Universe* universe, runtime::Duration lease, bool wound_wait)
+    : universe_(*universe) {
   universe_.experiments().SetBuggify(false);
   founding_.plan = cluster::PlanFounding(&universe_.random(), 3, /*shards=*/1, /*replicas=*/3);
   options_.front.clients.secret = std::string(32, 's');
@@ -42,6 +43,7 @@ Stage::Stage(simulated::Universe* universe, runtime::Duration lease) : universe_
   // A keep-alive would report a lost lock at a moment that the play does not control.
   options_.gateway.keep_alive_every = 30s;
   options_.shards.participant.silence_max = 90s;
+  options_.shards.participant.wound_wait = wound_wait;
   options_.master.look_every = 1h;
   const auto program = [this](runtime::World& world) {
     return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),

@@ -27,7 +27,8 @@ class Stage {
     std::optional<std::string> answer = {};
   };
 
-  explicit Stage(simulated::Universe* universe, runtime::Duration lease = std::chrono::seconds(3));
+  explicit Stage(simulated::Universe* universe, runtime::Duration lease = std::chrono::seconds(3),
+                 bool wound_wait = false);
 
   // Runs a statement that the story does not show. Repeats it until it succeeds.
   void Arrange(const std::string& sql);

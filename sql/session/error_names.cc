@@ -20,6 +20,7 @@
 #include "sql/session/cluster_sessions.h"
 #include "sql/session/database_core.h"
 #include "sql/types/error.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
 
 namespace sql {
@@ -83,26 +84,26 @@ Task<std::vector<Row>> SelectSoon(std::string view, std::vector<std::string> col
   co_return std::move(rows).value_or(std::vector<Row>());
 }
 
-std::string OwnerSentence(const txn::TransactionId& id, const std::string& user, int64_t session,
-                          const std::string& state, const std::string& query) {
-  return absl::StrCat("\nTransaction ", txn::ToText(id), " belongs to user \"", user,
-                      "\", in session ", session, " on node ", id.gateway.value(), ". ",
-                      state == "active" ? "It is running: " : "It is idle after: ", query);
+std::string OwnerSentence(const txn::TransactionId& id, const SessionRecord& session) {
+  return absl::StrCat("\nTransaction ", txn::ToText(id), " belongs to ",
+                      DescribeSession(session, id.gateway));
 }
 
 // Returns a line about the transaction's session, or "" if there is none.
 Task<std::string> DescribeOwner(txn::TransactionId id, FailingSession session) {
   if (id.gateway == session.database->world().node()) {
     for (const SessionRecord& other : co_await session.database->shared().Sessions()) {
-      if (other.transaction == id)
-        co_return OwnerSentence(id, other.user, other.process_id, other.state, other.query);
+      if (other.transaction == id) co_return OwnerSentence(id, other);
     }
     co_return "";
   }
   std::vector<std::string> columns = {"transaction", "user_name", "session", "state", "query"};
   for (const Row& row : co_await SelectSoon("sessions", std::move(columns), session)) {
-    if (row[0].text() == txn::ToText(id))
-      co_return OwnerSentence(id, row[1].text(), row[2].integer(), row[3].text(), row[4].text());
+    if (row[0].text() != txn::ToText(id)) continue;
+    co_return OwnerSentence(id, {.process_id = static_cast<int32_t>(row[2].integer()),
+                                 .user = row[1].text(),
+                                 .state = row[3].text(),
+                                 .query = row[4].text()});
   }
   co_return "";
 }
@@ -126,8 +127,20 @@ Task<void> DescribeLockWait(runtime::Duration after, FailingSession session, std
 
 }  // namespace
 
+std::string DescribeSession(const SessionRecord& session, runtime::NodeId node) {
+  return absl::StrCat(
+      "user \"", session.user, "\", in session ", session.process_id, " on node ", node.value(),
+      ". ", session.state == "active" ? "It is running: " : "It is idle after: ", session.query);
+}
+
 absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const txn::ShardMap& map) {
   if (error.ok() || IsFromSql(error)) return error;
+  if (txn::IsDeadlock(error)) {
+    // The lines after the first quote statements, which must stay as they are.
+    const absl::string_view cycle = error.message().substr(0, error.message().find('\n'));
+    return txn::DeadlockError(absl::StrCat(NameKeysIn(catalog, std::string(cycle)),
+                                           error.message().substr(cycle.size())));
+  }
   // An operator who passed a bad shard number to a function gets an answer about that number.
   const std::string sentence = absl::IsInvalidArgument(error)
                                    ? std::string(error.message())
@@ -136,7 +149,8 @@ absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const tx
 }
 
 Task<absl::Status> WithBlocker(absl::Status error, FailingSession session) {
-  if (!absl::IsAborted(error) || !txn::ExplainsConflict(error.message())) co_return error;
+  if (!absl::IsAborted(error) || txn::IsDeadlock(error) || !txn::ExplainsConflict(error.message()))
+    co_return error;
   const std::optional<txn::TransactionId> blocker = BlockerIn(error.message());
   if (!blocker || !session.database->MayLookUpBlocker()) co_return error;
   const std::string owner = co_await DescribeOwner(*blocker, session);

@@ -4,6 +4,7 @@
 #define SQL_SESSION_ERROR_NAMES_H_
 
 #include <memory>
+#include <string>
 
 #include "absl/status/status.h"
 #include "runtime/task.h"
@@ -20,6 +21,9 @@ namespace sql {
 // errors, and the error's code, stay as they are.
 absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const txn::ShardMap& map);
 
+// Completes the sentence "Transaction T belongs to ...".
+std::string DescribeSession(const SessionRecord& session, runtime::NodeId node);
+
 // The session whose statement runs. All parts outlive the functions below.
 struct FailingSession {
   Database::Core* database;
@@ -29,7 +33,8 @@ struct FailingSession {
 };
 
 // Adds the other transaction's session to the detail of a lock conflict, if that transaction is
-// still open and its node answers at once. Other errors stay as they are.
+// still open and its node answers at once. Other errors stay as they are; that of a deadlock names
+// its sessions already.
 runtime::Task<absl::Status> WithBlocker(absl::Status error, FailingSession session);
 
 // Runs a statement. If `timeout` ends its wait for a row lock, the error names the lock and its

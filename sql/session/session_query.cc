@@ -45,6 +45,7 @@ SqlTransactionOptions Session::Core::WriteOptions() {
   return {.isolation = DefaultIsolation(),
           .lost_age = &lost_age_,
           .timeline = explaining_ || settings_.effects().keep_timeline ? &timeline_ : nullptr,
+          .session = &record_,
           .advisory_locks = &calls_.locks(),
           .lock_waited = &lock_waited_};
 }

@@ -13,6 +13,7 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
 #include "sql/rows/key_names.h"
+#include "sql/session/error_names.h"
 #include "sql/session/timeout_scope.h"
 #include "sql/types/error.h"
 #include "txn/calls/shard_map.h"
@@ -119,6 +120,9 @@ RowAccess& SqlTransaction::Rows() {
   } else {
     transaction_ = schema_.gateway().Begin(age_);
     age_ = transaction_->age();
+    transaction_->WaitPatiently([session = options_.session, node = transaction_->id().gateway] {
+      return session == nullptr ? std::string() : DescribeSession(*session, node);
+    });
     if (options_.timeline != nullptr) transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
     beginning_ = transaction_->Save();
@@ -362,7 +366,7 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   }
   if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
   if (lock_timeout_.has_value()) {
-    // Take the locks that the commit would otherwise wait for, when it can no longer be cancelled.
+    // Take the locks that the commit would otherwise wait for, where lock_timeout does not apply.
     CO_RETURN_IF_ERROR(co_await transaction_->Flush());
     CO_RETURN_IF_ERROR(
         co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->LockWrites()));
@@ -388,7 +392,7 @@ Task<absl::StatusOr<Timestamp>> SqlTransaction::CommitAgain() {
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
   CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
   CO_RETURN_IF_ERROR(LimitCommit(lease));
-  co_return co_await runtime::Shielded(transaction_->Commit());
+  co_return co_await transaction_->Commit();
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const FormatOptions* format) {
@@ -399,8 +403,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
   absl::Status prepared = co_await PrepareCommit(format);
   if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
   if (migration_ != nullptr) schema_.gateway().experiments().Probe("sql.wait.schema_commit");
-  // Cancelling the commit would leave its outcome unknown. It has its own deadline.
-  absl::StatusOr<Timestamp> committed = co_await runtime::Shielded(transaction_->Commit());
+  absl::StatusOr<Timestamp> committed = co_await transaction_->Commit();
   while (absl::IsAborted(committed.status())) {
     if (!co_await transaction_->Reopen()) break;
     committed = co_await CommitAgain();

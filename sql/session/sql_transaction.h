@@ -36,6 +36,7 @@
 namespace sql {
 
 class HeldLocks;
+struct SessionRecord;
 
 struct SqlTransactionOptions {
   bool read_only = false;
@@ -49,10 +50,12 @@ struct SqlTransactionOptions {
   std::vector<txn::TimelineStep>* timeline = nullptr;
   // If not null, holds the transaction's id while it has one, for the session views.
   std::optional<txn::TransactionId>* shown_id = nullptr;
+  // If not null, the session that the error of a deadlock names for this transaction.
+  const SessionRecord* session = nullptr;
   // If not null, writes commit only while these advisory locks are held.
   const HeldLocks* advisory_locks = nullptr;
   // If not null, the time that the statement's aborted attempts have waited for locks. It counts
-  // against lock_timeout, because a shard aborts every wait after GatewayOptions::call_max.
+  // against lock_timeout, which would otherwise start anew with each attempt.
   runtime::Duration* lock_waited = nullptr;
 };
 

@@ -206,11 +206,10 @@ class Shell(unittest.TestCase):
         self.open_terminal()
         younger = self.terminal
         self.type("BEGIN; DELETE FROM a WHERE id = 2;", "*> ")
-        self.terminal = older
-        self.type("SELECT 'older' FROM a FOR UPDATE;", "*> ")
+        os.write(older, b"DELETE FROM a WHERE 'older' > ''; COMMIT;\n")
         self.terminal = younger
-        self.assertRegex(self.type("COMMIT;"),
-                         r'user "isochron", in session \d+ on node 1.*SELECT .older. FROM a')
+        self.assertRegex(self.type("DELETE FROM a WHERE id = 1;", "!> "),
+                         r'user "isochron", in session \d+ on node 1.*DELETE FROM a WHERE .older.')
 
     def test_typed_letters_are_kept(self):
         self.open_terminal()

@@ -39,6 +39,9 @@ class PlaysTest(Simulator):
                     self.assertIn(anomaly, self.sim("--show", rule, "--seeds", seed))
                     self.assertIn(right, self.sim("--scenario", play, "--seeds", seed, "--story"))
 
+    def test_wound_wait_aborts_without_a_cycle(self):
+        self.assertIn("commit returns error 40001", self.sim("--scenario", "wound", "--story"))
+
     def test_a_repeated_payment_is_made_once(self):
         self.assertIn("payment 7 exists", self.sim("--scenario", "lost-reply", "--story"))
 

@@ -2,6 +2,7 @@ add_isochron_test(
   txn_test
   SOURCES
     commands_test.cc
+    deadlock_test.cc
     gateway_faults_test.cc
     leader_locks_test.cc
     lock_ledger_test.cc

@@ -23,6 +23,10 @@ class OpenTransactions : public testing::Test {
  protected:
   static constexpr int kGateway = 4;
 
+  explicit OpenTransactions(bool wound_wait = false)
+      : cluster_(1, {.shards = wound_wait ? WoundWait().shards : ShardServerOptions(),
+                     .gateway = {.write_bytes_max = 2000, .scratch = &scratch_}}) {}
+
   template <typename T>
   T Await(runtime::Task<T> task) {
     return cluster_.Await(kGateway, std::move(task)).value();
@@ -61,7 +65,7 @@ class OpenTransactions : public testing::Test {
   }
 
   simulated::MemoryScratch scratch_;
-  TransactionCluster cluster_{1, {.gateway = {.write_bytes_max = 2000, .scratch = &scratch_}}};
+  TransactionCluster cluster_;
 };
 
 TEST_F(OpenTransactions, KeepTheirLocksThroughHandOvers) {
@@ -118,7 +122,12 @@ TEST_F(OpenTransactions, AnExistenceLockAdmitsUpdatesButNoDeletionOrInsert) {
   EXPECT_EQ(Await(child->Commit()).status(), absl::OkStatus());
 }
 
-TEST_F(OpenTransactions, TheLastLockWoundsNoYoungerHolder) {
+class OpenTransactionsWithWounds : public OpenTransactions {
+ protected:
+  OpenTransactionsWithWounds() : OpenTransactions(/*wound_wait=*/true) {}
+};
+
+TEST_F(OpenTransactionsWithWounds, TheLastLockWoundsNoYoungerHolder) {
   Transaction* const older = Begin();
   Transaction* const younger = Begin();
   ASSERT_TRUE(Await(younger->GetLast({"a"}, LockMode::kExclusive)).ok());

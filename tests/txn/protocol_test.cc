@@ -50,8 +50,13 @@ TEST_F(Protocol, ACommitThatIsRepeatedHasTheSameAnswer) {
   EXPECT_EQ(*calls.Conclude(one, 1), Outcome::Committed(*first));
 }
 
+class ProtocolWithWounds : public Protocol {
+ protected:
+  ProtocolWithWounds() : Protocol(WoundWait()) {}
+};
+
 // 4.2.1: wound-wait spares a prepared transaction, because it may have committed elsewhere.
-TEST_F(Protocol, APreparedTransactionIsNotWounded) {
+TEST_F(ProtocolWithWounds, APreparedTransactionIsNotWounded) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&younger, 1, "a").ok());
@@ -66,7 +71,7 @@ TEST_F(Protocol, APreparedTransactionIsNotWounded) {
   EXPECT_EQ(Row(cluster.AwaitLeader(2), 2, "k", *committed), "1");
 }
 
-TEST_F(Protocol, AWoundedTransactionFailsAtPrepare) {
+TEST_F(ProtocolWithWounds, AWoundedTransactionFailsAtPrepare) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&younger, 1, "a").ok());

@@ -32,6 +32,12 @@ struct TransactionClusterOptions {
   GatewayOptions gateway = {};
 };
 
+inline TransactionClusterOptions WoundWait() {
+  TransactionClusterOptions options;
+  options.shards.participant.wound_wait = true;
+  return options;
+}
+
 // A world that counts the long work for clients, such as scans, and can slow it down.
 class ClientWork final : public runtime::ForwardingWorld, private runtime::Blocking {
  public:

@@ -246,7 +246,7 @@ Task<absl::Status> WoundTheYounger(Gateway* gateway) {
 }
 
 TEST(Transactions, TheYoungerIsWoundedAndGetsTheReason) {
-  TransactionCluster cluster(7);
+  TransactionCluster cluster(7, WoundWait());
   EXPECT_THAT(cluster.Await(4, WoundTheYounger(cluster.gateway(4))), Optional(absl::OkStatus()));
   EXPECT_THAT(MustRead(cluster, 1, {"a"}), ElementsAre(Optional(std::string("older"))));
 }
@@ -272,7 +272,7 @@ Task<absl::Status> RunWounded(Gateway* gateway, std::vector<Age>* ages) {
 }
 
 TEST(Transactions, RunRetriesWithTheSameAge) {
-  TransactionCluster cluster(8);
+  TransactionCluster cluster(8, WoundWait());
   std::vector<Age> ages;
   EXPECT_THAT(cluster.Await(4, RunWounded(cluster.gateway(4), &ages)), Optional(absl::OkStatus()));
   ASSERT_EQ(ages.size(), 2u);

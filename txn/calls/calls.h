@@ -55,6 +55,8 @@ inline constexpr runtime::Method<proto::StageRequest, proto::StageReply> kStage{
     "/isochron.txn.Shard/Stage"};
 inline constexpr runtime::Method<proto::AwaitInstallRequest, proto::AwaitInstallReply>
     kAwaitInstall{"/isochron.txn.Shard/AwaitInstall"};
+inline constexpr runtime::Method<proto::ProbeRequest, proto::ProbeReply> kProbe{
+    "/isochron.txn.Shard/Probe"};
 inline constexpr runtime::Method<proto::FetchRequest, proto::FetchReply> kFetch{
     "/isochron.txn.Shard/Fetch"};
 

@@ -46,7 +46,8 @@ class ShardMap;
 class ShardServer;
 
 struct GatewayOptions {
-  // Timeout of a whole read, commit or other call, including its retries.
+  // Timeout of a whole read, commit or other call, including its retries. It includes lock waits,
+  // except after Transaction::WaitPatiently().
   runtime::Duration call_max = std::chrono::seconds(10);
   // Timeout of one try at one node. The next try goes to another member.
   runtime::Duration attempt_max = std::chrono::seconds(2);
@@ -76,7 +77,7 @@ struct GatewayOptions {
   runtime::Duration confirm_after = std::chrono::milliseconds(100);
   // The length of the promise that a lock request asks for (TX-PROMISE). With zero, a read of a
   // recent row costs a second round trip, which confirms the locks in other groups.
-  runtime::Duration promise_length = std::chrono::milliseconds(0);
+  runtime::Duration promise_length = std::chrono::milliseconds(500);
 };
 
 class Gateway {

@@ -47,9 +47,6 @@ class GatewayCore {
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
   // Returns the deadline for a call that starts now.
   MonotonicTime Deadline() const { return Now() + options_.call_max; }
-  // Returns the length of promise to ask for. Wounds would have to wait for promises, so there are
-  // none under wound-wait.
-  runtime::Duration PromiseLength() const { return options_.promise_length; }
   // Returns Now().latest, which is above every acknowledged commit, or UNAVAILABLE while the node
   // is not time-safe.
   absl::StatusOr<runtime::Timestamp> NowLatest() const;

@@ -250,6 +250,7 @@ Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
     std::vector<Task<absl::Status>> tasks;
     tasks.reserve(positions.size());
     for (auto& [group, its] : positions) {
+      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
       tasks.push_back(LookUpIn(group, std::move(its), &lookup, deadline));
     }
     status = co_await AllOrFirstError(std::move(tasks));

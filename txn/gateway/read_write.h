@@ -14,9 +14,11 @@
 #ifndef TXN_GATEWAY_READ_WRITE_H_
 #define TXN_GATEWAY_READ_WRITE_H_
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -43,6 +45,7 @@ class ReadWrite final : public Transaction {
   const Age& age() const override { return age_; }
   bool lost() const override { return absl::IsAborted(end_) || absl::IsUnavailable(end_); }
   std::optional<storage::GroupId> coordinator() const override { return coordinator_; }
+  void WaitPatiently(std::function<std::string()> owner) override { owner_ = std::move(owner); }
 
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) override;
@@ -140,6 +143,15 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
       storage::GroupId group, isochron::txn::AccessRequest request, std::vector<Lock> locks,
       MonotonicTime deadline);
+  // Sends a request that takes locks, and repeats it for as long as the leader says that it waits.
+  template <typename Request, typename Reply>
+  runtime::Task<absl::StatusOr<Reply>> AskForLocks(runtime::Method<Request, Reply> method,
+                                                   storage::GroupId group, Request request,
+                                                   MonotonicTime deadline);
+  isochron::txn::WaitTerms TermsFor(storage::GroupId group, bool first_try) const;
+  // Moves a deadline so that the time in a lock queue does not count.
+  MonotonicTime AfterWaits(MonotonicTime deadline) const;
+  bool patient() const { return owner_ != nullptr; }
   // Takes locks in any number of groups. The optional `watch` must outlive the task.
   runtime::Task<absl::Status> LockAll(std::vector<Lock> locks, MonotonicTime deadline,
                                       Watch* watch = nullptr);
@@ -182,6 +194,10 @@ class ReadWrite final : public Transaction {
 
   // --- Commits: errors are refusals; a plan outlives its task ---
 
+  // Like LockPlan(). Returns ABORTED, and stays open, if the commit deadline passed meanwhile.
+  runtime::Task<absl::Status> LockForCommit(Plan* plan, MonotonicTime deadline);
+  template <typename T>
+  runtime::Task<T> ShieldedIfPatient(runtime::Task<T> task) const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitReads(MonotonicTime deadline);
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitInOneGroup(const Plan* plan,
                                                                      MonotonicTime deadline);
@@ -218,7 +234,10 @@ class ReadWrite final : public Transaction {
   WriteBuffer after_staging_;              // The writes that came too late for the parts.
   const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
   LockLedger ledger_;
-  MonotonicTime active_at_;     // The last reply, apart from background keep-alives.
+  MonotonicTime active_at_;             // The last reply, apart from background keep-alives.
+  std::function<std::string()> owner_;  // Set by WaitPatiently().
+  MonotonicTime waited_at_ = MonotonicTime::Min();  // The last reply that a request still waits.
+  bool waited_past_deadline_ = false;               // See LockForCommit().
   bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.
   bool commit_failed_ = false;  // A commit request has certainly not committed.
   int reopenings_ = 0;

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
@@ -16,6 +17,18 @@ using runtime::Task;
 using runtime::Timestamp;
 using storage::GroupId;
 
+namespace {
+
+// How long a commit request waits for its locks. It cannot be cancelled meanwhile.
+constexpr runtime::Duration kCommitTryMax = std::chrono::milliseconds(100);
+
+}  // namespace
+
+template <typename T>
+Task<T> ReadWrite::ShieldedIfPatient(Task<T> task) const {
+  return patient() ? runtime::Shielded(std::move(task)) : std::move(task);
+}
+
 Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   CO_RETURN_IF_ERROR(CheckOpen());
   // A session that sets a commit deadline has flushed before.
@@ -24,21 +37,30 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   MonotonicTime deadline = core_.Deadline();
   absl::StatusOr<Plan> plan;
   absl::StatusOr<Timestamp> committed;
-  while (true) {
+  for (bool contended = false;;) {
     plan = MakePlan();
     if (!plan.ok()) co_return Fail(plan.status());
     // TX-2PC: a prepared transaction must not wait for a lock, so all locks are taken first.
-    if (!plan->empty() && !IsLocal(*plan)) CO_RETURN_IF_ERROR(co_await LockPlan(&*plan, deadline));
+    if (!plan->empty() && (contended || !IsLocal(*plan))) {
+      CO_RETURN_IF_ERROR(co_await LockForCommit(&*plan, deadline));
+    }
+    deadline = AfterWaits(deadline);
     state_ = State::kCommitting;
     if (!IsLocal(*plan)) {
-      committed =
-          co_await (plan->empty() ? CommitReads(deadline) : CommitInGroups(&*plan, deadline));
+      committed = co_await (plan->empty() ? CommitReads(deadline)
+                                          : ShieldedIfPatient(CommitInGroups(&*plan, deadline)));
       break;
     }
-    committed = co_await CommitInOneGroup(&*plan, deadline);
-    if (committed.ok() || !ledger_.Holds(*coordinator_) || !MayRecoverFrom(committed.status())) {
-      break;
+    const GroupId group = plan->begin()->first;
+    committed = co_await ShieldedIfPatient(CommitInOneGroup(&*plan, deadline));
+    if (StillWaits(committed.status())) {
+      // Nothing has begun. The wait goes on in an ordinary request, which can be cancelled.
+      state_ = State::kOpen;
+      contended = true;
+      ledger_.At(group).promised = Timestamp::Min();
+      continue;
     }
+    if (committed.ok() || !ledger_.Holds(group) || !MayRecoverFrom(committed.status())) break;
     // The shard refuses every request with the old ballot and generation, so nothing has begun.
     state_ = State::kOpen;
     const absl::Status recovered = co_await Recover(committed.status(), &deadline);
@@ -56,7 +78,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   ReleaseAllBut(*plan, *committed);
   End(State::kEnded, absl::FailedPreconditionError("the transaction has committed"));
   if (!staged_.empty()) {
-    co_await AwaitInstalls();
+    co_await ShieldedIfPatient(AwaitInstalls());
     Spend(TimelineStep::Kind::kApply);
   }
   co_return committed;
@@ -120,6 +142,10 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(const Plan* plan,
   SignRequest(group, &request);
   wire::Encode(writes, request.mutable_writes());
   wire::Encode(MissingLocks(group, writes), request.mutable_locks());
+  if (request.locks_size() > 0) {
+    *request.mutable_terms() = TermsFor(group, /*first_try=*/false);
+    if (patient()) request.mutable_terms()->set_try_max(kCommitTryMax.count());
+  }
   co_return co_await Decide(group, std::move(request), deadline);
 }
 
@@ -156,10 +182,23 @@ Task<absl::Status> ReadWrite::LockWrites() {
   co_return co_await LockPlan(&*plan, core_.Deadline());
 }
 
+Task<absl::Status> ReadWrite::LockForCommit(Plan* plan, MonotonicTime deadline) {
+  const MonotonicTime before = active_at_;
+  CO_RETURN_IF_ERROR(co_await LockPlan(plan, deadline));
+  if (!patient() || active_at_ == before ||
+      core_.NowLatest().value_or(Timestamp::Min()) <= commit_by_) {
+    co_return absl::OkStatus();
+  }
+  // A commit request would fail, and give up the locks that took so long to get.
+  waited_past_deadline_ = true;
+  co_return absl::AbortedError("the transaction missed its commit deadline");
+}
+
 Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
   while (true) {
     std::vector<Task<absl::Status>> tasks;
     for (const auto& [group, writes] : *plan) {
+      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
       std::vector<Lock> missing = MissingLocks(group, writes);
       if (!missing.empty()) tasks.push_back(LockIn(group, std::move(missing), deadline));
     }

@@ -14,7 +14,53 @@ namespace txn {
 
 using runtime::Task;
 
+namespace {
+
+// A transaction in more groups than this names them only once it has had to wait.
+constexpr size_t kGroupsAlwaysNamed = 64;
+constexpr runtime::Duration kUnnamedTryMax = std::chrono::milliseconds(1);
+
+}  // namespace
+
 // --- Taking locks ---
+
+proto::WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
+  proto::WaitTerms terms;
+  if (patient()) {
+    if (first_try && ledger_.groups().size() > kGroupsAlwaysNamed) {
+      terms.set_try_max(kUnnamedTryMax.count());
+      return terms;
+    }
+    // The tries also serve as keep-alives, and end before a second try would begin (TX-PATIENT).
+    const GatewayOptions& options = core_.options();
+    terms.set_try_max(std::min(options.attempt_max / 2, options.keep_alive_every).count());
+  }
+  for (const auto& [other, known] : ledger_.groups()) {
+    if (other != group) terms.add_groups(other.value());
+  }
+  // A transaction without locks is in no deadlock.
+  if (patient() && (terms.groups_size() > 0 || ledger_.Holds(group))) terms.set_owner(owner_());
+  return terms;
+}
+
+MonotonicTime ReadWrite::AfterWaits(MonotonicTime deadline) const {
+  return std::max(deadline, waited_at_ + core_.options().call_max);
+}
+
+template <typename Request, typename Reply>
+Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(runtime::Method<Request, Reply> method,
+                                                   GroupId group, Request request,
+                                                   MonotonicTime deadline) {
+  for (bool first_try = true;; first_try = false) {
+    if (request.locks_size() > 0) *request.mutable_terms() = TermsFor(group, first_try);
+    absl::StatusOr<Reply> reply =
+        co_await core_.caller().CallPatiently(method, group, request, AfterWaits(deadline));
+    if (reply.ok()) co_return reply;
+    if (!StillWaits(reply.status())) co_return co_await NoteMove(group, reply.status(), deadline);
+    if (state_ == State::kEnded) co_return end_;
+    waited_at_ = GatewayCore::Now();
+  }
+}
 
 Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
                                                            proto::AccessRequest request,
@@ -33,10 +79,11 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   SignRequest(group, &request);
   wire::Encode(locks, request.mutable_locks());
   request.set_timed(timeline_.has_value());
-  request.set_promise_for(core_.PromiseLength().count());
+  request.set_promise_for(core_.options().promise_length.count());
+  const MonotonicTime sent = GatewayCore::Now();
   absl::StatusOr<proto::AccessReply> reply =
-      co_await core_.caller().CallPatiently(kAccess, group, std::move(request), deadline);
-  if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
+      co_await AskForLocks(kAccess, group, std::move(request), deadline);
+  if (!reply.ok()) co_return reply;
 
   active_at_ = GatewayCore::Now();
   known.visited = true;
@@ -53,7 +100,9 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   known.promised = std::max(known.promised, Timestamp(reply->promised()));
   read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
   if (timeline_) {
-    last_wait_ = {group, runtime::Duration(reply->lock_wait()),
+    // The locks may have been granted between two tries.
+    const runtime::Duration tried = std::max(waited_at_, sent) - sent;
+    last_wait_ = {group, std::max(runtime::Duration(reply->lock_wait()), tried),
                   std::move(*reply->mutable_waited_for())};
   }
   co_return reply;
@@ -82,6 +131,7 @@ Task<absl::Status> ReadWrite::LockAll(std::vector<Lock> locks, MonotonicTime dea
     CO_ASSIGN_OR_RETURN(LocksByGroup cut, CutAtShards(locks));
     std::vector<Task<absl::Status>> tasks;
     for (auto& [group, its] : cut) {
+      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
       tasks.push_back(LockIn(group, std::move(its), deadline, watch));
     }
     const absl::Status locked = co_await AllOrFirstError(std::move(tasks));
@@ -132,9 +182,10 @@ Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timest
   proto::KeepAliveRequest request;
   SignRequest(group, &request);
   if (through) request.set_commits_at(through->nanoseconds());
-  if (through && state_ == State::kOpen) request.set_promise_for(core_.PromiseLength().count());
+  if (through && state_ == State::kOpen)
+    request.set_promise_for(core_.options().promise_length.count());
   const absl::StatusOr<proto::KeepAliveReply> reply =
-      co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline);
+      co_await core_.caller().Call(kKeepAlive, group, std::move(request), AfterWaits(deadline));
   if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
   Timestamp& promised = ledger_.At(group).promised;
   promised = std::max({promised, through.value_or(promised), Timestamp(reply->promised())});
@@ -144,7 +195,8 @@ Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timest
 // --- Reclaiming them ---
 
 Task<absl::Status> ReadWrite::NoteMove(GroupId group, absl::Status error, MonotonicTime deadline) {
-  if (IsWrongRange(error)) CO_RETURN_IF_ERROR(co_await core_.Refresh(group, error, deadline));
+  if (IsWrongRange(error))
+    CO_RETURN_IF_ERROR(co_await core_.Refresh(group, error, AfterWaits(deadline)));
   co_return error;
 }
 
@@ -168,7 +220,8 @@ bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
 }
 
 Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadline) {
-  while (state_ != State::kEnded && MayRecoverFrom(error) && GatewayCore::Now() < *deadline) {
+  while (state_ != State::kEnded && MayRecoverFrom(error) &&
+         GatewayCore::Now() < AfterWaits(*deadline)) {
     const MonotonicTime begin = GatewayCore::Now();
     error = co_await ReclaimAll();
     // Checking the keys of a large transaction can take longer than a whole call may.
@@ -181,6 +234,10 @@ Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadlin
 
 Task<bool> ReadWrite::Reopen() {
   constexpr int kReopeningsMax = 3;
+  if (std::exchange(waited_past_deadline_, false) && state_ == State::kOpen) {
+    commit_by_ = Timestamp::Max();
+    co_return true;
+  }
   const absl::Status aborted = end_;
   // Staged parts are bound to the old id.
   if (!std::exchange(commit_failed_, false) || !absl::IsAborted(aborted) || !staged_.empty() ||
@@ -218,7 +275,10 @@ Task<absl::Status> ReadWrite::ReclaimAll() {
   for (const auto& [from, known] : ledger_.groups()) {
     absl::StatusOr<LocksByGroup> cut = CutAtShards(ledger_.LocksIn(from));
     if (!cut.ok()) co_return Refuse(Refusal::Kind::kWrongRange, cut.status().message());
-    for (auto& [at, locks] : *cut) tasks.push_back(Reclaim(from, at, std::move(locks), &reclaimed));
+    for (auto& [at, locks] : *cut) {
+      ledger_.At(at).visited = true;
+      tasks.push_back(Reclaim(from, at, std::move(locks), &reclaimed));
+    }
   }
   CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
   for (auto& [group, known] : ledger_.groups()) {
@@ -234,7 +294,6 @@ Task<absl::Status> ReadWrite::ReclaimAll() {
 
 Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock> locks,
                                       LockLedger* reclaimed) {
-  ledger_.At(at).visited = true;
   proto::ReclaimRequest request;
   SignRequest(at, &request);
   if (from != at) request.clear_ballot();
@@ -242,10 +301,9 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   request.set_acquire(true);
   wire::Encode(locks, request.mutable_locks());
   while (!request.locks().empty()) {
-    const MonotonicTime deadline = core_.Deadline();
     absl::StatusOr<proto::ReclaimReply> reply =
-        co_await core_.caller().CallPatiently(kReclaim, at, request, deadline);
-    if (!reply.ok()) co_return co_await NoteMove(at, reply.status(), deadline);
+        co_await AskForLocks(kReclaim, at, request, core_.Deadline());
+    CO_RETURN_IF_ERROR(reply.status());
     LockLedger::Group& known = reclaimed->At(at);
     if (known.ballot && (wire::Decode(*known.ballot) != wire::Decode(reply->ballot()) ||
                          known.generation != reply->generation())) {

@@ -40,6 +40,7 @@ absl::StatusCode CodeOf(Kind kind) {
 absl::Status TransactionError(const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
   if (!refusal) return error;
+  if (refusal->deadlock) return DeadlockError(refusal->why);
   // A retry cures kTooOld and kWrongRange: it has a new id and an updated map.
   const bool again = refusal->kind == Kind::kTooOld || refusal->kind == Kind::kWrongRange;
   return {again ? absl::StatusCode::kAborted : CodeOf(refusal->kind), refusal->why};

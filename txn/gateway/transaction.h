@@ -20,6 +20,7 @@
 #define TXN_GATEWAY_TRANSACTION_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,6 +57,11 @@ class Transaction {
   // The group that records the outcome. Nullopt before Commit(), or if nothing was written.
   virtual std::optional<storage::GroupId> coordinator() const = 0;
 
+  // Lets lock waits last until they are cancelled, instead of at most `call_max`. Commit() then
+  // ignores cancellation while its outcome is open. `owner` describes the user and the present
+  // statement, for the error that names a deadlock.
+  virtual void WaitPatiently(std::function<std::string()> owner) = 0;
+
   // Locks the keys and returns their values. Use kShared to read, and kUpdate or kExclusive for
   // keys that will be written.
   virtual runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) = 0;
@@ -73,8 +79,8 @@ class Transaction {
   // wounds no transaction, and waits only for commits in progress.
   virtual runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
                                                                    LockMode mode) = 0;
-  // Like Get(), but waits for younger holders instead of wounding them. To avoid a deadlock, every
-  // transaction must lock these keys last, after LockWrites().
+  // Like Get(), but wounds nobody even under wound-wait. To avoid a deadlock, every transaction
+  // must lock these keys last, after LockWrites().
   virtual runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) = 0;
 
   // Locks single keys, and returns one that another transaction has written above `since`, if any.

@@ -34,6 +34,7 @@ struct LockOwner {
   // Set if the transaction was wounded. It then has no locks and no waiting requests.
   std::unique_ptr<LockConflict> wound = nullptr;
   uint64_t wound_number = 0;  // The wound's sequence number in this table.
+  size_t passed = 0;          // How many requests LetPass() has put ahead of its own.
   size_t absorb_at = 1024;    // The size of `held` from which covered locks are dropped again.
 };
 
@@ -42,6 +43,7 @@ struct LockWaiter {
   LockOwner* owner = nullptr;
   std::vector<Lock> wants;
   MonotonicTime since;
+  bool passes = false;  // See LockTable::LetPass().
 };
 
 // Whether `a` has priority over `b`. Two attempts of one transaction meet if the earlier one's
@@ -50,7 +52,7 @@ inline bool IsOlder(const LockOwner& a, const LockOwner& b) {
   return a.age != b.age ? a.age < b.age : a.id > b.id;
 }
 
-// The order in which waiting requests are granted.
+// The order of the queue.
 inline bool GoesBefore(const LockWaiter& a, const LockWaiter& b) {
   return a.owner != b.owner ? IsOlder(*a.owner, *b.owner) : a.id < b.id;
 }

@@ -26,6 +26,12 @@ auto PlaceOf(Waiters& waiters, const LockWaiter& waiter) {
 
 }  // namespace
 
+std::optional<LockMode> LockSegments::Segment::ModeOf(const LockOwner& owner) const {
+  const auto place = PlaceOf(holders, owner);
+  if (place == holders.end() || place->owner != &owner) return std::nullopt;
+  return place->mode;
+}
+
 void LockSegments::AddHolder(const KeyRange& range, LockOwner* owner, LockMode mode) {
   Add(range, [&](Segment& segment) {
     const auto place = PlaceOf(segment.holders, *owner);
@@ -72,8 +78,8 @@ bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode
   const auto at = FirstOf(segments_, range);
   if (at == segments_.end() || at->first > range.start) return false;
   return !AnyOf(range, [&](const Segment& segment) {
-    const auto place = PlaceOf(segment.holders, *owner);
-    return place == segment.holders.end() || place->owner != owner || place->mode < mode;
+    const std::optional<LockMode> held = segment.ModeOf(*owner);
+    return !held || *held < mode;
   });
 }
 

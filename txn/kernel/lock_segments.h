@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <iterator>
 #include <map>
+#include <optional>
 
 #include "absl/container/inlined_vector.h"
 #include "txn/kernel/lock_records.h"
@@ -39,6 +40,8 @@ class LockSegments {
     absl::InlinedVector<Waiter, 1> waiters;
 
     size_t entries() const { return holders.size() + waiters.size(); }
+    // Returns the mode in which `owner` holds these keys, if it does.
+    std::optional<LockMode> ModeOf(const LockOwner& owner) const;
     friend bool operator==(const Segment&, const Segment&) = default;
   };
 

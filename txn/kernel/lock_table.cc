@@ -2,24 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <memory>
 #include <utility>
 
 #include "runtime/check.h"
 
 namespace txn {
-namespace {
-
-// Whether a transaction that is older than `owner` waits for something in conflict with `mode`.
-bool OlderWaits(const LockSegments::Segment& segment, const LockOwner& owner, LockMode mode) {
-  for (const LockSegments::Waiter& other : segment.waiters) {
-    if (!IsOlder(*other.waiter->owner, owner)) return false;
-    if (Conflicts(other.mode, mode)) return true;
-  }
-  return false;
-}
-
-}  // namespace
 
 const char* LockAnswerName(LockAnswer answer) {
   switch (answer) {
@@ -67,9 +56,10 @@ LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transactio
   } else {
     ++counts_.granted;
     Hold(&owner, std::move(wants), now);
+    AddWantedRanges(owner, &freed);
     ForgetIfIdle(&owner);  // The request may have been empty.
   }
-  GrantOn(freed, now);
+  GrantOn(std::move(freed), now);
   return obstacles.must_wait ? LockAnswer::kWaits : LockAnswer::kGranted;
 }
 
@@ -79,7 +69,10 @@ bool LockTable::TryAcquire(const TransactionId& transaction, const Age& age,
       owners_.try_emplace(transaction, LockOwner{.id = transaction, .age = age}).first->second;
   const bool free = owner.wound == nullptr && !IsBlocked(owner, wants);
   if (free) Hold(&owner, std::move(wants), now);
+  std::vector<KeyRange> wanted;
+  AddWantedRanges(owner, &wanted);
   ForgetIfIdle(&owner);
+  GrantOn(std::move(wanted), now);
   return free;
 }
 
@@ -99,7 +92,7 @@ void LockTable::Release(const TransactionId& transaction, MonotonicTime now) {
   Strip(&found->second, &freed);
   wounds_.erase(found->second.wound_number);
   owners_.erase(found);
-  GrantOn(freed, now);
+  GrantOn(std::move(freed), now);
 }
 
 std::optional<LockConflict> LockTable::CancelRequest(RequestId request, MonotonicTime now) {
@@ -111,8 +104,23 @@ std::optional<LockConflict> LockTable::CancelRequest(RequestId request, Monotoni
   std::vector<KeyRange> freed;
   StopWaiting(&found->second, &freed);
   ForgetIfIdle(owner);
-  GrantOn(freed, now);
+  GrantOn(std::move(freed), now);
   return why;
+}
+
+void LockTable::LetPass(RequestId request, MonotonicTime now) {
+  const auto found = waiters_.find(request);
+  if (found == waiters_.end()) return;
+  LockWaiter& waiter = found->second;
+  const std::vector<Blocker> blockers = BlockersOf(waiter, std::numeric_limits<size_t>::max());
+  waiter.passes = true;
+  ++counts_.passed;
+  std::vector<KeyRange> wanted;
+  AddWantedRanges(*waiter.owner, &wanted);
+  GrantOn(std::move(wanted), now);
+  for (const Blocker& blocker : blockers) {
+    if (blocker.waiter != nullptr) ++owners_.at(blocker.owner->id).passed;
+  }
 }
 
 std::optional<LockConflict> LockTable::WhyWaits(RequestId request, MonotonicTime now) const {
@@ -147,6 +155,29 @@ bool LockTable::MayWound(const LockOwner& requester, const LockOwner& holder) co
   return IsOlder(requester, holder);
 }
 
+bool LockTable::HoldsUp(const LockOwner& holder, const LockWaiter& waiter) const {
+  if (holder.held.empty()) return false;
+  return std::ranges::any_of(waiter.wants, [&](const Lock& want) {
+    return segments_.AnyOf(want.range, [&](const LockSegments::Segment& segment) {
+      const std::optional<LockMode> held = segment.ModeOf(holder);
+      return held && Conflicts(*held, want.mode);
+    });
+  });
+}
+
+bool LockTable::Passes(const LockOwner& owner, bool passes, const LockWaiter& waiter) const {
+  return (passes && IsPassable(*waiter.owner)) || HoldsUp(owner, waiter);
+}
+
+bool LockTable::OlderWaits(const LockSegments::Segment& segment, const LockOwner& owner,
+                           LockMode mode, bool passes) const {
+  for (const LockSegments::Waiter& other : segment.waiters) {
+    if (!IsOlder(*other.waiter->owner, owner)) return false;
+    if (Conflicts(other.mode, mode) && !Passes(owner, passes, *other.waiter)) return true;
+  }
+  return false;
+}
+
 LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
                                        const std::vector<Lock>& wants) const {
   Obstacles obstacles;
@@ -165,7 +196,7 @@ LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
           obstacles.must_wait = true;
         }
       }
-      obstacles.must_wait = obstacles.must_wait || OlderWaits(segment, owner, want.mode);
+      obstacles.must_wait = obstacles.must_wait || OlderWaits(segment, owner, want.mode, false);
     });
     // The lock adds one entry per segment, and splitting may add two segments.
     obstacles.growth_max += last_entries + visited + 2;
@@ -185,14 +216,15 @@ bool LockTable::IsBeingCommitted(const KeyRange& range) const {
   });
 }
 
-bool LockTable::IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants) const {
+bool LockTable::IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants,
+                          bool passes) const {
   return std::any_of(wants.begin(), wants.end(), [&](const Lock& want) {
+    const auto conflicts = [&](const LockSegments::Holder& holder) {
+      return holder.owner != &owner && Conflicts(holder.mode, want.mode);
+    };
     return segments_.AnyOf(want.range, [&](const LockSegments::Segment& segment) {
-      const auto& holders = segment.holders;
-      return OlderWaits(segment, owner, want.mode) ||
-             std::any_of(holders.begin(), holders.end(), [&](const LockSegments::Holder& holder) {
-               return holder.owner != &owner && Conflicts(holder.mode, want.mode);
-             });
+      return std::ranges::any_of(segment.holders, conflicts) ||
+             OlderWaits(segment, owner, want.mode, passes);
     });
   });
 }
@@ -281,19 +313,30 @@ void LockTable::Wound(LockOwner* victim, LockConflict why, std::vector<KeyRange>
   }
 }
 
-void LockTable::GrantOn(const std::vector<KeyRange>& freed, MonotonicTime now) {
-  if (waiters_.empty()) return;
-  // One pass is enough. A grant never unblocks another request: a request that blocked it while
-  // waiting still blocks it as a holder.
-  for (LockWaiter* const waiter : FirstInLine(freed)) {
-    if (IsBlocked(*waiter->owner, waiter->wants)) continue;
-    ++counts_.granted;
-    effects_.granted.push_back(waiter->id);
-    LockOwner* const owner = waiter->owner;
-    std::vector<Lock> wants = waiter->wants;
-    std::vector<KeyRange> ignored;
-    StopWaiting(waiter, &ignored);
-    Hold(owner, std::move(wants), now);
+void LockTable::GrantOn(std::vector<KeyRange> freed, MonotonicTime now) {
+  for (bool again = true; again && !waiters_.empty();) {
+    again = false;
+    for (LockWaiter* const waiter : FirstInLine(freed)) {
+      if (IsBlocked(*waiter->owner, waiter->wants, waiter->passes)) continue;
+      ++counts_.granted;
+      effects_.granted.push_back(waiter->id);
+      LockOwner* const owner = waiter->owner;
+      std::vector<Lock> wants = waiter->wants;
+      std::vector<KeyRange> ignored;
+      StopWaiting(waiter, &ignored);
+      Hold(owner, std::move(wants), now);
+      // A grant can unblock only requests of the same transaction: a request that blocked another
+      // one while waiting still blocks it as a holder.
+      AddWantedRanges(*owner, &freed);
+      again = !owner->waiting.empty();
+      if (again) break;
+    }
+  }
+}
+
+void LockTable::AddWantedRanges(const LockOwner& owner, std::vector<KeyRange>* ranges) const {
+  for (const RequestId request : owner.waiting) {
+    for (const Lock& want : waiters_.at(request).wants) ranges->push_back(want.range);
   }
 }
 
@@ -301,18 +344,21 @@ std::vector<LockWaiter*> LockTable::FirstInLine(const std::vector<KeyRange>& fre
   std::vector<LockWaiter*> first;
   for (const KeyRange& range : freed) {
     segments_.ForEach(range, [&](const LockSegments::Segment& segment) {
-      // Only an existence lock overtakes an older transaction that waits for an exclusive lock.
-      const LockOwner* barrier = nullptr;
-      for (const LockSegments::Waiter& waiter : segment.waiters) {
-        const bool behind = barrier != nullptr && waiter.waiter->owner != barrier;
-        if (behind && waiter.mode != LockMode::kExistence) continue;
-        first.push_back(waiter.waiter);
-        if (waiter.mode >= LockMode::kExclusive) barrier = waiter.waiter->owner;
+      // An older transaction that waits for an exclusive lock blocks all but existence locks.
+      const LockWaiter* barrier = nullptr;
+      for (const auto& [waiter, mode] : segment.waiters) {
+        if (barrier != nullptr && waiter->owner != barrier->owner && mode != LockMode::kExistence &&
+            !Passes(*waiter->owner, waiter->passes, *barrier)) {
+          continue;
+        }
+        first.push_back(waiter);
+        if (mode >= LockMode::kExclusive) barrier = waiter;
       }
     });
   }
-  std::sort(first.begin(), first.end(),
-            [](const LockWaiter* a, const LockWaiter* b) { return GoesBefore(*a, *b); });
+  std::sort(first.begin(), first.end(), [](const LockWaiter* a, const LockWaiter* b) {
+    return a->passes != b->passes ? a->passes : GoesBefore(*a, *b);
+  });
   first.erase(std::unique(first.begin(), first.end()), first.end());
   return first;
 }

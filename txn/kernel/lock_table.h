@@ -1,4 +1,4 @@
-// LockTable: the held and requested locks of one group, with wound-wait (TX-LOCKS).
+// LockTable: the held and requested locks of one group (TX-LOCKS).
 //
 // Place:       used only by the participant at the group's leader. It lives for one ballot
 //              (TX-EPOCH). The next leader starts with an empty table and restores the write locks
@@ -6,26 +6,27 @@
 // Two-phase:   a transaction adds locks until it ends, then releases them together. A request is
 //              granted as a whole, when no other transaction holds a conflicting lock and no older
 //              transaction waits for one.
-// Wound-wait:  a request wounds all younger, unprepared holders of conflicting locks. A wounded
-//              transaction loses all its locks in this table at once. Its later requests are
-//              refused with the reason, until Release().
+// Passing:     a request does not stand behind a waiter that waits for a lock of the requester.
+//              LetPass() undoes longer cycles that only the order of the queue closes.
+// Waiting:     a request with kWait takes no lock away. Such waits can form cycles, which the
+//              caller must find with WaitersFor() and break (TX-DEADLOCK).
+// Wound-wait:  a request with kWound wounds all younger, unprepared holders of conflicting locks. A
+//              wounded transaction loses all its locks in this table at once. Its later requests
+//              are refused with the reason, until Release(). If all requests wound, they wait only
+//              for older or prepared transactions, so there are no cycles.
 // States:
 //                  Acquire()             MarkPrepared()           Release()
 //      unknown --------------> active -----------------> prepared ----------> unknown
 //         |                      |    Release() (abort, or commit in one group)  ^
 //         |                      +-----------------------------------------------+
-//         | Restore()            | an older one                                  |
+//         | Restore()            | an older one wounds it                        |
 //         +----> prepared        +----------------------> wounded ---------------+
 // Invariants:  (1) No two transactions hold conflicting locks. (2) No waiting request could be
-//              granted. (3) A request waits only for older or prepared transactions. (4) A prepared
-//              transaction never waits and is never wounded.
-// Deadlock:    impossible. Ages are one total order for all groups, so by (3) a cycle of waits
-//              would have to include a prepared transaction, which contradicts (4). Invariant (3)
-//              holds because a request wounds its younger blockers on arrival, and no younger
-//              conflicting request overtakes it later. Across groups the caller must ensure (4): no
-//              group may prepare a transaction that still waits for a lock in another group.
-// Starvation:  impossible. The oldest unprepared transaction waits only for prepared ones, which
-//              need no more locks. A retry keeps its age, so it eventually becomes the oldest.
+//              granted. (3) A request stands only behind older waiters. (4) A prepared transaction
+//              never waits and is never wounded. Across groups the caller must ensure (4): no group
+//              may prepare a transaction that still waits for a lock in another group.
+// Starvation:  impossible. A waiting request gains no younger blocker, apart from a limited number
+//              that LetPass() admits. A retry keeps its age, so it eventually becomes the oldest.
 // Time:        used only to report how long a lock was held or awaited (TX-WHY). The caller
 //              implements timeouts with CancelRequest().
 // Crash:       the table is lost. Holders of read locks detect this by the new ballot (TX-EPOCH).
@@ -60,7 +61,7 @@ enum class LockAnswer : uint8_t {
 };
 const char* LockAnswerName(LockAnswer answer);
 
-// What a request does about younger holders. With kWait, the caller must rule out deadlocks.
+// What a request does about younger holders. With kWait, the caller must break deadlocks.
 enum class OnConflict : uint8_t { kWound, kWait };
 
 // The effects on other requests and transactions since the last TakeEffects(). Each list is in
@@ -94,6 +95,14 @@ struct WaitView {
   std::vector<TransactionId> waits_for;  // The blockers, oldest first.
 };
 
+// An edge of the wait-for graph: a request that waits for a given transaction.
+struct WaitEdge {
+  RequestId request;
+  TransactionId waiter;
+  Age age;
+  bool passable = false;  // Only the order of the queue makes it wait, so LetPass() ends the wait.
+};
+
 class LockTable {
  public:
   explicit LockTable(LockTableOptions options) : options_(options) {}
@@ -119,6 +128,8 @@ class LockTable {
   // Cancels a waiting request and returns the conflict that blocked it. Returns nullopt if the
   // request was already granted or has ended.
   std::optional<LockConflict> CancelRequest(RequestId request, MonotonicTime now);
+  // Puts a waiting request ahead of the others, except those passed `passes_max` times already.
+  void LetPass(RequestId request, MonotonicTime now);
   // Returns the conflict that blocks a request, or nullopt if it is not waiting.
   std::optional<LockConflict> WhyWaits(RequestId request, MonotonicTime now) const;
   // Restores a prepared transaction's exclusive locks from the log, before any request of the
@@ -143,6 +154,25 @@ class LockTable {
   bool IsContended(const TransactionId& transaction, const Lock& lock) const;
   // Whether a prepared transaction holds an exclusive lock on some of these keys.
   bool IsBeingCommitted(const KeyRange& range) const;
+
+  // Returns the transaction's waiting requests. Valid until the next call.
+  const std::vector<RequestId>& RequestsOf(const TransactionId& transaction) const;
+  // Returns the transaction's waiting request for exactly these locks, if there is one.
+  std::optional<RequestId> FindRequest(const TransactionId& transaction,
+                                       const std::vector<Lock>& wants) const;
+
+  // --- The wait-for graph (TX-DEADLOCK) ---
+
+  // Lists the requests that wait for a lock that the transaction holds.
+  std::vector<WaitEdge> WaitersFor(const TransactionId& holder) const;
+  // Lists the requests that stand behind a waiting one. It may leave out those that also wait for a
+  // lock of `known`, so that a search passes a long queue only once.
+  std::vector<WaitEdge> WaitersBehind(RequestId request, const TransactionId& known = {}) const;
+  // Returns why the edge's request waits for `blocker`, or nullopt if there is no such edge now.
+  std::optional<LockConflict> WhyWaitsFor(const WaitEdge& edge, const TransactionId& blocker,
+                                          MonotonicTime now) const;
+
+  // --- Views ---
 
   // Lists up to `locks_max` held locks, ordered by transaction.
   std::vector<LockView> ListLocks(size_t locks_max) const;
@@ -171,7 +201,15 @@ class LockTable {
 
   Obstacles Survey(const LockOwner& owner, const std::vector<Lock>& wants) const;
   // Whether a waiting request must keep waiting.
-  bool IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants) const;
+  bool IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants, bool passes = false) const;
+  // Whether a request of `owner` for `mode` stands behind any waiter of the segment.
+  bool OlderWaits(const LockSegments::Segment& segment, const LockOwner& owner, LockMode mode,
+                  bool passes) const;
+  // Whether a conflicting request of the younger `owner` goes ahead of `waiter`.
+  bool Passes(const LockOwner& owner, bool passes, const LockWaiter& waiter) const;
+  // Whether `holder` holds a lock that `waiter` waits for.
+  bool HoldsUp(const LockOwner& holder, const LockWaiter& waiter) const;
+  bool IsPassable(const LockOwner& owner) const { return owner.passed < options_.passes_max; }
   bool MayWound(const LockOwner& requester, const LockOwner& holder) const;
   bool IsFull(size_t wants, size_t growth_max) const;
   void Hold(LockOwner* owner, std::vector<Lock> locks, MonotonicTime now);
@@ -184,7 +222,9 @@ class LockTable {
   void StopWaiting(LockWaiter* waiter, std::vector<KeyRange>* freed);
   void Wound(LockOwner* victim, LockConflict why, std::vector<KeyRange>* freed);
   // Grants the waiting requests on the freed ranges that are no longer blocked.
-  void GrantOn(const std::vector<KeyRange>& freed, MonotonicTime now);
+  void GrantOn(std::vector<KeyRange> freed, MonotonicTime now);
+  // Appends the ranges that `owner` waits for. With a new lock, it may pass more waiters there.
+  void AddWantedRanges(const LockOwner& owner, std::vector<KeyRange>* ranges) const;
   std::vector<LockWaiter*> FirstInLine(const std::vector<KeyRange>& freed);
   void ForgetIfIdle(LockOwner* owner);
 
@@ -193,6 +233,9 @@ class LockTable {
   LockConflict WhyWounded(const LockOwner& victim, const LockOwner& winner,
                           const std::vector<Lock>& wants, MonotonicTime now) const;
   LockConflict WhyWaited(const LockWaiter& waiter, MonotonicTime now) const;
+  // Returns the first conflict between the request and the blocker, if there is one.
+  static std::optional<LockConflict> ConflictWith(const LockWaiter& waiter, const Blocker& blocker,
+                                                  MonotonicTime now);
   const LockOwner* Find(const TransactionId& transaction) const;
 
   const LockTableOptions options_;

@@ -1,4 +1,4 @@
-// The queries of LockTable: holders, waiters and explanations of conflicts (TX-WHY).
+// The queries of LockTable: holders, waiters, the wait-for graph and explanations of conflicts.
 #include <algorithm>
 #include <limits>
 
@@ -23,6 +23,19 @@ LockConflict::Party PartyOf(const LockOwner& owner, LockMode mode, bool holds, D
           .holds = holds,
           .prepared = owner.prepared,
           .lasted = lasted};
+}
+
+// Returns one edge for each distinct request, in the order of the queue.
+std::vector<WaitEdge> EdgesOf(std::vector<const LockWaiter*> waiters, bool passable) {
+  std::ranges::sort(waiters,
+                    [](const LockWaiter* a, const LockWaiter* b) { return GoesBefore(*a, *b); });
+  waiters.erase(std::unique(waiters.begin(), waiters.end()), waiters.end());
+  std::vector<WaitEdge> edges;
+  edges.reserve(waiters.size());
+  for (const LockWaiter* const waiter : waiters) {
+    edges.push_back({waiter->id, waiter->owner->id, waiter->owner->age, passable});
+  }
+  return edges;
 }
 
 }  // namespace
@@ -61,6 +74,70 @@ bool LockTable::prepared(const TransactionId& transaction) const {
   return owner != nullptr && owner->prepared;
 }
 
+const std::vector<RequestId>& LockTable::RequestsOf(const TransactionId& transaction) const {
+  static const auto* const kNone = new std::vector<RequestId>();
+  const LockOwner* const owner = Find(transaction);
+  return owner == nullptr ? *kNone : owner->waiting;
+}
+
+std::optional<RequestId> LockTable::FindRequest(const TransactionId& transaction,
+                                                const std::vector<Lock>& wants) const {
+  for (const RequestId request : RequestsOf(transaction)) {
+    if (waiters_.at(request).wants == wants) return request;
+  }
+  return std::nullopt;
+}
+
+// --- The wait-for graph ---
+
+std::vector<WaitEdge> LockTable::WaitersFor(const TransactionId& holder) const {
+  if (waiters_.empty()) return {};
+  std::vector<const LockWaiter*> found;
+  for (const HeldLock& held : HeldBy(holder)) {
+    segments_.ForEach(held.lock.range, [&](const LockSegments::Segment& segment) {
+      for (const auto& [waiter, mode] : segment.waiters) {
+        if (waiter->owner->id != holder && Conflicts(held.lock.mode, mode)) found.push_back(waiter);
+      }
+    });
+  }
+  return EdgesOf(std::move(found), false);
+}
+
+std::vector<WaitEdge> LockTable::WaitersBehind(RequestId request,
+                                               const TransactionId& known) const {
+  const LockWaiter& ahead = waiters_.at(request);
+  const LockOwner* const holder = Find(known);
+  std::vector<const LockWaiter*> found;
+  for (const Lock& want : ahead.wants) {
+    segments_.ForEach(want.range, [&](const LockSegments::Segment& segment) {
+      const std::optional<LockMode> held = holder ? segment.ModeOf(*holder) : std::nullopt;
+      if (held && *held >= want.mode && Conflicts(*held, want.mode)) return;
+      for (auto at = segment.waiters.rbegin(); IsOlder(*ahead.owner, *at->waiter->owner); ++at) {
+        if (Conflicts(want.mode, at->mode) &&
+            !Passes(*at->waiter->owner, at->waiter->passes, ahead)) {
+          found.push_back(at->waiter);
+        }
+      }
+    });
+  }
+  return EdgesOf(std::move(found), IsPassable(*ahead.owner));
+}
+
+std::optional<LockConflict> LockTable::WhyWaitsFor(const WaitEdge& edge,
+                                                   const TransactionId& blocker,
+                                                   MonotonicTime now) const {
+  const auto found = waiters_.find(edge.request);
+  if (found == waiters_.end()) return std::nullopt;
+  for (const Blocker& one : BlockersOf(found->second, std::numeric_limits<size_t>::max())) {
+    if (one.owner->id != blocker) continue;
+    const bool passable = one.waiter != nullptr && IsPassable(*one.owner);
+    return passable == edge.passable ? ConflictWith(found->second, one, now) : std::nullopt;
+  }
+  return std::nullopt;
+}
+
+// --- Views ---
+
 std::vector<LockView> LockTable::ListLocks(size_t locks_max) const {
   std::vector<LockView> views;
   for (const auto& [id, owner] : owners_) {
@@ -98,7 +175,9 @@ std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
     for (const LockSegments::Waiter& other : segment.waiters) {
       if (blockers.size() >= seen_max) return true;
       if (!IsOlder(*other.waiter->owner, *waiter.owner)) break;
-      if (Conflicts(other.mode, mode)) blockers.push_back({other.waiter->owner, other.waiter});
+      if (Conflicts(other.mode, mode) && !Passes(*waiter.owner, waiter.passes, *other.waiter)) {
+        blockers.push_back({other.waiter->owner, other.waiter});
+      }
     }
     return false;
   };
@@ -143,6 +222,14 @@ LockConflict LockTable::WhyWaited(const LockWaiter& waiter, MonotonicTime now) c
     return blocker.waiter == nullptr;
   });
   const Blocker& blocker = holder == blockers.end() ? blockers.front() : *holder;
+  std::optional<LockConflict> conflict = ConflictWith(waiter, blocker, now);
+  CHECK(conflict) << "LockTable: request " << waiter.id << " waits for no lock of "
+                  << blocker.owner->id;
+  return *std::move(conflict);
+}
+
+std::optional<LockConflict> LockTable::ConflictWith(const LockWaiter& waiter,
+                                                    const Blocker& blocker, MonotonicTime now) {
   const auto conflict = [&](const Lock& lock, MonotonicTime since) -> std::optional<LockConflict> {
     const Lock* const want = FirstConflict(waiter.wants, lock);
     if (want == nullptr) return std::nullopt;
@@ -161,9 +248,7 @@ LockConflict LockTable::WhyWaited(const LockWaiter& waiter, MonotonicTime now) c
       if (auto found = conflict(want, blocker.waiter->since)) return *std::move(found);
     }
   }
-  CHECK(false) << "LockTable: request " << waiter.id << " waits for no lock of "
-               << blocker.owner->id;
-  return {};
+  return std::nullopt;
 }
 
 }  // namespace txn

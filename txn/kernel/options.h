@@ -9,7 +9,7 @@ namespace txn {
 
 // Switches that disable protocol rules, to show why each is needed (simulation only).
 struct Without {
-  bool wound_wait = false;  // TX-LOCKS: older transactions wait instead of wounding.
+  bool wound_wait = false;  // TX-LOCKS: no request wounds, whatever it asks for.
 };
 
 struct LockTableOptions {
@@ -20,7 +20,10 @@ struct LockTableOptions {
   size_t entries_max = 4'000'000;
   // Limit on the wounds whose full reason is kept. Beyond it, the oldest reasons are dropped.
   size_t wounds_max = 10'000;
-  Without without;
+  // How often a transaction is passed in the queue to undo a cycle. After that it keeps its place,
+  // and the cycle counts as a deadlock.
+  size_t passes_max = 100;
+  Without without = {};
 };
 
 struct LockCounts {
@@ -28,6 +31,7 @@ struct LockCounts {
   uint64_t waited = 0;      // Requests that were not granted at once.
   uint64_t wounded = 0;     // Transactions wounded.
   uint64_t cancelled = 0;   // Requests cancelled while waiting.
+  uint64_t passed = 0;      // Requests put ahead of the queue to undo a cycle.
   uint64_t overloaded = 0;  // Requests refused because the table was full.
 };
 

@@ -48,8 +48,8 @@ void AppendTransactionId(const TransactionId& id, std::string* out);
 // Returns DATA_LOSS if the size is wrong.
 absl::StatusOr<TransactionId> DecodeTransactionId(absl::string_view bytes);
 
-// A transaction's priority in wound-wait (TX-LOCKS); smaller is older. Retries keep the age of the
-// first attempt, so a transaction eventually becomes the oldest and wins.
+// A transaction's priority in lock queues and deadlocks; smaller is older. Retries keep the age of
+// the first attempt, so a transaction eventually becomes the oldest and wins.
 struct Age {
   Timestamp first_begun;
   TransactionId first;

@@ -4,18 +4,30 @@
 #define TXN_LEADER_ATTEMPT_H_
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "paxos/kernel/ballot.h"
+#include "runtime/time.h"
+#include "storage/ids.h"
 #include "txn/calls/call_parts.h"
 #include "txn/kernel/transaction_id.h"
 
 namespace txn {
+
+// What a lock request says in case it must wait. See WaitTerms in txn/service.proto.
+struct WaitTerms {
+  runtime::Duration try_max{};
+  std::vector<storage::GroupId> groups = {};
+  std::string owner = {};
+};
 
 struct Attempt {
   TransactionId id;
   Age age;
   std::optional<paxos::Ballot> ballot = {};
   uint64_t generation = 0;  // The shard's generation when the gateway learnt the ballot.
+  WaitTerms terms = {};
 };
 
 // Extracts the attempt from a request of txn/service.proto.
@@ -24,6 +36,11 @@ Attempt AttemptOf(const Request& request) {
   Attempt attempt{.id = wire::Decode(request.id()), .age = wire::Decode(request.age())};
   if (request.has_ballot()) attempt.ballot = wire::Decode(request.ballot());
   attempt.generation = request.generation();
+  if constexpr (requires { request.terms(); }) {
+    attempt.terms.try_max = runtime::Duration(request.terms().try_max());
+    for (const uint64_t group : request.terms().groups()) attempt.terms.groups.emplace_back(group);
+    attempt.terms.owner = request.terms().owner();
+  }
   return attempt;
 }
 

@@ -57,7 +57,9 @@ void Coordinator::Remove(const Commitment& commit) {
 
 absl::Status Coordinator::GiveUp(const Commitment& commit, const absl::Status& why) {
   const Refusal refusal = Translate(why);
-  if (IsCertain(why) && participant_.ballot() == commit.ballot) {
+  if (refusal.still_waits) {
+    participant_.WithdrawCommit(commit.attempt.id);
+  } else if (IsCertain(why) && participant_.ballot() == commit.ballot) {
     participant_.GiveUp(commit.attempt.id, refusal.why);
   }
   return ToStatus(refusal);

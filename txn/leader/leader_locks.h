@@ -4,14 +4,18 @@
 //
 // Place:       one per replica, used by its participant. The table exists only between Begin() and
 //              End(), while the replica leads under one ballot.
-// Waiting:     a wait ends on a grant, a wound, a timeout, the end of the transaction or ballot, or
-//              the cancellation of its task.
+// Waiting:     a wait ends on a grant, a wound, a deadlock, a timeout, the end of the transaction
+//              or ballot, or the cancellation of its task.
+// Tries:       calls for the same locks of one transaction share one request in the table. When a
+//              try with a `try_max` ends, the request keeps its place until the next try arrives.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_LEADER_LOCKS_H_
 #define TXN_LEADER_LEADER_LOCKS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,12 +29,17 @@
 #include "storage/ids.h"
 #include "txn/kernel/lock_table.h"
 #include "txn/kernel/prepared_table.h"
+#include "txn/leader/attempt.h"
 
 namespace txn {
 
 class LeaderLocks {
  public:
-  LeaderLocks(storage::GroupId group, LockTableOptions options, KeyPrinter print_keys);
+  // Called at growing intervals for as long as a request waits, first after a millisecond.
+  using StillWaits = std::function<void(const TransactionId&, RequestId)>;
+
+  LeaderLocks(storage::GroupId group, LockTableOptions options, KeyPrinter print_keys,
+              StillWaits still_waits = {});
 
   // --- The ballot ---
 
@@ -42,14 +51,15 @@ class LeaderLocks {
 
   // Acquires locks only if `ballot` is still current (TX-EPOCH), and returns the time waited.
   // Describes the blocker in the optional `waits_for`, which must outlive the task. Refusals:
-  // - kAborted, with the reason: the transaction was wounded, ended or timed out.
+  // - kAborted, with the reason: the transaction was wounded, ended or timed out, or is the victim
+  //   of a deadlock. With `still_waits`, only this try is over.
   // - kOverloaded: the table is full.
   // - kNotLeader: the ballot has ended.
   // - kInvalid: the transaction is prepared.
   runtime::Task<absl::StatusOr<runtime::Duration>> Acquire(
       paxos::Ballot ballot, TransactionId id, Age age, std::vector<Lock> wants,
       runtime::Duration wait_max, std::string* waits_for = nullptr,
-      OnConflict on_conflict = OnConflict::kWound);
+      OnConflict on_conflict = OnConflict::kWound, WaitTerms terms = {});
 
   // --- These methods CHECK that the table exists ---
 
@@ -61,13 +71,30 @@ class LeaderLocks {
   // Returns kAborted, with the reason, if the transaction was wounded.
   absl::Status CheckNotWounded(const TransactionId& id) const;
   bool Holds(const TransactionId& id, const Lock& lock) const { return table().Holds(id, lock); }
+  // Takes the requests out of the queue whose next try is overdue.
+  void DropAbandoned();
+
+  // --- For the deadlock detector; these methods CHECK that the request waits ---
+
+  const WaitTerms& TermsOf(RequestId request) const;
+  // Starts the intervals of StillWaits anew.
+  void LookAgainSoon(RequestId request);
+  void LetPass(RequestId request);
+  // Refuses the transaction's requests, present and future. Its gateway then releases its locks.
+  void RefuseVictim(const TransactionId& id, std::string why);
+  std::string Describe(const LockConflict& conflict) const {
+    return Explain(conflict, print_keys_);
+  }
+
+  // The victims that their gateways have yet to release, for the simulator's invariants.
+  const std::map<TransactionId, absl::Status>& victims() const { return victims_; }
   const LockTable& table() const {
     CheckTable();
     return *table_;
   }
 
  private:
-  struct Waiting;  // One request; lives in the frame of Acquire().
+  struct Waiting;  // One waiting request, which its tries share.
 
   void CheckTable() const { CHECK(table_) << "TX-EPOCH: there are no locks without a lead"; }
   LockTable& mutable_table() {
@@ -76,18 +103,25 @@ class LeaderLocks {
   }
   void PassOnEffects();
   absl::Status BallotOver() const;
-  absl::Status GiveUp(RequestId request);
+  // Enters a request. Returns its wait, or null if it is granted at once.
+  absl::StatusOr<std::shared_ptr<Waiting>> Request(const TransactionId& id, const Age& age,
+                                                   std::vector<Lock> wants, OnConflict on_conflict);
+  // Ends a try whose request still waits, and returns its refusal.
+  absl::Status EndTry(Waiting* waiting, const absl::Status& waited, bool repeated);
+  // Cancels the transaction's requests that are between two tries.
+  void DropUntried(const TransactionId& id);
+  void Cancel(RequestId request);
   absl::Status Lost(const TransactionId& id) const;
   absl::Status Aborted(const LockConflict& conflict) const;
 
   const storage::GroupId group_;
   const LockTableOptions options_;
   const KeyPrinter print_keys_;
+  const StillWaits still_waits_;
   std::optional<paxos::Ballot> ballot_;
   std::optional<LockTable> table_;  // Invariant: present exactly when ballot_ is.
-  std::map<RequestId, Waiting*> waiting_;
-  // When each transaction began to wait. A gateway repeats its request during a long wait.
-  std::map<TransactionId, MonotonicTime> waiting_since_;
+  std::map<RequestId, std::shared_ptr<Waiting>> waiting_;  // Invariant: those in the table.
+  std::map<TransactionId, absl::Status> victims_;          // Until their release.
   uint64_t last_request_ = 0;
 };
 

@@ -44,7 +44,10 @@ Participant::Participant(const ShardContext* context, GroupId group, runtime::Ta
       scope_(*scope),
       checks_epoch_(!context->world.experiments().Without("TX-EPOCH")),
       closes_keys_(!context->world.experiments().Without("SH-SPLIT")),
-      locks_(group, TableOptions(*context), context->options.participant.print_keys),
+      locks_(group, TableOptions(*context), context->options.participant.print_keys,
+             [this](const TransactionId& id, RequestId request) { deadlocks_.Start(id, request); }),
+      deadlocks_(context, group, &locks_, scope,
+                 [this](const TransactionId& id) { return HeirsOf(id); }),
       outcomes_(context, scope) {}
 
 // --- Leadership ---
@@ -68,7 +71,7 @@ void Participant::End() {
   doubts_.clear();
   closed_.reset();
   // The next leader assigns timestamps above this bound anyway.
-  read_through_ = promised_ = Timestamp::Min();
+  read_through_ = Timestamp::Min();
 }
 
 void Participant::HasEnded(const Ended& ended) {
@@ -198,6 +201,19 @@ absl::Status Participant::EnterToCommit(const GroupPtr& group, const Attempt& at
   return absl::OkStatus();
 }
 
+void Participant::WithdrawCommit(const TransactionId& id) {
+  if (const auto open = open_.find(id); open != open_.end()) open->second.asked_to_commit = false;
+}
+
+bool Participant::Wounds() const {
+  return context_.options.participant.wound_wait || !deadlocks_.enabled();
+}
+
+std::vector<GroupId> Participant::HeirsOf(const TransactionId& id) const {
+  const auto open = open_.find(id);
+  return open == open_.end() ? std::vector<GroupId>() : open->second.heirs;
+}
+
 void Participant::SkipContended(const TransactionId& id, std::vector<Lock>* locks,
                                 proto::AccessReply* reply) const {
   std::vector<Lock> all = std::exchange(*locks, {});
@@ -236,16 +252,13 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
     outcomes_.Hurry();
   }
   context_.world.experiments().Probe("txn.wait.locks");
-  // TX-PROMISE: a wound takes locks away, so the winner must write above their promise.
-  if (on_conflict == OnConflict::kWound && promised_ > read_through_ &&
-      std::ranges::any_of(locks, [&](const Lock& lock) {
-        return locks_.ballot() && locks_.table().IsContended(attempt.id, lock);
-      })) {
-    read_through_ = promised_;
-  }
+  if (!Wounds()) on_conflict = OnConflict::kWait;
+  // Without probes, only the timeout ends a deadlock among requests that do not wound.
+  if (!deadlocks_.enabled()) attempt.terms.try_max = Duration(0);
   const uint64_t changes = key_changes_;
-  const absl::StatusOr<Duration> waited = co_await locks_.Acquire(
-      ballot, attempt.id, attempt.age, std::move(locks), wait_max, waits_for, on_conflict);
+  const absl::StatusOr<Duration> waited =
+      co_await locks_.Acquire(ballot, attempt.id, attempt.age, std::move(locks), wait_max,
+                              waits_for, on_conflict, std::move(attempt.terms));
   if (!waited.ok() && HasExpired(attempt.id)) CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   if (waited.ok() && changes != key_changes_) {
     context_.world.experiments().Probe("txn.keys_moved_during_lock_wait");
@@ -363,6 +376,7 @@ absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
 
 void Participant::RunPeriodicWork(const GroupPtr& group) {
   if (!locks_.ballot()) return;
+  locks_.DropAbandoned();
   const MonotonicTime now = Now();
   const ParticipantOptions& options = context_.options.participant;
   std::vector<TransactionId> unguarded;

@@ -42,6 +42,7 @@
 #include "runtime/task_scope.h"
 #include "txn/calls/read_rows.h"
 #include "txn/leader/attempt.h"
+#include "txn/leader/deadlock_detector.h"
 #include "txn/leader/leader_locks.h"
 #include "txn/leader/outcome_log.h"
 #include "txn/leader/shard_context.h"
@@ -113,6 +114,8 @@ class Participant {
 
   // The shard's outcome log, which the coordinator shares.
   OutcomeLog& outcomes() { return outcomes_; }
+  const LeaderLocks& locks() const { return locks_; }
+  DeadlockDetector& deadlocks() { return deadlocks_; }
 
   // --- For the coordinator of the same shard ---
 
@@ -121,6 +124,8 @@ class Participant {
   // Like Enter(), for a commit or prepare. It is refused during a hand-over, so that the successor
   // gets it. Otherwise the transaction's fate is decided in this ballot.
   absl::Status EnterToCommit(const GroupPtr& group, const Attempt& attempt);
+  // Undoes EnterToCommit() for a commit that did not get its locks, and goes on waiting for them.
+  void WithdrawCommit(const TransactionId& id);
   // Acquires locks and returns the time waited. `ballot` is the one in which Enter() succeeded.
   runtime::Task<absl::StatusOr<runtime::Duration>> TakeLocks(
       GroupPtr group, paxos::Ballot ballot, Attempt attempt, std::vector<Lock> locks,
@@ -184,6 +189,9 @@ class Participant {
   const std::map<TransactionId, Open>& open() const { return open_; }
 
  private:
+  // Whether this leader is in wound-wait mode. It can leave that mode, but never enters it.
+  bool Wounds() const;
+  std::vector<storage::GroupId> HeirsOf(const TransactionId& id) const;
   absl::Status NotLeading(const GroupPtr& group) const;
   // Returns ABORTED, with the reason, if the transaction ended here recently.
   absl::Status CheckNotEnded(const TransactionId& id) const;
@@ -262,6 +270,7 @@ class Participant {
   // Enables closing the moved keys during a split (SH-SPLIT). False only in experiments.
   const bool closes_keys_;
   LeaderLocks locks_;
+  DeadlockDetector deadlocks_;
   std::map<TransactionId, Open> open_;
   // The ballot that newly opened transactions are told. It starts as the leader's, and changes with
   // each Expire(), so that no transaction is opened twice under the same one (TX-EPOCH).
@@ -271,8 +280,7 @@ class Participant {
   std::map<TransactionId, Doubt> doubts_;
   // The highest timestamp at which a transaction relies on reads that no lock protects any more.
   runtime::Timestamp read_through_ = runtime::Timestamp::Min();
-  runtime::Timestamp promised_ = runtime::Timestamp::Min();  // The latest promise of this ballot.
-  MonotonicTime promises_from_ = MonotonicTime::Min();       // See StopPromising().
+  MonotonicTime promises_from_ = MonotonicTime::Min();  // See StopPromising().
   OutcomeLog outcomes_;
   std::optional<KeyRange> closed_;
   // Counts changes to the lockable keys, to detect one that happens during a lock wait.

@@ -119,14 +119,14 @@ absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group, Duration len
 
 Timestamp Participant::Promise(const GroupPtr& group, const TransactionId& id, Duration length) {
   Open& open = open_.at(id);
-  if (length <= Duration(0) || open.asked_to_commit || open.suspended ||
+  // A wound takes locks away at once, so it would break a promise.
+  if (length <= Duration(0) || Wounds() || open.asked_to_commit || open.suspended ||
       runtime::Now() < promises_from_) {
     return open.promised;
   }
   const absl::StatusOr<Timestamp> until =
       Guard(group, std::min(length, context_.options.participant.guard_length));
   open.promised = std::max(open.promised, until.value_or(Timestamp::Min()));
-  promised_ = std::max(promised_, open.promised);
   return open.promised;
 }
 

@@ -16,6 +16,8 @@ namespace txn {
 
 struct ParticipantOptions {
   LockTableOptions locks;
+  // Prevents deadlocks by wounding younger holders, as all leaders do below level 2 (TX-LOCKS).
+  bool wound_wait = false;
   // Formats keys in conflict messages (TX-WHY).
   KeyPrinter print_keys = PrintKeys;
   // Limits on the open transactions, and on the ended ones that are remembered so that late

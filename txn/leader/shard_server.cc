@@ -280,6 +280,15 @@ Task<absl::StatusOr<proto::KeepAliveReply>> AnswerKeepAlive(std::shared_ptr<Shar
   co_return shard->participant().KeepAlive(group, request);
 }
 
+Task<absl::StatusOr<proto::ProbeReply>> AnswerProbe(std::shared_ptr<Shard> shard, GroupPtr group,
+                                                    proto::ProbeRequest request) {
+  // A deposed leader's table shows waits that are over.
+  CO_RETURN_IF_ERROR(CheckLeads(group));
+  CO_RETURN_IF_ERROR(shard->participant().CheckLeads(group));
+  shard->participant().deadlocks().Receive(request);
+  co_return proto::ProbeReply();
+}
+
 Task<absl::StatusOr<proto::OfferReply>> AnswerOffer(std::shared_ptr<Shard> shard, GroupPtr group,
                                                     proto::OfferRequest request) {
   co_return co_await shard->Offer(std::move(group), std::move(request));
@@ -344,6 +353,7 @@ void ShardServer::Core::ServeAll() {
   Serve(kConclude, &AnswerConclude);
   Serve(kRelease, &AnswerRelease);
   Serve(kKeepAlive, &AnswerKeepAlive);
+  Serve(kProbe, &AnswerProbe);
   Serve(kOffer, &AnswerOffer);
   Serve(kConfirmLeader, &AnswerConfirmLeader);
   Serve(kRead, ReadAnswerer{&reads_, &options_.programs});

@@ -15,6 +15,8 @@ using Kind = Refusal::Kind;
 using WireKind = isochron::txn::Refusal;
 
 constexpr char kPayload[] = "isochron.txn.Refusal";
+// The reason for a deadlock names each transaction of the cycle, with its statement.
+constexpr size_t kCycleBytesMax = 1 << 20;
 
 struct KindForms {
   Kind kind;
@@ -101,10 +103,12 @@ Refusal Translate(const absl::Status& error) {
 
 void Encode(const Refusal& refusal, isochron::txn::Refusal* out) {
   out->set_kind(FormsOf(refusal.kind).wire);
-  out->set_why(refusal.why.substr(0, kWhyBytesMax));
+  out->set_why(refusal.why.substr(0, refusal.deadlock ? kCycleBytesMax : kWhyBytesMax));
   out->set_leader(refusal.leader.value());
   out->set_locks_lost(refusal.locks_lost);
   out->set_installing(refusal.installing);
+  out->set_still_waits(refusal.still_waits);
+  out->set_deadlock(refusal.deadlock);
   if (refusal.shard.generation != 0) {
     wire::Encode(refusal.shard.range, out->mutable_range());
     out->set_generation(refusal.shard.generation);
@@ -122,6 +126,8 @@ Refusal Decode(const isochron::txn::Refusal& in) {
   }
   refusal.locks_lost = in.locks_lost();
   refusal.installing = in.installing();
+  refusal.still_waits = in.still_waits();
+  refusal.deadlock = in.deadlock();
   if (in.safe_time() != 0) refusal.safe_time = runtime::Timestamp(in.safe_time());
   return refusal;
 }

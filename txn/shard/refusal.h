@@ -40,8 +40,10 @@ struct Refusal {
   runtime::NodeId leader = {};
   ShardDescriptor shard = {};
   runtime::Timestamp safe_time = runtime::Timestamp::Min();
-  bool locks_lost = false;  // With kAborted: only a change of leader took the locks (TX-RECLAIM).
-  bool installing = false;  // With kNotSafeYet: a large commit is writing these keys (TX-STAGE).
+  bool locks_lost = false;   // With kAborted: only a change of leader took the locks (TX-RECLAIM).
+  bool installing = false;   // With kNotSafeYet: a large commit is writing these keys (TX-STAGE).
+  bool still_waits = false;  // With kAborted: only this try is over. Repeat the lock request.
+  bool deadlock = false;     // With kAborted: it is the victim of a deadlock (TX-DEADLOCK).
 };
 
 // Wraps a refusal in a status. The codes, in the order of Kind, are FAILED_PRECONDITION,
@@ -53,6 +55,11 @@ inline absl::Status Refuse(Refusal::Kind kind, absl::string_view why) {
 }
 // Extracts the refusal, or returns nullopt if the status did not come from ToStatus().
 std::optional<Refusal> RefusalOf(const absl::Status& status);
+
+inline bool StillWaits(const absl::Status& status) {
+  const std::optional<Refusal> refusal = RefusalOf(status);
+  return refusal && refusal->still_waits;
+}
 
 // Converts any error to a refusal. Refusals are unchanged, and the errors of paxos/errors.h keep
 // their meaning. OUT_OF_RANGE becomes kTooOld. INVALID_ARGUMENT and damage to the data's only copy

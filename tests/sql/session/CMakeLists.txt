@@ -20,6 +20,7 @@ add_isochron_test(
     failure_hint_test.cc
     schema_race_test.cc
     table_lock_test.cc
+    lock_waits_test.cc
     internal_error_test.cc
     coordination_test.cc
   LINK sql_session runtime_simulated)

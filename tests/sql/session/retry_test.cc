@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 // TX-LOCKS: a retry keeps the age even if the failed commit's outcome was unknown at first.
 TEST(RetryTest, ARetryKeepsItsAgeAfterAnInitiallyUnknownOutcome) {
-  SqlCluster cluster;
+  SqlCluster cluster(1, txn::WoundWait());  // A wound shows the age at once.
   cluster.Run("ada", "CREATE TABLE accounts (id int PRIMARY KEY, balance int)");
   cluster.Run("ada", "INSERT INTO accounts VALUES (1, 0)");
   constexpr int kFar = 3;

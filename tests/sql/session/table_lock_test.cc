@@ -22,8 +22,6 @@ class TableLockTest : public testing::Test {
   }
   // Runs the statement in a second transaction. Returns 'w' if it must wait, and '.' otherwise.
   char Conflict(const std::string& text) {
-    // The second transaction must be younger on every clock, or it would wound the lock holder.
-    cluster_.cluster().RunFor(std::chrono::milliseconds(5));
     const absl::Status status = cluster_.Run("ben", "BEGIN; " + text).status();
     cluster_.Run("ben", "ROLLBACK");
     EXPECT_TRUE(status.ok() || HasState(status, sqlstate::kLockNotAvailable)) << status;

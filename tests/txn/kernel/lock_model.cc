@@ -1,6 +1,7 @@
 #include "tests/txn/kernel/lock_model.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 
@@ -26,29 +27,48 @@ bool LockModel::HoldsInConflict(const Attempt& attempt, const std::vector<Lock>&
   return InConflict(attempt.held, wants);
 }
 
-bool LockModel::CanBeGranted(const TransactionId& transaction,
-                             const std::vector<Lock>& wants) const {
-  for (const auto& [id, attempt] : attempts_) {
-    if (id != transaction && HoldsInConflict(attempt, wants)) return false;
+bool LockModel::WaitsFor(const Request& request, const TransactionId& holder) const {
+  return holder != request.transaction && HoldsInConflict(attempts_.at(holder), request.wants);
+}
+
+bool LockModel::StandsBehind(const Request& request, const Request& ahead) const {
+  if (!Older(ahead.transaction, request.transaction) || WaitsFor(ahead, request.transaction)) {
+    return false;
   }
-  for (const Request& request : requests_) {
-    if (request.transaction != transaction && Older(request.transaction, transaction) &&
-        InConflict(request.wants, wants)) {
-      return false;
+  return InConflict(ahead.wants, request.wants) &&
+         !(request.passes && IsPassable(ahead.transaction));
+}
+
+bool LockModel::CanBeGranted(const Request& request) const {
+  for (const auto& [id, attempt] : attempts_) {
+    if (WaitsFor(request, id)) return false;
+  }
+  return std::ranges::none_of(requests_,
+                              [&](const Request& ahead) { return StandsBehind(request, ahead); });
+}
+
+void LockModel::LetPass(RequestId request) {
+  Request& passing = *std::ranges::find(requests_, request, &Request::id);
+  std::set<TransactionId> passed;
+  for (const Request& ahead : requests_) {
+    if (StandsBehind(passing, ahead) && !WaitsFor(passing, ahead.transaction)) {
+      passed.insert(ahead.transaction);
     }
   }
-  return true;
+  passing.passes = true;
+  GrantAll();
+  for (const TransactionId& id : passed) ++attempts_.at(id).passed;
 }
 
 LockAnswer LockModel::Acquire(RequestId request, const TransactionId& transaction, const Age& age,
-                              const std::vector<Lock>& wants) {
+                              const std::vector<Lock>& wants, OnConflict on_conflict) {
   Attempt& attempt =
       attempts_.try_emplace(transaction, Attempt{.age = age, .held = {}}).first->second;
   if (attempt.wounded) return LockAnswer::kWounded;
   if (attempt.prepared) return LockAnswer::kPrepared;
   std::vector<TransactionId> victims;
   for (const auto& [id, other] : attempts_) {
-    if (id != transaction && !other.prepared && Older(transaction, id) &&
+    if (on_conflict == OnConflict::kWound && !other.prepared && Older(transaction, id) &&
         HoldsInConflict(other, wants)) {
       victims.push_back(id);
     }
@@ -61,7 +81,7 @@ LockAnswer LockModel::Acquire(RequestId request, const TransactionId& transactio
     wounded_.push_back(absl::StrCat("wounded ", ToText(victim), " for ", ToText(transaction)));
     EndRequestsOf(victim);
   }
-  const bool granted = CanBeGranted(transaction, wants);
+  const bool granted = CanBeGranted({request, transaction, wants});
   if (granted) {
     attempt.held.insert(attempt.held.end(), wants.begin(), wants.end());
   } else {
@@ -116,16 +136,18 @@ void LockModel::GrantAll() {
     again = false;
     std::vector<Request> in_line = requests_;
     std::sort(in_line.begin(), in_line.end(), [&](const Request& a, const Request& b) {
+      if (a.passes != b.passes) return a.passes;
       if (a.transaction == b.transaction) return a.id < b.id;
       return Older(a.transaction, b.transaction);
     });
     for (const Request& request : in_line) {
-      if (!CanBeGranted(request.transaction, request.wants)) continue;
+      if (!CanBeGranted(request)) continue;
       std::vector<Lock>& held = attempts_.at(request.transaction).held;
       held.insert(held.end(), request.wants.begin(), request.wants.end());
       granted_.push_back(absl::StrCat("granted ", request.id.value()));
       std::erase_if(requests_, [&](const Request& r) { return r.id == request.id; });
       again = true;
+      break;
     }
   }
 }

@@ -17,15 +17,20 @@ class LockModel {
     bool prepared = false;
     bool wounded = false;
     std::vector<Lock> held;
+    size_t passed = 0;
   };
   struct Request {
     RequestId id;
     TransactionId transaction;
     std::vector<Lock> wants;
+    bool passes = false;
   };
 
+  explicit LockModel(size_t passes_max) : passes_max_(passes_max) {}
+
   LockAnswer Acquire(RequestId request, const TransactionId& transaction, const Age& age,
-                     const std::vector<Lock>& wants);
+                     const std::vector<Lock>& wants, OnConflict on_conflict);
+  void LetPass(RequestId request);
   bool MarkPrepared(const TransactionId& transaction);
   void Release(const TransactionId& transaction);
   bool CancelRequest(RequestId request);
@@ -36,6 +41,10 @@ class LockModel {
   bool Holds(const TransactionId& transaction, const Lock& lock,
              const std::vector<Key>& places) const;
   bool Older(const TransactionId& a, const TransactionId& b) const;
+  // Whether the request waits for a lock that `holder` has.
+  bool WaitsFor(const Request& request, const TransactionId& holder) const;
+  bool StandsBehind(const Request& request, const Request& ahead) const;
+  bool IsPassable(const TransactionId& id) const { return attempts_.at(id).passed < passes_max_; }
 
   const std::map<TransactionId, Attempt>& attempts() const { return attempts_; }
   const std::vector<Request>& requests() const { return requests_; }
@@ -45,11 +54,12 @@ class LockModel {
 
  private:
   bool HoldsInConflict(const Attempt& attempt, const std::vector<Lock>& wants) const;
-  bool CanBeGranted(const TransactionId& transaction, const std::vector<Lock>& wants) const;
+  bool CanBeGranted(const Request& request) const;
   void EndRequestsOf(const TransactionId& transaction);
   void GrantAll();
   void ForgetIdle();
 
+  const size_t passes_max_;
   std::map<TransactionId, Attempt> attempts_;
   std::vector<Request> requests_;  // In arrival order.
   std::vector<std::string> wounded_;

@@ -1,6 +1,7 @@
 #include "tests/txn/kernel/lock_walk.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -34,7 +35,8 @@ LockWalk::LockWalk(uint64_t seed)
       keys_(random_.Uniform(1, 10)),
       attempts_max_(static_cast<size_t>(random_.Uniform(2, 12))),
       ranges_(random_.Chance(0.3) ? 0 : random_.Fraction()),
-      exclusive_(random_.Fraction()) {
+      exclusive_(random_.Fraction()),
+      wounding_(seed % 2 == 1 ? 1 : (seed % 8 == 0 ? 0.5 : 0)) {
   places_.emplace_back();
   for (int64_t i = 0; i < keys_; ++i) {
     const Key key(1, static_cast<char>('a' + i));
@@ -78,17 +80,20 @@ std::string LockWalk::Step() {
   if (what < 0.7) return Prepare(attempt);
   if (what < 0.85) return Release(place);
   if (what < 0.93) return Cancel();
-  return Ask(attempt);
+  if (what < 0.96 && !all_wound()) LetPass();
+  const std::string wrong = CompareEdges(attempt);
+  return wrong.empty() ? Ask(attempt) : wrong;
 }
 
 std::string LockWalk::Acquire(const Attempt& attempt) {
   const RequestId request(++requests_);
   const std::vector<Lock> wants = SomeLocks();
-  const LockAnswer answer = table_.Acquire(request, attempt.id, attempt.age, wants, now_);
-  const LockAnswer expected = model_.Acquire(request, attempt.id, attempt.age, wants);
+  const OnConflict how = random_.Fraction() < wounding_ ? OnConflict::kWound : OnConflict::kWait;
+  const LockAnswer answer = table_.Acquire(request, attempt.id, attempt.age, wants, now_, how);
+  const LockAnswer expected = model_.Acquire(request, attempt.id, attempt.age, wants, how);
   if (answer == expected) return "";
   // Prefer to report a broken invariant, rather than the mismatch with the model.
-  if (std::string wrong = CheckLockTable(table_); !wrong.empty()) return wrong;
+  if (std::string wrong = CheckLockTable(table_, all_wound()); !wrong.empty()) return wrong;
   return absl::StrCat("TX-LOCKS: Acquire() answered ", LockAnswerName(answer), ", not ",
                       LockAnswerName(expected));
 }
@@ -119,6 +124,42 @@ std::string LockWalk::Cancel() {
   return "";
 }
 
+void LockWalk::LetPass() {
+  if (model_.requests().empty()) return;
+  const RequestId request = model_.requests().back().id;
+  table_.LetPass(request, now_);
+  model_.LetPass(request);
+}
+
+std::string LockWalk::CompareEdges(const Attempt& attempt) {
+  if (!model_.attempts().contains(attempt.id)) return "";
+  std::set<RequestId> held_up;
+  for (const WaitEdge& edge : table_.WaitersFor(attempt.id)) {
+    if (!table_.WhyWaitsFor(edge, attempt.id, now_)) return "TX-DEADLOCK: an edge has no reason";
+    held_up.insert(edge.request);
+  }
+  for (const LockModel::Request& request : model_.requests()) {
+    if (held_up.contains(request.id) != model_.WaitsFor(request, attempt.id)) {
+      return "TX-DEADLOCK: WaitersFor() is wrong";
+    }
+  }
+  for (const LockModel::Request& ahead : model_.requests()) {
+    std::set<RequestId> behind;
+    for (const WaitEdge& edge : table_.WaitersBehind(ahead.id, attempt.id)) {
+      if (edge.passable != model_.IsPassable(ahead.transaction)) return "`passable` is wrong";
+      behind.insert(edge.request);
+    }
+    for (const LockModel::Request& request : model_.requests()) {
+      const bool listed = behind.contains(request.id);
+      if (listed != model_.StandsBehind(request, ahead) &&
+          (listed || !held_up.contains(request.id))) {
+        return "TX-DEADLOCK: WaitersBehind() is wrong";
+      }
+    }
+  }
+  return "";
+}
+
 std::string LockWalk::Ask(const Attempt& attempt) {
   for (int i = 0; i < 10; ++i) {
     const Lock lock{SomeRange(), SomeMode()};
@@ -143,7 +184,8 @@ std::string LockWalk::EndAll() {
     }
     const TransactionId id = next->first;
     for (const LockModel::Request& request : model_.requests()) {
-      if (request.transaction == id) return "TX-LOCKS: the oldest waits, and nobody is prepared";
+      if (request.transaction != id || !all_wound()) continue;
+      return "TX-LOCKS: the oldest waits, and nobody is prepared";
     }
     table_.Release(id, now_);
     model_.Release(id);
@@ -163,7 +205,7 @@ std::string LockWalk::Compare() {
     }
     if (Explain(why).empty()) return "a wound without a reason";
   }
-  if (std::string wrong = CheckLockTable(table_); !wrong.empty()) return wrong;
+  if (std::string wrong = CheckLockTable(table_, all_wound()); !wrong.empty()) return wrong;
   const std::vector<std::string> words = InWords(effects);
   const std::vector<std::string> expected = model_.TakeEffects();
   if (words != expected) {
@@ -206,6 +248,9 @@ KeyRange LockWalk::SomeRange() {
 }
 
 LockMode LockWalk::SomeMode() {
+  if (!all_wound() && random_.Chance(0.2)) {
+    return random_.Chance(0.3) ? LockMode::kDelete : LockMode::kExistence;
+  }
   if (random_.Chance(exclusive_)) return LockMode::kExclusive;
   return random_.Chance(0.3) ? LockMode::kUpdate : LockMode::kShared;
 }

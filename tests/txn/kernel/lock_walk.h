@@ -1,6 +1,6 @@
 // LockWalk: a seeded random test of LockTable against LockModel. After each step it compares their
 // answers and effects, and checks the invariants. Finally it ends all transactions, oldest first,
-// and checks that the table is empty.
+// and checks that the table is empty. The seed decides whether all requests wound, some or none.
 #ifndef TESTS_TXN_KERNEL_LOCK_WALK_H_
 #define TESTS_TXN_KERNEL_LOCK_WALK_H_
 
@@ -34,6 +34,9 @@ class LockWalk {
   std::string Prepare(const Attempt& attempt);
   std::string Release(size_t place);
   std::string Cancel();
+  void LetPass();
+  // Compares the edges of the wait-for graph that end at the attempt.
+  std::string CompareEdges(const Attempt& attempt);
   std::string Ask(const Attempt& attempt);
   std::string EndAll();
   // Compares the table's effects with the model's, and checks the invariants.
@@ -46,13 +49,16 @@ class LockWalk {
   LockMode SomeMode();
 
   runtime::Random random_;
-  LockTable table_{LockTableOptions()};
-  LockModel model_;
+  static constexpr size_t kPassesMax = 2;
+  LockTable table_{LockTableOptions{.passes_max = kPassesMax}};
+  LockModel model_{kPassesMax};
   // Workload parameters drawn from the seed: the contention and the mix of locks.
   int64_t keys_;
   size_t attempts_max_;
   double ranges_;
   double exclusive_;
+  double wounding_;  // The share of requests that wound.
+  bool all_wound() const { return wounding_ == 1; }
   std::vector<Key> places_;
   std::vector<Attempt> attempts_;
   std::vector<Age> ended_;  // Ended transactions that may be retried.

@@ -31,8 +31,8 @@ std::string CheckHolders(const std::vector<LockView>& locks) {
 }
 
 // Checks that a waiting request has a blocker, that it waits for every conflicting holder, and that
-// each such holder is older or prepared.
-std::string CheckWaiter(const WaitView& wait, const std::vector<LockView>& locks) {
+// under wound-wait each such holder is older or prepared.
+std::string CheckWaiter(const WaitView& wait, const std::vector<LockView>& locks, bool all_wound) {
   if (wait.waits_for.empty()) {
     return absl::StrCat("TX-LOCKS: request ", wait.request.value(), " could be granted");
   }
@@ -47,7 +47,8 @@ std::string CheckWaiter(const WaitView& wait, const std::vector<LockView>& locks
       return absl::StrCat("TX-LOCKS: request ", wait.request.value(), " is not seen to wait for ",
                           ToText(held.transaction));
     }
-    if (!held.prepared && Goes(wait.age, wait.transaction, held.age, held.transaction)) {
+    if (all_wound && !held.prepared &&
+        Goes(wait.age, wait.transaction, held.age, held.transaction)) {
       return absl::StrCat("TX-LOCKS: ", ToText(wait.transaction), " waits for ",
                           ToText(held.transaction), ", which is younger and not prepared");
     }
@@ -57,17 +58,17 @@ std::string CheckWaiter(const WaitView& wait, const std::vector<LockView>& locks
 
 }  // namespace
 
-std::string CheckLockTable(const LockTable& table) {
+std::string CheckLockTable(const LockTable& table, bool all_wound) {
   const std::vector<LockView> locks = table.ListLocks(kNoLimit);
   const std::vector<WaitView> waits = table.ListWaits(kNoLimit, kNoLimit);
   if (std::string wrong = CheckHolders(locks); !wrong.empty()) return wrong;
   for (const WaitView& wait : waits) {
-    if (std::string wrong = CheckWaiter(wait, locks); !wrong.empty()) return wrong;
+    if (std::string wrong = CheckWaiter(wait, locks, all_wound); !wrong.empty()) return wrong;
     if (table.prepared(wait.transaction)) {
       return absl::StrCat("TX-LOCKS: ", ToText(wait.transaction), " is prepared and waits");
     }
   }
-  if (!FindCircle(table).empty()) return "TX-LOCKS: transactions wait in a circle";
+  if (all_wound && !FindCircle(table).empty()) return "TX-LOCKS: transactions wait in a circle";
   size_t count = locks.size();
   for (const WaitView& wait : waits) count += wait.wants.size();
   if (count != table.locks()) return absl::StrCat("it counts ", table.locks(), " of ", count);

@@ -9,8 +9,9 @@
 
 namespace txn {
 
-// Checks the observable invariants of lock_table.h. Returns the violation, or "".
-std::string CheckLockTable(const LockTable& table);
+// Checks the observable invariants of lock_table.h. Returns the violation, or "". If all requests
+// wound, none waits for a younger transaction, and there is no cycle.
+std::string CheckLockTable(const LockTable& table, bool all_wound = true);
 
 // Returns a cycle of waiting transactions, with the first repeated at the end, or an empty list.
 std::vector<TransactionId> FindCircle(const LockTable& table);
