@@ -35,6 +35,7 @@ add_floor(
     records.cc
     save_queue.cc
     snapshot_shelf.cc
+    support_keeper.cc
     host_damage.cc
     host_space.cc
     store_rescue.cc

@@ -96,6 +96,7 @@ void EncodeBody(const Promise& body, wire::GroupMessage* out) {
   }
   promise.set_ceiling(body.ceiling.nanoseconds());
   if (body.vote_expiry) promise.set_vote_expiry(body.vote_expiry->nanoseconds());
+  promise.set_support(body.support.id.value());
 }
 
 absl::StatusOr<Body> DecodeBody(wire::Promise* in) {
@@ -118,6 +119,7 @@ absl::StatusOr<Body> DecodeBody(wire::Promise* in) {
   }
   promise.ceiling = Timestamp(in->ceiling());
   if (in->has_vote_expiry()) promise.vote_expiry = Timestamp(in->vote_expiry());
+  promise.support.id = SupportId(in->support());
   return promise;
 }
 
@@ -163,6 +165,7 @@ void EncodeBody(const Accepted& body, wire::GroupMessage* out) {
   accepted.set_first(body.first.value());
   accepted.set_count(body.count);
   if (body.vote_expiry) accepted.set_vote_expiry(body.vote_expiry->nanoseconds());
+  accepted.set_support(body.support.id.value());
   accepted.set_durable_through(body.durable_through.value());
 }
 
@@ -173,6 +176,7 @@ absl::StatusOr<Body> DecodeBody(wire::Accepted* in) {
   accepted.count = in->count();
   if (accepted.count > kEntriesMax) return Bad("too many entries");
   if (in->has_vote_expiry()) accepted.vote_expiry = Timestamp(in->vote_expiry());
+  accepted.support.id = SupportId(in->support());
   ASSIGN_OR_RETURN(accepted.durable_through, DecodeSlot(in->durable_through()));
   return accepted;
 }

@@ -211,8 +211,12 @@ class Group final : private Applier::Listener {
   bool Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment) {
     return !ended_ && replica_.Extend(renewal, request, moment);
   }
-  void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const Moment& moment) {
-    if (!ended_) replica_.Extended(voter, ballot, expiry, moment);
+  void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
+                const Moment& moment) {
+    if (!ended_) replica_.Extended(voter, ballot, expiry, support, moment);
+  }
+  void SupportWithdrawn(SupportId id, VoteEnd end) {
+    if (!ended_ && replica_.SupportWithdrawn(id, end)) Changed();
   }
   // Records that `node` reported that it does not have `replica`.
   void NoteAbsent(ReplicaId replica, runtime::NodeId node);
@@ -301,6 +305,8 @@ class Group final : private Applier::Listener {
   // Returns an error if the group has ended or the local disk refuses writes.
   absl::Status CheckWritable() const;
   absl::Status NotLeading() const;
+  // When a call stops waiting for a hand-over: HostOptions::hand_over_max at the present distance.
+  MonotonicTime HandOverDeadline() const;
   // Whether no leader is known, or this replica is about to become the leader.
   bool NobodyLeads() const;
   // Converts a kernel error to one of errors.h. Returns OK if the caller should retry soon.

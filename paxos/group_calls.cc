@@ -24,7 +24,7 @@ namespace {
 constexpr Duration kLook = std::chrono::milliseconds(5);
 // A membership change alternately blocks and admits proposals for this period.
 constexpr Duration kHold = std::chrono::milliseconds(250);
-// A successor counts as caught up if it lags by at most this time.
+// A successor counts as caught up if it lags by at most this time, beyond its distance.
 constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
 // A new voter counts as nearly caught up if it lacks fewer slots than this.
 constexpr uint64_t kNearlySlots = 256;
@@ -136,6 +136,10 @@ absl::Status Group::NotLeading() const {
   return NotLeader(id_, leader);
 }
 
+MonotonicTime Group::HandOverDeadline() const {
+  return In(home_.options().hand_over_max + 4 * home_.round_trip());
+}
+
 bool Group::NobodyLeads() const {
   const ReplicaId hint = replica_.leader_hint();
   return !ended_ && (hint == ReplicaId() || hint == replica_.self());
@@ -164,7 +168,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
   // Check before using home_: an ended group may outlive its host.
   if (ended_) co_return NoSuchGroup(id_);
   const MonotonicTime begin = In(Duration(0));
-  const MonotonicTime end = In(home_.options().hand_over_max);
+  const MonotonicTime end = HandOverDeadline();
   while (true) {
     CO_RETURN_IF_ERROR(CheckWritable());
     if (under && replica_.leading_ballot() != under) co_return NotLeading();
@@ -187,7 +191,8 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
       refusal = proposed.status();
     }
     absl::Status judged = Judge(refusal);
-    const bool late = In(Duration(0)) >= end;
+    // A lapsed lease is soon renewed or lost.
+    const bool late = In(Duration(0)) >= end && !replica_.lapsed(home_.Now());
     // After a hand-over, wait briefly so that the error can name the new leader.
     if (absl::IsFailedPrecondition(refusal) && NobodyLeads() && !late) judged = absl::OkStatus();
     if (judged.ok() && late) judged = NotNow(id_, refusal.message());
@@ -195,7 +200,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
       home_.instruments().proposals_refused.Add();
       co_return judged;
     }
-    CO_RETURN_IF_ERROR(co_await changed_.Wait(std::min(end, In(kLook))));
+    CO_RETURN_IF_ERROR(co_await changed_.Wait(In(kLook)));
   }
 }
 
@@ -238,10 +243,14 @@ void Group::AbandonOutcomes(Slot slot, absl::string_view why) {
 runtime::Task<absl::StatusOr<Ballot>> Group::ReadBarrier() {
   if (ended_) co_return NoSuchGroup(id_);
   const Slot before = replica_.chosen_through();
-  const MonotonicTime end = In(home_.options().hand_over_max);
+  const MonotonicTime end = HandOverDeadline();
   while (true) {
     if (ended_) co_return NoSuchGroup(id_);
     const bool leads = replica_.leads(home_.Now());
+    if (!leads && replica_.lapsed(home_.Now())) {
+      CO_RETURN_IF_ERROR(co_await changed_.Wait(In(kLook)));
+      continue;
+    }
     const bool late = In(Duration(0)) >= end;
     if (!leads && (!NobodyLeads() || late)) co_return NotLeading();
     const bool current = applier_.current() && applier_.applied() >= before;
@@ -407,7 +416,7 @@ runtime::Task<absl::Status> Group::Remove(ReplicaId replica, std::optional<Slot>
 // --- Handing over ---
 
 runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
-  const MonotonicTime end = In(home_.options().hand_over_max);
+  const MonotonicTime end = HandOverDeadline();
   MonotonicTime asked = In(Duration(0));
   Slot chosen = replica_.chosen_through();
   AnnounceChosen();
@@ -416,7 +425,7 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
     const MonotonicTime now = In(Duration(0));
     const bool answers = peer != nullptr && peer->heard_at >= asked;
     if (answers && peer->durable_through >= chosen) {
-      if (now - asked <= kKeepsUp) break;
+      if (now - asked <= kKeepsUp + home_.round_trip() * 3 / 2) break;
       // The successor is still catching up. Measure its lag again from the current slot.
       asked = now;
       chosen = replica_.chosen_through();

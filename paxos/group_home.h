@@ -60,6 +60,8 @@ class GroupHome {
   virtual const HostOptions& options() const = 0;
   virtual Instruments& instruments() = 0;
   virtual Moment Now() const = 0;
+  // Moment::round_trip, without reading the clock.
+  virtual Duration round_trip() const = 0;
 
   virtual storage::LogStore& log() = 0;
   // Null while the store is being replaced. The pointer is valid until the caller suspends.

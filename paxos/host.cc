@@ -95,7 +95,8 @@ Host::Core::Core(runtime::World* world, truetime::TrueTime* truetime, StateMachi
       executor_(runtime::Executor::Current()),
       turn_(this),
       ticker_(this),
-      batcher_(&world->network(), &instruments_),
+      support_(this, this, &scope_),
+      batcher_(&world->network(), &support_, &instruments_),
       installs_(options_.snapshots_in_max),
       copy_pace_(options_.copied_bytes_per_second),
       shelf_(this),
@@ -122,6 +123,7 @@ Moment Host::Core::Now() const {
   moment.now = truetime_.Now();
   moment.time_safe = truetime_.TimeSafe();
   moment.monotonic = executor_.Now();
+  moment.round_trip = support_.round_trip();
   return moment;
 }
 
@@ -280,13 +282,14 @@ void Host::Core::RingAlarms() {
 
 void Host::Core::Receive(runtime::NodeId sender, const std::string& payload) {
   if (!received_.ParseFromString(payload)) return instruments_.messages_bad.Add();
+  const SupportId rests_on = support_.Receive(sender, received_);
   if (saves_->bytes() > options_.save_bytes_max) {
     return instruments_.messages_dropped.Add(received_.messages_size());
   }
   const Moment moment = Now();
   for (wire::GroupMessage& one : *received_.mutable_messages()) {
     const storage::GroupId id(one.group());
-    const absl::StatusOr<Message> message = DecodeMessage(&one);
+    absl::StatusOr<Message> message = DecodeMessage(&one);
     if (!message.ok()) {
       instruments_.messages_bad.Add();
       continue;
@@ -295,6 +298,7 @@ void Host::Core::Receive(runtime::NodeId sender, const std::string& payload) {
     if (const std::shared_ptr<Group> group = FindGroup(id)) {
       const Removed* const removed = std::get_if<Removed>(&message->body);
       if (removed != nullptr && removed->configuration_slot == kAfterAll) over_.insert(id);
+      support_.Attach(sender, rests_on, &*message);
       group->Receive(sender, *message, moment);
     } else if (over_.contains(id)) {
       Dismiss(sender, id, *message);
@@ -302,8 +306,8 @@ void Host::Core::Receive(runtime::NodeId sender, const std::string& payload) {
       MaybeJoin(sender, id, message->to);
     }
   }
-  if (received_.has_renewals()) ReceiveRenewals(sender, received_.renewals());
-  if (received_.has_renewed()) ReceiveRenewed(received_.renewed());
+  if (received_.has_renewals()) ReceiveRenewals(sender, received_.renewals(), rests_on);
+  if (received_.has_renewed()) ReceiveRenewed(sender, received_.renewed());
 }
 
 void Host::Core::Dismiss(runtime::NodeId node, storage::GroupId group, const Message& asked) {

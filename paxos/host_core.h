@@ -5,7 +5,7 @@
 //   host_members.cc   creating, joining and removing replicas; calls from other members
 //   host_births.cc    splits, and the ownership of keys
 //   host_merges.cc    merges
-//   host_renewals.cc  joint lease renewal
+//   host_renewals.cc  joint lease renewal, and what a change of support means for the groups
 //   host_upkeep.cc    store failures, log truncation, garbage collection
 //   host_damage.cc    a store that cannot be read
 //   host_set_aside.cc the generations that were set aside
@@ -34,6 +34,7 @@
 #include "paxos/save_queue.h"
 #include "paxos/snapshot_shelf.h"
 #include "paxos/store_rescue.h"
+#include "paxos/support_keeper.h"
 #include "runtime/executor.h"
 #include "runtime/network.h"
 #include "runtime/task_scope.h"
@@ -46,7 +47,7 @@ namespace paxos {
 // An empty message that announces that the sender's disk is full.
 inline constexpr runtime::MessageKind kDiskFullMessages{0x5f};
 
-class Host::Core final : public GroupHome {
+class Host::Core final : public GroupHome, private SupportKeeper::Listener {
  public:
   Core(runtime::World* world, truetime::TrueTime* truetime, StateMachineFactory factory,
        HostOptions options);
@@ -67,6 +68,7 @@ class Host::Core final : public GroupHome {
   const HostOptions& options() const override { return options_; }
   Instruments& instruments() override { return instruments_; }
   Moment Now() const override;
+  Duration round_trip() const override { return support_.round_trip(); }
   storage::LogStore& log() override { return *log_; }
   storage::Store* store() override { return store_usable_ ? store_.get() : nullptr; }
   void WorkFor(Group* group) override;
@@ -171,7 +173,7 @@ class Host::Core final : public GroupHome {
   bool HasLivedHere(storage::GroupId id) const;
 
   // --- Renewals (host_renewals.cc) ---
-  // A joint renewal request to one node, kept until the next round.
+  // A joint renewal request to one node, kept until its votes would have expired.
   struct Asked {
     struct Voter {
       std::shared_ptr<Group> group;
@@ -182,15 +184,20 @@ class Host::Core final : public GroupHome {
     std::vector<Voter> voters;
   };
   runtime::Task<void> RenewQuietGroups();
+  Duration JointRenewalPeriod() const;
   void RenewTogether();
-  void ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals);
-  void ReceiveRenewed(const wire::Renewed& renewed);
+  void ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals, SupportId rests_on);
+  void ReceiveRenewed(runtime::NodeId sender, const wire::Renewed& renewed);
   // Saves the renewed votes, and then replies to `leader`.
   runtime::Task<void> AnswerRenewals(runtime::NodeId leader, wire::Renewed answer);
   // Saves and then counts the votes that this node's leaders gave themselves.
   runtime::Task<void> CountOwn(Asked own);
   void NoteGiven(const VoteRequest& vote, const Moment& moment);
   runtime::Task<absl::Status> SaveGiven();
+  // Keeps the nodes that share a group with this one as the peers of `support_`.
+  runtime::Task<void> FindPeers();
+  void SupportWithdrawn(SupportId id, VoteEnd end) override;
+  void SupportReplaced(runtime::NodeId node) override;
 
   // --- Damage (host_damage.cc) ---
   ReplicaCensus TakeCensus() const;
@@ -298,6 +305,7 @@ class Host::Core final : public GroupHome {
   std::set<std::pair<MonotonicTime, storage::GroupId>> alarms_;
   Turn turn_;
   Ticker ticker_;
+  SupportKeeper support_;
   MessageBatcher batcher_;
   wire::MessageBatch received_;  // Reused for each incoming batch.
   Permits installs_;

@@ -37,6 +37,11 @@ struct HostOptions {
   // Called with the cause while Host::Open() waits for a file that cannot be read. May be null.
   std::function<void(const absl::Status&)> waits_for_disk = nullptr;
 
+  // How long a support lasts between near and idle nodes, and how often it is renewed (PX-SUPPORT).
+  // Failover waits for the support to expire. With a length of 0 it waits for the whole lease.
+  Duration support_length = std::chrono::milliseconds(900);
+  Duration support_every = std::chrono::milliseconds(200);
+
   // Timers more than two periods away are rounded to the end of a period, so that the messages of
   // all groups share a batch. 0 selects a thirtieth of the lease.
   Duration tick_period{0};

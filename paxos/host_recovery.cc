@@ -124,6 +124,8 @@ void Host::Core::StartServing() {
       [this](runtime::NodeId caller, wire::FetchSnapshotRequest request) {
         return ServeFetchSnapshot(caller, std::move(request));
       }));
+  registrations_.push_back(support_.Start(/*incarnation=*/requests_));
+  scope_.Spawn(FindPeers());
   for (const std::shared_ptr<Group>& group : groups()) group->Begin();
   scope_.Spawn(RenewQuietGroups());
   scope_.Spawn(CutLogs());

@@ -6,6 +6,7 @@
 //              node counts as renewed until then (PX-DURABLE). In any unusual state the acceptor
 //              refuses, and the leader falls back to an ordinary renewal.
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,14 @@ using runtime::Task;
 constexpr int kRenewalsMax = 16384;
 // The limit on records waiting for the disk. Further requests are dropped, and leaders retry.
 constexpr size_t kSavingMax = 64;
+// From this round trip on, a stale read gains much if a follower can serve it.
+constexpr Duration kFarRoundTrip = std::chrono::milliseconds(10);
+// Distant followers learn of safe time up to this many times per `renew_every`. The renewals grow
+// with the groups, so a node repeats them only while they name this many groups in all.
+constexpr size_t kFarRenewals = 4;
+constexpr size_t kFarRenewedMax = 4096;
+// The interval between searches for peers. A node that gets a message becomes a peer at once.
+constexpr Duration kFindPeersEvery = std::chrono::seconds(10);
 
 bool IsWhole(const wire::Renewals& renewals) {
   const int count = renewals.group_size();
@@ -37,9 +46,15 @@ bool IsWhole(const wire::Renewals& renewals) {
 
 // --- The leaders' side ---
 
+Duration Host::Core::JointRenewalPeriod() const {
+  if (round_trip() < kFarRoundTrip) return options_.replica.renew_every;
+  const size_t times = std::clamp<size_t>(kFarRenewedMax / (groups_.size() + 1), 1, kFarRenewals);
+  return options_.replica.renew_every / static_cast<int64_t>(times);
+}
+
 Task<void> Host::Core::RenewQuietGroups() {
-  const int64_t period = options_.replica.renew_every.count();
   while (true) {
+    const int64_t period = JointRenewalPeriod().count();
     // Run shortly before the groups would renew individually (Replica::Renew).
     const int64_t now = executor_.Now().nanoseconds() + period / 8;
     const MonotonicTime next(now - now % period + period - period / 8);
@@ -50,20 +65,25 @@ Task<void> Host::Core::RenewQuietGroups() {
 
 void Host::Core::RenewTogether() {
   const Moment moment = Now();
-  asked_.clear();
+  std::erase_if(asked_, [&](const auto& one) { return one.second.expiry <= moment.now.latest; });
   // PX-STALL: if the last record is still unsaved, each group renews alone and detects the stall.
   if (!moment.time_safe || counting_own_) return;
   const JointRequest request{{moment.now.earliest + options_.replica.lease, options_.replica.lease},
                              moment.now.latest - Duration(1)};
   std::map<runtime::NodeId, wire::MessageBatch> batches;
   const auto send = [&](runtime::NodeId node, wire::MessageBatch* batch) {
+    support_.Sign(node, batch);
     (void)world_.network().Send(node, kPaxosMessages, batch->SerializeAsString());
     batch->Clear();
   };
   Asked own{request.vote.expiry, {}};
   for (const auto& [id, group] : groups_) {
     const std::optional<Renewal> renewal = group->RenewTogether(request, moment);
-    if (!renewal) continue;
+    if (!renewal) {
+      // A lapsed leader cannot make the joint promise, but its votes must not expire meanwhile.
+      if (group->replica().lapsed(moment)) group->AnnounceChosen();
+      continue;
+    }
     const ReplicaId self = renewal->ballot.replica;
     for (const Member& member : group->replica().configuration().members()) {
       if (member.replica == self) {
@@ -104,11 +124,11 @@ Task<void> Host::Core::CountOwn(Asked own) {
   if (!saved.ok()) co_return;
   const Moment moment = Now();
   for (const Asked::Voter& voter : own.voters) {
-    voter.group->Extended(voter.replica, voter.ballot, own.expiry, moment);
+    voter.group->Extended(voter.replica, voter.ballot, own.expiry, {}, moment);
   }
 }
 
-void Host::Core::ReceiveRenewed(const wire::Renewed& renewed) {
+void Host::Core::ReceiveRenewed(runtime::NodeId sender, const wire::Renewed& renewed) {
   const auto found = asked_.find(renewed.number());
   if (found == asked_.end()) return;
   const Asked asked = std::move(found->second);
@@ -118,29 +138,32 @@ void Host::Core::ReceiveRenewed(const wire::Renewed& renewed) {
     if (place < refused.size()) refused[place] = true;
   }
   const Moment moment = Now();
+  const HeldSupport support = support_.Find(sender, SupportId(renewed.support()));
   world_.experiments().Probe("paxos.votes_renewed_together");
   for (size_t i = 0; i < asked.voters.size(); ++i) {
     const Asked::Voter& voter = asked.voters[i];
     if (refused[i]) {
       voter.group->AnnounceChosen();
     } else {
-      voter.group->Extended(voter.replica, voter.ballot, asked.expiry, moment);
+      voter.group->Extended(voter.replica, voter.ballot, asked.expiry, support, moment);
     }
   }
 }
 
 // --- The voters' side ---
 
-void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals) {
+void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals,
+                                 SupportId rests_on) {
   if (!IsWhole(renewals)) return instruments_.messages_bad.Add();
   instruments_.messages_received.Add(renewals.group_size());
   if (saving_given_ >= kSavingMax) return instruments_.messages_dropped.Add(renewals.group_size());
   const Moment moment = Now();
   const JointRequest request{
-      {Timestamp(renewals.vote().expiry()), Duration(renewals.vote().length_ns())},
+      {Timestamp(renewals.vote().expiry()), Duration(renewals.vote().length_ns()), rests_on},
       Timestamp(renewals.promise())};
   wire::Renewed answer;
   answer.set_number(renewals.number());
+  answer.set_support(rests_on.value());
   for (int i = 0; i < renewals.group_size(); ++i) {
     const std::shared_ptr<Group> group = FindGroup(storage::GroupId(renewals.group(i)));
     const Renewal renewal{{renewals.round(i), ReplicaId(renewals.from(i))},
@@ -173,6 +196,33 @@ Task<absl::Status> Host::Core::SaveGiven() {
       co_await log_->Write({.group = kGivenVotes, .meta = EncodeGivenVotes(given_)});
   --saving_given_;
   co_return saved;
+}
+
+// --- Support ---
+
+Task<void> Host::Core::FindPeers() {
+  do {
+    std::set<runtime::NodeId> nodes;
+    for (const auto& [id, group] : groups_) {
+      for (const Member& member : group->replica().configuration().members()) {
+        if (member.node != world_.node()) nodes.insert(member.node);
+      }
+    }
+    support_.SetPeers(nodes);
+  } while ((co_await runtime::SleepFor(kFindPeersEvery)).ok());
+}
+
+void Host::Core::SupportWithdrawn(SupportId id, VoteEnd end) {
+  for (const auto& [group_id, group] : groups_) group->SupportWithdrawn(id, end);
+}
+
+void Host::Core::SupportReplaced(runtime::NodeId node) {
+  for (const auto& [id, group] : groups_) {
+    const Replica& replica = group->replica();
+    if (replica.votes() != nullptr && replica.configuration().FindNode(node) != nullptr) {
+      group->AnnounceChosen();
+    }
+  }
 }
 
 }  // namespace paxos

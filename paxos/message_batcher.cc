@@ -5,6 +5,7 @@
 
 #include "paxos/codec.h"
 #include "paxos/paxos.pb.h"
+#include "paxos/support_keeper.h"
 
 namespace paxos {
 namespace {
@@ -31,8 +32,9 @@ struct MessageBatcher::Batch {
   size_t bytes = 0;
 };
 
-MessageBatcher::MessageBatcher(runtime::Network* network, Instruments* instruments)
-    : network_(*network), instruments_(*instruments) {}
+MessageBatcher::MessageBatcher(runtime::Network* network, SupportKeeper* support,
+                               Instruments* instruments)
+    : network_(*network), support_(*support), instruments_(*instruments) {}
 MessageBatcher::~MessageBatcher() = default;
 
 void MessageBatcher::Add(runtime::NodeId node, storage::GroupId group, const Message& message) {
@@ -53,6 +55,7 @@ void MessageBatcher::Flush() {
 
 void MessageBatcher::Send(runtime::NodeId node, Batch* batch) {
   const int count = batch->messages.messages_size();
+  support_.Sign(node, &batch->messages);
   const absl::Status sent =
       network_.Send(node, kPaxosMessages, batch->messages.SerializeAsString());
   (sent.ok() ? instruments_.messages_sent : instruments_.messages_dropped).Add(count);

@@ -13,13 +13,15 @@
 
 namespace paxos {
 
+class SupportKeeper;
+
 // The network message kind that carries a MessageBatch.
 inline constexpr runtime::MessageKind kPaxosMessages{0x50};
 
 class MessageBatcher {
  public:
-  // `network` and `instruments` must outlive the batcher.
-  MessageBatcher(runtime::Network* network, Instruments* instruments);
+  // The arguments must outlive the batcher.
+  MessageBatcher(runtime::Network* network, SupportKeeper* support, Instruments* instruments);
   ~MessageBatcher();
 
   void Add(runtime::NodeId node, storage::GroupId group, const Message& message);
@@ -34,6 +36,7 @@ class MessageBatcher {
   void Send(runtime::NodeId node, Batch* batch);
 
   runtime::Network& network_;
+  SupportKeeper& support_;
   Instruments& instruments_;
   std::map<runtime::NodeId, std::unique_ptr<Batch>> batches_;  // Reused between flushes.
   size_t added_ = 0;

@@ -126,6 +126,10 @@ class Network {
   [[nodiscard]] virtual Registration Receive(MessageKind kind, Executor* executor,
                                              MessageHandler handler) = 0;
 
+  // The measured round trip to the farthest peer, from which timeouts derive (NET-DISTANCE). It is
+  // 0 unless the network measures it, as RelayNetwork does.
+  virtual Duration round_trip() const { return {}; }
+
   // Installs the clock stamper. It must outlive the network, or be replaced by null first.
   virtual void SetClockStamper(ClockStamper* stamper) = 0;
 };

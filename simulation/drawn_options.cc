@@ -10,6 +10,8 @@ paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   const Duration lease = OneOf<Duration>(random, {1s, 2s, 3s});
   host.replica.lease = lease;
   host.replica.renew_every = lease / 4;
+  host.support_length = lease / 2;
+  host.support_every = lease / 6;
   host.replica.stall_max = lease / 4;
   host.replica.tell_after = OneOf<Duration>(random, {0ms, 2ms, 50ms});
   host.replica.candidacy_max = lease / 6;

@@ -18,6 +18,7 @@ PaxosWatchers::PaxosWatchers(simulated::Universe* universe, PaxosTruth* truth, b
 
 void PaxosWatchers::Watch() {
   for (auto& [group, leaders] : leaders_) leaders.clear();
+  cut_short_.clear();
   for (const auto& [id, world] : universe_.nodes()) {
     PaxosNode* const node = FindPaxosNode(*world);
     if (node == nullptr || node->host() == nullptr) continue;
@@ -29,6 +30,7 @@ void PaxosWatchers::Watch() {
   for (const auto& [group, leaders] : leaders_) {
     if (leaders.size() > 1) CheckDisjoint(group);
   }
+  for (const auto& [group, voter] : cut_short_) CheckCounted(group, *voter);
 }
 
 void PaxosWatchers::WatchReplica(PaxosNode* node, simulated::NodeWorld* world,
@@ -47,6 +49,7 @@ void PaxosWatchers::WatchReplica(PaxosNode* node, simulated::NodeWorld* world,
   seen.promised = replica.hard_state().promised;
   WatchChosen(replica, group.id(), &seen);
   WatchLead(replica, group.id(), &seen);
+  if (replica.acceptor().cut_short()) cut_short_.emplace_back(group.id(), &replica);
   // A machine that is suspended reads no clock.
   if (seen.leading && !world->clock().suspended())
     leaders_[group.id()].emplace_back(node, &replica);
@@ -102,6 +105,19 @@ void PaxosWatchers::CheckBegin(GroupId group, paxos::Ballot ballot) {
                                 (led.last_timestamp - universe_.true_time()).count(),
                                 " ns before the last timestamp of replica ", replica.value(),
                                 ", which handed over, has passed"));
+  }
+}
+
+void PaxosWatchers::CheckCounted(GroupId group, const Replica& voter) {
+  for (const auto& [node, leader] : leaders_[group]) {
+    if (leader->leading_ballot() != voter.hard_state().vote.ballot) continue;
+    if (node->host()->options().replica.without.lease) continue;
+    const runtime::Duration excess =
+        leader->votes()->EndOf(voter.self()) - voter.acceptor().vote_end().expiry;
+    if (excess <= runtime::Duration(0)) continue;
+    universe_.Fail(absl::StrCat("PX-SUPPORT: replica ", leader->self().value(), " of group ",
+                                group.value(), " counts the vote of replica ", voter.self().value(),
+                                " for ", excess.count(), " ns after its support was withdrawn"));
   }
 }
 

@@ -3,6 +3,7 @@
 // - PX-ONE-VALUE, PX-MONOTONE, PX-CEILING: checked by reporting to GroupTruth.
 // - PX-DISJOINT: no two replicas of a group consider their leases valid at the same time.
 // - PX-WITHIN-LEASE: no leader assigns a timestamp past its lease.
+// - PX-SUPPORT: no leader counts a vote beyond the end to which its giver has cut it.
 // - PX-ABDICATE: after a hand-over, the successor leads only once all old timestamps have passed.
 // - PX-DURABLE: a replica's promised ballot never decreases.
 //
@@ -55,6 +56,7 @@ class PaxosWatchers {
   void WatchChosen(const paxos::Replica& replica, storage::GroupId group, Seen* seen);
   void WatchLead(const paxos::Replica& replica, storage::GroupId group, Seen* seen);
   void CheckBegin(storage::GroupId group, paxos::Ballot ballot);
+  void CheckCounted(storage::GroupId group, const paxos::Replica& voter);
   void CheckDisjoint(storage::GroupId group);
 
   simulated::Universe& universe_;
@@ -64,6 +66,8 @@ class PaxosWatchers {
   std::map<storage::GroupId, std::map<paxos::ReplicaId, Led>> led_;
   // Each group's replicas that claim to lead. Rebuilt after each event.
   std::map<storage::GroupId, std::vector<std::pair<PaxosNode*, const paxos::Replica*>>> leaders_;
+  // The replicas whose vote is cut short. Rebuilt after each event.
+  std::vector<std::pair<storage::GroupId, const paxos::Replica*>> cut_short_;
 };
 
 }  // namespace simulation

@@ -5,7 +5,7 @@
 
 #include "bench/paxos/node_process.h"
 #include "bench/paxos/parts.h"
-#include "paxos/kernel/options.h"
+#include "paxos/host_options.h"
 #include "runtime/status_macros.h"
 
 namespace bench {
@@ -24,7 +24,7 @@ absl::Status MeasureFailOver(Bench* bench) {
   ASSIGN_OR_RETURN(const std::unique_ptr<NodeProcesses> nodes,
                    NodeProcesses::Start(bench->directory));
   const double lease =
-      std::chrono::duration<double, std::milli>(paxos::ReplicaOptions().lease).count();
+      std::chrono::duration<double, std::milli>(paxos::HostOptions().support_length).count();
   double worst = 0;
   for (int i = 0; i < kKills; ++i) {
     for (int put = 0; put < kPutsBefore; ++put) RETURN_IF_ERROR(nodes->Put(kTimeout).status());

@@ -13,18 +13,34 @@ Acceptor::Acceptor(const ReplicaOptions* options, HardState state, LogWindow* wi
       state_(std::move(state)),
       window_(*window),
       outbox_(*outbox),
-      counts_(*counts) {}
+      counts_(*counts),
+      firm_(VoteEnd{state_.vote.held_until, state_.vote.expiry}) {}
+
+VoteEnd Acceptor::vote_end() const {
+  return cut_short_ ? firm_ : VoteEnd{state_.vote.held_until, state_.vote.expiry};
+}
+
+bool Acceptor::Withdraw(SupportId id, VoteEnd end) {
+  if (id != rests_on_) return false;
+  // PX-SUPPORT: the holder counts the vote only while both it and the support last.
+  firm_.held_until = std::max(firm_.held_until, std::min(state_.vote.held_until, end.held_until));
+  firm_.expiry = std::max(firm_.expiry, std::min(state_.vote.expiry, end.expiry));
+  rests_on_ = {};
+  cut_short_ = true;
+  return true;
+}
 
 bool Acceptor::FreeFor(ReplicaId candidate, const Moment& moment) const {
   if (state_.vote.holder == ReplicaId() || state_.vote.holder == candidate) return true;
   // A clock that is not time-safe cannot prove that a vote has expired.
-  return moment.time_safe && moment.now.earliest > state_.vote.held_until;
+  return moment.time_safe && moment.now.earliest > vote_end().held_until;
 }
 
 Duration Acceptor::HeldFor(const Moment& moment) const {
-  if (state_.vote.holder == ReplicaId() || moment.now.earliest > state_.vote.held_until) return {};
+  const Timestamp held_until = vote_end().held_until;
+  if (state_.vote.holder == ReplicaId() || moment.now.earliest > held_until) return {};
   // The subtraction saturates: before its first reading, a clock's interval is unbounded.
-  return (state_.vote.held_until + Duration(1)) - moment.now.earliest;
+  return (held_until + Duration(1)) - moment.now.earliest;
 }
 
 RefuseReason Acceptor::WhyNotFree(const Moment& moment) const {
@@ -40,6 +56,10 @@ void Acceptor::RefuseTo(ReplicaId from, Ballot ballot, RefuseReason reason, cons
 }
 
 void Acceptor::Handle(ReplicaId from, const Canvass& canvass, const Moment& moment) {
+  // A leader that has restarted would start above the full length of its own vote (PX-CEILING). The
+  // other members can start earlier, so they get the first try.
+  const bool was_holder = cut_short_ && from == state_.vote.holder;
+  if (was_holder && moment.now.earliest < firm_.held_until + 3 * options_.election_jitter) return;
   if (canvass.ballot <= state_.promised) {
     RefuseTo(from, canvass.ballot, RefuseReason::kBallot, moment);
   } else if (!FreeFor(from, moment)) {
@@ -73,6 +93,7 @@ void Acceptor::Handle(ReplicaId from, const Prepare& prepare, const Moment& mome
                   .accepted = window_.AcceptedAfter(prepare.chosen_through),
                   .ceiling = CeilingFor(prepare.ballot),
                   .vote_expiry = GiveVote(from, prepare.ballot, prepare.vote, moment)};
+  if (promise.vote_expiry) promise.support.id = rests_on_;
   outbox_.SendWhenSaved(from, std::move(promise));  // PX-DURABLE.
 }
 
@@ -118,6 +139,7 @@ void Acceptor::Answer(ReplicaId from, const Accept& accept, bool installed, cons
                     .vote_expiry = std::nullopt,
                     .durable_through = installed ? window_.chosen_through() : Slot()};
   if (accept.vote) accepted.vote_expiry = GiveVote(from, accept.ballot, *accept.vote, moment);
+  if (accepted.vote_expiry) accepted.support.id = rests_on_;
   outbox_.SendWhenSaved(from, accepted);  // PX-DURABLE.
 }
 
@@ -140,6 +162,9 @@ void Acceptor::GiveBack(const Released& released) {
   // This also ends any earlier ballot of that replica, whose timestamps `released` does not cover.
   state_.ceiling = std::max(CeilingFor(released.ballot), released.ceiling);
   vote = {};
+  rests_on_ = {};
+  firm_ = {};
+  cut_short_ = false;
   outbox_.SaveHardState();
 }
 
@@ -148,24 +173,34 @@ std::optional<Timestamp> Acceptor::GiveVote(ReplicaId to, Ballot ballot, const V
   if (!moment.time_safe || !FreeFor(to, moment)) return std::nullopt;
   state_.ceiling = CeilingFor(ballot);
   Vote& vote = state_.vote;
-  if (vote.holder != to) vote = {};
-  if (vote.ballot != ballot) vote.expiry = Timestamp::Min();
+  if (vote.holder != to) {
+    vote = {};
+    firm_ = {};
+  }
+  if (vote.ballot != ballot) vote.expiry = firm_.expiry = Timestamp::Min();
   vote.holder = to;
   vote.ballot = ballot;
-  // PX-LEASE: hold the vote until TT.Now().latest + L. The candidate counts L from its request.
-  vote.held_until = std::max(vote.held_until, moment.now.latest + request.length);
-  vote.expiry = std::max(vote.expiry, request.expiry);
+  Hold(request, moment);
   outbox_.SaveHardState();
   return request.expiry;
 }
 
-bool Acceptor::Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment) {
+void Acceptor::Hold(const VoteRequest& request, const Moment& moment) {
   Vote& vote = state_.vote;
+  // PX-LEASE: hold the vote until TT.Now().latest + L. The candidate counts L from its request.
+  vote.held_until = std::max(vote.held_until, moment.now.latest + request.length);
+  vote.expiry = std::max(vote.expiry, request.expiry);
+  // A lease that must reach past a future ceiling needs its full length.
+  rests_on_ = state_.ceiling <= moment.now.latest ? request.support : SupportId();
+  if (rests_on_ == SupportId()) firm_ = {vote.held_until, vote.expiry};
+  cut_short_ = false;
+}
+
+bool Acceptor::Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment) {
+  const Vote& vote = state_.vote;
   const bool same = vote.holder == renewal.ballot.replica && vote.ballot == renewal.ballot;
   if (!moment.time_safe || !same || state_.promised != renewal.ballot) return false;
-  // PX-LEASE: the same bounds as in GiveVote().
-  vote.held_until = std::max(vote.held_until, moment.now.latest + request.vote.length);
-  vote.expiry = std::max(vote.expiry, request.vote.expiry);
+  Hold(request.vote, moment);
   if (request.promise > safe_time_.timestamp) {
     safe_time_ = {renewal.chosen_through, request.promise};
   }
@@ -175,7 +210,7 @@ bool Acceptor::Extend(const Renewal& renewal, const JointRequest& request, const
 Timestamp Acceptor::CeilingFor(Ballot ballot) const {
   // PX-CEILING: all timestamps assigned under an earlier vote are below that vote's expiry.
   if (state_.vote.ballot == ballot) return state_.ceiling;
-  return std::max(state_.ceiling, state_.vote.expiry);
+  return std::max(state_.ceiling, vote_end().expiry);
 }
 
 bool Acceptor::InOrder(const Accept& accept) const {

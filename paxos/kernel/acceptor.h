@@ -4,9 +4,10 @@
 // Guarantees:  it accepts nothing below the promised ballot (Paxos Made Simple, 2.2, P1a). Its
 //              lease vote belongs to one candidate at a time. Until that vote has certainly
 //              expired, no other candidate gets a vote or a promise, even after a restart
-//              (PX-LEASE, appendix A of the Spanner paper). It refuses entries whose timestamps are
-//              out of order (PX-CEILING). It does not check membership, because candidates count
-//              only the replies of members.
+//              (PX-LEASE, appendix A of the Spanner paper). A vote that rests on a support expires
+//              early if that is withdrawn (PX-SUPPORT). The acceptor refuses entries whose
+//              timestamps are out of order (PX-CEILING). It does not check membership, because
+//              candidates count only the replies of members.
 #ifndef PAXOS_KERNEL_ACCEPTOR_H_
 #define PAXOS_KERNEL_ACCEPTOR_H_
 
@@ -30,6 +31,13 @@ class Acceptor {
   const HardState& hard_state() const { return state_; }
   // The newest safe-time promise received from a leader.
   const SafeTimePromise& safe_time() const { return safe_time_; }
+
+  // The end of the granted vote. It is before the hard state's if the vote was cut short.
+  VoteEnd vote_end() const;
+  // Whether the granted vote lost its support, and has not been renewed since.
+  bool cut_short() const { return cut_short_; }
+  // Ends a vote that rests on the support `id` at `end`. Returns whether there was one.
+  bool Withdraw(SupportId id, VoteEnd end);
 
   // Whether the lease vote could be granted to `candidate` now.
   bool FreeFor(ReplicaId candidate, const Moment& moment) const;
@@ -62,6 +70,8 @@ class Acceptor {
   // Grants or renews the vote if allowed, and returns the expiry that the holder may rely on.
   std::optional<Timestamp> GiveVote(ReplicaId to, Ballot ballot, const VoteRequest& vote,
                                     const Moment& moment);
+  // Extends the holder's vote as `request` asks.
+  void Hold(const VoteRequest& request, const Moment& moment);
   // The timestamp ceiling to report to the leader of `ballot`.
   Timestamp CeilingFor(Ballot ballot) const;
   // Whether each slot of `accept` is already applied or holds an earlier leader's entry, so that
@@ -78,6 +88,10 @@ class Acceptor {
   Outbox& outbox_;
   ReplicaCounts& counts_;
   SafeTimePromise safe_time_;
+  // Supports are not saved: after a restart, a vote lasts as long as the hard state says.
+  SupportId rests_on_;
+  VoteEnd firm_;  // How long the vote lasts without `rests_on_`.
+  bool cut_short_ = false;
 };
 
 }  // namespace paxos

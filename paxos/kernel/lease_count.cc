@@ -6,20 +6,43 @@
 
 namespace paxos {
 
+runtime::Timestamp LeaseCount::Counted::End() const {
+  return support == nullptr ? firm : std::max(firm, std::min(resting, *support));
+}
+
 void LeaseCount::Count(ReplicaId voter, runtime::Timestamp expiry) {
-  runtime::Timestamp& last = expiries_.try_emplace(voter, runtime::Timestamp::Min()).first->second;
-  last = std::max(last, expiry);
+  Counted& vote = votes_[voter];
+  vote.firm = std::max(vote.firm, expiry);
+}
+
+void LeaseCount::CountWith(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support) {
+  if (support.id == SupportId()) return Count(voter, expiry);
+  if (support.expiry == nullptr) return;
+  Counted& vote = votes_[voter];
+  if (support.expiry != vote.support) vote = {.firm = vote.End(), .support = support.expiry};
+  vote.resting = std::max(vote.resting, expiry);
 }
 
 runtime::Timestamp LeaseCount::End(const Configuration& configuration) const {
   std::array<runtime::Timestamp, Configuration::kMembersMax> ends;
   size_t count = 0;
-  for (const auto& [voter, expiry] : expiries_) {
-    if (configuration.IsVoter(voter)) ends[count++] = expiry;
+  for (const auto& [voter, vote] : votes_) {
+    if (configuration.IsVoter(voter)) ends[count++] = vote.End();
   }
   if (count < configuration.majority()) return runtime::Timestamp::Min();
   std::sort(ends.begin(), ends.begin() + count, std::greater<>());
   return ends[configuration.majority() - 1];
+}
+
+runtime::Timestamp LeaseCount::FullEnd(const Configuration& configuration) const {
+  LeaseCount full;
+  for (const auto& [voter, vote] : votes_) full.Count(voter, std::max(vote.firm, vote.resting));
+  return full.End(configuration);
+}
+
+runtime::Timestamp LeaseCount::EndOf(ReplicaId voter) const {
+  const auto vote = votes_.find(voter);
+  return vote == votes_.end() ? runtime::Timestamp::Min() : vote->second.End();
 }
 
 }  // namespace paxos

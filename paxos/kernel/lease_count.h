@@ -4,9 +4,11 @@
 #define PAXOS_KERNEL_LEASE_COUNT_H_
 
 #include <map>
+#include <memory>
 
 #include "paxos/kernel/configuration.h"
 #include "paxos/kernel/moment.h"
+#include "paxos/kernel/support.h"
 
 namespace paxos {
 
@@ -14,9 +16,15 @@ class LeaseCount {
  public:
   // Records that `voter` granted or renewed its vote until `expiry`.
   void Count(ReplicaId voter, runtime::Timestamp expiry);
+  // The same for a vote that may rest on `support`, and then counts only as long as that does
+  // (PX-SUPPORT).
+  void CountWith(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support);
 
   // Returns when the votes stop forming a majority of `configuration`; Min() if they never did.
   runtime::Timestamp End(const Configuration& configuration) const;
+  // What End() would become if all supports were renewed.
+  runtime::Timestamp FullEnd(const Configuration& configuration) const;
+  runtime::Timestamp EndOf(ReplicaId voter) const;
 
   // Whether a majority of the votes is certainly unexpired, by the holder's clock.
   bool Valid(const Configuration& configuration, const Moment& moment) const {
@@ -24,7 +32,16 @@ class LeaseCount {
   }
 
  private:
-  std::map<ReplicaId, runtime::Timestamp> expiries_;
+  struct Counted {
+    // Until when the vote counts.
+    runtime::Timestamp End() const;
+
+    runtime::Timestamp firm = runtime::Timestamp::Min();     // The expiry that needs no support.
+    runtime::Timestamp resting = runtime::Timestamp::Min();  // The one that rests on `support`.
+    std::shared_ptr<const runtime::Timestamp> support;
+  };
+
+  std::map<ReplicaId, Counted> votes_;
 };
 
 }  // namespace paxos

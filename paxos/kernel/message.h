@@ -23,6 +23,7 @@
 #include "paxos/kernel/ballot.h"
 #include "paxos/kernel/entry.h"
 #include "paxos/kernel/moment.h"
+#include "paxos/kernel/support.h"
 
 namespace paxos {
 
@@ -33,6 +34,8 @@ struct VoteRequest {
   // within its lease, so the expiry is also the ceiling (PX-CEILING).
   Timestamp expiry;
   Duration length{};
+  // The support on which the vote may rest. The receiver fills it in from the batch.
+  SupportId support = {};
 
   friend bool operator==(const VoteRequest&, const VoteRequest&) = default;
 };
@@ -68,6 +71,7 @@ struct Promise {
   std::vector<AcceptedEntry> accepted;   // The entries after Prepare::chosen_through, by slot.
   Timestamp ceiling = Timestamp::Min();  // Bounds the timestamps of earlier leaders (PX-CEILING).
   std::optional<Timestamp> vote_expiry;  // Set if the lease vote was granted.
+  HeldSupport support = {};              // What the vote rests on, if anything.
 };
 
 // A leader's promise that all entries after `slot` will have timestamps above `timestamp`
@@ -95,6 +99,7 @@ struct Accepted {
   std::optional<Timestamp> vote_expiry;
   // Every slot up to here is chosen, and on the sender's disk.
   Slot durable_through;
+  HeldSupport support = {};  // What the vote rests on, if anything.
 };
 
 enum class RefuseReason : uint8_t {

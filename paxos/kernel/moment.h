@@ -16,6 +16,8 @@ struct Moment {
   bool time_safe = true;
   // Used only for timeouts, on which no safety rule depends.
   MonotonicTime monotonic;
+  // The measured round trip to the farthest peer. Timeouts grow with it (NET-DISTANCE).
+  Duration round_trip{};
 };
 
 }  // namespace paxos

@@ -22,16 +22,17 @@ struct Without {
 
 struct ReplicaOptions {
   ReplicaId self;
-  // The lease length, L in PX-LEASE (10 s in the paper). Failover waits for the lease to expire.
+  // The lease length, L in PX-LEASE (10 s in the paper). Failover waits for the lease to expire,
+  // unless its votes rest on a support that ends earlier (HostOptions::support_length).
   Duration lease = std::chrono::seconds(3);
   // The interval between lease renewals. It is well below the lease, so that one lost message is
   // harmless. A shorter interval costs processor time on idle nodes.
   Duration renew_every = std::chrono::milliseconds(1000);
-  // How long to wait for a reply before resending a message.
+  // How long to wait for a reply before resending a message, if the peers are near.
   Duration retransmit_after = std::chrono::milliseconds(100);
   // How long news of chosen slots waits to piggyback on a proposal before it is sent alone.
   Duration tell_after = std::chrono::milliseconds(2);
-  // How long a candidate tries to win before it gives up.
+  // How long a candidate tries to win before it gives up, if the peers are near.
   Duration candidacy_max = std::chrono::milliseconds(500);
   // The maximum random delay before an election, so that candidates rarely collide.
   Duration election_jitter = std::chrono::milliseconds(100);

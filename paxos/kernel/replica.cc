@@ -12,6 +12,11 @@ Slot FirstBase(const Recovered& recovered) {
   return std::max(recovered.applied, Previous(recovered.truncated_before));
 }
 
+// Whether the lease is over, and the renewal of a support would not bring it back.
+bool HasExpired(const LeaseCount& votes, const Configuration& members, const Moment& moment) {
+  return !votes.Valid(members, moment) && moment.now.latest >= votes.FullEnd(members);
+}
+
 }  // namespace
 
 const char* RoleName(Role role) {
@@ -47,7 +52,8 @@ Replica::Replica(ReplicaOptions options, Recovered recovered, uint64_t seed)
 void Replica::Tick(const Moment& moment) {
   wake_ = MonotonicTime::Max();
   if (role_ == Role::kRemoved) return;
-  if (leadership_ && (!moment.time_safe || !leadership_->votes.Valid(configuration(), moment))) {
+  if (leadership_ &&
+      (!moment.time_safe || HasExpired(leadership_->votes, configuration(), moment))) {
     LoseLead();
   }
   if (leadership_) {
@@ -59,6 +65,15 @@ void Replica::Tick(const Moment& moment) {
 }
 
 Duration Replica::Jitter() { return random_.Uniform(Duration(0), options_.election_jitter); }
+
+Duration Replica::RetransmitAfter(const Moment& moment) const {
+  return options_.retransmit_after + moment.round_trip * 3 / 2;
+}
+
+// A candidate may have to ask twice, because a rival held a vote the first time.
+Duration Replica::CandidacyMax(const Moment& moment) const {
+  return options_.candidacy_max + 3 * moment.round_trip;
+}
 
 bool Replica::Stalled(const Moment& moment) const {
   const std::optional<MonotonicTime> since = outbox_.saving_since();
@@ -153,7 +168,7 @@ void Replica::On(ReplicaId from, const Accept& accept, const Moment& moment) {
   YieldToHigherBallot();
   // Another replica leads, so this one gives up its candidacy.
   if (candidacy_ && (candidacy_->canvassing || accept.ballot > candidacy_->ballot)) {
-    GiveUp(options_.candidacy_max, moment);
+    GiveUp(CandidacyMax(moment), moment);
   }
   ChosenAdvanced(moment);
   acceptor_.Answer(from, accept, installed_, moment);
@@ -171,7 +186,7 @@ void Replica::On(ReplicaId, const Release& release, const Moment& moment) {
   if (release.successor == self() && MayStand(moment)) {
     StartPrepare(release.released, moment);
   } else if (release.successor != ReplicaId() && release.successor != self()) {
-    StandIn(options_.candidacy_max + Jitter(), moment);
+    StandIn(CandidacyMax(moment) + Jitter(), moment);
   }
 }
 
@@ -313,6 +328,13 @@ void Replica::Uninstalled(const Moment& moment) {
 std::optional<Ballot> Replica::leading_ballot() const {
   if (role_ != Role::kLeading && role_ != Role::kAbdicating) return std::nullopt;
   return leadership_->ballot;
+}
+
+ReplicaId Replica::leader_hint() const {
+  // A replica's vote for itself rests on no support, so it can outlast the next election.
+  const HardState& state = hard_state();
+  const bool replaced = state.vote.holder == self() && state.promised > state.vote.ballot;
+  return replaced ? state.promised.replica : state.vote.holder;
 }
 
 Timestamp Replica::lease_end() const {

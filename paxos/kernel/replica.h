@@ -148,12 +148,18 @@ class Replica {
   // ordinary renewal.
   bool Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment);
   // Reports that `voter` has durably renewed its vote until `expiry`.
-  void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const Moment& moment);
+  void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
+                const Moment& moment);
+  // Reports that the node has withdrawn a support. Returns whether the replica's vote rested on it.
+  bool SupportWithdrawn(SupportId id, VoteEnd end);
 
   // --- Requests to a leader ---
 
   // Whether this replica is the leader and its lease is valid at `moment`.
   bool leads(const Moment& moment) const;
+  // Whether this leader lacks only the renewal of a support. It serves nothing meanwhile, but keeps
+  // its ballot until the votes themselves expire.
+  bool lapsed(const Moment& moment) const;
   // Proposes a command. Its timestamp is at least `at_least` and above all that were assigned or
   // promised. FAILED_PRECONDITION: not the leader. RESOURCE_EXHAUSTED: too many slots are open.
   // UNAVAILABLE: the timestamp would not be inside the lease, or the lead is being handed over.
@@ -199,7 +205,10 @@ class Replica {
   // (PX-CEILING, PX-DISJOINT). Returns Min() if this replica does not lead.
   Timestamp LeaderSafeTime(Slot applied) const;
   // The last known leader; 0 if there is none.
-  ReplicaId leader_hint() const { return acceptor_.hard_state().vote.holder; }
+  ReplicaId leader_hint() const;
+  const Acceptor& acceptor() const { return acceptor_; }
+  // The votes that this replica counts; null unless it has won an election.
+  const LeaseCount* votes() const { return leadership_ ? &leadership_->votes : nullptr; }
   bool installed() const { return installed_; }
   Slot applied() const { return window_.base(); }
   Slot chosen_through() const { return window_.chosen_through(); }
@@ -293,6 +302,9 @@ class Replica {
   // PX-STALL: whether a save has been pending for longer than options.stall_max.
   bool Stalled(const Moment& moment) const;
   Duration Jitter();
+  // NET-DISTANCE: options.retransmit_after and options.candidacy_max at the measured distance.
+  Duration RetransmitAfter(const Moment& moment) const;
+  Duration CandidacyMax(const Moment& moment) const;
 
   const ReplicaOptions options_;
   runtime::Random random_;

@@ -19,7 +19,8 @@ void Replica::StandIn(Duration wait, const Moment& moment) {
 }
 
 void Replica::SetFirstCandidate(ReplicaId first, const Moment& moment) {
-  StandIn(first == self() ? Duration(0) : options_.election_jitter + Jitter(), moment);
+  const Duration head_start = options_.election_jitter + 2 * moment.round_trip;
+  StandIn(first == self() ? Duration(0) : head_start + Jitter(), moment);
 }
 
 void Replica::TickElection(const Moment& moment) {
@@ -28,7 +29,7 @@ void Replica::TickElection(const Moment& moment) {
     // The Prepares leave only when the ballot is saved, which may queue behind another write.
     const bool saving = !candidacy_->canvassing && !candidacy_->promised.contains(self());
     const MonotonicTime end =
-        candidacy_->since + options_.candidacy_max + (saving ? options_.stall_max : Duration(0));
+        candidacy_->since + CandidacyMax(moment) + (saving ? options_.stall_max : Duration(0));
     if (moment.monotonic >= end) return GiveUp(Jitter(), moment);
     if (moment.monotonic >= candidacy_->ask_again_at) Ask(moment);
     if (candidacy_) WakeBy(std::min(end, candidacy_->ask_again_at));
@@ -121,7 +122,7 @@ void Replica::Ask(const Moment& moment) {
   // Retry faster in a new group: its members may start milliseconds apart, and its keys are
   // unavailable until it has a leader.
   const bool is_new = candidacy.canvassing && hard_state().promised == Ballot();
-  candidacy.ask_again_at = moment.monotonic + options_.retransmit_after / (is_new ? 10 : 1);
+  candidacy.ask_again_at = moment.monotonic + RetransmitAfter(moment) / (is_new ? 10 : 1);
   WakeBy(candidacy.ask_again_at);
   if (candidacy.canvassing) {
     for (const Member& member : configuration().members()) {
@@ -158,8 +159,9 @@ void Replica::On(ReplicaId from, const Promise& promise, const Moment& moment) {
   candidacy_->Take(from, promise);
   if (promise.vote_expiry) {
     // PX-LEASE: the vote's duration counts from the request, not from the reply.
-    candidacy_->votes.Count(
-        from, options_.without.lease ? moment.now.latest + options_.lease : *promise.vote_expiry);
+    candidacy_->votes.CountWith(
+        from, options_.without.lease ? moment.now.latest + options_.lease : *promise.vote_expiry,
+        promise.support);
   }
   if (configuration().HasMajority(candidacy_->promised) &&
       candidacy_->votes.Valid(configuration(), moment)) {
@@ -207,6 +209,9 @@ void Replica::On(ReplicaId from, const Refuse& refuse, const Moment& moment) {
   round_high_ = std::max(round_high_, refuse.promised.round);
   if (leadership_ && refuse.ballot == leadership_->ballot &&
       refuse.reason == RefuseReason::kBallot && refuse.promised > leadership_->ballot) {
+    // A leader whose lease has lapsed was probably replaced. A higher ballot would only disturb its
+    // successor.
+    if (!leadership_->votes.Valid(configuration(), moment)) return LoseLead();
     // The acceptor promised a higher ballot to a failed candidate. This leader still holds the
     // lease votes, so it wins the acceptor back with an even higher ballot.
     return StartPrepare(Released{leadership_->ballot, leadership_->s_max()}, moment);
@@ -215,7 +220,8 @@ void Replica::On(ReplicaId from, const Refuse& refuse, const Moment& moment) {
   if (!candidacy_ || refuse.ballot != candidacy_->ballot) return;
   switch (refuse.reason) {
     case RefuseReason::kBallot:
-      return GiveUp(Jitter(), moment);
+      // Leave the rival time to ask again for the vote that this candidate now releases.
+      return GiveUp(2 * moment.round_trip + Jitter(), moment);
     case RefuseReason::kBehind:
       // The missing entries are being fetched. Continue if the other voters can form a majority:
       // the refusing replica may have lost its state, and then cannot supply the entries.

@@ -32,6 +32,11 @@ bool Replica::leads(const Moment& moment) const {
          leadership_->votes.Valid(configuration(), moment);
 }
 
+bool Replica::lapsed(const Moment& moment) const {
+  return leading_ballot() && moment.time_safe && !leads(moment) &&
+         moment.now.latest < leadership_->votes.FullEnd(configuration());
+}
+
 // --- Time ---
 
 void Replica::TickLeader(const Moment& moment) {
@@ -44,6 +49,8 @@ void Replica::TickLeader(const Moment& moment) {
   }
   // Each step may end the leadership, if the local acceptor refuses.
   if (leadership_ && role_ == Role::kRecovering) Open();
+  // The renewal of a support may make room for the opening no-op, and causes no tick.
+  if (leadership_ && !leadership_->opened) WakeBy(moment.monotonic + options_.retransmit_after);
   if (leadership_) Retransmit(moment);
   if (leadership_ && role_ == Role::kLeading) PreferOther(moment);
   if (leadership_ && role_ == Role::kAbdicating) FinishAbdication(moment);
@@ -122,10 +129,10 @@ void Replica::LoseLead() {
 void Replica::Retransmit(const Moment& moment) {
   Leadership& leader = *leadership_;
   if (Next(chosen_through()) >= leader.unsent_from) return;
-  const MonotonicTime due = leader.progress_at + options_.retransmit_after;
+  const MonotonicTime due = leader.progress_at + RetransmitAfter(moment);
   if (moment.monotonic < due) return WakeBy(due);
   leader.progress_at = moment.monotonic;
-  WakeBy(moment.monotonic + options_.retransmit_after);
+  WakeBy(moment.monotonic + RetransmitAfter(moment));
   Accept accept = NewAccept();
   accept.first = Next(chosen_through());
   size_t bytes = 0;
@@ -268,8 +275,9 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
     peer.answers.Answered(Slot(accepted.first.value() + accepted.count - 1), moment.monotonic);
   }
   if (accepted.vote_expiry) {
-    leader.votes.Count(
-        from, options_.without.lease ? moment.now.latest + options_.lease : *accepted.vote_expiry);
+    leader.votes.CountWith(
+        from, options_.without.lease ? moment.now.latest + options_.lease : *accepted.vote_expiry,
+        accepted.support);
   } else if (accepted.count == 0 && leader.released && from != self()) {
     // The member refused a renewal, so it may still hold its vote for the predecessor.
     outbox_.Send(from, Release{.released = *leader.released, .successor = ReplicaId()});
@@ -292,6 +300,7 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
 
 absl::Status Replica::CheckMayAssign(Timestamp timestamp, const Moment& moment) const {
   if (!leads(moment)) {
+    if (lapsed(moment)) return absl::UnavailableError("the lease is being renewed");
     return absl::FailedPreconditionError(absl::StrCat(
         "replica ", self().value(), " does not lead: ",
         leading_ballot() ? "its lease is over" : absl::StrCat("it is ", RoleName(role_))));
@@ -446,7 +455,7 @@ absl::Status Replica::Abdicate(ReplicaId successor, const Moment& moment) {
   }
   role_ = Role::kAbdicating;
   leadership_->successor = successor;
-  leadership_->abdicate_by = moment.monotonic + options_.candidacy_max;
+  leadership_->abdicate_by = moment.monotonic + CandidacyMax(moment);
   // Renew now, to announce the chosen slots to the successor.
   leadership_->renew_at = MonotonicTime::Min();
   wake_ = MonotonicTime::Min();
@@ -480,7 +489,7 @@ void Replica::FinishAbdication(const Moment& moment) {
   }
   acceptor_.Handle(release);
   StepDown();
-  StandIn(options_.candidacy_max + Jitter(), moment);
+  StandIn(CandidacyMax(moment) + Jitter(), moment);
 }
 
 }  // namespace paxos

@@ -14,7 +14,8 @@ bool Replica::IsQuiet(const Moment& moment) const {
   }
   // If the lease has expired or the last renewal brought no votes, the leader renews on its own.
   const Duration usual = options_.lease - 2 * options_.renew_every;
-  if (lease_end() - moment.now.latest <= std::max(usual, Duration(0))) return false;
+  const Duration left = leader.votes.FullEnd(configuration()) - moment.now.latest;
+  if (left <= std::max(usual, Duration(0)) || !leads(moment)) return false;
   // Keep ticking while another member is preferred, to hand over as soon as it is healthy.
   if (preferred_ != ReplicaId() && preferred_ != self()) return false;
   return std::ranges::all_of(configuration().members(), [&](const Member& member) {
@@ -52,12 +53,19 @@ bool Replica::Extend(const Renewal& renewal, const JointRequest& request, const 
   return true;
 }
 
-void Replica::Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const Moment& moment) {
+void Replica::Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
+                       const Moment& moment) {
   if (!leadership_ || leadership_->ballot != ballot) return;
   if (configuration().Find(voter) == nullptr) return;
   leadership_->peers[voter].heard_at = moment.monotonic;
-  leadership_->votes.Count(voter,
-                           options_.without.lease ? moment.now.latest + options_.lease : expiry);
+  leadership_->votes.CountWith(
+      voter, options_.without.lease ? moment.now.latest + options_.lease : expiry, support);
+}
+
+bool Replica::SupportWithdrawn(SupportId id, VoteEnd end) {
+  if (!acceptor_.Withdraw(id, end)) return false;
+  wake_ = MonotonicTime::Min();
+  return true;
 }
 
 }  // namespace paxos

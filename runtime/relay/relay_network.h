@@ -49,6 +49,7 @@ class RelayNetwork final : public Network, private ForwardingWorld {
   absl::Status Send(NodeId peer, MessageKind kind, std::string payload) override;
   Task<absl::Status> Writable(NodeId peer) override { return direct_.Writable(NextHop(peer)); }
   Registration Receive(MessageKind kind, Executor* executor, MessageHandler handler) override;
+  Duration round_trip() const override { return routes_.round_trip(); }
   void SetClockStamper(ClockStamper* stamper) override { direct_.SetClockStamper(stamper); }
 
  private:

@@ -13,7 +13,8 @@
 namespace runtime {
 namespace {
 
-// A route with a pending call and no reply for this long is probed.
+// The times are those for near peers. A route with a pending call and no reply for this long is
+// probed.
 constexpr Duration kSuspectAfter = std::chrono::milliseconds(250);
 // The lead of the direct link over a relay. The current relay leads the others by twice as much.
 constexpr Duration kHeadStart = std::chrono::milliseconds(150);
@@ -25,6 +26,8 @@ constexpr Duration kProbeMax = std::chrono::milliseconds(1500);
 constexpr Duration kProbePause = std::chrono::milliseconds(250);
 // Nodes that one probe considers as relays. The next probe continues with the following ones.
 constexpr size_t kCandidatesPerProbe = 4;
+// How often the farthest peer is searched for.
+constexpr Duration kSumUpEvery = std::chrono::milliseconds(250);
 
 }  // namespace
 
@@ -33,9 +36,10 @@ Routes::PendingCall::PendingCall(Routes* routes, NodeId peer, Lane lane, CancelS
       route_(routes->routes_.at(peer)),
       hop_(route_.hop),
       lane_(lane),
+      begin_(Now()),
       scope_(parent) {
   route_.calls.push_back(*this);
-  Executor::Current().StartTimer(*this, Now() + kSuspectAfter);
+  Executor::Current().StartTimer(*this, begin_ + kSuspectAfter + 2 * route_.round_trip.value());
 }
 
 void Routes::PendingCall::Fire() {
@@ -45,7 +49,8 @@ void Routes::PendingCall::Fire() {
 
 void Routes::PendingCall::Ended(const absl::Status& status) {
   if (status.ok()) {
-    route_.trusted_until = Now() + kSuspectAfter;
+    routes_.Measure(&route_, Now() - begin_);
+    route_.trusted_until = Now() + kSuspectAfter + route_.round_trip.value();
   } else if (!absl::IsCancelled(status)) {
     routes_.Suspect(&route_);
   }
@@ -70,6 +75,17 @@ bool Routes::Covers(NodeId peer) const { return std::ranges::binary_search(peers
 NodeId Routes::NextHop(NodeId peer) const {
   const auto found = routes_.find(peer);
   return found == routes_.end() ? peer : found->second.hop;
+}
+
+void Routes::Measure(Route* route, Duration taken) {
+  const MonotonicTime now = Now();
+  route->round_trip.Add(taken, now);
+  if (now - summed_up_at_ < kSumUpEvery) return;
+  summed_up_at_ = now;
+  Duration farthest{};
+  for (const NodeId peer : peers_)
+    farthest = std::max(farthest, routes_.at(peer).round_trip.value());
+  round_trip_ = farthest;
 }
 
 void Routes::Suspect(Route* route) {
@@ -99,7 +115,8 @@ struct Routes::Race {
 Task<void> Routes::Probe(Route* route) {
   if (!Covers(route->peer)) co_return Switch(route, std::nullopt);
   TaskScope pings(Executor::Current(), co_await CurrentCancelScope());
-  Race race{.peer = route->peer, .pings = &pings, .end = Now() + kProbeMax};
+  // A relayed ping crosses two links.
+  Race race{.peer = route->peer, .pings = &pings, .end = Now() + kProbeMax + 2 * round_trip()};
   pings.Spawn(TryHop(&race, route->peer, Duration(0)));
   Duration delay = kHeadStart;
   if (route->hop != route->peer) {

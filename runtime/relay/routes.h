@@ -9,11 +9,15 @@
 //              started in between.
 // Calls:       when a relay wins, the calls on other hops end, except on a lane that has answered.
 // Recovery:    a relayed route is probed repeatedly until the direct link wins again.
-// Concurrency: one loop. Close() comes before the destructor, unless the node crashes.
+// Distance:    answered calls measure the round trip to each peer. A probe's times grow with it.
+// Concurrency: one loop, except round_trip(). Close() comes before the destructor, unless the node
+//              crashes.
 #ifndef RUNTIME_RELAY_ROUTES_H_
 #define RUNTIME_RELAY_ROUTES_H_
 
+#include <atomic>
 #include <boost/intrusive/list.hpp>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -24,6 +28,7 @@
 #include "runtime/cancel_scope.h"
 #include "runtime/metrics.h"
 #include "runtime/network.h"
+#include "runtime/round_trip.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "runtime/world.h"
@@ -56,6 +61,7 @@ class Routes {
     Route& route_;
     const NodeId hop_;
     const Lane lane_;
+    const MonotonicTime begin_;
     CancelScope scope_;
   };
 
@@ -67,6 +73,8 @@ class Routes {
   // Whether `peer` is another member.
   bool Covers(NodeId peer) const;
   NodeId NextHop(NodeId peer) const;
+  // The round trip to the farthest peer.
+  Duration round_trip() const { return round_trip_; }
 
  private:
   struct Route {
@@ -76,10 +84,13 @@ class Routes {
     MonotonicTime trusted_until = MonotonicTime::Min();
     bool monitored = false;
     size_t next_candidate = 0;
+    // Each period has a call that does no work: the comparison of clocks.
+    RoundTrip round_trip{std::chrono::seconds(6)};
     boost::intrusive::list<PendingCall, boost::intrusive::constant_time_size<false>> calls = {};
   };
   struct Race;
 
+  void Measure(Route* route, Duration taken);
   void Suspect(Route* route);
   Task<void> Monitor(Route* route);
   // Runs one race, and switches to its winner.
@@ -95,6 +106,8 @@ class Routes {
   Gauge& relayed_peers_;
   std::vector<NodeId> peers_;       // Sorted by node id.
   std::map<NodeId, Route> routes_;  // Never erased: calls and monitors point into it.
+  std::atomic<Duration> round_trip_{};
+  MonotonicTime summed_up_at_ = MonotonicTime::Min();  // When `round_trip_` was computed.
   TaskScope monitors_;
 };
 

@@ -70,6 +70,7 @@ void MakeQuick(TransactionNodeOptions* node) {
   paxos::ReplicaOptions& replica = node->of_host.host.replica;
   replica.lease = 600ms;
   replica.renew_every = replica.stall_max = replica.candidacy_max = 150ms;
+  node->of_host.host.support_length = 0ms;  // The leases are short as they are.
   node->of_host.truetime.poll_period = 100ms;
   node->gateway.attempt_max = node->shards.calls.attempt_max = 300ms;
   node->of_host.host.call_timeout = 300ms;

@@ -40,6 +40,7 @@ Stage::Stage(simulated::Universe* universe, runtime::Duration lease, bool wound_
   options_.front.database.compute_time = [] { return 100us; };  // No statement is slow by chance.
   options_.host.replica.lease = lease;
   options_.host.replica.renew_every = lease / 3;
+  options_.host.support_length = 0s;  // The plays show the leases of the paper.
   // A keep-alive would report a lost lock at a moment that the play does not control.
   options_.gateway.keep_alive_every = 30s;
   options_.shards.participant.silence_max = 90s;

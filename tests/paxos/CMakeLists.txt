@@ -11,5 +11,6 @@ add_isochron_test(
     renewals_test.cc
     repair_test.cc
     passing_faults_test.cc
+    support_test.cc
   LINK paxos runtime_simulated)
 add_subdirectory(kernel)

@@ -66,6 +66,7 @@ class PaxosNode final : public simulated::NodeProgram {
   std::shared_ptr<Group> group(storage::GroupId id = kGroup);
   // Reads a group's registers directly from the store.
   std::map<std::string, std::string> Registers(storage::GroupId id = kGroup);
+  truetime::TrueTime& truetime() { return truetime_; }
   runtime::TaskScope& scope() { return scope_; }
 
  private:

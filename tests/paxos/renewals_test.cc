@@ -20,6 +20,13 @@ void CreateGroups(Cluster* cluster) {
   for (uint64_t id = 1; id <= kGroups; ++id) cluster->AwaitLeader(storage::GroupId(id));
 }
 
+// A leader then relies on the whole length of its votes, so none of it may be forgotten.
+HostOptions WithoutSupport() {
+  HostOptions options;
+  options.support_length = 0s;
+  return options;
+}
+
 // Returns the number of per-group saves on all nodes.
 double Saves(Cluster* cluster) {
   double saves = 0;
@@ -63,7 +70,7 @@ TEST(RenewalsTest, AGroupThatWasQuietTakesWrites) {
 
 // PX-LEASE, PX-DURABLE: joint renewals must survive although no group's metadata records them.
 TEST(RenewalsTest, VotesThatWereRenewedTogetherOutliveARestart) {
-  Cluster cluster(3);
+  Cluster cluster(3, /*seed=*/1, WithoutSupport());
   cluster.CreateGroup(3);
   cluster.Put("a", "1");
   const int leader = cluster.AwaitLeader();
@@ -111,7 +118,7 @@ TEST(RenewalsTest, AClockWithoutAReadingRenewsNothing) {
 
 // PX-DURABLE: whenever a voter crashes, it must recover every vote that its leader relies on.
 std::string WalkCrashes(uint64_t seed) {
-  Cluster cluster(3, seed);
+  Cluster cluster(3, seed, WithoutSupport());
   cluster.CreateGroup(3);
   cluster.Put("a", "1");
   const int leader = cluster.AwaitLeader();

@@ -19,6 +19,8 @@ namespace {
 
 // A refresh waits for every node, although the first answer usually suffices.
 constexpr Duration kLocateMax = std::chrono::milliseconds(200);
+// The pauses stay short for this many tries without a leader, which outlast an ordinary election.
+constexpr int kElectionTries = 64;
 
 std::string Name(GroupId group) { return absl::StrCat("group ", group.value()); }
 
@@ -56,8 +58,13 @@ Task<GroupCaller::Next> GroupCaller::Judge(GroupId group, NodeId asked, absl::St
   } else if (!refusal || refusal->kind == Refusal::Kind::kNotLeader) {
     PassBy(group, asked);
   }
-  // The first redirection is followed at once.
-  if (redirected && tries->failures++ == 0) co_return Next{.again = true};
+  // A redirection is followed at once, unless it answers another one.
+  tries->hurried = redirected && !tries->hurried;
+  if (tries->hurried) co_return Next{.again = true};
+  const bool seeks_leader = !refusal || refusal->kind == Refusal::Kind::kNotLeader;
+  if (seeks_leader && ++tries->failures < kElectionTries) {
+    tries->backoff = std::min(tries->backoff, options_.backoff_max / 4);
+  }
   const Duration pause = world_.random().Uniform(tries->backoff / 2, tries->backoff);
   tries->backoff = std::min(2 * tries->backoff, options_.backoff_max);
   const MonotonicTime now = runtime::Executor::Current().Now();
@@ -89,7 +96,8 @@ absl::Status GroupCaller::Late(GroupId group, const Tries& tries) {
 
 Task<absl::Status> GroupCaller::Locate(GroupId group, Duration left) {
   world_.experiments().Probe("txn.group_not_in_map");
-  (co_await runtime::WithTimeout(std::min(left, kLocateMax), map_.Refresh(group, 0))).IgnoreError();
+  const Duration patience = kLocateMax + 2 * world_.network().round_trip();
+  (co_await runtime::WithTimeout(std::min(left, patience), map_.Refresh(group, 0))).IgnoreError();
   if (LeaderOf(group)) co_return absl::OkStatus();
   co_return Refuse(Refusal::Kind::kNotNow,
                    absl::StrCat("the location of ", Name(group), " is not known"));

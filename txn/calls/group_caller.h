@@ -36,7 +36,7 @@ namespace txn {
 using runtime::MonotonicTime;
 
 struct GroupCallerOptions {
-  // Timeout of one try at one node. The next try goes to another member.
+  // Timeout of one try at a near node. The next try goes to another member.
   runtime::Duration attempt_max = std::chrono::seconds(2);
   // The pause between tries starts at the minimum and doubles, with jitter, up to the maximum.
   runtime::Duration backoff_min = std::chrono::milliseconds(2);
@@ -88,6 +88,7 @@ class GroupCaller {
   struct Tries {
     runtime::Duration backoff;
     int failures = 0;
+    bool hurried = false;  // The last try followed a redirection without a pause.
     absl::Status last = {};
   };
 
@@ -99,6 +100,10 @@ class GroupCaller {
                                            runtime::Duration attempt_max);
   runtime::Task<Next> Judge(storage::GroupId group, runtime::NodeId asked, absl::Status error,
                             MonotonicTime deadline, Repeat repeat, Tries* tries);
+  // NET-DISTANCE: a try may need a trip to the leader, its replication, and a trip of the leader's.
+  runtime::Duration AttemptMax() const {
+    return options_.attempt_max + 3 * world_.network().round_trip();
+  }
   static absl::Status Late(storage::GroupId group, const Tries& tries);
   // Refreshes a map that lacks the group, such as the child of a recent split on other nodes.
   runtime::Task<absl::Status> Locate(storage::GroupId group, runtime::Duration left);
@@ -130,7 +135,7 @@ template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> GroupCaller::Call(runtime::Method<Request, Reply> method,
                                                        storage::GroupId group, Request request,
                                                        MonotonicTime deadline, Repeat repeat) {
-  return Try(method, group, std::move(request), deadline, repeat, options_.attempt_max);
+  return Try(method, group, std::move(request), deadline, repeat, AttemptMax());
 }
 
 template <typename Request, typename Reply>
@@ -142,7 +147,7 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::CallPatiently(
     if (const std::optional<runtime::NodeId> silent = LeaderOf(group)) PassBy(group, *silent);
     return Call(method, group, std::move(request), deadline);
   };
-  return WithSecondTry(std::move(first), options_.attempt_max, std::move(second));
+  return WithSecondTry(std::move(first), AttemptMax(), std::move(second));
 }
 
 template <typename Request, typename Reply>

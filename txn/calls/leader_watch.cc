@@ -13,6 +13,7 @@ using storage::GroupId;
 
 namespace {
 
+// The times are those for near nodes (NET-DISTANCE).
 constexpr runtime::Duration kSlowAfter = std::chrono::milliseconds(250);
 constexpr runtime::Duration kPollEvery = std::chrono::milliseconds(100);
 constexpr runtime::Duration kPollTimeout = std::chrono::seconds(1);
@@ -22,7 +23,9 @@ constexpr runtime::Duration kPollTimeout = std::chrono::seconds(1);
 LeaderWatch::Watched::Watched(LeaderWatch* owner, GroupId called_group, NodeId called_node,
                               runtime::CancelScope* parent)
     : watch(*owner), group(called_group), node(called_node), scope(parent) {
-  Executor::Current().StartTimer(*this, runtime::Now() + kSlowAfter);
+  // A healthy call takes a trip to the leader and its replication.
+  const runtime::Duration healthy = 2 * watch.world_.network().round_trip();
+  Executor::Current().StartTimer(*this, runtime::Now() + kSlowAfter + healthy);
 }
 
 LeaderWatch::Watched::~Watched() {
@@ -44,7 +47,7 @@ void LeaderWatch::OnSlow(Watched* call) {
     slow.calls.push_back(*call);
   }
   if (runtime::Now() < slow.next_poll) return;
-  slow.next_poll = runtime::Now() + kPollEvery;
+  slow.next_poll = runtime::Now() + kPollEvery + world_.network().round_trip() / 2;
   const std::optional<ShardLocation> location = map_.FindGroup(call->group);
   if (!location) return;
   for (const NodeId member : location->nodes) {
@@ -57,8 +60,9 @@ void LeaderWatch::OnSlow(Watched* call) {
 runtime::Task<void> LeaderWatch::Poll(GroupId group, NodeId member) {
   proto::ConfirmLeaderRequest request;
   request.set_group(group.value());
-  const absl::StatusOr<proto::ConfirmLeaderReply> leads = co_await CallNode(
-      &world_.network(), kConfirmLeader, member, std::move(request), kPollTimeout);
+  const runtime::Duration timeout = kPollTimeout + world_.network().round_trip();
+  const absl::StatusOr<proto::ConfirmLeaderReply> leads =
+      co_await CallNode(&world_.network(), kConfirmLeader, member, std::move(request), timeout);
   if (!leads.ok()) co_return;
   found_(group, member);
   for (Watched& call : slow_.at(group).calls) {

@@ -17,6 +17,9 @@ namespace {
 constexpr Duration kRoundTripAssumed = 1ms;
 // The lag assumed for an unmeasured replica. Staler reads simply go to the nearest replica.
 constexpr Duration kLagAssumed = 1s;
+// Leaders tell distant followers of safe time more often (docs/paxos.md, "Distance").
+constexpr Duration kFarFrom = 10ms;
+constexpr Duration kFarLagAssumed = 250ms;
 // How long a lag measurement stays valid.
 constexpr Duration kLagKept = 5s;
 // How long a node that did not answer is ranked last.
@@ -46,12 +49,14 @@ void Nearest::Behind(GroupId group, NodeId node, Duration lag, MonotonicTime now
 
 std::vector<Nearest::Candidate> Nearest::Order(const Question& question, MonotonicTime now) const {
   std::vector<std::tuple<bool, Duration, Candidate>> ranked;
+  const Duration lag_assumed =
+      question.farthest < kFarFrom ? kLagAssumed : kFarLagAssumed + question.farthest / 2;
   for (const NodeId node : question.nodes) {
     Candidate candidate{.node = node};
     if (node != question.leader) {
       const auto lag = lags_.find({question.group, node});
       const bool known = lag != lags_.end() && now - lag->second->at <= kLagKept;
-      const Duration behind = known ? lag->second->value : kLagAssumed;
+      const Duration behind = known ? lag->second->value : lag_assumed;
       candidate.wait = std::max(behind - question.ago, Duration(0));
     }
     candidate.all = candidate.wait;

@@ -34,6 +34,7 @@ class Nearest {
     std::optional<runtime::NodeId> leader;
     // How far in the past the read timestamp is.
     runtime::Duration ago{};
+    runtime::Duration farthest{};  // The round trip to the farthest node.
   };
 
   // Records a measured round trip.

@@ -122,10 +122,11 @@ bool ReplicaCaller::Leads(GroupId group) const {
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
   if (read.at == ReplicaRead::At::kNewest) return ReadNewest(std::move(read), deadline);
   Task<absl::StatusOr<ReplicaRows>> first = ReadInRounds(read, deadline, Duration::max());
-  auto second = [this, read = std::move(read), deadline]() mutable {
-    return ReadInRounds(std::move(read), deadline, options_.attempt_max);
+  const Duration attempt_max = options_.attempt_max + world_.network().round_trip();
+  auto second = [this, read = std::move(read), deadline, attempt_max]() mutable {
+    return ReadInRounds(std::move(read), deadline, attempt_max);
   };
-  return WithSecondTry(std::move(first), options_.attempt_max, std::move(second));
+  return WithSecondTry(std::move(first), attempt_max, std::move(second));
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
@@ -169,13 +170,16 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
                                           .nodes = std::move(nodes),
                                           .self = world_.node(),
                                           .leader = leader,
-                                          .ago = truetime_.Now().latest - read.timestamp},
+                                          .ago = truetime_.Now().latest - read.timestamp,
+                                          .farthest = world_.network().round_trip()},
                                          Now());
   for (Nearest::Candidate& candidate : candidates) {
     // After a failed round the leader may have changed or died, so followers get the full wait too.
     const bool waits = all_wait || candidate.node == leader;
+    const Duration round_trip = candidate.all - candidate.wait;
     candidate.wait = waits ? options_.attempt_max : 2 * candidate.wait;
     if (!all_wait) candidate.wait = std::min(candidate.wait, kFirstWaitMax);
+    candidate.all = candidate.wait + round_trip;
   }
   return candidates;
 }
@@ -215,8 +219,11 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
     }
     if (race.running == 0) break;
     race.changed.Reset();
+    // NET-DISTANCE: a replica is not late before its answer can have arrived.
+    const Nearest::Candidate& asked = candidates[next - 1];
+    const Duration trip = std::min(asked.all - asked.wait, world_.network().round_trip());
     const absl::Status waited =
-        more ? co_await runtime::WithTimeout(patience, AwaitEvent(&race.changed))
+        more ? co_await runtime::WithTimeout(patience + trip * 3 / 2, AwaitEvent(&race.changed))
              : co_await race.changed.Wait();
     if (more && absl::IsDeadlineExceeded(waited) && !race.won) {
       ++race.running;

@@ -119,6 +119,28 @@ TEST_F(RelayTest, ARelayThatLosesThePeerIsReplacedAndAHealedLinkIsUsedAgain) {
   EXPECT_EQ(Hop(), 2);
 }
 
+TEST_F(RelayTest, ADistantPeerIsMeasuredAndNotProbed) {
+  universe_.link(NodeId(1), NodeId(2)).delay_min = 300ms;
+  universe_.link(NodeId(2), NodeId(1)).delay_min = 300ms;
+  const auto forwarded = [this] {
+    double sum = 0;
+    for (const uint32_t id : {3u, 4u}) {
+      Metrics& metrics = universe_.node(NodeId(id)).metrics();
+      sum += metrics.GetCounter("isochron_forwarded_total", "", {}).value();
+    }
+    return sum;
+  };
+  for (const uint32_t relay : {3u, 4u}) universe_.link(NodeId(relay), NodeId(2)).delay_min = 600ms;
+  EXPECT_TRUE(Call("first").ok());
+  universe_.RunFor(5s);
+  const double before = forwarded();
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(Call("hello").ok());
+  EXPECT_EQ(forwarded(), before);
+  EXPECT_TRUE(Call("slow").ok());
+  EXPECT_GE(Node(1).network.round_trip(), 600ms);
+  EXPECT_LT(Node(1).network.round_trip(), 610ms);
+}
+
 TEST_F(RelayTest, ASlowOrPausedPeerKeepsItsRouteAndItsCalls) {
   EXPECT_TRUE(Call("slow").ok());
   for (Duration pause = 100ms; pause < 4s; pause += 100ms) {
