@@ -9,6 +9,7 @@ add_isochron_test(
     catalog_session.cc
     copy_format_test.cc
     counted_tables_test.cc
+    isolation_test.cc
     logic_story.cc
     logic_test.cc
     portal_test.cc
