@@ -366,7 +366,10 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   }
   if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
   if (lock_timeout_.has_value()) {
-    // Take the locks that the commit would otherwise wait for, where lock_timeout does not apply.
+    transaction_->LimitLockWaits(
+        *lock_timeout_,
+        SqlError(sqlstate::kLockNotAvailable, "canceling statement due to lock timeout"));
+    // A commit request would wait a little before that limit applies.
     CO_RETURN_IF_ERROR(co_await transaction_->Flush());
     CO_RETURN_IF_ERROR(
         co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->LockWrites()));

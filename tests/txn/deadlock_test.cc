@@ -125,6 +125,15 @@ TEST_F(LockWaits, ACommitWaitsForItsLocksAndCanBeCancelled) {
   EXPECT_EQ(**cluster_.Await(4, Begin()->Get({"a"}, kShared)), Values{"patient"});
 }
 
+TEST_F(LockWaits, ALimitEndsAWait) {
+  Transaction* const waiter = Begin();
+  Take(Begin(), {"a"});
+  waiter->LimitLockWaits(200ms, absl::CancelledError("too long"));
+  const Answer answer = Ask(waiter, {"a"});
+  EXPECT_FALSE(answer->has_value());
+  EXPECT_EQ(Await(answer, 200ms), absl::CancelledError("too long"));
+}
+
 TEST_F(LockWaits, ACommitThatWaitedPastItsDeadlineKeepsItsLocks) {
   Transaction* const reader = Begin();
   Transaction* const writer = Begin();

@@ -46,6 +46,7 @@ class ReadWrite final : public Transaction {
   bool lost() const override { return absl::IsAborted(end_) || absl::IsUnavailable(end_); }
   std::optional<storage::GroupId> coordinator() const override { return coordinator_; }
   void WaitPatiently(std::function<std::string()> owner) override { owner_ = std::move(owner); }
+  void LimitLockWaits(runtime::Duration limit, absl::Status error) override;
 
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) override;
@@ -236,6 +237,8 @@ class ReadWrite final : public Transaction {
   LockLedger ledger_;
   MonotonicTime active_at_;             // The last reply, apart from background keep-alives.
   std::function<std::string()> owner_;  // Set by WaitPatiently().
+  runtime::Duration lock_wait_max_ = runtime::Duration::max();
+  absl::Status lock_wait_error_;
   MonotonicTime waited_at_ = MonotonicTime::Min();  // The last reply that a request still waits.
   bool waited_past_deadline_ = false;               // See LockForCommit().
   bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.

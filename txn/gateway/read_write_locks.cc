@@ -24,6 +24,11 @@ constexpr runtime::Duration kUnnamedTryMax = std::chrono::milliseconds(1);
 
 // --- Taking locks ---
 
+void ReadWrite::LimitLockWaits(runtime::Duration limit, absl::Status error) {
+  lock_wait_max_ = limit;
+  lock_wait_error_ = std::move(error);
+}
+
 proto::WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
   proto::WaitTerms terms;
   if (patient()) {
@@ -33,7 +38,8 @@ proto::WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
     }
     // The tries also serve as keep-alives, and end before a second try would begin (TX-PATIENT).
     const GatewayOptions& options = core_.options();
-    terms.set_try_max(std::min(options.attempt_max / 2, options.keep_alive_every).count());
+    terms.set_try_max(
+        std::min({options.attempt_max / 2, options.keep_alive_every, lock_wait_max_}).count());
   }
   for (const auto& [other, known] : ledger_.groups()) {
     if (other != group) terms.add_groups(other.value());
@@ -51,6 +57,7 @@ template <typename Request, typename Reply>
 Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(runtime::Method<Request, Reply> method,
                                                    GroupId group, Request request,
                                                    MonotonicTime deadline) {
+  const MonotonicTime begin = GatewayCore::Now();
   for (bool first_try = true;; first_try = false) {
     if (request.locks_size() > 0) *request.mutable_terms() = TermsFor(group, first_try);
     absl::StatusOr<Reply> reply =
@@ -59,6 +66,7 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(runtime::Method<Request, Repl
     if (!StillWaits(reply.status())) co_return co_await NoteMove(group, reply.status(), deadline);
     if (state_ == State::kEnded) co_return end_;
     waited_at_ = GatewayCore::Now();
+    if (waited_at_ - begin >= lock_wait_max_) co_return lock_wait_error_;
   }
 }
 

@@ -61,6 +61,9 @@ class Transaction {
   // ignores cancellation while its outcome is open. `owner` describes the user and the present
   // statement, for the error that names a deadlock.
   virtual void WaitPatiently(std::function<std::string()> owner) = 0;
+  // After WaitPatiently(), makes a request that has waited for `limit` end the transaction with
+  // `error`. It serves calls that do long work besides waiting, such as Flush().
+  virtual void LimitLockWaits(runtime::Duration limit, absl::Status error) = 0;
 
   // Locks the keys and returns their values. Use kShared to read, and kUpdate or kExclusive for
   // keys that will be written.

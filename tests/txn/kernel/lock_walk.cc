@@ -86,6 +86,8 @@ std::string LockWalk::Step() {
 }
 
 std::string LockWalk::Acquire(const Attempt& attempt) {
+  // Without wounds, the requests of a blocked transaction would pile up.
+  if (!all_wound() && table_.RequestsOf(attempt.id).size() >= 2) return "";
   const RequestId request(++requests_);
   const std::vector<Lock> wants = SomeLocks();
   const OnConflict how = random_.Fraction() < wounding_ ? OnConflict::kWound : OnConflict::kWait;
