@@ -28,6 +28,7 @@ const Catalog::Objects& BuiltIns() {
       if (kind == Table::Kind::kDatabase) object.database = id;
       objects->push_back(std::make_shared<const Table>(std::move(object)));
     };
+    add(kTemplateDatabase, "template1", Table::Kind::kDatabase);
     add(kPostgresDatabase, "postgres", Table::Kind::kDatabase);
     add(kInitialDatabase, "isochron", Table::Kind::kDatabase);
     for (const SchemaOid& schema : Schemas()) {

@@ -14,6 +14,9 @@
 
 namespace sql {
 
+// The database template1, which is always empty. Only its own sessions see it in pg_database.
+inline constexpr TableId kTemplateDatabase = TableId(1);
+
 uint32_t OidOf(const Table& table);
 // Returns the OID of an index. A constraint that the index implements has the same OID.
 uint32_t OidOf(const Table& table, const Index& index);

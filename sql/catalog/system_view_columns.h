@@ -409,6 +409,37 @@ inline constexpr SystemViewColumns kSystemViewColumns[] = {
      "name text, abbrev text, utc_offset interval, is_dst bool"},
     {12060, "information_schema", "table_privileges", kTablePrivilegeColumns},
     {12061, "information_schema", "role_table_grants", kTablePrivilegeColumns},
+    {12201, "pg_catalog", "pg_stat_database",
+     "datid oid, datname name, numbackends int4, xact_commit int8, xact_rollback int8, blks_read "
+     "int8, "
+     "blks_hit int8, tup_returned int8, tup_fetched int8, tup_inserted int8, tup_updated int8, "
+     "tup_deleted int8, conflicts int8, temp_files int8, temp_bytes int8, deadlocks int8, "
+     "checksum_failures int8, checksum_last_failure timestamptz, blk_read_time float8, "
+     "blk_write_time float8, session_time float8, active_time float8, "
+     "idle_in_transaction_time float8, sessions int8, sessions_abandoned int8, "
+     "sessions_fatal int8, sessions_killed int8, stats_reset timestamptz"},
+    {12202, "pg_catalog", "pg_stat_database_conflicts",
+     "datid oid, datname name, confl_tablespace int8, confl_lock int8, confl_snapshot int8, "
+     "confl_bufferpin int8, confl_deadlock int8"},
+    {12203, "pg_catalog", "pg_stat_bgwriter",
+     "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
+     "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
+     "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
+     "buffers_alloc int8, stats_reset timestamptz"},
+    {12204, "pg_catalog", "pg_stat_archiver",
+     "archived_count int8, last_archived_wal text, last_archived_time timestamptz, "
+     "failed_count int8, last_failed_wal text, last_failed_time timestamptz, "
+     "stats_reset timestamptz"},
+    {12205, "pg_catalog", "pg_stat_replication",
+     "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
+     "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin int8, "
+     "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
+     "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
+     "sync_state text, reply_time timestamptz"},
+    {12206, "pg_catalog", "pg_replication_slots",
+     "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, "
+     "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
+     "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool"},
     {15001, "isochron", "nodes",
      "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8"},

@@ -66,6 +66,7 @@ absl::StatusOr<Type> BindColumnType(const Editor& editor, const syntax::ColumnDe
                                     const Table& table) {
   ASSIGN_OR_RETURN(Type type, BindType(editor.catalog(), written.type));
   RETURN_IF_ERROR(RefusePseudoType(written.name, type));
+  if (IsVector(type)) return NotSupported(absl::StrCat("a column of type ", TypeName(type)));
   if (UsesType(type, OidOf(table))) {
     return Error(sqlstate::kInvalidTableDefinition, "composite type ", table.name,
                  " cannot be made a member of itself");

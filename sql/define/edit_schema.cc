@@ -75,6 +75,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(define::CheckDependentTexts(&editor));
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
   for (Table* object : editor.Changed()) {
+    if (object->database == kTemplateDatabase) return NotSupported("a change of template1");
     RETURN_IF_ERROR(AssignOids(context, object));
     // One unreadable record would make the whole catalog unreadable.
     if (!DecodeTable(EncodeTable(*object)).ok()) {

@@ -33,6 +33,9 @@ CatalogObject ObjectOf(const Evaluation& in, int64_t oid) {
 Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) {
   if (oid.is_null()) return Datum();
   if (oid.integer() == 0) return Datum("-");
+  if (const SignatureType* const known = FindSignatureType(oid.integer())) {
+    return Datum(std::string(known->name));
+  }
   std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid.integer()));
   if (!type) return Datum("???");
   if (type->definition) return Datum(ShownName(in.session->catalog(), *type));
@@ -80,6 +83,46 @@ absl::StatusOr<Array> DefaultPrivileges(const Evaluation& in, const std::string&
   return SqlError(sqlstate::kInvalidParameter, absl::StrCat("unrecognized object type: ", kind));
 }
 
+// Returns 0 for the empty name, which stands for PUBLIC.
+absl::StatusOr<int64_t> RoleOfAclItem(const Evaluation& in, absl::string_view quoted) {
+  if (quoted.empty()) return 0;
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(quoted));
+  RETURN_IF_ERROR(RequireRole(name.back(), *in.session));
+  if (name.back() == in.session->user()) return kOwnerOid;
+  return in.session->roles_and_comments()->role_oids.at(name.back());
+}
+
+// Implements aclexplode(): a row for each privilege of items such as "ada=r*w/ben".
+absl::StatusOr<Array> ExplodeAcl(const Function& self, const Evaluation& in, const Array& acl) {
+  constexpr std::pair<char, const char*> kPrivileges[] = {
+      {'a', "INSERT"},   {'r', "SELECT"},      {'w', "UPDATE"},    {'d', "DELETE"},
+      {'D', "TRUNCATE"}, {'x', "REFERENCES"},  {'t', "TRIGGER"},   {'X', "EXECUTE"},
+      {'U', "USAGE"},    {'C', "CREATE"},      {'T', "TEMPORARY"}, {'c', "CONNECT"},
+      {'s', "SET"},      {'A', "ALTER SYSTEM"}};
+  Array rows;
+  for (const Datum& element : acl.elements) {
+    const std::string item = element.is_null() ? "" : element.text();
+    size_t equals = 0;
+    for (bool quoted = false; equals < item.size() && (quoted || item[equals] != '='); ++equals) {
+      quoted ^= item[equals] == '"';
+    }
+    const size_t slash = item.find('/', equals);
+    if (slash == std::string::npos) {
+      return SqlError(sqlstate::kInvalidText, absl::StrCat("invalid ACL item \"", item, "\""));
+    }
+    ASSIGN_OR_RETURN(const int64_t grantee, RoleOfAclItem(in, item.substr(0, equals)));
+    ASSIGN_OR_RETURN(const int64_t grantor, RoleOfAclItem(in, item.substr(slash + 1)));
+    for (const auto& [letter, privilege] : kPrivileges) {
+      const size_t at = item.find(letter, equals);
+      if (at > slash) continue;
+      rows.elements.emplace_back(
+          Record{ElementTypeOf(self.result),
+                 {Datum(grantor), Datum(grantee), Datum(privilege), Datum(item[at + 1] == '*')}});
+    }
+  }
+  return rows;
+}
+
 std::string EncodingName(int64_t encoding) {
   constexpr int64_t kUtf8 = 6;
   return encoding == kUtf8 ? "UTF8" : encoding == 0 ? "SQL_ASCII" : "";
@@ -97,6 +140,7 @@ std::optional<bool> TableIsVisible(const Evaluation& in, int64_t oid) {
 }
 
 std::optional<bool> TypeIsVisible(const Evaluation& in, int64_t oid) {
+  if (FindSignatureType(oid) != nullptr) return true;
   const std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid));
   if (!type) return std::nullopt;
   return IsOnSearchPath(in.session->catalog(), *type);
@@ -274,6 +318,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable},
     {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable},
+    {"aclexplode(text[]) setof grantor oid, grantee oid, privilege_type text, is_grantable bool",
+     Wrap<ExplodeAcl>, kStable},
     {"pg_encoding_to_char(int4) name", Wrap<EncodingName>, kStable},
     {"pg_char_to_encoding(name) int4", Wrap<EncodingOfName>, kStable},
 

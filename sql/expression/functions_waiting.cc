@@ -68,6 +68,9 @@ constexpr FunctionEntry kWaitingFunctions[] = {
     {"pg_terminate_backend(int4) bool", NeedsSession, kWaits},
     {"pg_terminate_backend(int4, int8) bool", NeedsSession, kWaits},
 
+    {"pg_relation_is_updatable(regclass, bool) int4", NeedsSession, kWaits},
+    {"pg_column_is_updatable(regclass, int2, bool) bool", NeedsSession, kWaits},
+
     {"pg_relation_size(regclass) int8", NeedsSession, kWaits},
     {"pg_relation_size(regclass, text) int8", NeedsSession, kWaits},
     {"pg_table_size(regclass) int8", NeedsSession, kWaits},

@@ -26,7 +26,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "circle",
     "cstring",
     "datemultirange",
-    "int2vector",
     "int4multirange",
     "int8multirange",
     "line",
@@ -34,7 +33,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "macaddr8",
     "money",
     "nummultirange",
-    "oidvector",
     "path",
     "pg_lsn",
     "pg_node_tree",
@@ -134,6 +132,10 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
       return NotSupported("an array of a domain over an array");
     return name.array ? ArrayTypeOf(*type) : *type;
   }
+  if (may_be_built_in && (element == "int2vector" || element == "oidvector")) {
+    if (name.array) return NotSupported(absl::StrCat("an array of ", element));
+    return element == "oidvector" ? kOidVectorType : kInt2VectorType;
+  }
   // "_int4" is the internal name of int4[].
   if (absl::ConsumePrefix(&element, "_")) {
     if (const std::optional<Type> type = find(element)) return ArrayTypeOf(*type);
@@ -188,7 +190,8 @@ absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalo
 
 bool NeedsRolesOrComments(absl::string_view function) {
   return absl::EndsWith(function, "_description") || absl::EndsWith(function, "_privilege") ||
-         function == "acldefault" || function == "pg_has_role" || function == "pg_get_userbyid";
+         absl::StartsWith(function, "acl") || function == "pg_has_role" ||
+         function == "pg_get_userbyid";
 }
 
 }  // namespace sql

@@ -87,8 +87,15 @@ absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_v
 }
 
 absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text) {
-  ASSIGN_OR_RETURN(const Type type, ParseTypeName(text, &catalog));
-  return OidOf(type);
+  const absl::StatusOr<Type> type = ParseTypeName(text, &catalog);
+  if (type.ok()) return OidOf(*type);
+  const auto name = SplitIdentifiers(text).value_or(std::vector<std::string>());
+  if (name.size() == 1 || (name.size() == 2 && name.front() == "pg_catalog")) {
+    for (const SignatureType& known : kSignatureTypes) {
+      if (known.name == QuoteIdentifier(name.back())) return known.oid;
+    }
+  }
+  return type.status();
 }
 
 absl::StatusOr<int64_t> FindProcedure(absl::string_view text) {
@@ -144,6 +151,11 @@ const Catalog& NamingCatalog(const Evaluation& in) {
 
 }  // namespace
 
+const SignatureType* FindSignatureType(int64_t oid) {
+  const SignatureType* const found = std::ranges::find(kSignatureTypes, oid, &SignatureType::oid);
+  return found == std::end(kSignatureTypes) ? nullptr : found;
+}
+
 absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, const Evaluation& in) {
   uint32_t number = 0;
   if (text == "-") return 0;
@@ -158,6 +170,7 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
 std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
   if (oid == 0) return "-";
   if (type == TypeId::kRegtype) {
+    if (const SignatureType* const known = FindSignatureType(oid)) return std::string(known->name);
     const std::optional<Type> named = TypeOfOid(NamingCatalog(in), static_cast<uint32_t>(oid));
     return named ? ShownName(NamingCatalog(in), *named) : absl::StrCat(oid);
   }

@@ -1,5 +1,6 @@
 // Resolves calls, operators, parameters and casts. Constructs that need a common type are in
 // resolver_common.cc.
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "sql/expression/records.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
@@ -180,6 +182,18 @@ ExpressionPtr WithModifier(ExpressionPtr operand, const Type& to, bool cut) {
   return ModifierCall(std::move(operand), to, cut);
 }
 
+absl::StatusOr<Datum> VectorOfText(const std::string& text, Arguments call) {
+  return FromText(call.result_type(), text, {});
+}
+
+absl::StatusOr<Array> VectorOfArray(const Array& array, Arguments call) {
+  if (ShapeOf(array).size() <= 1 && std::ranges::none_of(array.elements, &Datum::is_null)) {
+    return AsVector(array);
+  }
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("array is not a valid ", TypeName(call.result_type())));
+}
+
 // Converts a value to its output text, for an argument of type `any`.
 ExpressionPtr AsOutput(ExpressionPtr operand) {
   if (IsUnknown(operand->type) || (IsText(operand->type.id) && !operand->type.array)) {
@@ -197,6 +211,11 @@ ExpressionPtr AsJson(ExpressionPtr operand) {
 
 // Converts to a type that is not a domain. The cast is known to exist.
 ExpressionPtr Converted(ExpressionPtr operand, const Type& to, bool cut) {
+  if (IsVector(to)) {
+    if (!operand->type.array) return InternalCall<VectorOfText, true>("vector", to, {operand});
+    const ExpressionPtr array = Converted(std::move(operand), {to.id, /*array=*/true}, cut);
+    return InternalCall<VectorOfArray, true>("vector", to, {array});
+  }
   if (!SameKind(operand->type, to)) {
     const CastPath& path = FindCast(operand->type, to);
     // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using

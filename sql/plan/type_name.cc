@@ -10,7 +10,7 @@ namespace sql {
 absl::StatusOr<Type> BindType(const Catalog& catalog, const syntax::TypeName& name) {
   absl::StatusOr<Type> type = RequireType(name, &catalog);
   if (!type.ok()) return At(name.position, type.status());
-  if (type->definition) {
+  if (type->definition || IsVector(*type)) {
     if (name.modifiers.empty()) return type;
     return SqlError(
         sqlstate::kSyntaxError,

@@ -19,6 +19,7 @@
 #include "sql/views/comment_views.h"
 #include "sql/views/role_views.h"
 #include "sql/views/system_catalog.h"
+#include "sql/views/updatable.h"
 #include "sql/views/view_rows.h"
 
 namespace sql {
@@ -163,6 +164,16 @@ Task<absl::StatusOr<std::vector<Row>>> ReadTableStatistics(const Table* view, Ro
   co_return rows;
 }
 
+// Builds pg_stat_database. Like pg_stat_activity, it counts the sessions of this node.
+std::vector<Row> ReadDatabaseStatistics(const Table& view, const SessionFacts& session,
+                                        const std::vector<SessionRecord>& sessions) {
+  std::vector<Row> rows = ReadSystemCatalog(view, session);
+  for (Row& row : rows) {
+    row[2] = Number(std::ranges::count(sessions, row[1].text(), &SessionRecord::database));
+  }
+  return rows;
+}
+
 // Whether the view may name a role other than the session's own.
 bool ShowsOtherOwners(const Table& view, const SessionFacts& session) {
   const auto is_owner = [](const Column& column) {
@@ -289,6 +300,8 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Tabl
     co_return ReadCopyProgress(*view, co_await database_.shared().Sessions());
   if (view->name == "pg_stat_progress_create_index")
     co_return ReadIndexProgress(*view, co_await database_.shared().Sessions());
+  if (view->name == "pg_stat_database")
+    co_return ReadDatabaseStatistics(*view, *session, co_await database_.shared().Sessions());
   if (view->name == "pg_settings") co_return ReadPgSettings(*view, settings_, *session);
   if (view->name == "pg_prepared_statements")
     co_return ReadPgPreparedStatements(*view, statements_);
@@ -337,6 +350,11 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::Call(std::string function, 
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(
         std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(seconds))));
     co_return std::vector<Row>{{Datum("")}};
+  }
+  if (function.ends_with("_is_updatable")) {
+    if (std::ranges::any_of(arguments, &Datum::is_null)) co_return std::vector<Row>{{Datum()}};
+    const auto answer = arguments.size() == 2 ? UpdatableEvents : ColumnIsUpdatable;
+    co_return std::vector<Row>{{answer(session->catalog(), arguments)}};
   }
   if (absl::string_view name = function; absl::ConsumePrefix(&name, "pg_catalog.")) {
     CO_ASSIGN_OR_RETURN(Datum value,

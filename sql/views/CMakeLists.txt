@@ -7,6 +7,7 @@ add_floor(
     server_views.cc
     system_catalog.cc
     type_views.cc
+    updatable.cc
     view_rows.cc
     comment_views.cc
     constraint_views.cc

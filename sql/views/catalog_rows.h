@@ -35,6 +35,9 @@ inline constexpr int64_t kHeap = 2, kBtree = 403, kGin = 2742;
 // The schema isochron is listed as a built-in extension, so that pg_dump leaves it out.
 inline constexpr uint32_t kIsochronExtension = 14'999;
 
+// Visits the databases, with the names under which the session sees them.
+void ForEachDatabase(const SessionFacts& session,
+                     const std::function<void(const Table&, const std::string& name)>& visit);
 // Visits the system views, then the relations of the session's database.
 void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit);
 // Skips indexes that clients do not see: the row id index of a table without a primary key.

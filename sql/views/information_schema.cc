@@ -9,11 +9,10 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/numbered_functions.h"
 #include "sql/expression/object_text.h"
-#include "sql/plan/planner.h"
-#include "sql/syntax/parse.h"
 #include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
+#include "sql/views/updatable.h"
 
 namespace sql {
 namespace {
@@ -28,12 +27,8 @@ void ForEachStandardTable(const SessionFacts& session,
   });
 }
 
-// The planner decides which views are simple enough to be updatable.
 Datum TakesWrites(const Catalog& catalog, const Table& table) {
-  if (table.kind != Table::Kind::kView) return YesOrNo(table.kind == Table::Kind::kStored);
-  const auto deletion = syntax::Parse("DELETE FROM " + NameWithSchema(table));
-  const auto copy = std::make_shared<const Catalog>(catalog, catalog.scope());
-  return YesOrNo(deletion.ok() && PlanStatement(deletion->front(), copy, {}).ok());
+  return YesOrNo(IsUpdatable(catalog, table));
 }
 
 void FillSchemata(const SessionFacts& session, ViewRows* rows) {

@@ -32,13 +32,11 @@ void FillNamespace(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDatabase(const SessionFacts& session, ViewRows* rows) {
-  for (const Table* const database : session.catalog().databases()) {
-    // A session may have reached its database under another name.
-    const bool is_own = database->id == session.catalog().scope().database;
-    if (!is_own && database->name == session.database()) continue;
-    rows->Add({{"oid", Number(OidOf(*database))},
-               {"datname", Text(is_own ? session.database() : database->name)},
-               {"datdba", OwnerOidOf(session, *database)},
+  ForEachDatabase(session, [&](const Table& database, const std::string& name) {
+    rows->Add({{"oid", Number(OidOf(database))},
+               {"datname", Text(name)},
+               {"datdba", OwnerOidOf(session, database)},
+               {"datistemplate", Datum(database.id == kTemplateDatabase)},
                {"encoding", Number(kUtf8)},
                {"datlocprovider", Datum("c")},
                {"datallowconn", Datum(true)},
@@ -46,7 +44,7 @@ void FillDatabase(const SessionFacts& session, ViewRows* rows) {
                {"dattablespace", Number(kDefaultTablespace)},
                {"datcollate", Datum("C")},
                {"datctype", Text(session.Setting("lc_ctype").value_or("C"))}});
-  }
+  });
 }
 
 void FillExtension(const SessionFacts& session, ViewRows* rows) {

@@ -1,5 +1,5 @@
-// The statistics views of tables and indexes. Isochron counts no accesses by relation, so the
-// counters are null. The session fills in n_live_tup, for which it has to ask the shards.
+// The statistics views. Isochron counts no accesses by relation or database, so those counters are
+// null. Events that cannot occur here count 0. The session fills in n_live_tup and numbackends.
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -26,6 +26,24 @@ void FillIndexStatistics(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
+void FillDatabaseStatistics(const SessionFacts& session, ViewRows* rows) {
+  ForEachDatabase(session, [&](const Table& database, const std::string& name) {
+    rows->AddNulls();
+    rows->Amend(
+        {{"datid", Number(OidOf(database))}, {"datname", Text(name)}, {"conflicts", Number(0)}});
+  });
+}
+
+// These are conflicts with the recovery of a standby server.
+void FillDatabaseConflicts(const SessionFacts& session, ViewRows* rows) {
+  ForEachDatabase(session, [&](const Table& database, const std::string& name) {
+    rows->Add({{"datid", Number(OidOf(database))}, {"datname", Text(name)}});
+  });
+}
+
+// There is neither a pool of buffers to write nor an archive of the log.
+void FillIdleProcess(const SessionFacts&, ViewRows* rows) { rows->Add({}); }
+
 }  // namespace
 
 absl::Span<const CatalogView> StatisticsViews() {
@@ -38,6 +56,10 @@ absl::Span<const CatalogView> StatisticsViews() {
       {"pg_catalog", "pg_stat_user_indexes", FillIndexStatistics},
       {"pg_catalog", "pg_statio_all_indexes", FillIndexStatistics},
       {"pg_catalog", "pg_statio_user_indexes", FillIndexStatistics},
+      {"pg_catalog", "pg_stat_database", FillDatabaseStatistics},
+      {"pg_catalog", "pg_stat_database_conflicts", FillDatabaseConflicts},
+      {"pg_catalog", "pg_stat_bgwriter", FillIdleProcess},
+      {"pg_catalog", "pg_stat_archiver", FillIdleProcess},
   };
   return kViews;
 }

@@ -8,6 +8,20 @@
 
 namespace sql {
 
+void ForEachDatabase(const SessionFacts& session,
+                     const std::function<void(const Table&, const std::string& name)>& visit) {
+  const TableId own = session.catalog().scope().database;
+  if (own == kTemplateDatabase) visit(*session.catalog().FindTable(own), session.database());
+  for (const Table* const database : session.catalog().databases()) {
+    // A session may have reached its database under another name.
+    if (database->id == own) {
+      visit(*database, session.database());
+    } else if (database->name != session.database()) {
+      visit(*database, database->name);
+    }
+  }
+}
+
 void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit) {
   for (const auto& table : session.catalog().system_views()) visit(*table);
   for (const auto& table : session.catalog().database_objects()) {

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/casts.h"
@@ -10,6 +11,7 @@
 #include "sql/expression/numbered_functions.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/expression/object_text.h"
+#include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
@@ -198,6 +200,15 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
   }
   AddType(kInt2VectorType, "int2vector", {"A", false, 40}, rows);
   AddType(kOidVectorType, "oidvector", {"A", false, 54}, rows);
+  for (const SignatureType& type : kSignatureTypes) {
+    const std::string name = absl::StrReplaceAll(type.name, {{"\"", ""}});
+    AddType({TypeId::kVoid}, name, {"P", false, 0}, rows);
+    rows->Amend({{"oid", Number(type.oid)},
+                 {"typlen", Number(type.length)},
+                 {"typbyval", Datum(type.length > 0)},
+                 {"typalign", Datum(type.length == 4 ? "i" : "d")},
+                 {"typstorage", Datum(type.length > 0 ? "p" : "x")}});
+  }
   for (const auto& object : session.catalog().database_objects()) {
     if (DefinesType(*object)) AddDefinedType(session, *object, rows);
   }

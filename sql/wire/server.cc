@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/catalog/oids.h"
 #include "sql/session/database.h"
 #include "sql/types/error.h"
 #include "sql/wire/client_channel.h"
@@ -146,6 +147,10 @@ Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session) {
     co_return absl::OkStatus();
   }
   if (std::ranges::count(aliases, "*") == 0) {
+    if (name == "template1") {
+      session->database_id = kTemplateDatabase;
+      co_return absl::OkStatus();
+    }
     // A client that names no database sends the name of its role.
     if (name == session->user) {
       session->database = "isochron";

@@ -130,6 +130,14 @@ class Sessions(unittest.TestCase):
             session.connection.notices,
         )
 
+    def test_template1_takes_logins(self):
+        session = self.connect(1, "template1")
+        session.execute("CREATE DATABASE from_template")
+        session.execute("SELECT datistemplate FROM pg_database WHERE datname = current_database()")
+        self.assertEqual([(True,)], session.fetchall())
+        if SERVER != "postgresql":
+            self.assertRaises(errors.FeatureNotSupported, session.execute, "CREATE TABLE t ()")
+
     def test_statistics_estimate_the_rows(self):
         node = self.nodes[2]
         node.psql("CREATE TABLE counted AS SELECT generate_series(1, 50)")

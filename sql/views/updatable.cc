@@ -1,0 +1,50 @@
+#include "sql/views/updatable.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "sql/expression/identifier.h"
+#include "sql/expression/object_text.h"
+#include "sql/plan/planner.h"
+#include "sql/syntax/parse.h"
+
+namespace sql {
+
+// The planner decides which views are simple enough to be updatable.
+bool IsUpdatable(const Catalog& catalog, const Table& relation, const Column* column) {
+  if (relation.kind != Table::Kind::kView) {
+    return relation.kind == Table::Kind::kStored && !relation.is_materialized_view();
+  }
+  const std::string name = NameWithSchema(relation);
+  const auto write =
+      syntax::Parse(column == nullptr ? absl::StrCat("DELETE FROM ", name)
+                                      : absl::StrCat("UPDATE ", name, " SET ",
+                                                     QuoteIdentifier(column->name), " = DEFAULT"));
+  const auto copy = std::make_shared<const Catalog>(catalog, catalog.scope());
+  return write.ok() && PlanStatement(write->front(), copy, {}).ok();
+}
+
+Datum UpdatableEvents(const Catalog& catalog, const Row& arguments) {
+  constexpr int64_t kUpdateAndInsert = 4 | 8, kDelete = 16;
+  const Table* const relation =
+      catalog.FindTable(TableId(static_cast<uint64_t>(arguments[0].integer())));
+  if (relation == nullptr || !IsUpdatable(catalog, *relation)) return Datum(int64_t{0});
+  const auto is_updatable = [&](const Column& column) {
+    return IsUpdatable(catalog, *relation, &column);
+  };
+  return Datum(kDelete |
+               (std::ranges::any_of(relation->columns, is_updatable) ? kUpdateAndInsert : 0));
+}
+
+Datum ColumnIsUpdatable(const Catalog& catalog, const Row& arguments) {
+  const Table* const relation =
+      catalog.FindTable(TableId(static_cast<uint64_t>(arguments[0].integer())));
+  if (relation == nullptr) return Datum(false);
+  const auto position =
+      relation->FindColumn(ColumnId(static_cast<uint32_t>(arguments[1].integer())));
+  return Datum(position && IsUpdatable(catalog, *relation, &relation->columns[*position]));
+}
+
+}  // namespace sql
