@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts.h"
 #include "sql/expression/function.h"
+#include "sql/expression/missing_functions.h"
 #include "sql/expression/registry.h"
 
 namespace sql {
@@ -151,7 +152,8 @@ absl::StatusOr<ExpressionPtr> Take(Decoder* in, int depth) {
 
 struct PortableNode {
   static bool IsPortableFunction(const Function& function) {
-    return function.volatility == Volatility::kImmutable && SourceOf(function) != Source::kNone;
+    return function.volatility == Volatility::kImmutable && SourceOf(function) != Source::kNone &&
+           !IsFunctionOfLevel2(function.name);
   }
 
   bool operator()(const ParameterRef&) const { return false; }

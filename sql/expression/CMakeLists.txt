@@ -1,3 +1,5 @@
+find_package(ICU REQUIRED COMPONENTS uc)
+
 add_floor(
   sql/expression
   SOURCES aggregates.cc aggregates_statistic.cc cast_input.cc casts.cc casts_number.cc casts_text.cc
@@ -12,7 +14,7 @@ add_floor(
           functions_privilege.cc object_lookup.cc functions_waiting.cc object_text.cc records.cc
           subscripts.cc json/document.cc json/reading.cc json/jsonb_edits.cc functions_enum.cc
           functions_range.cc functions_network.cc functions_bits.cc functions_extension.cc
-          json/path_item.cc json/path_query.cc missing_functions.cc
+          json/path_item.cc json/path_query.cc missing_functions.cc functions_unicode.cc
   FLOORS runtime sql/types sql/syntax sql/catalog
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
-           absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr)
+           absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr ICU::uc)

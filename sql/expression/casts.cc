@@ -124,6 +124,13 @@ Volatility TextVolatility(const Type& type) {
   }
 }
 
+// Settings change how bytea and floating-point numbers are written, but not how they are read.
+Volatility InputVolatility(const Type& type) {
+  const bool fixed =
+      type.id == TypeId::kBytea || type.id == TypeId::kReal || type.id == TypeId::kDouble;
+  return fixed ? Volatility::kImmutable : TextVolatility(type);
+}
+
 // The casts between all pairs of types, including array types.
 class CastTable {
  public:
@@ -201,7 +208,7 @@ class CastTable {
                       .arguments = {{text}},
                       .result = type,
                       .evaluate = Wrap<Input>,
-                      .volatility = TextVolatility(type)})};
+                      .volatility = InputVolatility(type)})};
       }
     }
   }

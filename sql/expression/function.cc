@@ -124,6 +124,7 @@ std::vector<FunctionTable> FunctionTables() {
   return {
       {"Strings", TextFunctions()},
       {"Strings", TextFormatFunctions()},
+      {"Strings", UnicodeFunctions()},
       {"JSON", JsonBuildingFunctions()},
       {"JSON", JsonReadingFunctions()},
       {"JSON", JsonbFunctions()},

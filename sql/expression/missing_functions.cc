@@ -16,8 +16,8 @@ constexpr char kMissingFunctions[] =
     "int8multirange multirange nummultirange range_agg range_intersect_agg tsmultirange "
     "tstzmultirange "
     // Numbers and strings.
-    "acosd acosh asind asinh atan2d atand atanh cosd cotd setseed sind tand abbrev is_normalized "
-    "normalize parse_ident timeofday to_ascii unistr "
+    "acosd acosh asind asinh atan2d atand atanh cosd cotd setseed sind tand abbrev "
+    "parse_ident timeofday to_ascii unistr "
     // The extension pgcrypto.
     "crypt decrypt encrypt gen_random_bytes gen_salt pgp_sym_decrypt pgp_sym_encrypt "
     // Transaction ids, the write-ahead log and replication.
@@ -35,6 +35,11 @@ constexpr char kMissingFunctions[] =
 
 bool IsMissingFunction(absl::string_view name) {
   return absl::c_linear_search(absl::StrSplit(kMissingFunctions, ' '), name);
+}
+
+bool IsFunctionOfLevel2(absl::string_view name) {
+  return name == "normalize" || name == "is_normalized" || name == "aclexplode" ||
+         name == "pg_relation_is_updatable" || name == "pg_column_is_updatable";
 }
 
 }  // namespace sql

@@ -59,6 +59,7 @@ FunctionEntries SystemFunctions();
 FunctionEntries CatalogFunctions();
 FunctionEntries PrivilegeFunctions();
 FunctionEntries WaitingFunctions();
+FunctionEntries UnicodeFunctions();
 FunctionEntries RowIdFunctions();
 FunctionEntries ComparisonFunctions();
 FunctionEntries NumberOperators();

@@ -4,10 +4,12 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
 #include "sql/define/named_objects.h"
+#include "sql/expression/missing_functions.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/roles/roles.h"
 #include "sql/session/cluster_sessions.h"
@@ -35,6 +37,14 @@ Task<absl::Status> RequireRole(std::string name, const SessionFacts* session,
   if (role.has_value()) co_return absl::OkStatus();
   co_return SqlError(sqlstate::kUndefinedObject,
                      absl::StrCat("role \"", name, "\" does not exist"));
+}
+
+// Every node must be able to evaluate what a definition calls.
+Task<absl::Status> RequireLevelOfFunctions(const syntax::Statement* statement,
+                                           runtime::World* world) {
+  const auto newer = std::ranges::find_if(statement->functions, IsFunctionOfLevel2);
+  if (newer == statement->functions.end()) co_return absl::OkStatus();
+  co_return co_await world->level().Require(runtime::Level::k2, *newer + "() in a definition");
 }
 
 // As in PostgreSQL, a table cannot change under the session's cursors or deferred checks.
@@ -118,6 +128,7 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, bound->statement, &database_, this));
+  CO_RETURN_IF_ERROR(co_await RequireLevelOfFunctions(bound->statement, &database_.world()));
   CO_RETURN_IF_ERROR(co_await UpdateRoles(bound->statement, transaction));
   for (const std::string& role : step.edit.required_roles) {
     CO_RETURN_IF_ERROR(co_await RequireRole(role, this, transaction));
