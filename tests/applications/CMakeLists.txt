@@ -6,6 +6,12 @@ if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.tpch tpch_test.py)
   add_node_test(applications.comparison comparison_test.py)
   add_node_test(applications.sessions sessions_test.py)
+  add_node_test(applications.read_committed no_retries_test.py ReadCommitted)
+  add_node_test(applications.pgbench no_retries_test.py Pgbench)
+  add_node_test(applications.gitea four_users_test.py Gitea)
+  add_node_test(applications.powerdns four_users_test.py PowerDns)
+  set_property(TEST applications.pgbench applications.gitea applications.powerdns
+               APPEND PROPERTY LABELS long)
   # These tests install their libraries from the npm registry.
   add_node_test(applications.examples examples_test.py)
   add_node_test(applications.node_js applications_test.py NodeJs)

@@ -17,6 +17,7 @@ add_isochron_test(
     retry_test.cc
     settings_test.cc
     sql_cluster.cc
+    stored_defaults_test.cc
     system_catalog_test.cc
     failure_hint_test.cc
     schema_race_test.cc
