@@ -63,13 +63,6 @@ absl::Status DefinitionOutdated(const Table& table) {
                                        "\" since this one took its snapshot."));
 }
 
-// Runs `call`, which makes one call of the RowAccess that it gets, on `snapshot`.
-template <typename Call>
-auto InSnapshot(std::unique_ptr<txn::ReadOnly> snapshot, Call call) -> decltype(call(nullptr)) {
-  SnapshotRows rows(snapshot.get());
-  co_return co_await call(&rows);
-}
-
 }  // namespace
 
 absl::Status ReadOnlyViolation(absl::string_view command) {
@@ -292,10 +285,18 @@ bool SqlTransaction::ReadsSnapshot(const txn::Key& key, RowLock lock) const {
          !catalog_.changes().contains(TableOfKey(key));
 }
 
-std::unique_ptr<txn::ReadOnly> SqlTransaction::OpenSnapshot() {
+template <typename T, typename Call>
+Task<absl::StatusOr<T>> SqlTransaction::InSnapshot(Call call) {
   const txn::ReadBound bound = txn::ReadBound::At(read_at_);
-  if (transaction_ == nullptr) return schema_.gateway().BeginReadOnly(bound);
-  return transaction_->Snapshot(bound);
+  // If a lock was lost, a later snapshot may have a version that contradicts an own write.
+  if (transaction_ != nullptr && isolation() == Isolation::kReadCommitted) {
+    CO_RETURN_IF_ERROR(co_await transaction_->HoldLocksThrough(read_at_));
+  }
+  const std::unique_ptr<txn::ReadOnly> snapshot = transaction_ != nullptr
+                                                      ? transaction_->Snapshot(bound)
+                                                      : schema_.gateway().BeginReadOnly(bound);
+  SnapshotRows rows(snapshot.get());
+  co_return co_await call(&rows);
 }
 
 absl::Status SqlTransaction::CheckSnapshot() const {
@@ -469,7 +470,7 @@ Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> rea
 
 Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
   if (!keys.empty() && ReadsSnapshot(keys.front(), lock)) {
-    return InSnapshot(OpenSnapshot(), [keys = std::move(keys)](RowAccess* rows) mutable {
+    return InSnapshot<txn::Values>([keys = std::move(keys)](RowAccess* rows) mutable {
       return rows->Get(std::move(keys), RowLock::kPlain);
     });
   }
@@ -479,7 +480,7 @@ Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys
 
 Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
   if (ReadsSnapshot(query.range.start, lock)) {
-    return InSnapshot(OpenSnapshot(), [query = std::move(query)](RowAccess* rows) mutable {
+    return InSnapshot<txn::ScanPage>([query = std::move(query)](RowAccess* rows) mutable {
       return rows->Scan(std::move(query), RowLock::kPlain);
     });
   }
@@ -490,10 +491,10 @@ Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, R
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
   if (!queries.empty() && ReadsSnapshot(queries.front().range.start, lock)) {
-    return InSnapshot(OpenSnapshot(),
-                      [queries = std::move(queries), program](RowAccess* rows) mutable {
-                        return rows->ScanEach(std::move(queries), RowLock::kPlain, program);
-                      });
+    return InSnapshot<std::vector<txn::ScanPage>>(
+        [queries = std::move(queries), program](RowAccess* rows) mutable {
+          return rows->ScanEach(std::move(queries), RowLock::kPlain, program);
+        });
   }
   for (const txn::ScanQuery& query : queries) NoteRead(query.range.start);
   return Read(Rows().ScanEach(std::move(queries), lock, std::move(program)));

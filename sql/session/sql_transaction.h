@@ -186,7 +186,9 @@ class SqlTransaction final : public RowAccess {
   RowAccess& Rows();
   // Whether a read of `key` with this lock goes to the query's snapshot.
   bool ReadsSnapshot(const txn::Key& key, RowLock lock) const;
-  std::unique_ptr<txn::ReadOnly> OpenSnapshot();
+  // Runs `call`, which makes one read of the RowAccess that it gets, on that snapshot.
+  template <typename T, typename Call>
+  runtime::Task<absl::StatusOr<T>> InSnapshot(Call call);
   runtime::Task<absl::Status> TakeSnapshot(std::optional<runtime::Timestamp> repeated);
   void NoteRead(const txn::Key& key);
   absl::Status NoteWrite(const txn::Key& key);

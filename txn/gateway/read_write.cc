@@ -192,6 +192,12 @@ std::unique_ptr<ReadOnly> ReadWrite::Snapshot(const ReadBound& bound) {
   return std::make_unique<SnapshotReads>(&core_, bound, &visible_);
 }
 
+Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  read_through_ = std::max(read_through_, snapshot);
+  co_return co_await FinishRead(absl::OkStatus());
+}
+
 Task<absl::StatusOr<Values>> ReadWrite::Peek(std::vector<Key> keys) {
   CO_RETURN_IF_ERROR(CheckOpen());
   SnapshotReads reads(&core_, {.single = true}, &visible_);

@@ -60,6 +60,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<std::optional<Key>>> LockUnchanged(
       std::vector<Lock> locks, runtime::Timestamp since) override;
   std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
+  runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) override;
   runtime::Task<absl::Status> Flush() override;
   runtime::Task<absl::Status> LockWrites() override;
   runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override;

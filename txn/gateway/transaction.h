@@ -94,6 +94,9 @@ class Transaction {
   // Returns a reader of one snapshot, with this transaction's writes laid over it. It takes no
   // locks, its errors do not end the transaction, and it must not outlive the transaction.
   virtual std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) = 0;
+  // Returns once no other transaction can write a locked key at or below `snapshot`, which is at
+  // most Now().latest. The own writes then fit that snapshot (TX-TRUE-READS).
+  virtual runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) = 0;
   // These read the newest committed rows and this transaction's writes without locks. The result
   // may be out of date at once, so it only serves to choose the keys to lock.
   virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;

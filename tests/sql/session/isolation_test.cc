@@ -144,6 +144,22 @@ TEST(IsolationTest, ABlockThatOnlyReadCommitsWithoutTheNetwork) {
   }
 }
 
+// Under the transaction's own index entry, the other writer's entry would show the row twice.
+TEST(IsolationTest, ASnapshotDoesNotMixWithAWriteWhoseLockWasLost) {
+  SqlCluster cluster;
+  cluster.client("ada", 4);
+  cluster.Run("grace", "CREATE TABLE t (id int PRIMARY KEY, n int); CREATE INDEX ON t (n)");
+  cluster.Run("grace", "INSERT INTO t VALUES (1, 10)");
+  cluster.Run("ada", "SET isochron.isolation_levels = on");
+  cluster.Run("ada", "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = n + 1 WHERE id = 1");
+  cluster.cluster().universe().Partition(
+      {{runtime::NodeId(1), runtime::NodeId(2), runtime::NodeId(3)}, {runtime::NodeId(4)}});
+  ASSERT_TRUE(cluster.Run("grace", "UPDATE t SET n = 20").status().ok());
+  cluster.cluster().universe().Heal();
+  EXPECT_EQ(cluster.Run("ada", "SELECT n FROM t WHERE n > 0").TakeRows(),
+            std::vector<std::string>{"21"});
+}
+
 TEST(IsolationTest, AClusterOfLevelOneStaysSerializable) {
   SqlCluster cluster;
   cluster.Run("early", "SET isochron.isolation_levels = on");
