@@ -14,6 +14,9 @@
 
 namespace checker {
 
+// The name for a failed transaction whose reads do not come from one state that existed.
+inline constexpr char kInconsistentRead[] = "inconsistent-read";
+
 // One edge of a dependency cycle, with its explanation.
 struct AnomalyStep {
   TxnId from;

@@ -25,16 +25,6 @@ std::vector<int64_t> Duplicates(absl::Span<const int64_t> list) {
   return twice;
 }
 
-// Returns the last list that a transaction read from a key, including its own appends.
-std::optional<absl::Span<const int64_t>> LastRead(const History& history,
-                                                  KeyOperations operations) {
-  for (size_t i = operations.size(); i-- > 0;) {
-    const Operation& operation = *operations[i];
-    if (operation.kind == OperationKind::kRead && operation.known) return history.list(operation);
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 AppendAnalysis::AppendAnalysis(const History& history, WriteIndex* writes, AnomalyLog* log)
@@ -42,16 +32,7 @@ AppendAnalysis::AppendAnalysis(const History& history, WriteIndex* writes, Anoma
 
 void AppendAnalysis::Run(DependencyGraph* graph) {
   graph_ = graph;
-  for (TxnId id = 0; id < history_.transactions().size(); ++id) {
-    if (history_.transaction(id).outcome != Outcome::kOk) continue;
-    for (const Operation& operation : history_.operations(id)) {
-      if (operation.kind != OperationKind::kRead || !operation.known) continue;
-      KeyOrder& longest = orders_[operation.key];
-      if (longest.reader != kNoTxn && longest.order.size() >= operation.list_size) continue;
-      longest.order = history_.list(operation);
-      longest.reader = id;
-    }
-  }
+  FindLongestLists();
   for (KeyId key = 0; key < orders_.size(); ++key) {
     FindOrder(key);
     Number(key);
@@ -60,9 +41,35 @@ void AppendAnalysis::Run(DependencyGraph* graph) {
   AddUnseenAppends();
   OperationsByKey operations(history_);
   for (TxnId id = 0; id < history_.transactions().size(); ++id) {
-    if (history_.transaction(id).outcome != Outcome::kOk) continue;
+    if (!history_.transaction(id).has_results()) continue;
     operations.ForEach(id,
                        [&](KeyId key, KeyOperations on_key) { CheckTransaction(id, key, on_key); });
+  }
+}
+
+void AppendAnalysis::FindLongestLists() {
+  OperationsByKey operations(history_);
+  for (TxnId id = 0; id < history_.transactions().size(); ++id) {
+    const auto consider = [&](KeyId key, List list) {
+      KeyOrder& longest = orders_[key];
+      if (longest.reader != kNoTxn && longest.order.size() >= list.size()) return;
+      longest.order = list;
+      longest.reader = id;
+    };
+    if (history_.transaction(id).answered > 0) {
+      operations.ForEach(id, [&](KeyId key, KeyOperations on_key) {
+        for (size_t i = 0; i < on_key.size(); ++i) {
+          if (const auto list = ListFromOthersAt(history_, on_key, i)) consider(key, *list);
+        }
+      });
+      continue;
+    }
+    for (const Operation& operation : history_.operations(id)) {
+      if (operation.kind != OperationKind::kRead || !operation.known) continue;
+      consider(operation.key, history_.list(operation));
+      size_t& size = orders_[operation.key].committed_size;
+      size = std::max<size_t>(size, operation.list_size);
+    }
   }
 }
 
@@ -142,12 +149,30 @@ void AppendAnalysis::AddUnseenAppends() {
   }
 }
 
+std::optional<AppendAnalysis::List> AppendAnalysis::LastRead(TxnId reader,
+                                                             KeyOperations operations) const {
+  if (!MayHaveCommitted(reader)) return ListFromOthers(history_, operations);
+  for (size_t i = operations.size(); i-- > 0;) {
+    const Operation& operation = *operations[i];
+    if (operation.kind == OperationKind::kRead && operation.known) return history_.list(operation);
+  }
+  return std::nullopt;
+}
+
 void AppendAnalysis::CheckTransaction(TxnId reader, KeyId key, KeyOperations operations) {
   if (!CheckListsInternally(history_, reader, operations, log_)) return;
+  if (history_.transaction(reader).isolation == Isolation::kReadCommitted) {
+    // Each read may show another state, and an update may be lost.
+    for (size_t i = 0; i < operations.size(); ++i) {
+      if (const auto list = ListFromOthersAt(history_, operations, i))
+        CheckRead(reader, key, *list);
+    }
+    return;
+  }
   const std::optional<List> list = ListFromOthers(history_, operations);
   if (!list.has_value()) return;
   CheckRead(reader, key, *list);
-  CheckLostUpdate(reader, key, *list, operations);
+  if (MayHaveCommitted(reader)) CheckLostUpdate(reader, key, *list, operations);
   AddUnseenEdges(reader, key, operations);
 }
 
@@ -242,12 +267,13 @@ void AppendAnalysis::AddReadEdges(TxnId reader, KeyId key, List list, bool is_pr
   if (next != kNoTxn) graph_->Add(reader, next, EdgeKind::kReadWrite, Level::kPlain, key);
 }
 
-// Adds rw edges from a reader of the longest list to the appends that no transaction saw. Uses the
-// reader's last read, which includes its own appends.
+// Adds rw edges from a reader of the longest list to the appends that no transaction saw.
 void AppendAnalysis::AddUnseenEdges(TxnId reader, KeyId key, KeyOperations operations) {
   const KeyOrder& order = orders_[key];
-  const std::optional<List> list = LastRead(history_, operations);
-  if (!list.has_value() || WriterFrom(key, list->size()) != kNoTxn) return;
+  const std::optional<List> list = LastRead(reader, operations);
+  if (!list.has_value()) return;
+  // A longer list that only a failed transaction saw must not take this edge from the others.
+  if (list->size() < order.committed_size && WriterFrom(key, list->size()) != kNoTxn) return;
   if (!IsPrefix(*list, order.order)) return;
   graph_->Add(reader, order.unseen_waypoint, EdgeKind::kReadWrite, Level::kPlain, key);
 }
@@ -269,13 +295,18 @@ std::string AppendAnalysis::Explain(const CycleEdge& edge) const {
   List read;
   List last_read;
   OperationsByKey operations(history_);
-  operations.ForEach(edge.kind == EdgeKind::kWriteRead ? edge.to : edge.from,
-                     [&](KeyId on, KeyOperations on_key) {
-                       if (on == edge.key) {
-                         read = ListFromOthers(history_, on_key).value_or(List());
-                         last_read = LastRead(history_, on_key).value_or(List());
-                       }
-                     });
+  const TxnId reader = edge.kind == EdgeKind::kWriteRead ? edge.to : edge.from;
+  operations.ForEach(reader, [&](KeyId on, KeyOperations on_key) {
+    if (on != edge.key) return;
+    read = ListFromOthers(history_, on_key).value_or(List());
+    last_read = LastRead(reader, on_key).value_or(List());
+    // At READ COMMITTED, a wr edge may come from any of the reads.
+    for (size_t i = 0; i < on_key.size() && edge.kind == EdgeKind::kWriteRead; ++i) {
+      const List list = ListFromOthersAt(history_, on_key, i).value_or(List());
+      const WriteIndex::Write* const last = list.empty() ? nullptr : writes_->Find(on, list.back());
+      if (last != nullptr && last->writer == edge.from) read = list;
+    }
+  });
   if (edge.kind == EdgeKind::kWriteRead) {
     return absl::StrCat(to, " read ", key, " = ", DescribeList(read), ", whose last element ", from,
                         " appended");

@@ -7,6 +7,7 @@
 // Edges:       ww from the writer of an element to the writer of the next. wr from the writer of a
 //              list's last element to its reader. rw from a reader to the writer of the next
 //              element, or to the writers of all elements missing from the longest list.
+// Failed:      a failed transaction with results takes part as a reader, without its own appends.
 // Cost:        linear in the size of the history.
 #ifndef WORKLOAD_CHECKER_APPEND_ANALYSIS_H_
 #define WORKLOAD_CHECKER_APPEND_ANALYSIS_H_
@@ -42,16 +43,20 @@ class AppendAnalysis {
   struct KeyOrder {
     std::vector<int64_t> without_duplicates;  // Backs `order` if the longest list has duplicates.
     List order;
-    TxnId reader = kNoTxn;  // The transaction that read the longest list.
+    TxnId reader = kNoTxn;      // The transaction that read the longest list.
+    size_t committed_size = 0;  // The length of the longest list that a committed transaction read.
     // In `order`, the first element that no committed transaction can have written.
     size_t first_bad = 0;
     NodeId unseen_waypoint = kNoTxn;  // Leads to the writers of elements missing from `order`.
   };
 
+  void FindLongestLists();
   void FindOrder(KeyId key);
   void Number(KeyId key);
   void AddWriteEdges(KeyId key);
   void AddUnseenAppends();
+  // Returns the last list that `reader` read from a key. Its own appends count if it committed.
+  std::optional<List> LastRead(TxnId reader, KeyOperations operations) const;
   void CheckTransaction(TxnId reader, KeyId key, KeyOperations operations);
   void CheckRead(TxnId reader, KeyId key, List list);
   void CheckElements(TxnId reader, KeyId key, List list, bool is_prefix);

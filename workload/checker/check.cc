@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "workload/checker/append_analysis.h"
 #include "workload/checker/cycles.h"
+#include "workload/checker/mixed_graph.h"
 #include "workload/checker/operations.h"
 #include "workload/checker/register_analysis.h"
 #include "workload/checker/timestamp_check.h"
@@ -61,7 +62,11 @@ const char* CycleSentence(CycleClass phenomenon) {
 
 Anomaly MakeAnomaly(const History& history, const Cycle& cycle, Explainer explain) {
   Anomaly anomaly;
-  anomaly.sentence = CycleSentence(cycle.phenomenon);
+  anomaly.sentence =
+      !HasFailedReader(history, cycle) ? CycleSentence(cycle.phenomenon)
+      : cycle.level == Level::kPlain
+          ? "a transaction that did not commit was shown a state that never existed"
+          : "a transaction that did not commit was shown a state that did not exist while it ran";
   if (cycle.level == Level::kProcess) anomaly.sentence += ", by the order of a process";
   if (cycle.level == Level::kRealTime) anomaly.sentence += ", by the order in real time";
   anomaly.shortest = cycle.shortest;
@@ -86,14 +91,17 @@ void CheckCycles(const History& history, const CheckOptions& options, Analysis* 
   verdict->dependencies = graph.edge_count();
   const Level level_max =
       std::max(options.model.order, options.registers_ordered_by.value_or(Level::kPlain));
-  const CycleFindings findings = FindCycles(history, graph,
-                                            {.mildest = options.model.mildest,
-                                             .level_max = level_max,
-                                             .order = options.model.order,
-                                             .steps_max = options.steps_max});
+  const CycleQuery query{.mildest = options.model.mildest,
+                         .level_max = level_max,
+                         .order = options.model.order,
+                         .steps_max = options.steps_max};
+  const CycleFindings findings = FindMixedCycles(history, graph, query);
   verdict->undecided = findings.undecided;
   for (const Cycle& cycle : findings.cycles) {
-    log->Add(CycleName(cycle.phenomenon, cycle.level), [&] {
+    const std::string name = HasFailedReader(history, cycle)
+                                 ? absl::StrCat(kInconsistentRead, LevelSuffix(cycle.level))
+                                 : CycleName(cycle.phenomenon, cycle.level);
+    log->Add(name, [&] {
       return MakeAnomaly(history, cycle,
                          [&](const CycleEdge& edge) { return analysis->Explain(edge); });
     });
@@ -110,6 +118,8 @@ absl::StatusOr<Verdict> Check(const History& history, const CheckOptions& option
     verdict.transactions_ok += transaction.outcome == Outcome::kOk ? 1 : 0;
     verdict.transactions_failed += transaction.outcome == Outcome::kFail ? 1 : 0;
     verdict.transactions_unknown += transaction.outcome == Outcome::kInfo ? 1 : 0;
+    verdict.failed_with_results += transaction.answered > 0 ? 1 : 0;
+    verdict.at_weaker_levels += transaction.isolation != Isolation::kSerializable ? 1 : 0;
   }
   AnomalyLog log(options.examples_max);
   if (options.timestamps) {

@@ -44,13 +44,15 @@ struct Verdict {
   uint64_t transactions_ok = 0;
   uint64_t transactions_failed = 0;
   uint64_t transactions_unknown = 0;
-  uint64_t dependencies = 0;  // Edges of the graph; 0 with timestamps.
+  uint64_t failed_with_results = 0;  // The failed transactions whose reads were judged.
+  uint64_t at_weaker_levels = 0;     // The transactions that did not ask for serializability.
+  uint64_t dependencies = 0;         // Edges of the graph; 0 with timestamps.
 
   bool valid() const { return anomalies.empty() && undecided == 0; }
 };
 
 // Returns InvalidArgument if the history does not suit the chosen mode: a value was written to a
-// key twice, or a timestamp is missing.
+// key twice, a timestamp is missing, or timestamps are to order a transaction of a weaker level.
 absl::StatusOr<Verdict> Check(const History& history, const CheckOptions& options);
 
 }  // namespace checker

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/check.h"
+#include "workload/checker/mixed_graph.h"
 
 namespace checker {
 namespace {
@@ -253,7 +254,8 @@ void CycleSearch::Visit(const Plan& plan, TxnId start, NodeId to, CycleAutomaton
   if (!plan.closed_by_order || length + 1 > limit_) return;
   const CycleAutomaton::State closed = automaton_->Next(state, EdgeKind::kOrder);
   if (closed == CycleAutomaton::kDead || !automaton_->Accepts(closed)) return;
-  if (!Precedes(history_.transaction(to), history_.transaction(start), plan.level)) return;
+  const Transaction& first = history_.transaction(TransactionOf(history_, to));
+  if (!Precedes(first, history_.transaction(TransactionOf(history_, start)), plan.level)) return;
   Close(start, {pair, {}}, CycleEdge{to, start, EdgeKind::kOrder, plan.level, 0});
 }
 

@@ -8,12 +8,15 @@
 
 namespace checker {
 
+const char* LevelSuffix(Level level) {
+  static constexpr const char* kSuffixes[] = {"", "-process", "-realtime"};
+  return kSuffixes[static_cast<size_t>(level)];
+}
+
 std::string CycleName(CycleClass phenomenon, Level level) {
   static constexpr const char* kNames[kCycleClasses] = {"G0", "G1c", "G-single", "G-nonadjacent",
                                                         "G2-item"};
-  static constexpr const char* kSuffixes[] = {"", "-process", "-realtime"};
-  return absl::StrCat(kNames[static_cast<size_t>(phenomenon)],
-                      kSuffixes[static_cast<size_t>(level)]);
+  return absl::StrCat(kNames[static_cast<size_t>(phenomenon)], LevelSuffix(level));
 }
 
 CycleClass Classify(const std::vector<CycleEdge>& edges) {
@@ -39,7 +42,7 @@ class Finder {
       : graph_(graph),
         query_(query),
         search_(history, graph),
-        worst_(history.transactions().size(), kCycleClasses) {}
+        worst_(graph.transaction_count(), kCycleClasses) {}
 
   CycleFindings Run() {
     for (const Level level : {Level::kPlain, Level::kProcess, Level::kRealTime}) {

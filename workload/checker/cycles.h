@@ -41,6 +41,8 @@ struct Cycle {
   bool shortest = true;
 };
 
+// Returns "", "-process" or "-realtime".
+const char* LevelSuffix(Level level);
 // Returns a name such as "G-single", "G-single-process" or "G-single-realtime".
 std::string CycleName(CycleClass phenomenon, Level level);
 

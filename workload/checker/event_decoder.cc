@@ -25,6 +25,8 @@ struct EventDecoder::Fields {
   const Form* commit_timestamp = nullptr;
   const Form* read_timestamp = nullptr;
   const Form* stale = nullptr;
+  const Form* isolation_level = nullptr;
+  const Form* answered = nullptr;
   size_t value = 0;  // The index of :value on the tape, or 0 if it is missing.
 };
 
@@ -38,7 +40,9 @@ absl::StatusOr<EventDecoder::Fields> EventDecoder::FindFields(const FormTape& ta
       {"index", &fields.index},
       {"commit-timestamp", &fields.commit_timestamp},
       {"read-timestamp", &fields.read_timestamp},
-      {"stale", &fields.stale}};
+      {"stale", &fields.stale},
+      {"isolation-level", &fields.isolation_level},
+      {"answered", &fields.answered}};
   for (size_t name = 1; name < tape[0].next; name = tape[tape[name].next].next) {
     if (!IsWord(tape[name]))
       return ErrorAt(text_, tape[name].offset, "a field name is not a keyword or string");
@@ -90,8 +94,10 @@ absl::StatusOr<const Event*> EventDecoder::Decode(const FormTape& tape) {
   event_.time = kUntold;
   if (fields.time != nullptr) RETURN_IF_ERROR(DecodeNumber(fields.time, "time", &event_.time));
   RETURN_IF_ERROR(DecodeTimestamps(fields));
+  RETURN_IF_ERROR(DecodeIsolation(tape, fields.isolation_level));
+  RETURN_IF_ERROR(DecodeAnswered(fields.answered));
   event_.operations.clear();
-  if (event_.type == EventType::kInvoke || event_.type == EventType::kOk) {
+  if (event_.type == EventType::kInvoke || event_.type == EventType::kOk || event_.answered > 0) {
     if (fields.value == 0) return ErrorAt(text_, offset, "an event has no value");
     RETURN_IF_ERROR(DecodeOperations(tape, fields.value));
   }
@@ -142,6 +148,32 @@ absl::Status EventDecoder::DecodeTimestamps(const Fields& fields) {
     return ErrorAt(text_, fields.stale->offset, "'stale' is true or false");
   }
   timestamps.stale = fields.stale->integer == 1;
+  return absl::OkStatus();
+}
+
+absl::Status EventDecoder::DecodeIsolation(const FormTape& tape, const Form* level) {
+  event_.isolation.reset();
+  if (level == nullptr || level->kind == Form::Kind::kNil) return absl::OkStatus();
+  for (const Isolation known :
+       {Isolation::kSerializable, Isolation::kRepeatableRead, Isolation::kReadCommitted}) {
+    if (!IsWord(*level) || tape.text(*level) != IsolationName(known)) continue;
+    event_.isolation = known;
+    return absl::OkStatus();
+  }
+  return ErrorAt(text_, level->offset,
+                 "'isolation-level' is serializable, repeatable-read or read-committed");
+}
+
+absl::Status EventDecoder::DecodeAnswered(const Form* answered) {
+  event_.answered = 0;
+  if (answered == nullptr || answered->kind == Form::Kind::kNil) return absl::OkStatus();
+  if (event_.type != EventType::kFail) {
+    return ErrorAt(text_, answered->offset, "only an event of the type fail has 'answered'");
+  }
+  if (answered->kind != Form::Kind::kInteger || answered->integer < 0) {
+    return ErrorAt(text_, answered->offset, "'answered' is a number of operations");
+  }
+  event_.answered = static_cast<size_t>(answered->integer);
   return absl::OkStatus();
 }
 

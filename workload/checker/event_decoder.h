@@ -3,7 +3,8 @@
 //   {:type :ok, :f :txn, :value [[:append x 1] [:r y [1 2]]], :process 0, :time 123, :index 5}
 //
 // JSON is the same, with strings for keywords. Entries whose :process is not a number, such as the
-// nemesis's, are skipped. Isochron adds :commit-timestamp, :read-timestamp and :stale.
+// nemesis's, are skipped. Isochron adds :commit-timestamp, :read-timestamp, :stale,
+// :isolation-level and :answered.
 #ifndef WORKLOAD_CHECKER_EVENT_DECODER_H_
 #define WORKLOAD_CHECKER_EVENT_DECODER_H_
 
@@ -32,6 +33,8 @@ class EventDecoder {
   absl::Status DecodeType(const FormTape& tape, const Form* type);
   absl::Status DecodeNumber(const Form* form, absl::string_view name, int64_t* number) const;
   absl::Status DecodeTimestamps(const Fields& fields);
+  absl::Status DecodeIsolation(const FormTape& tape, const Form* level);
+  absl::Status DecodeAnswered(const Form* answered);
   absl::Status DecodeOperations(const FormTape& tape, size_t value);
   absl::Status DecodeOperation(const FormTape& tape, size_t at, EventOperation* operation);
   absl::Status DecodeResult(const FormTape& tape, size_t at, EventOperation* operation);

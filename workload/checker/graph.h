@@ -60,6 +60,7 @@ class DependencyGraph {
   void Finish();
 
   bool IsTransaction(NodeId node) const { return node < transaction_count_; }
+  size_t transaction_count() const { return transaction_count_; }
   size_t node_count() const { return node_count_; }
   size_t edge_count() const { return edges_.size(); }
   absl::Span<const Edge> edges(NodeId node) const {

@@ -15,6 +15,18 @@ std::string KeyName(const Key& key) {
   return std::get<std::string>(key);
 }
 
+const char* IsolationName(Isolation isolation) {
+  switch (isolation) {
+    case Isolation::kRepeatableRead:
+      return "repeatable-read";
+    case Isolation::kReadCommitted:
+      return "read-committed";
+    case Isolation::kSerializable:
+      break;
+  }
+  return "serializable";
+}
+
 std::string TxnName(TxnId id) { return absl::StrCat("T", id); }
 
 std::string DescribeValue(int64_t value) { return value == kNil ? "nil" : absl::StrCat(value); }

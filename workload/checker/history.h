@@ -52,6 +52,9 @@ enum class Outcome : uint8_t {
   kInfo,  // The outcome is unknown, and the transaction may still commit.
 };
 
+// The isolation level that a transaction asked for. kSerializable is whatever the model guarantees.
+enum class Isolation : uint8_t { kSerializable, kRepeatableRead, kReadCommitted };
+
 struct Transaction {
   uint64_t first_operation;
   uint32_t operation_count;
@@ -65,6 +68,17 @@ struct Transaction {
   int64_t end_time;
   int64_t commit_timestamp;  // Each timestamp is kUntold if the history lacks it.
   int64_t read_timestamp;
+  Isolation isolation = Isolation::kSerializable;
+  // For a failed transaction: how many of its first operations were answered. The database vouches
+  // for the results of those reads.
+  uint32_t answered = 0;
+
+  // Whether the checker judges its reads.
+  bool has_results() const { return outcome == Outcome::kOk || answered > 0; }
+  // Whether process and real-time order apply to it, if the model guarantees them.
+  bool is_ordered() const {
+    return isolation == Isolation::kSerializable && (outcome != Outcome::kFail || answered > 0);
+  }
 };
 
 // The type of a history's values. A history without writes is kLists if any read returned a list.
@@ -101,6 +115,8 @@ class History {
 
 // Formats a key, such as "x" or "3".
 std::string KeyName(const Key& key);
+// Returns the level's name in history files, such as "read-committed".
+const char* IsolationName(Isolation isolation);
 // Formats a transaction id, such as "T7".
 std::string TxnName(TxnId id);
 // These format operations for display: "r x [1 2], append y 3, w z 4, r z nil, r w ?".
@@ -111,9 +127,11 @@ std::string DescribeList(absl::Span<const int64_t> list);
 // Formats a register's value as "nil" or a number.
 std::string DescribeValue(int64_t value);
 
-// Returns true if `first` committed before `second` began, and `second` is not a stale read.
+// Returns true if `first` committed before `second` began, both are ordered, and `second` is not a
+// stale read.
 inline bool PrecedesInRealTime(const Transaction& first, const Transaction& second) {
-  return first.outcome == Outcome::kOk && !second.stale && first.ended < second.begun;
+  return first.outcome == Outcome::kOk && first.is_ordered() && second.is_ordered() &&
+         !second.stale && first.ended < second.begun;
 }
 
 }  // namespace checker

@@ -50,7 +50,8 @@ absl::Status HistoryBuilder::Begin(const Event& event) {
        .begin_time = event.time,
        .end_time = kUntold,
        .commit_timestamp = kUntold,
-       .read_timestamp = kUntold});
+       .read_timestamp = kUntold,
+       .isolation = event.isolation.value_or(Isolation::kSerializable)});
   for (const EventOperation& asked : event.operations) {
     const bool is_read = asked.kind == OperationKind::kRead;
     has_appends_ |= asked.kind == OperationKind::kAppend;
@@ -71,7 +72,13 @@ absl::Status HistoryBuilder::End(const Event& event) {
         "process ", event.process, " ends a transaction, but it has none that is open"));
   }
   Transaction& transaction = history_.transactions_[open->second];
-  if (event.type == EventType::kOk) RETURN_IF_ERROR(Complete(event, &transaction));
+  if (event.type == EventType::kOk) {
+    RETURN_IF_ERROR(Complete(event, event.operations.size(), &transaction));
+  } else if (event.type == EventType::kFail) {
+    RETURN_IF_ERROR(Complete(event, event.answered, &transaction));
+    transaction.answered = static_cast<uint32_t>(event.answered);
+  }
+  transaction.isolation = event.isolation.value_or(transaction.isolation);
   transaction.end_time = event.time;
   transaction.commit_timestamp = event.timestamps.commit_timestamp;
   transaction.read_timestamp = event.timestamps.read_timestamp;
@@ -84,13 +91,19 @@ absl::Status HistoryBuilder::End(const Event& event) {
   return absl::OkStatus();
 }
 
-absl::Status HistoryBuilder::Complete(const Event& event, Transaction* transaction) {
-  if (event.operations.size() != transaction->operation_count) {
+absl::Status HistoryBuilder::Complete(const Event& event, size_t count, Transaction* transaction) {
+  if (count > event.operations.size()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("process ", event.process, " ends a transaction with ", count,
+                     " answered operations, and lists only ", event.operations.size()));
+  }
+  if (event.type == EventType::kOk ? count != transaction->operation_count
+                                   : count > transaction->operation_count) {
     return absl::InvalidArgumentError(absl::StrCat(
         "process ", event.process, " ends a transaction with ", event.operations.size(),
         " operations that it began with ", transaction->operation_count));
   }
-  for (size_t i = 0; i < event.operations.size(); ++i) {
+  for (size_t i = 0; i < count; ++i) {
     const EventOperation& answer = event.operations[i];
     Operation& operation = history_.operations_[transaction->first_operation + i];
     const bool same = answer.kind == operation.kind &&
@@ -149,29 +162,32 @@ absl::StatusOr<History> HistoryBuilder::Take() {
   return history;
 }
 
-void HistoryRecorder::Add(EventType type, int64_t process, std::vector<EventOperation> operations,
-                          int64_t time, Timestamps timestamps) {
-  if (time == kUntold && clock_) time = clock_();
-  const absl::Status added = builder_.Add({type, process, std::move(operations), time, timestamps});
+void HistoryRecorder::Add(Event event) {
+  if (event.time == kUntold && clock_) event.time = clock_();
+  const absl::Status added = builder_.Add(event);
   CHECK(added.ok()) << added.message();
 }
 
-void HistoryRecorder::Invoke(int64_t process, std::vector<EventOperation> operations,
-                             int64_t time) {
-  Add(EventType::kInvoke, process, std::move(operations), time, {});
+void HistoryRecorder::Invoke(int64_t process, std::vector<EventOperation> operations, int64_t time,
+                             Isolation isolation) {
+  Add({EventType::kInvoke, process, std::move(operations), time, {}, isolation});
 }
 
 void HistoryRecorder::Ok(int64_t process, std::vector<EventOperation> operations, int64_t time,
                          Timestamps timestamps) {
-  Add(EventType::kOk, process, std::move(operations), time, timestamps);
+  Add({EventType::kOk, process, std::move(operations), time, timestamps});
 }
 
-void HistoryRecorder::Fail(int64_t process, int64_t time) {
-  Add(EventType::kFail, process, {}, time, {});
+void HistoryRecorder::Fail(int64_t process, int64_t time) { FailAfter(process, {}, time); }
+
+void HistoryRecorder::FailAfter(int64_t process, std::vector<EventOperation> answered, int64_t time,
+                                Timestamps timestamps) {
+  const size_t count = answered.size();
+  Add({EventType::kFail, process, std::move(answered), time, timestamps, std::nullopt, count});
 }
 
 void HistoryRecorder::Info(int64_t process, int64_t time, Timestamps timestamps) {
-  Add(EventType::kInfo, process, {}, time, timestamps);
+  Add({EventType::kInfo, process, {}, time, timestamps});
 }
 
 History HistoryRecorder::Take() {

@@ -50,10 +50,12 @@ struct Timestamps {
 struct Event {
   EventType type = EventType::kInvoke;
   int64_t process = 0;
-  // Used for kInvoke and kOk events. Ignored for kFail and kInfo.
+  // Used for kInvoke and kOk events, and the first `answered` for kFail. Ignored for kInfo.
   std::vector<EventOperation> operations;
   int64_t time = kUntold;
   Timestamps timestamps;
+  std::optional<Isolation> isolation = {};  // The start or the end may name it.
+  size_t answered = 0;                      // See Transaction::answered.
 };
 
 class HistoryBuilder {
@@ -69,7 +71,8 @@ class HistoryBuilder {
  private:
   absl::Status Begin(const Event& event);
   absl::Status End(const Event& event);
-  absl::Status Complete(const Event& event, Transaction* transaction);
+  // Stores the results of the first `count` operations.
+  absl::Status Complete(const Event& event, size_t count, Transaction* transaction);
   absl::Status Fill(const EventOperation& answer, Operation* operation);
   KeyId Intern(const Key& key);
 
@@ -89,18 +92,21 @@ class HistoryRecorder {
   // `clock` supplies the time of each event that is recorded without one.
   explicit HistoryRecorder(std::function<int64_t()> clock) : clock_(std::move(clock)) {}
 
-  void Invoke(int64_t process, std::vector<EventOperation> operations, int64_t time = kUntold);
+  void Invoke(int64_t process, std::vector<EventOperation> operations, int64_t time = kUntold,
+              Isolation isolation = Isolation::kSerializable);
   void Ok(int64_t process, std::vector<EventOperation> operations, int64_t time = kUntold,
           Timestamps timestamps = {});
   void Fail(int64_t process, int64_t time = kUntold);
+  // Like Fail(), for a transaction whose first operations had the results `answered`.
+  void FailAfter(int64_t process, std::vector<EventOperation> answered, int64_t time = kUntold,
+                 Timestamps timestamps = {});
   void Info(int64_t process, int64_t time = kUntold, Timestamps timestamps = {});
 
   // Returns the history and resets the recorder. Requires at least one transaction.
   History Take();
 
  private:
-  void Add(EventType type, int64_t process, std::vector<EventOperation> operations, int64_t time,
-           Timestamps timestamps);
+  void Add(Event event);
 
   std::function<int64_t()> clock_;
   HistoryBuilder builder_;

@@ -75,11 +75,11 @@ std::string EdnKey(const Key& key) {
 
 std::string EdnEvent(const History& history, const EventOf& event, EventId index) {
   const Transaction& transaction = history.transaction(event.id);
-  const bool answered = event.is_end && transaction.outcome == Outcome::kOk;
   std::string text =
       absl::StrCat("{:type :", TypeName(transaction, event.is_end), ", :f :txn, :value [");
   absl::string_view space = "";
   for (const Operation& operation : history.operations(transaction)) {
+    const bool answered = event.is_end && operation.known;
     absl::StrAppend(&text, space, "[:", KindName(operation.kind), " ",
                     EdnKey(history.keys()[operation.key]), " ");
     space = " ";
@@ -104,15 +104,19 @@ std::string EdnEvent(const History& history, const EventOf& event, EventId index
     number("commit-timestamp", transaction.commit_timestamp);
     number("read-timestamp", transaction.read_timestamp);
   }
+  if (event.is_end && transaction.answered > 0) number("answered", transaction.answered);
+  if (transaction.isolation != Isolation::kSerializable) {
+    absl::StrAppend(&text, ", :isolation-level :", IsolationName(transaction.isolation));
+  }
   if (transaction.stale) absl::StrAppend(&text, ", :stale true");
   return text + "}\n";
 }
 
 std::string JsonEvent(const History& history, const EventOf& event, EventId index) {
   const Transaction& transaction = history.transaction(event.id);
-  const bool answered = event.is_end && transaction.outcome == Outcome::kOk;
   nlohmann::ordered_json operations = nlohmann::ordered_json::array();
   for (const Operation& operation : history.operations(transaction)) {
+    const bool answered = event.is_end && operation.known;
     nlohmann::ordered_json value;
     if (operation.kind != OperationKind::kRead) {
       value = operation.value;
@@ -139,6 +143,10 @@ std::string JsonEvent(const History& history, const EventOf& event, EventId inde
   if (event.is_end) {
     number("commit-timestamp", transaction.commit_timestamp);
     number("read-timestamp", transaction.read_timestamp);
+  }
+  if (event.is_end && transaction.answered > 0) number("answered", transaction.answered);
+  if (transaction.isolation != Isolation::kSerializable) {
+    json["isolation-level"] = IsolationName(transaction.isolation);
   }
   if (transaction.stale) json["stale"] = true;
   return runtime::JsonText(json) + "\n";

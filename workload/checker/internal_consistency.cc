@@ -12,6 +12,14 @@ bool IsSuffix(absl::Span<const int64_t> suffix, absl::Span<const int64_t> list) 
   return suffix.size() <= list.size() && std::equal(suffix.rbegin(), suffix.rend(), list.rbegin());
 }
 
+bool IsKnownRead(const Operation& operation) {
+  return operation.kind == OperationKind::kRead && operation.known;
+}
+
+bool RepeatsReads(const History& history, TxnId id) {
+  return history.transaction(id).isolation != Isolation::kReadCommitted;
+}
+
 }  // namespace
 
 bool CheckListsInternally(const History& history, TxnId id, KeyOperations operations,
@@ -27,6 +35,7 @@ bool CheckListsInternally(const History& history, TxnId id, KeyOperations operat
     if (!operation->known) continue;
     const absl::Span<const int64_t> list = history.list(*operation);
     if (known ? list == absl::MakeConstSpan(own) : IsSuffix(own, list)) {
+      if (!RepeatsReads(history, id)) continue;
       own.assign(list.begin(), list.end());
       known = true;
       continue;
@@ -62,27 +71,30 @@ bool CheckRegisterInternally(const History& history, TxnId id, KeyOperations ope
       });
       return false;
     }
-    last = operation;
+    if (operation->kind != OperationKind::kRead || RepeatsReads(history, id)) last = operation;
   }
   return true;
 }
 
 std::optional<absl::Span<const int64_t>> ListFromOthers(const History& history,
                                                         KeyOperations operations) {
-  size_t own = 0;
-  for (const Operation* operation : operations) {
-    if (operation->kind == OperationKind::kAppend) {
-      ++own;
-    } else if (operation->known) {
-      const absl::Span<const int64_t> list = history.list(*operation);
-      if (list.size() < own) return std::nullopt;
-      for (size_t i = 0; i < own; ++i) {
-        if (operations[i]->value != list[list.size() - own + i]) return std::nullopt;
-      }
-      return list.subspan(0, list.size() - own);
-    }
+  for (size_t i = 0; i < operations.size(); ++i) {
+    if (IsKnownRead(*operations[i])) return ListFromOthersAt(history, operations, i);
   }
   return std::nullopt;
+}
+
+std::optional<absl::Span<const int64_t>> ListFromOthersAt(const History& history,
+                                                          KeyOperations operations,
+                                                          size_t position) {
+  if (!IsKnownRead(*operations[position])) return std::nullopt;
+  absl::Span<const int64_t> list = history.list(*operations[position]);
+  while (position-- > 0) {
+    if (operations[position]->kind != OperationKind::kAppend) continue;
+    if (list.empty() || list.back() != operations[position]->value) return std::nullopt;
+    list.remove_suffix(1);
+  }
+  return list;
 }
 
 }  // namespace checker

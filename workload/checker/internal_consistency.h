@@ -1,5 +1,5 @@
 // Checks that each read agrees with the transaction's own earlier reads and writes of that key.
-// Elle calls a violation `internal`.
+// Elle calls a violation `internal`. At READ COMMITTED a read need only agree with the writes.
 #ifndef WORKLOAD_CHECKER_INTERNAL_CONSISTENCY_H_
 #define WORKLOAD_CHECKER_INTERNAL_CONSISTENCY_H_
 
@@ -21,6 +21,11 @@ bool CheckRegisterInternally(const History& history, TxnId id, KeyOperations ope
 // nullopt if it read none, or if the list does not end with its own appends.
 std::optional<absl::Span<const int64_t>> ListFromOthers(const History& history,
                                                         KeyOperations operations);
+
+// Like ListFromOthers(), for the operation at `position`. Returns nullopt unless it is a known read.
+std::optional<absl::Span<const int64_t>> ListFromOthersAt(const History& history,
+                                                          KeyOperations operations,
+                                                          size_t position);
 
 }  // namespace checker
 

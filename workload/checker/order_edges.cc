@@ -16,13 +16,13 @@ void AddProcessOrder(const History& history, DependencyGraph* graph) {
   absl::flat_hash_map<int64_t, std::vector<TxnId>> last;
   for (TxnId id = 0; id < history.transactions().size(); ++id) {
     const Transaction& transaction = history.transaction(id);
-    if (transaction.outcome == Outcome::kFail) continue;
+    if (!transaction.is_ordered()) continue;
     std::vector<TxnId>& before = last[transaction.process];
     if (!transaction.stale) {
       for (const TxnId earlier : before) {
         graph->Add(earlier, id, EdgeKind::kOrder, Level::kProcess, 0);
       }
-      // A transaction with an unknown outcome precedes nothing, so keep its predecessors.
+      // Only a committed transaction precedes others, so any other keeps its predecessors.
       if (transaction.outcome == Outcome::kOk) before.clear();
     }
     if (transaction.outcome == Outcome::kOk) before.push_back(id);
@@ -37,7 +37,7 @@ void AddRealTimeOrder(const History& history, DependencyGraph* graph) {
   std::vector<Event> events(history.event_count(), Event{kNoTxn, false});
   for (TxnId id = 0; id < history.transactions().size(); ++id) {
     const Transaction& transaction = history.transaction(id);
-    if (transaction.outcome == Outcome::kFail) continue;
+    if (!transaction.is_ordered()) continue;
     events[transaction.begun] = {id, false};
     if (transaction.outcome == Outcome::kOk) events[transaction.ended] = {id, true};
   }

@@ -23,7 +23,8 @@ void RegisterAnalysis::Run(DependencyGraph* graph) {
   MakeVersions();
   OperationsByKey operations(history_);
   for (TxnId id = 0; id < history_.transactions().size(); ++id) {
-    if (history_.transaction(id).outcome == Outcome::kFail) continue;
+    const Transaction& transaction = history_.transaction(id);
+    if (transaction.outcome == Outcome::kFail && !transaction.has_results()) continue;
     operations.ForEach(id,
                        [&](KeyId key, KeyOperations on_key) { CheckTransaction(id, key, on_key); });
   }
@@ -54,6 +55,8 @@ void RegisterAnalysis::MakeVersions() {
 
 void RegisterAnalysis::CheckTransaction(TxnId id, KeyId key, KeyOperations operations) {
   CheckRegisterInternally(history_, id, operations, log_);
+  const Transaction& transaction = history_.transaction(id);
+  if (transaction.isolation == Isolation::kReadCommitted) CheckRepeatedReads(id, operations);
   Touch touch{key, id, kNoVersion, kNoVersion, false};
   for (const Operation* operation : operations) {
     VersionId version = kNoVersion;
@@ -65,6 +68,7 @@ void RegisterAnalysis::CheckTransaction(TxnId id, KeyId key, KeyOperations opera
       touch.reads = true;
       ++versions_[version].readers;
     } else {
+      if (transaction.outcome == Outcome::kFail) break;
       version = writes_->Find(key, operation->value)->position;
       const bool follows = touch.last != kNoVersion && versions_[touch.last].value != kNil;
       if (follows) following_.push_back({touch.last, version});
@@ -74,10 +78,20 @@ void RegisterAnalysis::CheckTransaction(TxnId id, KeyId key, KeyOperations opera
   }
   if (touch.first == kNoVersion) return;
   touches_.push_back(touch);
-  const Transaction& transaction = history_.transaction(id);
-  if (transaction.outcome != Outcome::kOk) return;
+  if (transaction.outcome != Outcome::kOk || !transaction.is_ordered()) return;
   for (const VersionId version : {touch.first, touch.last}) {
     versions_[version].seen = std::min(versions_[version].seen, transaction.ended);
+  }
+}
+
+void RegisterAnalysis::CheckRepeatedReads(TxnId id, KeyOperations operations) {
+  for (size_t i = 0; i < operations.size(); ++i) {
+    const Operation& read = *operations[i];
+    if (read.kind != OperationKind::kRead || !read.known) return;
+    if (i == 0 || read.value == operations[i - 1]->value) continue;
+    const VersionId version = CheckRead(id, read);
+    if (version == kNoVersion || versions_[version].writer == kNoTxn) continue;
+    graph_->Add(versions_[version].writer, id, EdgeKind::kWriteRead, Level::kPlain, read.key);
   }
 }
 
@@ -120,8 +134,10 @@ RegisterAnalysis::VersionId RegisterAnalysis::CheckRead(TxnId reader, const Oper
 void RegisterAnalysis::CheckLostUpdates() {
   std::vector<TxnId> updater(versions_.size(), kNoTxn);
   for (const Touch& touch : touches_) {
+    const Transaction& transaction = history_.transaction(touch.id);
     const bool updates = touch.reads && touch.last != touch.first &&
-                         history_.transaction(touch.id).outcome == Outcome::kOk;
+                         transaction.outcome == Outcome::kOk &&
+                         transaction.isolation != Isolation::kReadCommitted;
     if (!updates) continue;
     if (updater[touch.first] == kNoTxn) {
       updater[touch.first] = touch.id;
@@ -210,7 +226,8 @@ void RegisterAnalysis::AddProcessFollowing() {
   std::vector<const Touch*> by_process;
   for (const Touch& touch : touches_) {
     const Transaction& transaction = history_.transaction(touch.id);
-    if (transaction.outcome == Outcome::kOk && !transaction.stale && !cyclic_[touch.key]) {
+    if (transaction.outcome == Outcome::kOk && transaction.is_ordered() && !transaction.stale &&
+        !cyclic_[touch.key]) {
       by_process.push_back(&touch);
     }
   }
@@ -256,9 +273,11 @@ void RegisterAnalysis::AddRealTimeOfKey(absl::Span<const Touch> touches) {
   std::vector<NodeId> row;
   std::vector<const Touch*> touched;
   for (const Touch& touch : touches) {
-    if (history_.transaction(touch.id).stale) continue;
+    const Transaction& transaction = history_.transaction(touch.id);
+    if (transaction.stale) continue;
     touched.push_back(&touch);
-    row.push_back(versions_[touch.first].writer);
+    const bool orders = transaction.is_ordered() && transaction.outcome != Outcome::kFail;
+    row.push_back(orders ? versions_[touch.first].writer : kNoTxn);
   }
   // The positions in `row` at which each version occurs.
   std::vector<std::pair<VersionId, size_t>> places;
@@ -309,13 +328,23 @@ const RegisterAnalysis::Touch* RegisterAnalysis::FindTouch(TxnId id, KeyId key) 
   return &*found;
 }
 
+RegisterAnalysis::VersionId RegisterAnalysis::VersionRead(const CycleEdge& edge) const {
+  for (const Operation& read : history_.operations(edge.to)) {
+    if (read.kind != OperationKind::kRead || !read.known || read.key != edge.key) continue;
+    const WriteIndex::Write* const write = writes_->Find(read.key, read.value);
+    if (write != nullptr && write->writer == edge.from) return write->position;
+  }
+  return edge.key;
+}
+
 std::string RegisterAnalysis::Explain(const CycleEdge& edge) const {
   const Touch& from = *FindTouch(edge.from, edge.key);
   const Touch& to = *FindTouch(edge.to, edge.key);
   const std::string first = TxnName(edge.from), second = TxnName(edge.to);
   const int64_t written = versions_[to.last].value;
   if (edge.kind == EdgeKind::kWriteRead) {
-    return absl::StrCat(second, " read ", DescribeVersion(to.first), ", which ", first, " wrote");
+    return absl::StrCat(second, " read ", DescribeVersion(VersionRead(edge)), ", which ", first,
+                        " wrote");
   }
   if (edge.kind == EdgeKind::kWriteWrite) {
     return absl::StrCat(second, " had read ", DescribeVersion(to.first),

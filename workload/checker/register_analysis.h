@@ -9,6 +9,7 @@
 // Edges:       wr from the writer of a version to its readers. ww from its writer to the writer of
 //              a later version. rw from its readers to the writers of later versions. An edge that
 //              assumes process or real-time order has that level.
+// Failed:      a failed transaction with results takes part as a reader, and orders no versions.
 // Cost:        O(n log n) for a valid history. It is higher only if many stale versions of one key
 //              are read between newer ones.
 //
@@ -67,6 +68,8 @@ class RegisterAnalysis {
 
   void MakeVersions();
   void CheckTransaction(TxnId id, KeyId key, KeyOperations operations);
+  // At READ COMMITTED, each read before the transaction's first write may see another version.
+  void CheckRepeatedReads(TxnId id, KeyOperations operations);
   VersionId CheckRead(TxnId reader, const Operation& read);
   void CheckLostUpdates();
   void FindCyclicKeys();
@@ -76,6 +79,8 @@ class RegisterAnalysis {
   void AddProcessFollowing();
   void AddRealTimeFollowing();
   void AddRealTimeOfKey(absl::Span<const Touch> touches);
+  // Returns the version that the reader of a wr edge got from its writer.
+  VersionId VersionRead(const CycleEdge& edge) const;
   std::string DescribeVersion(VersionId version) const;
   std::string Name(KeyId key) const { return KeyName(history_.keys()[key]); }
   const Touch* FindTouch(TxnId id, KeyId key) const;

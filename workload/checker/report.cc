@@ -40,7 +40,11 @@ std::string Summary(const History& history, const Verdict& verdict) {
 }
 
 std::string Conclusion(const Verdict& verdict) {
-  const std::string model = absl::StrCat(verdict.model.name, " (", verdict.model.promise, ")");
+  std::string model = absl::StrCat(verdict.model.name, " (", verdict.model.promise, ")");
+  if (verdict.at_weaker_levels > 0) {
+    absl::StrAppend(&model, ", with ", Count(verdict.at_weaker_levels, "transaction"),
+                    " at a weaker level");
+  }
   if (verdict.valid()) return absl::StrCat("valid: ", model);
   uint64_t anomalies = 0;
   for (const auto& [name, found] : verdict.anomalies) anomalies += found.count;
@@ -58,6 +62,9 @@ std::string TransactionLine(const History& history, TxnId id) {
                                      transaction.process, transaction.begun);
   absl::StrAppend(&line, transaction.ended == kNever ? "?" : absl::StrCat(transaction.ended), ", ",
                   OutcomeName(transaction.outcome));
+  if (transaction.isolation != Isolation::kSerializable) {
+    absl::StrAppend(&line, ", ", IsolationName(transaction.isolation));
+  }
   if (transaction.commit_timestamp != kUntold) {
     absl::StrAppend(&line, ", committed at ", transaction.commit_timestamp);
   }
@@ -97,6 +104,9 @@ nlohmann::ordered_json AnomalyJson(const History& history, const Anomaly& anomal
                                     {"outcome", OutcomeName(transaction.outcome)},
                                     {"operations", DescribeOperations(history, id)}});
     if (transaction.ended != kNever) json["transactions"].back()["ended"] = transaction.ended;
+    if (transaction.isolation != Isolation::kSerializable) {
+      json["transactions"].back()["isolation-level"] = IsolationName(transaction.isolation);
+    }
   }
   for (const AnomalyStep& step : anomaly.cycle) {
     json["cycle"].push_back({{"from", TxnName(step.from)},
@@ -142,6 +152,8 @@ std::string FormatVerdictJson(const History& history, const Verdict& verdict) {
       {"ok", verdict.transactions_ok},
       {"failed", verdict.transactions_failed},
       {"unknown", verdict.transactions_unknown},
+      {"failed_with_results", verdict.failed_with_results},
+      {"at_weaker_levels", verdict.at_weaker_levels},
       {"keys", history.keys().size()},
       {"dependencies", verdict.dependencies},
       {"undecided", verdict.undecided},
@@ -152,7 +164,10 @@ std::string FormatVerdictJson(const History& history, const Verdict& verdict) {
 absl::Status Judge(absl::string_view rule, const History& history, const CheckOptions& options) {
   ASSIGN_OR_RETURN(const Verdict verdict, Check(history, options));
   if (verdict.valid()) return absl::OkStatus();
-  std::string text = absl::StrCat(std::string(rule), ":");
+  const bool only_failed = std::ranges::all_of(
+      verdict.anomalies, [](const auto& one) { return one.first.starts_with(kInconsistentRead); });
+  std::string text =
+      absl::StrCat(only_failed && verdict.undecided == 0 ? "TX-TRUE-READS" : rule, ":");
   for (const auto& [name, found] : verdict.anomalies) absl::StrAppend(&text, " ", name);
   return absl::InternalError(absl::StrCat(text, options.timestamps ? " (by timestamps)" : "", "\n",
                                           FormatVerdict(history, verdict)));

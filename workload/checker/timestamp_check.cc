@@ -20,6 +20,9 @@ TimestampCheck::TimestampCheck(const History& history, Level order, AnomalyLog* 
 absl::Status TimestampCheck::Run() {
   RETURN_IF_ERROR(Collect());
   Replay();
+  for (TxnId id = 0; id < timestamps_.size(); ++id) {
+    if (history_.transaction(id).answered > 0) CheckFailed(id);
+  }
   CheckOrder();
   return absl::OkStatus();
 }
@@ -39,6 +42,11 @@ std::string TimestampCheck::Describe(TxnId id) const {
 absl::Status TimestampCheck::Collect() {
   for (TxnId id = 0; id < timestamps_.size(); ++id) {
     const Transaction& transaction = history_.transaction(id);
+    if (transaction.isolation != Isolation::kSerializable) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("timestamps define a serial order, which ", TxnName(id), " at ",
+                       IsolationName(transaction.isolation), " was not promised"));
+    }
     if (transaction.outcome == Outcome::kFail || transaction.operation_count == 0) continue;
     const bool writes = Writes(id);
     int64_t timestamp = transaction.commit_timestamp;
@@ -279,6 +287,72 @@ bool TimestampCheck::AdoptRegister(TxnId reader, KeyId key, int64_t value) {
     return version.writer == found->second;
   });
   return !seen && Adopt(reader, key, value, versions.size());
+}
+
+void TimestampCheck::CheckFailed(TxnId id) {
+  if (positions_.empty()) {
+    for (KeyId key = 0; key < keys_.size(); ++key) {
+      const std::vector<Version>& versions = keys_[key].versions;
+      for (size_t i = 0; i < versions.size(); ++i)
+        positions_[{key, versions[i].value}].push_back(i);
+    }
+  }
+  Periods periods = {Period()};
+  std::string keys;
+  operations_.ForEach(id, [&](KeyId key, KeyOperations on_key) {
+    if (periods.empty()) return;
+    periods = Common(periods, WhenTrue(id, key, on_key));
+    absl::StrAppend(&keys, keys.empty() ? "" : ", ", Name(key));
+  });
+  if (!periods.empty()) return;
+  log_->Add(kInconsistentRead, [&] {
+    return Anomaly{.sentence = absl::StrCat(TxnName(id), " did not commit, and what it read of ",
+                                            keys, " was not true at any one timestamp"),
+                   .transactions = {id}};
+  });
+}
+
+TimestampCheck::Periods TimestampCheck::WhenTrue(TxnId reader, KeyId key,
+                                                 KeyOperations operations) {
+  const std::vector<Version>& versions = keys_[key].versions;
+  int64_t value = operations[0]->value;
+  if (history_.datatype() == Datatype::kLists) {
+    if (!CheckListsInternally(history_, reader, operations, log_)) return {Period()};
+    const auto list = ListFromOthers(history_, operations);
+    if (!list.has_value()) return {Period()};
+    // A write with an unknown outcome has no certain place among the versions.
+    const auto is_unknown = [&](int64_t one) { return unknown_writes_.contains({key, one}); };
+    const auto is_version = [](int64_t one, const Version& version) {
+      return one == version.value;
+    };
+    const bool is_prefix = list->size() <= versions.size() &&
+                           std::equal(list->begin(), list->end(), versions.begin(), is_version);
+    if (!is_prefix) return std::ranges::any_of(*list, is_unknown) ? Periods{Period()} : Periods();
+    value = list->empty() ? kNil : list->back();
+  } else if (!CheckRegisterInternally(history_, reader, operations, log_) ||
+             operations[0]->kind != OperationKind::kRead || !operations[0]->known) {
+    return {Period()};
+  }
+  if (unknown_writes_.contains({key, value})) return {Period()};
+  const auto start_of = [&](size_t position) {
+    return position < versions.size() ? versions[position].timestamp : Period().until;
+  };
+  if (value == kNil) return {{.until = start_of(0)}};
+  Periods periods;
+  for (const size_t position : positions_[{key, value}]) {
+    periods.push_back({start_of(position), start_of(position + 1)});
+  }
+  return periods;
+}
+
+TimestampCheck::Periods TimestampCheck::Common(const Periods& a, const Periods& b) {
+  Periods common;
+  for (size_t i = 0, j = 0; i < a.size() && j < b.size();) {
+    const Period both{std::max(a[i].from, b[j].from), std::min(a[i].until, b[j].until)};
+    if (both.from < both.until) common.push_back(both);
+    ++(a[i].until < b[j].until ? i : j);
+  }
+  return common;
 }
 
 void TimestampCheck::CheckOrder() {

@@ -11,6 +11,7 @@
 //                  change in between. If A is read-only, the newest version that it saw counts
 //                  instead of its timestamp. That timestamp may lie in the future, provided that no
 //                  later write to those keys commits at or below it.
+// Failed:      a failed transaction has no timestamp. Its reads must all be right at some timestamp.
 // Unknown:     a transaction with an unknown outcome and no timestamp takes effect where it is
 //              first observed. All of its writes must fit one place in the order.
 // Cost:        O(n log n). Values need to be unique only to name the writer that a wrong read saw.
@@ -35,7 +36,8 @@ class TimestampCheck {
   // `order` is the process or real-time order that the database also guarantees.
   TimestampCheck(const History& history, Level order, AnomalyLog* log);
 
-  // Logs the anomalies. Returns InvalidArgument if a committed transaction has no timestamp.
+  // Logs the anomalies. Returns InvalidArgument if a committed transaction has no timestamp, or
+  // if a transaction has a weaker isolation level.
   absl::Status Run();
 
  private:
@@ -59,6 +61,12 @@ class TimestampCheck {
     int64_t low = kUntold;
     int64_t high = std::numeric_limits<int64_t>::max();
   };
+  // A stretch of timestamps in which a key had one value: [from, until).
+  struct Period {
+    int64_t from = kUntold;
+    int64_t until = std::numeric_limits<int64_t>::max();
+  };
+  using Periods = std::vector<Period>;  // Ascending and disjoint.
   // The finished transaction that is latest in the serial order.
   struct Frontier {
     Place place;
@@ -77,6 +85,10 @@ class TimestampCheck {
   bool AdoptRegister(TxnId reader, KeyId key, int64_t value);
   bool Adopt(TxnId reader, KeyId key, int64_t value, size_t position);
   void LogRead(TxnId reader, KeyId key, int64_t seen, const std::string& sentence);
+  void CheckFailed(TxnId id);
+  // Returns when the key had the value that `reader` got from others.
+  Periods WhenTrue(TxnId reader, KeyId key, KeyOperations operations);
+  static Periods Common(const Periods& a, const Periods& b);
   void CheckOrder();
   void CheckBegin(TxnId id, const Frontier& frontier);
   Frontier Pass(TxnId id, const Frontier& frontier) const;
@@ -104,6 +116,8 @@ class TimestampCheck {
   absl::flat_hash_map<std::pair<KeyId, int64_t>, TxnId> unknown_writes_;
   // The first writer of each (key, value). Built only once a wrong read is found.
   absl::flat_hash_map<std::pair<KeyId, int64_t>, TxnId> writers_;
+  // The positions of each (key, value) among the versions. Built only for failed transactions.
+  absl::flat_hash_map<std::pair<KeyId, int64_t>, std::vector<size_t>> positions_;
 };
 
 }  // namespace checker

@@ -5,6 +5,7 @@ add_isochron_test(
     generated_history.cc
     generated_history_test.cc
     known_histories_test.cc
+    levels_test.cc
     recorder_test.cc
   LINK workload_checker)
 target_compile_definitions(

@@ -118,7 +118,7 @@ History MakeHistory(const std::vector<GeneratedTransaction>& transactions) {
     }
     free_processes.push_back(process);
     if (transaction.outcome == Outcome::kFail) {
-      recorder.Fail(process, moment.time);
+      recorder.FailAfter(process, transaction.answered, moment.time);
     } else {
       recorder.Ok(process, transaction.answered, moment.time, timestamps);
     }
