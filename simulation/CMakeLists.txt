@@ -6,9 +6,13 @@ add_floor(
     deadlock_watcher.cc
     drawn_options.cc
     group_truth.cc
+    guard_truth.cc
     harms.cc
     host_node.cc
+    isolation_scenarios.cc
     ledger_node.cc
+    lock_sights.cc
+    lock_watcher.cc
     membership_operator.cc
     nemesis.cc
     paxos_cluster.cc

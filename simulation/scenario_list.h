@@ -36,6 +36,8 @@ void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlPassingFaultsScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
+Scenario SqlConstraintsScenario();
+Scenario SqlLevelsScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);

@@ -93,6 +93,8 @@ std::vector<Scenario> SqlScenarios() {
        {"paxos.state_taken_back"}},
       {"sql-append", "lists in SQL transactions of every form: strictly serializable",
        RunSqlAppendScenario},
+      SqlConstraintsScenario(),
+      SqlLevelsScenario(),
       {"sql-schema",
        "an index and a column are added and dropped under writes: rows and index agree",
        RunSqlSchemaScenario},

@@ -19,6 +19,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/task.h"
 #include "simulation/cluster_frame.h"
+#include "simulation/lock_watcher.h"
 #include "simulation/nemesis.h"
 #include "simulation/server_node.h"
 
@@ -80,6 +81,7 @@ class ServerCluster {
   simulated::Universe& universe_;
   ServerFounding founding_;
   server::NodeOptions node_options_;
+  LockWatcher locks_{&universe_, LockWatcher::Faults::kTolerated};
   ClusterFrame frame_{&universe_};
   int under_way_ = 0;
 };

@@ -55,6 +55,11 @@ Duration LinkBacklog(const TransactionClusterOptions& options) {
   return options.workload == "huge" ? 240s : 0s;
 }
 
+LockWatcher::Faults FaultsOf(const TransactionClusterOptions& options) {
+  if (options.clocks_lie) return LockWatcher::Faults::kLyingClocks;
+  return options.faultless ? LockWatcher::Faults::kNone : LockWatcher::Faults::kTolerated;
+}
+
 bool MayComeLater(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
 }
@@ -79,7 +84,10 @@ Task<absl::Status> WriteAll(std::vector<txn::Key> keys, txn::Transaction* transa
 }  // namespace
 
 TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOptions options)
-    : universe_(*universe), options_(std::move(options)), truth_(universe, options_.clocks_lie) {
+    : universe_(*universe),
+      options_(std::move(options)),
+      truth_(universe, options_.clocks_lie),
+      locks_(universe, FaultsOf(options_)) {
   const int nodes = universe_.random().Chance(0.7) ? 3 : 5;
   const auto groups = static_cast<int>(universe_.random().Uniform(2, 4));
   for (int i = 1; i <= nodes; ++i) nodes_.emplace_back(static_cast<uint32_t>(i));

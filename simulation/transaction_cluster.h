@@ -15,6 +15,7 @@
 #include "runtime/simulated/memory_scratch.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/cluster_frame.h"
+#include "simulation/lock_watcher.h"
 #include "simulation/nemesis.h"
 #include "simulation/replica_contents.h"
 #include "simulation/shard_watcher.h"
@@ -28,6 +29,8 @@ struct TransactionClusterOptions {
   bool clocks_lie = false;
   // Whether shards are continuously split, merged and moved.
   bool reshapes = false;
+  // Whether nothing fails, so that no change of a shard may cost a lock.
+  bool faultless = false;
   enum class Sizes : uint8_t {
     kDrawn,         // Limits, timeouts and distances are random.
     kSmallBuffers,  // The same, but a transaction of a hundred rows is always staged.
@@ -108,6 +111,7 @@ class TransactionCluster {
   TransactionNodeOptions node_options_;
   std::vector<runtime::NodeId> nodes_;
   std::optional<ShardWatcher> watcher_;
+  LockWatcher locks_;
   ClusterFrame frame_{&universe_};
   bool contradiction_seen_ = false;
   absl::Status read_error_;  // The first error of the last AllReadable().

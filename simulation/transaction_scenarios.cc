@@ -96,8 +96,9 @@ void RunHugeScenario(simulated::Universe* universe) {
 }
 
 void RunHandOverScenario(simulated::Universe* universe) {
-  TransactionCluster cluster(universe,
-                             {.workload = "hand-over", .reshapes = true, .sizes = Sizes::kDefault});
+  TransactionCluster cluster(
+      universe,
+      {.workload = "hand-over", .reshapes = true, .faultless = true, .sizes = Sizes::kDefault});
   cluster.Open();
   universe->RunFor(kTransactionChaos);
   cluster.Settle();

@@ -14,6 +14,8 @@ add_floor(
     row_values.cc
     sql_appends.cc
     sql_bank.cc
+    sql_constraints.cc
+    sql_isolation.cc
     sql_meddler.cc
     sql_schema.cc
     sql_trouble.cc

@@ -61,7 +61,9 @@ runtime::Task<void> BankWorkload::Act(WorkloadClient* client) {
     const txn::ReadBound bound = SomeBound(client, /*single=*/true);
     (co_await CountInSnapshot(client, bound)).IgnoreError();
   } else if (kind < kBankSnapshots + kLockedCounts) {
-    co_await CountLocked(client);
+    (co_await RunRecorded(client, [this](RecordedTransaction* transaction) {
+      return Count(transaction);
+    })).IgnoreError();
   } else {
     const Transfer transfer = SomeTransfer(client->random);
     (co_await RunRecorded(client, [this, transfer](RecordedTransaction* transaction) {
@@ -85,24 +87,17 @@ runtime::Task<absl::Status> BankWorkload::Pay(Transfer transfer, RecordedTransac
   co_return transaction->Put(transfer.to, ToText(to), checker::Write(transfer.to, to.tag));
 }
 
-runtime::Task<void> BankWorkload::CountLocked(WorkloadClient* client) {
+runtime::Task<absl::Status> BankWorkload::Count(RecordedTransaction* transaction) {
   Sight sight;
-  const absl::StatusOr<runtime::Timestamp> counted = co_await RunRecorded(
-      client,
-      [this, saw = &sight](RecordedTransaction* transaction) { return Count(saw, transaction); });
-  if (counted.ok()) CheckSight(sight, "under locks");
-}
-
-runtime::Task<absl::Status> BankWorkload::Count(Sight* sight, RecordedTransaction* transaction) {
-  *sight = {};
   for (const Key& account : accounts_) {
     CO_ASSIGN_OR_RETURN(const txn::Values values,
                         co_await transaction->Get({account}, LockMode::kShared));
     Tagged balance;
     transaction->Saw(SawTagged(&journal(), account, values[0], &balance));
-    if (values[0].has_value()) ++sight->accounts;
-    sight->total += balance.number;
+    if (values[0].has_value()) ++sight.accounts;
+    sight.total += balance.number;
   }
+  CheckSight(sight, "under locks, before the commit,");
   co_return absl::OkStatus();
 }
 

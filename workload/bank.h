@@ -1,5 +1,6 @@
 // BankWorkload: transfers between accounts in all shards. Every read of all accounts, with locks or
 // in a snapshot of any age, must see the same total. No account may appear, vanish or be overdrawn.
+// This also holds for a transaction that then fails to commit (TX-TRUE-READS).
 //
 // Each balance carries a unique tag, so the transfers are also checked as a history of registers.
 #ifndef WORKLOAD_BANK_H_
@@ -36,8 +37,7 @@ class BankWorkload final : public TransactionWorkload {
   Transfer SomeTransfer(runtime::Random* random) const;
   runtime::Task<absl::Status> Fill(RecordedTransaction* transaction);
   runtime::Task<absl::Status> Pay(Transfer transfer, RecordedTransaction* transaction);
-  runtime::Task<absl::Status> Count(Sight* sight, RecordedTransaction* transaction);
-  runtime::Task<void> CountLocked(WorkloadClient* client);
+  runtime::Task<absl::Status> Count(RecordedTransaction* transaction);
   runtime::Task<absl::Status> CountInSnapshot(WorkloadClient* client, txn::ReadBound bound);
   void CheckSight(const Sight& sight, absl::string_view where);
 

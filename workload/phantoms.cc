@@ -76,24 +76,21 @@ runtime::Task<void> PhantomWorkload::Act(WorkloadClient* client) {
 
 runtime::Task<void> PhantomWorkload::ActCounted(WorkloadClient* client) {
   const Change change = SomeChange(client->random, kCounted);
-  Sight sight;
-  const absl::StatusOr<runtime::Timestamp> done = co_await RunRecorded(
-      client, [this, change, saw = &sight, random = client->random](RecordedTransaction* t) {
-        return ChangeCounted(change, saw, random, t);
-      });
-  if (done.ok()) CheckCounted(sight, "under locks");
+  (co_await RunRecorded(client, [this, change, random = client->random](RecordedTransaction* t) {
+    return ChangeCounted(change, random, t);
+  })).IgnoreError();
 }
 
-runtime::Task<absl::Status> PhantomWorkload::ChangeCounted(Change change, Sight* sight,
-                                                           runtime::Random* random,
+runtime::Task<absl::Status> PhantomWorkload::ChangeCounted(Change change, runtime::Random* random,
                                                            RecordedTransaction* transaction) {
   CO_ASSIGN_OR_RETURN(std::vector<ScannedRow> rows,
                       co_await ScanAll(transaction, RangeOf(kCounted), change.mode, random));
   rows = OnlyRows(std::move(rows), kCounted);
   CO_ASSIGN_OR_RETURN(const txn::Values counters,
                       co_await transaction->Get({counter_}, LockMode::kShared));
-  *sight = {.rows = static_cast<int64_t>(rows.size()), .counter = Count(counters[0])};
-  int64_t counter = sight->counter;
+  const Sight sight{.rows = static_cast<int64_t>(rows.size()), .counter = Count(counters[0])};
+  CheckCounted(sight, "under locks");
+  int64_t counter = sight.counter;
   if (change.insert) {
     const bool there = std::any_of(rows.begin(), rows.end(), [&change](const ScannedRow& row) {
       return row.key == change.row;
@@ -112,8 +109,8 @@ runtime::Task<absl::Status> PhantomWorkload::ChangeCounted(Change change, Sight*
   // Check that a second scan sees the transaction's own change.
   CO_ASSIGN_OR_RETURN(rows, co_await ScanAll(transaction, RangeOf(kCounted), change.mode, random));
   const auto seen = static_cast<int64_t>(OnlyRows(std::move(rows), kCounted).size());
-  if (seen != sight->rows + (change.insert ? 1 : -1)) {
-    journal().Wrong(absl::StrCat("own writes: a transaction that had seen ", sight->rows,
+  if (seen != sight.rows + (change.insert ? 1 : -1)) {
+    journal().Wrong(absl::StrCat("own writes: a transaction that had seen ", sight.rows,
                                  " rows and ", change.insert ? "added" : "deleted",
                                  " one then sees ", seen));
   }

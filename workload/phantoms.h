@@ -38,7 +38,7 @@ class PhantomWorkload final : public TransactionWorkload {
   };
 
   Change SomeChange(runtime::Random* random, absl::string_view name);
-  runtime::Task<absl::Status> ChangeCounted(Change change, Sight* sight, runtime::Random* random,
+  runtime::Task<absl::Status> ChangeCounted(Change change, runtime::Random* random,
                                             RecordedTransaction* transaction);
   runtime::Task<absl::Status> ChangeLimited(Change change, int64_t* rows, runtime::Random* random,
                                             RecordedTransaction* transaction);

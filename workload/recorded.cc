@@ -136,7 +136,9 @@ RecordedSnapshot::RecordedSnapshot(WorkloadClient* client, txn::ReadBound bound)
       read_max_(client->timing.read_max),
       bound_(bound),
       reads_(client->gateway->BeginReadOnly(bound)),
-      entry_(client->journal->Begin(client->process)) {}
+      entry_(client->journal->Begin(client->process)) {
+  if (bound.kind != txn::ReadBound::Kind::kStrong) journal_.ReadsThePast(entry_);
+}
 
 runtime::Task<absl::StatusOr<txn::Values>> RecordedSnapshot::Get(std::vector<Key> keys) {
   const runtime::MonotonicTime begin = runtime::Now();

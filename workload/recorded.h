@@ -60,8 +60,8 @@ class RecordedTransaction {
 };
 
 // RunRecorded() runs `body` as a transaction and returns the commit timestamp. It retries a few
-// times after aborts, so the reads of `body` count only if the result is OK. It sometimes simulates
-// a client that disappears midway, and then returns CANCELLED.
+// times after aborts. The reads of every attempt must be true (TX-TRUE-READS). It sometimes
+// simulates a client that disappears midway, and then returns CANCELLED.
 using RecordedBody = std::function<runtime::Task<absl::Status>(RecordedTransaction*)>;
 runtime::Task<absl::StatusOr<runtime::Timestamp>> RunRecorded(WorkloadClient* client,
                                                               RecordedBody body);

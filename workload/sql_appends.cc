@@ -74,55 +74,77 @@ std::string SqlAppends::StatementOf(const Step& step, bool may_lock) {
       "') ON CONFLICT (id) DO UPDATE SET items = lists.items || ' ' || excluded.items");
 }
 
-Task<absl::StatusOr<std::vector<SqlResult>>> SqlAppends::Run(SqlConnection* connection,
-                                                             Steps steps) {
+Task<absl::Status> SqlAppends::Run(SqlConnection* connection, Attempt* attempt) {
   const bool reads_only =
-      std::ranges::all_of(steps, [](const Step& step) { return step.appended == 0; });
+      std::ranges::all_of(attempt->steps, [](const Step& step) { return step.appended == 0; });
   const bool read_only_block = reads_only && random_.Chance(0.5);
   std::vector<std::string> statements;
-  for (const Step& step : steps) statements.push_back(StatementOf(step, !read_only_block));
-  const Form form = static_cast<Form>(random_.Uniform(0, 2));
-  if (form == Form::kOneText) co_return co_await connection->Run(absl::StrJoin(statements, "; "));
-  statements.insert(statements.begin(), read_only_block ? "BEGIN READ ONLY" : "BEGIN");
-  statements.emplace_back("COMMIT");
-  std::vector<SqlResult> results;
-  if (form == Form::kBlock) {
-    CO_ASSIGN_OR_RETURN(results, co_await connection->Run(absl::StrJoin(statements, "; ")));
-  } else {
+  for (const Step& step : attempt->steps) statements.push_back(StatementOf(step, !read_only_block));
+  const std::string begin = BeginAt(attempt->isolation) + (read_only_block ? ", READ ONLY" : "");
+  const std::string end = attempt->rolls_back ? "ROLLBACK" : "COMMIT";
+  if (attempt->form == Form::kStepByStep) {
+    CO_RETURN_IF_ERROR((co_await connection->Run(begin)).status());
     for (const std::string& statement : statements) {
       CO_ASSIGN_OR_RETURN(std::vector<SqlResult> one, co_await connection->Run(statement));
-      results.push_back(std::move(one.back()));
+      attempt->results.push_back(std::move(one.back()));
     }
+    attempt->may_commit = !attempt->rolls_back;
+    co_return (co_await connection->Run(end)).status();
   }
-  co_return std::vector<SqlResult>(results.begin() + 1, results.end() - 1);
+  std::string text = absl::StrJoin(statements, "; ");
+  if (attempt->form == Form::kBlock) text = absl::StrCat(begin, "; ", text, "; ", end);
+  attempt->may_commit = !attempt->rolls_back;
+  CO_ASSIGN_OR_RETURN(attempt->results, co_await connection->Run(std::move(text)));
+  if (attempt->form == Form::kBlock) {
+    attempt->results.erase(attempt->results.begin());
+    attempt->results.pop_back();
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> SqlAppends::Transact(SqlConnection* connection, Steps steps) {
   const int64_t process = ++processes_;
+  const auto form = static_cast<Form>(random_.Uniform(0, 2));
+  const bool is_block = form != Form::kOneText;
+  Attempt attempt{
+      .steps = steps,
+      .form = form,
+      .isolation = SomeIsolation(is_block ? options_.levels : SqlLevels::kSerializable, &random_),
+      .rolls_back = is_block && random_.Chance(0.15)};
   std::vector<checker::EventOperation> operations;
   for (const Step& step : steps) {
     operations.push_back(step.appended == 0 ? checker::Read(step.list)
                                             : checker::Append(step.list, step.appended));
   }
-  history_.Invoke(process, operations);
-  const absl::StatusOr<std::vector<SqlResult>> results = co_await Run(connection, steps);
-  if (results.ok()) {
-    for (size_t i = 0; i < steps.size(); ++i) {
-      if (steps[i].appended != 0) continue;
-      operations[i] = checker::ReadList(steps[i].list, ListOf(results->at(i)));
+  history_.Invoke(process, operations, checker::kUntold, attempt.isolation);
+  std::map<std::string, int64_t> earlier = acknowledged_;
+  const absl::Status done = co_await Run(connection, &attempt);
+  operations.resize(attempt.results.size());
+  for (size_t i = 0; i < operations.size(); ++i) {
+    if (steps[i].appended != 0) continue;
+    std::vector<int64_t> list = ListOf(attempt.results[i]);
+    // The weaker levels promise the checker no real-time order, but their snapshots are fresh too.
+    const int64_t due = earlier[steps[i].list];
+    const bool is_weak = attempt.isolation != checker::Isolation::kSerializable;
+    if (is_weak && due != 0 && std::ranges::count(list, due) == 0) {
+      co_return absl::DataLossError(absl::StrCat("a read at ", IsolationName(attempt.isolation),
+                                                 " misses an append that was acknowledged before"));
     }
+    operations[i] = checker::ReadList(steps[i].list, std::move(list));
+  }
+  if (done.ok() && !attempt.rolls_back) {
     history_.Ok(process, std::move(operations));
     ++committed_;
-    co_return absl::OkStatus();
-  }
-  // Only a serialization failure proves that the transaction had no effect.
-  if (sql::HasState(results.status(), sql::sqlstate::kSerializationFailure)) {
-    history_.Fail(process);
+    for (const Step& step : steps) {
+      if (step.appended != 0) acknowledged_[step.list] = step.appended;
+    }
+  } else if (!attempt.may_commit || IsConflict(done)) {
+    history_.FailAfter(process, std::move(operations));
   } else {
     history_.Info(process);
   }
-  if (!IsBroken(results.status())) (co_await connection->Run("ROLLBACK")).status().IgnoreError();
-  co_return results.status();
+  if (!done.ok() && !IsBroken(done)) (co_await connection->Run("ROLLBACK")).status().IgnoreError();
+  co_return done;
 }
 
 Task<void> SqlAppends::Client() {
@@ -130,7 +152,8 @@ Task<void> SqlAppends::Client() {
   while (working()) {
     absl::Status done;
     if (connection == nullptr) {
-      absl::StatusOr<std::unique_ptr<SqlConnection>> made = co_await connector_.Connect();
+      absl::StatusOr<std::unique_ptr<SqlConnection>> made =
+          co_await ConnectFor(options_.levels, &connector_);
       done = made.status();
       if (made.ok()) connection = *std::move(made);
     }

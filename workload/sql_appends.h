@@ -1,14 +1,15 @@
 // SqlAppends: appends to lists and reads them through SQL. It uses every form of transaction:
 // single statements, multi-statement queries, and transaction blocks sent whole or statement by
-// statement, with and without locks.
+// statement, with and without locks. Some blocks end with ROLLBACK.
 //
-// The results are recorded as a history, which checker/ tests for strict serializability.
+// The results are recorded as a history for checker/, also those of blocks that do not commit.
 //
 // Place:       on one loop. The connector and the history outlive it.
 #ifndef WORKLOAD_SQL_APPENDS_H_
 #define WORKLOAD_SQL_APPENDS_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "runtime/time.h"
 #include "workload/checker/history_builder.h"
 #include "workload/sql_connection.h"
+#include "workload/sql_isolation.h"
 
 namespace workload {
 
@@ -29,6 +31,7 @@ struct SqlAppendsOptions {
   int shards = 1;
   // How long Open() and Close() retry a statement.
   runtime::Duration patience = std::chrono::seconds(60);
+  SqlLevels levels = SqlLevels::kSerializable;
 };
 
 class SqlAppends {
@@ -53,6 +56,14 @@ class SqlAppends {
   };
   using Steps = std::vector<Step>;
   enum class Form : uint8_t { kOneText, kBlock, kStepByStep };
+  struct Attempt {
+    Steps steps;
+    Form form;
+    checker::Isolation isolation;
+    bool rolls_back;
+    std::vector<SqlResult> results = {};  // Each answered step has one.
+    bool may_commit = false;              // A text that would commit it has been sent.
+  };
 
   bool working() const { return !stopped_ && failure_.ok(); }
   Steps SomeSteps();
@@ -60,8 +71,8 @@ class SqlAppends {
   runtime::Task<void> Client();
   // Runs the steps as one transaction, without retries, and records the outcome in the history.
   runtime::Task<absl::Status> Transact(SqlConnection* connection, Steps steps);
-  // Executes the steps and returns their results.
-  runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(SqlConnection* connection, Steps steps);
+  // `attempt` must outlive the task.
+  runtime::Task<absl::Status> Run(SqlConnection* connection, Attempt* attempt);
 
   runtime::Random random_;
   SqlConnector& connector_;
@@ -72,6 +83,7 @@ class SqlAppends {
   int64_t processes_ = 0;  // Numbers the history's processes. Each transaction gets its own.
   int64_t appended_ = 0;
   uint64_t committed_ = 0;
+  std::map<std::string, int64_t> acknowledged_;  // The last acknowledged append to each list.
 };
 
 }  // namespace workload

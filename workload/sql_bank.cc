@@ -39,6 +39,11 @@ int64_t Number(const std::optional<std::string>& text) {
   return number;
 }
 
+checker::EventOperation ReadOfTag(const std::string& account,
+                                  const std::optional<std::string>& tag) {
+  return Number(tag) == 0 ? checker::Read(account) : checker::Read(account, Number(tag));
+}
+
 }  // namespace
 
 SqlBank::SqlBank(runtime::Random random, SqlConnector* connector, SqlBankOptions options)
@@ -132,21 +137,24 @@ Task<absl::Status> SqlBank::Complete(Connection* connection, Transfer transfer) 
 
 Task<absl::Status> SqlBank::Try(SqlConnection* connection, Transfer transfer) {
   const int64_t process = ++processes_;
-  const absl::Status done = co_await Pay(connection, transfer, process);
-  if (done.ok()) co_return done;
+  std::vector<checker::EventOperation> answered;
+  const absl::Status done = co_await Pay(connection, transfer, process, &answered);
   if (options_.history != nullptr) {
-    // Only a serialization failure proves that the transaction had no effect.
-    if (sql::HasState(done, sql::sqlstate::kSerializationFailure)) {
-      options_.history->Fail(process);
+    if (done.ok()) {
+      options_.history->Ok(process, std::move(answered));
+    } else if (IsConflict(done)) {
+      options_.history->FailAfter(process, std::move(answered));
     } else {
       options_.history->Info(process);
     }
   }
+  if (done.ok()) co_return done;
   if (!IsBroken(done)) (co_await connection->Run("ROLLBACK")).status().IgnoreError();
   co_return done;
 }
 
-Task<absl::Status> SqlBank::Pay(SqlConnection* connection, Transfer transfer, int64_t process) {
+Task<absl::Status> SqlBank::Pay(SqlConnection* connection, Transfer transfer, int64_t process,
+                                std::vector<checker::EventOperation>* answered) {
   const int64_t tag = tags_ += 2;
   const std::string from = absl::StrCat(transfer.from);
   const std::string to = absl::StrCat(transfer.to);
@@ -166,6 +174,7 @@ Task<absl::Status> SqlBank::Pay(SqlConnection* connection, Transfer transfer, in
   const bool from_is_first = transfer.from < transfer.to;
   const auto& payer = rows[from_is_first ? 0 : 1];
   const auto& payee = rows[from_is_first ? 1 : 0];
+  *answered = {ReadOfTag(from, payer[2]), ReadOfTag(to, payee[2])};
   const int64_t amount = std::min(transfer.amount, Number(payer[1]));
   const auto pay = [&](const std::string& account, int64_t change, int64_t new_tag) {
     return absl::StrCat("UPDATE bank_accounts SET balance = balance + ", change,
@@ -176,14 +185,8 @@ Task<absl::Status> SqlBank::Pay(SqlConnection* connection, Transfer transfer, in
                                              "INSERT INTO bank_transfers VALUES (", transfer.number,
                                              ", ", from, ", ", to, ", ", amount, "); COMMIT")))
           .status());
-  if (options_.history != nullptr) {
-    const auto was = [](const std::string& account, const std::optional<std::string>& old) {
-      const int64_t value = Number(old);
-      return value == 0 ? checker::Read(account) : checker::Read(account, value);
-    };
-    options_.history->Ok(process, {was(from, payer[2]), was(to, payee[2]),
-                                   checker::Write(from, tag), checker::Write(to, tag + 1)});
-  }
+  answered->push_back(checker::Write(from, tag));
+  answered->push_back(checker::Write(to, tag + 1));
   co_return absl::OkStatus();
 }
 
@@ -194,7 +197,10 @@ Task<void> SqlBank::Auditor() {
   bool stale = false;
   while (working()) {
     const Errand audit = stale ? &SqlBank::AuditThePast : &SqlBank::AuditNow;
-    const absl::Status right = co_await Insist(&connection, audit);
+    absl::Status right = co_await Insist(&connection, audit);
+    if (right.ok() && options_.history != nullptr) {
+      right = co_await Insist(&connection, &SqlBank::Browse);
+    }
     if (!right.ok()) co_return Fail(right);
     // Audit the past only once the tables are older than the staleness.
     stale = is_isochron_ && !stale && Now() > opened_ + 2 * kStaleness;
@@ -213,6 +219,29 @@ Task<absl::Status> SqlBank::AuditThePast(SqlConnection* connection) {
   if (options_.clock_error_max.has_value()) CO_RETURN_IF_ERROR(co_await CheckAge(connection));
   CO_RETURN_IF_ERROR(co_await Count(connection, /*stale=*/true));
   co_return (co_await connection->Run("RESET isochron.read_staleness")).status();
+}
+
+Task<absl::Status> SqlBank::Browse(SqlConnection* connection) {
+  constexpr int kBrowsed = 3;
+  std::vector<checker::EventOperation> asked;
+  asked.reserve(kBrowsed);
+  for (int i = 0; i < kBrowsed; ++i) {
+    asked.push_back(checker::Read(absl::StrCat(random_.Uniform(1, options_.accounts))));
+  }
+  const int64_t process = ++processes_;
+  options_.history->Invoke(process, asked);
+  std::vector<checker::EventOperation> answered;
+  absl::Status done = (co_await connection->Run("BEGIN ISOLATION LEVEL SERIALIZABLE")).status();
+  while (done.ok() && answered.size() < asked.size()) {
+    const std::string account = checker::KeyName(asked[answered.size()].key);
+    const absl::StatusOr<Results> seen =
+        co_await connection->Run("SELECT max(tag) FROM bank_accounts WHERE id = " + account);
+    done = seen.status();
+    if (seen.ok()) answered.push_back(ReadOfTag(account, seen->back().rows.at(0).at(0)));
+  }
+  options_.history->FailAfter(process, std::move(answered));
+  if (done.ok()) done = (co_await connection->Run("ROLLBACK")).status();
+  co_return done;
 }
 
 Task<absl::Status> SqlBank::Count(SqlConnection* connection, bool stale) {

@@ -40,8 +40,8 @@ struct SqlBankOptions {
   int shards = 6;
   // How long one transfer is tried before that counts as a failure of the cluster.
   runtime::Duration patience = std::chrono::seconds(60);
-  // If set, records each transfer and audit as reads and writes of registers. Use few accounts
-  // then, because every audit reads all of them.
+  // If set, records each attempt of a transfer as reads and writes of registers. The auditors then
+  // also read a few accounts in blocks that roll back, and record those (TX-TRUE-READS).
   checker::HistoryRecorder* history = nullptr;
   // If set, an audit of the past fails if its snapshot is this much older than it asked for.
   std::optional<runtime::Duration> clock_error_max = {};
@@ -99,11 +99,14 @@ class SqlBank {
   // Retries the transfer until it commits or `patience` expires.
   runtime::Task<absl::Status> Complete(Connection* connection, Transfer transfer);
   runtime::Task<absl::Status> Try(SqlConnection* connection, Transfer transfer);
-  runtime::Task<absl::Status> Pay(SqlConnection* connection, Transfer transfer, int64_t process);
+  // Adds the operations that were answered to `answered`, which must outlive the task.
+  runtime::Task<absl::Status> Pay(SqlConnection* connection, Transfer transfer, int64_t process,
+                                  std::vector<checker::EventOperation>* answered);
 
   runtime::Task<void> Auditor();
   runtime::Task<absl::Status> AuditNow(SqlConnection* connection);
   runtime::Task<absl::Status> AuditThePast(SqlConnection* connection);
+  runtime::Task<absl::Status> Browse(SqlConnection* connection);
   runtime::Task<absl::Status> Count(SqlConnection* connection, bool stale);
   // Checks that a read of the past sees the transfers that were acknowledged before its time.
   runtime::Task<absl::Status> CheckAge(SqlConnection* connection);

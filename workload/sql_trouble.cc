@@ -25,6 +25,11 @@ bool IsPassing(const absl::Status& error) {
          state == sql::sqlstate::kQueryCancelled;
 }
 
+bool IsConflict(const absl::Status& error) {
+  return sql::HasState(error, sql::sqlstate::kSerializationFailure) ||
+         sql::HasState(error, sql::sqlstate::kDeadlockDetected);
+}
+
 Task<absl::StatusOr<std::vector<SqlResult>>> PatientClient::RunOnce(std::string text) {
   if (connection_ == nullptr) {
     CO_ASSIGN_OR_RETURN(connection_, co_await connector_.Connect());

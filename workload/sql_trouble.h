@@ -19,6 +19,10 @@ bool IsBroken(const absl::Status& error);
 // Returns true for a transient error: a conflict, or an unavailable leader or clock.
 bool IsPassing(const absl::Status& error);
 
+// Returns true for a serialization failure or a deadlock. Unlike other errors of a commit, these
+// prove that the transaction had no effect.
+bool IsConflict(const absl::Status& error);
+
 // A client that retries statements until they succeed, on another node if necessary. The statements
 // must be idempotent. The connector must outlive the client.
 class PatientClient {

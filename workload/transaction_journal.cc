@@ -149,7 +149,9 @@ checker::History TransactionJournal::History() const {
     const bool dropped = entry.end == End::kOpen && !entry.commits;
     if (event.begins) {
       recorder.Invoke(entry.process, entry.operations, entry.begun_at.nanoseconds());
-      if (dropped) recorder.Fail(entry.process);
+      if (dropped)
+        recorder.FailAfter(entry.process, entry.operations, checker::kUntold,
+                           {.stale = entry.stale});
       continue;
     }
     const int64_t time = entry.ended_at.nanoseconds();
@@ -159,7 +161,7 @@ checker::History TransactionJournal::History() const {
         recorder.Ok(entry.process, entry.operations, time, TimestampsOf(entry));
         break;
       case End::kFailed:
-        recorder.Fail(entry.process, time);
+        recorder.FailAfter(entry.process, entry.operations, time, {.stale = entry.stale});
         break;
       case End::kUnknown:
         recorder.Info(entry.process, time, TimestampsOf(entry));

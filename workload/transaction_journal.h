@@ -63,6 +63,9 @@ class TransactionJournal {
 
   // Records the start of an attempt. An unfinished attempt of the same process stays open forever.
   EntryId Begin(int64_t process);
+  // Exempts an attempt from real-time order, because it asked for a snapshot of the past.
+  void ReadsThePast(EntryId entry) { Open(entry).stale = true; }
+  // Records an operation that was answered. Reads are judged even if the attempt fails.
   void Did(EntryId entry, checker::EventOperation operation);
   // Records that the attempt has requested its commit, and so may take effect from now on.
   void Commits(EntryId entry);

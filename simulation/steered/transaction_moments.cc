@@ -111,7 +111,9 @@ void RunReshape(Universe* universe) {
     MakeDense(node);
     node->client.timing.read_max = kPromptRead;
   };
-  TransactionCluster cluster(universe, DenseCluster(universe, /*reshapes=*/true, adjust));
+  TransactionClusterOptions options = DenseCluster(universe, /*reshapes=*/true, adjust);
+  options.faultless = true;
+  TransactionCluster cluster(universe, std::move(options));
   // A wide interval stretches commit wait, so that a whole change fits into it.
   RunSteered(universe, &cluster, 3s,
              {{TransactionWaits(), ReshapingHarms(universe), /*every=*/700ms, /*lasts=*/1ms},

@@ -10,6 +10,7 @@ add_isochron_test(
     round_trips_test.cc
     sent_messages_test.cc
     steering_test.cc
+    true_reads_test.cc
     zoned_cluster.cc
   LINK simulation
   LABELS simulation
@@ -40,6 +41,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         ${transactional}
         reference large hand-over cycles wound-wait ${steered}
         truetime-leap
+        sql-constraints sql-levels
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
@@ -59,6 +61,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-migrate")  # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
+  elseif(scenario MATCHES "^sql-(constraints|levels)$")
+    set(first 1-5 1-1)
+    set(more 6-40 2-5)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)

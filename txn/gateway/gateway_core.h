@@ -37,7 +37,7 @@ class GatewayCore {
   // Waits for the releases in flight. CHECKs that no transaction is open.
   runtime::Task<void> Close();
 
-  const std::map<TransactionId, ReadWrite*>& open() const { return open_; }
+  const std::map<TransactionId, ReadWrite*>& transactions() const { return open_; }
   runtime::World& world() { return world_; }
   ShardMap& map() { return map_; }
   GroupCaller& caller() { return caller_; }

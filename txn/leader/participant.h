@@ -186,7 +186,7 @@ class Participant {
     runtime::Timestamp promised = runtime::Timestamp::Min();
   };
   // For the simulator's invariants.
-  const std::map<TransactionId, Open>& open() const { return open_; }
+  const std::map<TransactionId, Open>& transactions() const { return open_; }
 
  private:
   // Whether this leader is in wound-wait mode. It can leave that mode, but never enters it.

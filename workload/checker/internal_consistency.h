@@ -22,7 +22,7 @@ bool CheckRegisterInternally(const History& history, TxnId id, KeyOperations ope
 std::optional<absl::Span<const int64_t>> ListFromOthers(const History& history,
                                                         KeyOperations operations);
 
-// Like ListFromOthers(), for the operation at `position`. Returns nullopt unless it is a known read.
+// Like ListFromOthers(), for the operation at `position`, if that is a known read.
 std::optional<absl::Span<const int64_t>> ListFromOthersAt(const History& history,
                                                           KeyOperations operations,
                                                           size_t position);

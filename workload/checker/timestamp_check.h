@@ -11,7 +11,7 @@
 //                  change in between. If A is read-only, the newest version that it saw counts
 //                  instead of its timestamp. That timestamp may lie in the future, provided that no
 //                  later write to those keys commits at or below it.
-// Failed:      a failed transaction has no timestamp. Its reads must all be right at some timestamp.
+// Failed:      a failed transaction has no timestamp. Its reads must all be right at some one.
 // Unknown:     a transaction with an unknown outcome and no timestamp takes effect where it is
 //              first observed. All of its writes must fit one place in the order.
 // Cost:        O(n log n). Values need to be unique only to name the writer that a wrong read saw.
