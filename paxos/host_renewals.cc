@@ -192,9 +192,11 @@ void Host::Core::NoteGiven(const VoteRequest& vote, const Moment& moment) {
 
 Task<absl::Status> Host::Core::SaveGiven() {
   ++saving_given_;
+  const MonotonicTime begin = executor_.Now();
   const absl::Status saved =
       co_await log_->Write({.group = kGivenVotes, .meta = EncodeGivenVotes(given_)});
   --saving_given_;
+  support_.NoteWrite(executor_.Now() - begin);
   co_return saved;
 }
 

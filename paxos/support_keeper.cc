@@ -123,8 +123,9 @@ void SupportKeeper::Ask(runtime::NodeId node, const Link& link) {
   if (options.support_length == Duration(0)) return;
   const Moment moment = home_.Now();
   if (!moment.time_safe) return;
-  const Duration length = options.support_length + (moment.now.latest - moment.now.earliest) +
-                          std::max(link.delay, own_delay_);
+  const Duration delay = std::min(std::max(link.delay, own_delay_), options.replica.lease);
+  const Duration length =
+      options.support_length + (moment.now.latest - moment.now.earliest) + delay;
   wire::MessageBatch batch;
   wire::SupportRequest& request = *batch.mutable_support_request();
   request.mutable_vote()->set_expiry((moment.now.earliest + length).nanoseconds());

@@ -14,6 +14,8 @@
 #ifndef PAXOS_SUPPORT_KEEPER_H_
 #define PAXOS_SUPPORT_KEEPER_H_
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -61,6 +63,9 @@ class SupportKeeper {
   // Completes a message from `sender`. `rests_on` is what Receive() returned for its batch.
   void Attach(runtime::NodeId sender, SupportId rests_on, Message* message) const;
   HeldSupport Find(runtime::NodeId giver, SupportId id) const;
+
+  // Reports the time of a disk write. Commits take as long, and their guards must fit in a lease.
+  void NoteWrite(Duration taken) { own_delay_ = std::max(own_delay_, taken); }
 
   // The round trip to the farthest peer.
   Duration round_trip() const { return round_trip_; }
@@ -113,7 +118,7 @@ class SupportKeeper {
   uint64_t incarnation_ = 0;
   uint64_t supports_given_ = 0;
   std::map<runtime::NodeId, Link> links_;  // Never erased: probes point into it.
-  Duration own_delay_{};                   // The longest recent stall of this loop. It fades.
+  Duration own_delay_{};                   // The slowest recent round or disk write. It fades.
   Duration round_trip_{};
 };
 

@@ -188,6 +188,8 @@ TEST(SupportTest, SlowSyncsDoNotInterruptTheLease) {
     for (const int node : {1, 2, 3}) trio.world(node).disk().Stall(700ms);
     EXPECT_FALSE(trio.RunUntil([&] { return trio.Leader() != leader; }, 710ms));
   }
+  const Timestamp now = trio.universe().true_time();
+  EXPECT_GT(trio.group(leader)->lease_end() - now, 1s) << "a slow commit's guard must fit";
 }
 
 TEST(SupportTest, RecentStallsMakeFollowersPatientForAWhile) {
