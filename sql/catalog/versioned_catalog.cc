@@ -219,9 +219,14 @@ Task<absl::StatusOr<std::optional<std::string>>> VersionedCatalog::Core::NewestR
 
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
     Timestamp timestamp) {
-  for (const std::shared_ptr<LeaseTerm>& term : lease_->terms()) {
-    if (term->catalog().from <= timestamp && term->Covers(timestamp)) co_return CatalogOf(*term);
+  const auto in_force = [timestamp](const std::shared_ptr<LeaseTerm>& term) {
+    return term->catalog().from <= timestamp && term->Covers(timestamp);
+  };
+  if (lease_->state().announced && std::ranges::none_of(lease_->terms(), in_force)) {
+    co_await lease_->AwaitOutcomes();
   }
+  const auto term = std::ranges::find_if(lease_->terms(), in_force);
+  if (term != lease_->terms().end()) co_return CatalogOf(**term);
   if (newest_.Contains(timestamp)) co_return newest_.catalog;
   for (const InForce& past : past_) {
     if (past.Contains(timestamp)) co_return past.catalog;

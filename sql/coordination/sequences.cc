@@ -113,8 +113,8 @@ constexpr runtime::Method<RecallRequest, RecallReply> kRecall{
     "/isochron.sql.SequenceBlocks/Recall"};
 constexpr runtime::Duration kRecallTimeout = std::chrono::seconds(1);
 constexpr runtime::Duration kRecallPause = std::chrono::milliseconds(2);
-// A counter is far if every change of it has taken at least this long.
-constexpr runtime::Duration kFarCounter = std::chrono::milliseconds(20);
+// Nodes fetch ahead if a round trip between them takes at least this long.
+constexpr runtime::Duration kFarRoundTrip = std::chrono::milliseconds(10);
 constexpr uint64_t kAheadMin = 32;
 constexpr uint64_t kSizeMax = 1 << 16;
 
@@ -241,8 +241,8 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* rules,
                                                           Supply* supply) {
-  const bool may_keep = world_.level().Allows(runtime::Level::k2);
-  const bool far = may_keep && quickest_ >= kFarCounter && quickest_ != runtime::Duration::max();
+  const bool far =
+      world_.level().Allows(runtime::Level::k2) && world_.network().round_trip() >= kFarRoundTrip;
   const runtime::Duration lasted = home_.Now() - supply->received;
   uint64_t wanted = std::max(static_cast<uint64_t>(rules->cache), far ? kAheadMin : 1);
   if (supply->block != nullptr && supply->block->left() == 0) {
@@ -261,8 +261,7 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* r
   CO_RETURN_IF_ERROR(
       co_await Change({.rules = rules, .supply = supply, .edit = reserve, .takes_over = true}));
   supply->Install(reserved);
-  const bool ahead = may_keep && quickest_ >= kFarCounter;
-  supply->ahead_until = ahead ? home_.Now() + kAheadFor : runtime::MonotonicTime::Min();
+  supply->ahead_until = far ? home_.Now() + kAheadFor : runtime::MonotonicTime::Min();
   co_return Drawn{reserved.run.first, supply->block};
 }
 
@@ -331,11 +330,7 @@ Task<absl::Status> Sequences::Change(Update update) {
     const std::shared_ptr<Block> block = std::exchange(update.supply->block, nullptr);
     update.returned[block->reservation().version] = block->Seal().first;
   }
-  const runtime::MonotonicTime began = home_.Now();
-  CO_RETURN_IF_ERROR(
-      (co_await gateway_.Run(std::bind_front(&Sequences::TryChange, this, &update))).status());
-  quickest_ = std::min(quickest_, home_.Now() - began - truetime_.Now().width());
-  co_return absl::OkStatus();
+  co_return (co_await gateway_.Run(std::bind_front(&Sequences::TryChange, this, &update))).status();
 }
 
 Task<absl::Status> Sequences::TryChange(Update* update, txn::Transaction* transaction) {

@@ -105,8 +105,6 @@ class Sequences {
   txn::Gateway& gateway_;
   runtime::Executor& home_;
   std::map<storage::Key, std::shared_ptr<Supply>> supplies_;
-  // The quickest change of a counter so far, without commit wait.
-  runtime::Duration quickest_ = runtime::Duration::max();
   runtime::TaskScope scope_;
   runtime::Network::Registration recalls_;
 };

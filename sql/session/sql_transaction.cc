@@ -308,6 +308,13 @@ absl::Status SqlTransaction::CheckSnapshot() const {
 
 Task<absl::Status> SqlTransaction::FixSnapshot() {
   if (!is_snapshot() || begun()) co_return absl::OkStatus();
+  const truetime::TrueTime& truetime = schema_.catalogs().truetime();
+  const Timestamp now = truetime.Now().latest;
+  if (lease_.term != nullptr && truetime.TimeSafe() && lease_.Covers(now)) {
+    lease_ = {lease_.catalog, now};  // Rows() reads at the end of a lease that has passed.
+    Begin();
+    co_return absl::OkStatus();
+  }
   std::vector<txn::Key> any_key = {SystemPrefix(SystemRows::kCatalogVersion)};
   CO_RETURN_IF_ERROR((co_await Get(std::move(any_key), RowLock::kShared)).status());
   co_return CheckSnapshot();
