@@ -166,7 +166,7 @@ Task<absl::Status> RecoveryPlanner::FindPartial(const SurvivingReplica* replica)
       open[prepare->id] = prepare->participants;
       open[prepare->id].push_back(prepare->coordinator);
     }
-    for (const auto& [id, outcome] : OutcomesIn(command)) {
+    for (const auto& [id, outcome, early] : OutcomesIn(command)) {
       const auto groups = open.extract(id);
       if (groups && outcome.committed) CheckParts(id, *outcome.committed, groups.mapped());
     }

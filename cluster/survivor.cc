@@ -41,7 +41,7 @@ absl::StatusOr<paxos::TakenBack> TakeBack(leveldb::Env* files, const std::string
 // Whether every outcome in `command` agrees with `state`. A disagreement means that an earlier
 // entry was accepted here but never chosen. ShardState would abort the process on it.
 absl::StatusOr<bool> OutcomesFit(const txn::ShardCommand& command, txn::ShardState* state) {
-  for (const auto& [id, outcome] : OutcomesIn(command)) {
+  for (const auto& [id, outcome, early] : OutcomesIn(command)) {
     if (const auto at = state->prepared().find(id); at != state->prepared().end()) {
       if (outcome.committed && *outcome.committed < at->second->timestamp) return false;
       continue;

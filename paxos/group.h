@@ -110,11 +110,12 @@ class Group final : private Applier::Listener {
   //
   // If `under` is set, fails with NotLeader() unless the replica leads under that ballot. Use it
   // when the command depends on state granted in that ballot. `times` is optional and must outlive
-  // the task.
+  // the task. The optional `assigned` is called as soon as the proposal has its slot and timestamp.
   runtime::Task<absl::StatusOr<Proposed>> Propose(std::string command, Timestamp at_least,
                                                   Until until = Until::kApplied,
                                                   std::optional<Ballot> under = std::nullopt,
-                                                  ProposalTimes* times = nullptr);
+                                                  ProposalTimes* times = nullptr,
+                                                  std::function<void(Proposed)> assigned = nullptr);
 
   // Returns RESOURCE_EXHAUSTED if every majority includes a full disk (PX-DISK-FULL). Call it
   // before proposing new rows. Commands that finish earlier work are proposed regardless.

@@ -160,7 +160,8 @@ absl::Status Group::Judge(const absl::Status& refusal) const {
 
 runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Timestamp at_least,
                                                        Until until, std::optional<Ballot> under,
-                                                       ProposalTimes* times) {
+                                                       ProposalTimes* times,
+                                                       std::function<void(Proposed)> assigned) {
   if (command.size() > kCommandBytesMax) {
     co_return absl::InvalidArgumentError(
         absl::StrCat("a command has at most ", kCommandBytesMax, " bytes"));
@@ -183,6 +184,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
         home_.instruments().proposals.Add();
         std::optional<Timing> timing;
         if (times != nullptr) timing.emplace(this, proposed->slot, times);
+        if (assigned) assigned(*proposed);
         Changed();
         const absl::StatusOr<Proposed> waiter = co_await WaitForOutcome(*proposed, until);
         if (waiter.ok()) home_.instruments().commit_time.Record(In(Duration(0)) - begin);

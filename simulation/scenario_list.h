@@ -18,6 +18,7 @@ void RunPaxosReconfigScenario(simulated::Universe* universe);
 void RunPaxosLiarScenario(simulated::Universe* universe);
 void RunBankScenario(simulated::Universe* universe);
 void RunAppendScenario(simulated::Universe* universe);
+void RunHotRowScenario(simulated::Universe* universe);
 void RunRegisterScenario(simulated::Universe* universe);
 void RunWriteSkewScenario(simulated::Universe* universe);
 void RunLongForkScenario(simulated::Universe* universe);

@@ -62,6 +62,8 @@ std::vector<Scenario> TransactionScenarios() {
        RunLargeScenario},
       {"huge", "transactions of 100,000 rows, with the default buffers: all rows or none",
        RunHugeScenario},
+      {"hot-row", "writers of one list follow each other along the log: strictly serializable",
+       RunHotRowScenario},
       {"hand-over", "hand-overs, splits and moves without faults: open transactions keep locks",
        RunHandOverScenario},
       {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",

@@ -10,7 +10,7 @@
 //
 // rebalance: bank, append or phantom, chosen at random, while shards split, merge and move.
 //
-// reference, large, huge: the workloads of these names, also while shards change.
+// reference, large, huge, hot-row: the workloads of these names, also while shards change.
 //
 // hand-over: shards change and leaders hand over, but nothing fails.
 //
@@ -85,6 +85,10 @@ void RunRebalanceScenario(simulated::Universe* universe) {
 
 void RunReferenceScenario(simulated::Universe* universe) {
   RunReshaped(universe, {.workload = "reference"});
+}
+
+void RunHotRowScenario(simulated::Universe* universe) {
+  RunReshaped(universe, {.workload = "hot-row"});
 }
 
 void RunLargeScenario(simulated::Universe* universe) {

@@ -14,12 +14,15 @@ using txn::LockMode;
 constexpr int kSlotsPerShard = 2;
 constexpr int kListMax = 24;
 constexpr int kStepsMax = 4;
+constexpr int kHotAppendsAtOnce = 4;
 constexpr double kAppendSnapshots = 0.25;
 
 }  // namespace
 
-AppendWorkload::AppendWorkload(TransactionJournal* journal, int shards)
-    : TransactionWorkload(journal, shards), slots_(static_cast<size_t>(kSlotsPerShard * shards)) {
+AppendWorkload::AppendWorkload(TransactionJournal* journal, int shards, Spread spread)
+    : TransactionWorkload(journal, shards),
+      spread_(spread),
+      slots_(static_cast<size_t>(kSlotsPerShard * shards)) {
   for (size_t slot = 0; slot < slots_.size(); ++slot) NewList(slot);
 }
 
@@ -55,7 +58,22 @@ std::vector<AppendWorkload::Step> AppendWorkload::SomeSteps(runtime::Random* ran
   return steps;
 }
 
+AppendWorkload::Step AppendWorkload::HotStep(runtime::Random* random) {
+  if (slots_.front().appended >= kListMax) NewList(0);
+  ++slots_.front().appended;
+  return {.key = slots_.front().key,
+          .append = true,
+          .tells_read = random->Chance(0.2),
+          .mode = LockMode::kExclusive,
+          .follows = random->Chance(0.7)};
+}
+
 runtime::Task<void> AppendWorkload::Act(WorkloadClient* client) {
+  for (int i = 0; spread_ == Spread::kOneHotList && i < kHotAppendsAtOnce; ++i) {
+    std::vector<Step> hot = {HotStep(client->random)};
+    if (client->random->Chance(0.4)) hot.push_back(SomeSteps(client->random).front());
+    co_await RunSteps(client, std::move(hot));
+  }
   std::vector<Step> steps = SomeSteps(client->random);
   if (client->random->Chance(kAppendSnapshots)) {
     std::vector<Key> keys;
@@ -67,6 +85,10 @@ runtime::Task<void> AppendWorkload::Act(WorkloadClient* client) {
     (co_await Snapshot(client, bound, std::move(keys))).IgnoreError();
     co_return;
   }
+  co_await RunSteps(client, std::move(steps));
+}
+
+runtime::Task<void> AppendWorkload::RunSteps(WorkloadClient* client, std::vector<Step> steps) {
   (co_await RunRecorded(client, [this, steps = std::move(steps)](RecordedTransaction* transaction) {
     return Body(steps, transaction);
   })).IgnoreError();
@@ -75,10 +97,14 @@ runtime::Task<void> AppendWorkload::Act(WorkloadClient* client) {
 runtime::Task<absl::Status> AppendWorkload::Body(std::vector<Step> steps,
                                                  RecordedTransaction* transaction) {
   for (const Step& step : steps) {
+    if (step.follows) transaction->FollowWriters();
     CO_ASSIGN_OR_RETURN(const txn::Values values, co_await transaction->Get({step.key}, step.mode));
     std::vector<int64_t> list;
     checker::EventOperation saw = SawList(&journal(), step.key, values.front(), &list);
-    if (!step.append || step.tells_read) transaction->Saw(std::move(saw));
+    if (!step.append || step.tells_read) {
+      CO_RETURN_IF_ERROR(co_await transaction->AwaitWriters());
+      transaction->Saw(std::move(saw));
+    }
     if (!step.append) continue;
     list.push_back(journal().NewValue());
     CO_RETURN_IF_ERROR(

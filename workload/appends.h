@@ -4,6 +4,7 @@
 #ifndef WORKLOAD_APPENDS_H_
 #define WORKLOAD_APPENDS_H_
 
+#include <cstdint>
 #include <vector>
 
 #include "workload/recorded.h"
@@ -13,7 +14,11 @@ namespace workload {
 
 class AppendWorkload final : public TransactionWorkload {
  public:
-  AppendWorkload(TransactionJournal* journal, int shards);
+  // With kOneHotList, most transactions begin with the same list, and many follow the commits that
+  // are only proposed there (TX-FOLLOW).
+  enum class Spread : uint8_t { kEven, kOneHotList };
+
+  AppendWorkload(TransactionJournal* journal, int shards, Spread spread = Spread::kEven);
 
   runtime::Task<absl::Status> Prepare(WorkloadClient* client) override;
   runtime::Task<void> Act(WorkloadClient* client) override;
@@ -31,14 +36,18 @@ class AppendWorkload final : public TransactionWorkload {
     bool append = false;
     bool tells_read = false;  // If true, an append also records the list that it read.
     txn::LockMode mode = txn::LockMode::kShared;
+    bool follows = false;  // The read may return the list of a proposed commit.
   };
 
   void NewList(size_t slot);
   std::vector<Step> SomeSteps(runtime::Random* random);
+  Step HotStep(runtime::Random* random);
+  runtime::Task<void> RunSteps(WorkloadClient* client, std::vector<Step> steps);
   runtime::Task<absl::Status> Body(std::vector<Step> steps, RecordedTransaction* transaction);
   runtime::Task<absl::Status> Snapshot(WorkloadClient* client, txn::ReadBound bound,
                                        std::vector<Key> keys);
 
+  const Spread spread_;
   std::vector<Slot> slots_;
   std::vector<Key> all_keys_;
 };

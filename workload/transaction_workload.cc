@@ -18,6 +18,9 @@ std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
                                                   TransactionJournal* journal, int shards) {
   if (name == "bank") return std::make_unique<BankWorkload>(journal, shards);
   if (name == "append") return std::make_unique<AppendWorkload>(journal, shards);
+  if (name == "hot-row") {
+    return std::make_unique<AppendWorkload>(journal, shards, AppendWorkload::Spread::kOneHotList);
+  }
   if (name == "register") return std::make_unique<RegisterWorkload>(journal, shards);
   if (name == "write-skew") return std::make_unique<WriteSkewWorkload>(journal, shards);
   if (name == "long-fork") return std::make_unique<LongForkWorkload>(journal, shards);

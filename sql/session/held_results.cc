@@ -38,6 +38,7 @@ Task<absl::Status> HeldResults::Complete(std::string tag) {
 }
 
 Task<absl::Status> HeldResults::Release() {
+  if (confirm_ && !seen_) CO_RETURN_IF_ERROR(co_await confirm_());
   std::vector<Item> items = std::exchange(items_, {});
   bytes_ = 0;
   for (Item& item : items) {

@@ -11,8 +11,10 @@
 #define SQL_SESSION_HELD_RESULTS_H_
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -37,6 +39,10 @@ class HeldResults final : public ResultSink {
   runtime::Task<absl::Status> PutCopyData(std::string data) override;
   runtime::Task<absl::Status> EndCopyOut() override;
 
+  // `confirm` is awaited before the first result reaches the sink. If it fails, none does.
+  void BeforeSending(std::function<runtime::Task<absl::Status>()> confirm) {
+    confirm_ = std::move(confirm);
+  }
   // Forwards all buffered results to the sink.
   runtime::Task<absl::Status> Release();
   // Whether any result has reached the sink. Until then, Forget() can discard the attempt's
@@ -54,6 +60,7 @@ class HeldResults final : public ResultSink {
 
   ResultSink* const sink_;
   const size_t bytes_max_;
+  std::function<runtime::Task<absl::Status>()> confirm_;
   std::vector<Item> items_;
   size_t bytes_ = 0;
   bool seen_ = false;

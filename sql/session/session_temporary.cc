@@ -56,6 +56,8 @@ Task<absl::Status> Session::Core::RunSilently(std::string text, SqlTransaction* 
   CO_ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, syntax::Parse(text));
   const std::shared_ptr<const ParsedText> parsed = MakeParsedText(std::move(statements));
   const size_t notices = notices_.size();
+  transaction->ExpectSeveral();
+  CO_RETURN_IF_ERROR(co_await transaction->AwaitWriters());
   HeldResults unread(nullptr, SIZE_MAX);
   for (const ParsedStatementPtr& statement : *parsed) {
     const BoundStatement bound = BoundStatement::Of(statement);

@@ -118,6 +118,7 @@ RowAccess& SqlTransaction::Rows() {
     });
     if (options_.timeline != nullptr) transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
+    if (follows_) transaction_->FollowWriters();
     beginning_ = transaction_->Save();
     rows_ = std::make_unique<TransactionRows>(transaction_.get());
     ReadForUpdate(for_update_);
@@ -235,8 +236,22 @@ Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
   co_return absl::OkStatus();
 }
 
+void SqlTransaction::FollowWriters() {
+  follows_ = !several_;
+  if (follows_ && transaction_ != nullptr) transaction_->FollowWriters();
+}
+
+Task<absl::Status> SqlTransaction::AwaitWriters() {
+  if (!std::exchange(follows_, false) || transaction_ == nullptr) co_return absl::OkStatus();
+  co_return co_await transaction_->AwaitWriters();
+}
+
 // A locking read sees the newest rows, also those that a schema change has written or removed.
 Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
+  // TX-FOLLOW: the error may come from a row that is never committed.
+  if (!absl::IsAborted(error) && !absl::IsCancelled(error) && !absl::IsDeadlineExceeded(error)) {
+    if (absl::Status failed = co_await AwaitWriters(); !failed.ok()) error = std::move(failed);
+  }
   const std::string state = ReportOf(error).sqlstate;
   const bool about_rows =
       state.starts_with("22") || state.starts_with("23") || state.starts_with("XX");

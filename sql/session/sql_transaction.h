@@ -123,6 +123,11 @@ class SqlTransaction final : public RowAccess {
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
   void ExpectOneRead() { one_read_ = !several_; }
   void ExpectSeveral() { several_ = true; }
+  // Lets the transaction's only statement build on commits that are still being replicated
+  // (TX-FOLLOW). Has no effect after ExpectSeveral(). The caller must then call AwaitWriters()
+  // before anything leaves the transaction other than by Commit() or Reconsider().
+  void FollowWriters();
+  runtime::Task<absl::Status> AwaitWriters();
   // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
   void SetLockTimeout(std::optional<runtime::Duration> timeout) { lock_timeout_ = timeout; }
   // While this is on, reads at SERIALIZABLE take update locks in place of shared ones.
@@ -213,6 +218,7 @@ class SqlTransaction final : public RowAccess {
   const SqlTransactionOptions options_;
   bool one_read_ = false;
   bool several_ = false;
+  bool follows_ = false;
   bool lost_ = false;
   bool writes_refused_ = false;
   bool reads_unfinished_build_ = false;

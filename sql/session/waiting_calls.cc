@@ -101,12 +101,14 @@ WaitingCalls::WaitingCalls(Database::Core* database, const Settings* settings,
 
 Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
                                                const SessionFacts* session) {
+  // TX-FOLLOW: a call may have effects that no rollback undoes.
+  if (lone_transaction_ != nullptr) CO_RETURN_IF_ERROR(co_await lone_transaction_->AwaitWriters());
   if (name == "pg_notify" || UsesLargeObjects(name))
-    return CallInTransaction(std::move(name), std::move(arguments), session);
+    co_return co_await CallInTransaction(std::move(name), std::move(arguments), session);
   if (name == "nextval" || name == "currval" || name == "setval" ||
       name == "pg_sequence_last_value")
-    return CallOnSequence(std::move(name), std::move(arguments), session);
-  return CallOutside(std::move(name), std::move(arguments), session);
+    co_return co_await CallOnSequence(std::move(name), std::move(arguments), session);
+  co_return co_await CallOutside(std::move(name), std::move(arguments), session);
 }
 
 Task<absl::StatusOr<Datum>> WaitingCalls::CallOutside(std::string name, Row arguments,

@@ -39,7 +39,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         ${transactional}
-        reference large hand-over cycles wound-wait ${steered}
+        hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
         sql-constraints sql-levels
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay
@@ -67,7 +67,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)
-  elseif(scenario MATCHES "^(sql-|reference|large|hand-over|cycles|wound-wait)")
+  elseif(scenario MATCHES "^(sql-|hot-row|reference|large|hand-over|cycles|wound-wait)")
     # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)

@@ -273,6 +273,7 @@ Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positi
   proto::AccessRequest request;
   request.set_on_conflict(lookup->on_conflict);
   request.set_omit_values(lookup->mode == LockMode::kExistence);
+  request.set_may_follow(may_follow_ && lookup->mode >= LockMode::kExclusive);
   std::vector<Lock> locks;
   locks.reserve(positions.size());
   for (const size_t i : positions) {

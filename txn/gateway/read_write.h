@@ -78,6 +78,8 @@ class ReadWrite final : public Transaction {
   const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() override;
   runtime::Task<bool> Reopen() override;
+  void FollowWriters() override { may_follow_ = true; }
+  runtime::Task<absl::Status> AwaitWriters() override;
   runtime::Task<void> Rollback() override;
 
   const LockLedger& ledger() const { return ledger_; }
@@ -213,6 +215,8 @@ class ReadWrite final : public Transaction {
   bool HoldsBesides(storage::GroupId group) const;
   // Returns the locks that `writes` need and that the transaction does not yet hold.
   std::vector<Lock> MissingLocks(storage::GroupId group, const std::vector<Write>& writes) const;
+  // Whether the plan's one entry can name all the commits that the transaction follows.
+  bool CanFollow(const Plan& plan) const;
   // Whether the commit is a single request to a single group.
   bool IsLocal(const Plan& plan) const;
   // Takes the locks that the plan's writes lack, and updates the plan if keys have moved.
@@ -245,6 +249,9 @@ class ReadWrite final : public Transaction {
   bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.
   bool commit_failed_ = false;  // A commit request has certainly not committed.
   int reopenings_ = 0;
+  bool may_follow_ = false;
+  // The proposed commits whose rows it has read, and their groups (TX-FOLLOW).
+  std::map<TransactionId, storage::GroupId> followed_;
   std::optional<storage::GroupId> coordinator_;
   Groups participants_;  // The groups that the commit may have prepared.
   runtime::Timestamp commit_by_ = runtime::Timestamp::Max();

@@ -1,4 +1,5 @@
 // The gateway's commit paths: without writes, in one group, and across groups.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -22,6 +23,17 @@ namespace {
 // How long a commit request waits for its locks. It cannot be cancelled meanwhile.
 constexpr runtime::Duration kCommitTryMax = std::chrono::milliseconds(100);
 
+// Returns OK once another transaction has committed in `group`, and its timestamp has passed.
+Task<absl::Status> AwaitFollowed(GatewayCore* core, TransactionId id, GroupId group) {
+  const absl::StatusOr<Outcome> outcome =
+      co_await core->Conclude(id, group, "", {}, core->Deadline());
+  if (outcome.ok() && outcome->committed) co_return absl::OkStatus();
+  if (!outcome.ok() && !RefusalOf(outcome.status())) co_return outcome.status();
+  co_return Refuse(Refusal::Kind::kAborted,
+                   absl::StrCat("it has read rows of transaction ", ToText(id),
+                                ", which is not known to have committed"));
+}
+
 }  // namespace
 
 template <typename T>
@@ -43,6 +55,10 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
     // TX-2PC: a prepared transaction must not wait for a lock, so all locks are taken first.
     if (!plan->empty() && (contended || !IsLocal(*plan))) {
       CO_RETURN_IF_ERROR(co_await LockForCommit(&*plan, deadline));
+    }
+    if (!CanFollow(*plan)) {
+      CO_RETURN_IF_ERROR(co_await AwaitWriters());
+      CO_RETURN_IF_ERROR(CheckOpen());
     }
     deadline = AfterWaits(deadline);
     state_ = State::kCommitting;
@@ -67,6 +83,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
     if (!recovered.ok() || state_ != State::kOpen) co_return Fail(recovered);
   }
   Spend(TimelineStep::Kind::kWay);
+  if (!absl::IsAborted(committed.status())) followed_.clear();
   if (!committed.ok()) {
     commit_failed_ = !absl::IsUnknown(committed.status());
     if (commit_failed_) co_return Fail(committed.status());
@@ -94,6 +111,26 @@ absl::StatusOr<ReadWrite::Plan> ReadWrite::MakePlan() const {
     plan[location->group].push_back({key, written.value});
   }
   return plan;
+}
+
+bool ReadWrite::CanFollow(const Plan& plan) const {
+  return std::ranges::all_of(followed_, [&](const auto& writer) {
+    return plan.size() == 1 && staged_.empty() && plan.contains(writer.second);
+  });
+}
+
+Task<absl::Status> ReadWrite::AwaitWriters() {
+  may_follow_ = false;
+  if (followed_.empty()) co_return absl::OkStatus();
+  std::vector<Task<absl::Status>> tasks;
+  tasks.reserve(followed_.size());
+  for (const auto& [id, group] : followed_) tasks.push_back(AwaitFollowed(&core_, id, group));
+  const absl::Status committed = co_await AllOrFirstError(std::move(tasks));
+  SpendOnLocks(TimelineStep::Kind::kLock);
+  if (!committed.ok())
+    co_return state_ == State::kOpen ? Fail(committed) : TransactionError(committed);
+  followed_.clear();
+  co_return absl::OkStatus();
 }
 
 bool ReadWrite::IsLocal(const Plan& plan) const {
@@ -262,6 +299,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(GroupId coordinator, proto::Co
   const bool held_locks = request.has_ballot();
   if (commit_by_ != Timestamp::Max()) request.set_commit_by(commit_by_.nanoseconds());
   request.set_timed(timeline_.has_value());
+  for (const auto& [id, group] : followed_) wire::Encode(id, request.add_follows());
   core_.world().experiments().Probe("txn.wait.commit_reply");
   const absl::StatusOr<proto::CommitReply> reply = co_await core_.caller().Call(
       kCommit, coordinator, std::move(request), deadline, GroupCaller::Repeat::kOnce);

@@ -107,6 +107,7 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
   known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
   known.promised = std::max(known.promised, Timestamp(reply->promised()));
   read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
+  for (const TransactionId& writer : wire::Decode(reply->follows())) followed_[writer] = group;
   if (timeline_) {
     // The locks may have been granted between two tries.
     const runtime::Duration tried = std::max(waited_at_, sent) - sent;
@@ -247,6 +248,7 @@ Task<bool> ReadWrite::Reopen() {
     co_return true;
   }
   const absl::Status aborted = end_;
+  if (!followed_.empty()) co_return false;  // The rows that it has read may never have existed.
   // Staged parts are bound to the old id.
   if (!std::exchange(commit_failed_, false) || !absl::IsAborted(aborted) || !staged_.empty() ||
       ExplainsConflict(aborted.message()) || !CanReclaim() || ++reopenings_ > kReopeningsMax) {

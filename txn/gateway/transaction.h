@@ -137,6 +137,12 @@ class Transaction {
   // (TX-REOPEN). Returns true if nothing that they cover has changed. The transaction is then open
   // with its writes, and has no commit deadline.
   virtual runtime::Task<bool> Reopen() = 0;
+  // From now on, Get() with an exclusive lock may return rows of commits that are only proposed
+  // (TX-FOLLOW). The caller must show nobody anything that follows from its reads, not even an
+  // error, until Commit() or AwaitWriters() has succeeded.
+  virtual void FollowWriters() = 0;
+  // Ends that, and waits for those commits. Returns ABORTED if one of them has failed.
+  virtual runtime::Task<absl::Status> AwaitWriters() = 0;
   virtual runtime::Task<void> Rollback() = 0;
 
  protected:

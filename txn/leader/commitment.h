@@ -30,6 +30,7 @@ struct Commitment {
   struct Report {
     Timestamp timestamp;
     Timestamp guarded_until;
+    bool contended = false;  // Requests wait for its locks.
   };
 
   bool HaveReported(const std::vector<GroupId>& groups) const {
@@ -53,6 +54,7 @@ struct Commitment {
   std::vector<GroupId> writers = {};  // The other written groups, which prepare.
   std::vector<GroupId> readers = {};  // The read-only groups, which give read guards.
   Timestamp commit_by = Timestamp::Max();
+  std::vector<TransactionId> follows = {};  // The proposed commits whose rows it has read.
 
   std::map<GroupId, Report> reports = {};
   std::optional<std::string> refused = {};  // Why the transaction cannot commit.

@@ -192,6 +192,9 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
     return refuse(Refusal::Kind::kInvalid,
                   "a commit over several groups must take its locks first");
   }
+  if (!request.follows().empty() && (staged || !writers->empty())) {
+    return refuse(Refusal::Kind::kInvalid, "only a commit in one group can follow another");
+  }
   begun->asked = true;
   begun->attempt = attempt;
   begun->ballot = *participant_.ballot();
@@ -202,6 +205,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   begun->writers = *std::move(writers);
   begun->readers = *std::move(readers);
   if (request.commit_by() != 0) begun->commit_by = Timestamp(request.commit_by());
+  begun->follows = wire::Decode(request.follows());
   begun->timed = request.timed();
   // A separate task runs the commit, so it continues if the gateway disconnects.
   scope_.Spawn(RunCommit(group, begun));
@@ -237,7 +241,8 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
   if (request.refused().empty()) {
     commit->reports[GroupId(request.participant())] = {
         .timestamp = Timestamp(request.timestamp()),
-        .guarded_until = Timestamp(request.guarded_until())};
+        .guarded_until = Timestamp(request.guarded_until()),
+        .contended = request.contended()};
   } else {
     commit->refused = request.refused();
   }

@@ -15,6 +15,7 @@
 // Once:        a duplicate request joins the commit in progress, or gets the logged outcome
 //              (TX-ONCE). An unlogged abort is final too, because the locks are gone.
 // Outcomes:    are sent to the participants in the background once applied here (outcome_sender.h).
+//              One whose locks are awaited hears of a commit at once (TX-EARLY-RELEASE).
 // Errors:      see txn/shard/refusal.h.
 // Concurrency: one loop.
 // Paper:       Corbett et al. 2012, 4.2.1. Differences: read-only participants report guards
@@ -112,6 +113,9 @@ class Coordinator {
                                                               txn::Commit command);
   runtime::Task<void> CommitOverGroups(GroupPtr group, CommitmentPtr commit);
   runtime::Task<absl::Status> PrepareHere(GroupPtr group, CommitmentPtr commit);
+  // Tells a participant of a commit that is not logged yet. The outcome's sender repeats it later.
+  runtime::Task<void> TellEarly(storage::GroupId participant, TransactionId id,
+                                Outcome outcome) const;
   // Performs commit wait, then answers the waiting requests.
   runtime::Task<void> Acknowledge(CommitmentPtr commit, runtime::Timestamp committed);
   // Logs, under `ballot`, the outcome of a transaction prepared here. Returns the outcome in force.

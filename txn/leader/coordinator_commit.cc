@@ -1,7 +1,9 @@
 // The coordinator's commit paths: one log entry if one group was written, otherwise two-phase
 // commit (TX-2PC).
 #include <algorithm>
+#include <memory>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -132,7 +134,8 @@ Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, Commitme
                          {.id = commit->attempt.id,
                           .writes = std::move(commit->writes),
                           .valid_through = limits.valid_through,
-                          .generation = generation});
+                          .generation = generation,
+                          .follows = std::move(commit->follows)});
   if (committed.ok()) NoteTimes(*committed, commit->proposal.chosen, commit.get());
   co_return committed;
 }
@@ -142,9 +145,18 @@ Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, Commitmen
   commit->decided = true;
   context_.world.experiments().Probe("txn.wait.commit_entry");
   participant_.outcomes().FlushWithNextEntry();
+  for (const TransactionId& id : participant_.proposed().PreparedIn(command.writes, {})) {
+    command.follows.push_back(id);
+  }
+  const auto entry = std::make_shared<const ShardCommand>(std::move(command));
+  const auto assigned = [this, &entry](paxos::Proposed slot) {
+    const auto& one = std::get<txn::Commit>(*entry);
+    participant_.CommitProposed(
+        {.id = one.id, .timestamp = slot.timestamp, .writes = {entry, &one.writes}});
+  };
   const absl::StatusOr<paxos::Proposed> proposed = co_await group->Propose(
-      EncodeCommand(std::move(command)), at_least, paxos::Until::kApplied,
-      participant_.Epoch(commit->ballot), commit->timed ? &commit->proposal : nullptr);
+      EncodeCommand(*entry), at_least, paxos::Until::kApplied, participant_.Epoch(commit->ballot),
+      commit->timed ? &commit->proposal : nullptr, assigned);
   if (!proposed.ok()) {
     const Refusal refusal = Translate(proposed.status());
     if (refusal.kind != Refusal::Kind::kNotLeader) co_return ToStatus(refusal);
@@ -193,6 +205,10 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
     commit->decided = true;
     participant_.SettleGuard(group, id, outcome);
     scope_.Spawn(Acknowledge(commit, *outcome.committed));
+    for (const auto& [writer, report] : commit->reports) {
+      if (report.contended) scope_.Spawn(TellEarly(writer, id, outcome));
+    }
+    if (participant_.IsAwaited(id)) participant_.outcomes().Hurry();
     // If this write fails, the next leader computes the same outcome.
     co_return (co_await participant_.outcomes().Write(group, commit->ballot, {id, outcome}))
         .IgnoreError();
@@ -228,6 +244,18 @@ Task<absl::Status> Coordinator::PrepareHere(GroupPtr group, CommitmentPtr commit
   }
   commit->reports[group_] = {*timestamp, valid_through};
   co_return absl::OkStatus();
+}
+
+Task<void> Coordinator::TellEarly(GroupId participant, TransactionId id, Outcome outcome) const {
+  proto::ResolveRequest request;
+  request.set_early(true);
+  proto::ResolveRequest::One& one = *request.add_outcomes();
+  wire::Encode(id, one.mutable_id());
+  wire::Encode(outcome, one.mutable_outcome());
+  context_.world.experiments().Probe("txn.outcome_told_early");
+  (co_await context_.caller.Call(kResolve, participant, std::move(request),
+                                 Now() + context_.options.calls.attempt_max))
+      .IgnoreError();
 }
 
 Task<void> Coordinator::Acknowledge(CommitmentPtr commit, Timestamp committed) {

@@ -204,6 +204,8 @@ Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxo
                                        {{shard.range, LockMode::kDelete}}, kLocksMax, nullptr,
                                        OnConflict::kWait))
           .status());
+  CO_RETURN_IF_ERROR(
+      co_await participant_.AwaitProposed(group, offer.id, Sees::kApplied, kLocksMax));
   if (participant_.ballot() != ballot) co_return paxos::NotLeader(group->id(), std::nullopt);
   CO_ASSIGN_OR_RETURN(const Timestamp at_least, participant_.NextWrite());
   CO_RETURN_IF_ERROR(participant_.BeginCommit(offer.id, {}));

@@ -81,11 +81,18 @@ void OutcomeLog::Hurry() {
 
 Task<absl::Status> OutcomeLog::Propose(GroupPtr group, BatchPtr batch) {
   CO_ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
-  std::string command = EncodeCommand(std::move(batch->outcomes));
+  std::string command = EncodeCommand(batch->outcomes);
   // The next transaction to lock these keys must commit above the batch's commit timestamps.
   const Timestamp at_least = std::max(latest, ShownAt(command, latest));
-  co_return (
-      co_await group->Propose(std::move(command), at_least, paxos::Until::kApplied, batch->ballot))
+  const auto assigned = [this, &group, &batch](paxos::Proposed) {
+    const auto tell = [&](const TransactionId& id, const Outcome& outcome) {
+      if (outcome.committed) commit_proposed_(group, id, *outcome.committed);
+    };
+    for (const Decide& one : batch->outcomes.decides) tell(one.id, one.outcome);
+    for (const Resolve& one : batch->outcomes.resolves) tell(one.id, one.outcome);
+  };
+  co_return (co_await group->Propose(std::move(command), at_least, paxos::Until::kApplied,
+                                     batch->ballot, nullptr, assigned))
       .status();
 }
 

@@ -9,8 +9,10 @@
 #ifndef TXN_LEADER_OUTCOME_LOG_H_
 #define TXN_LEADER_OUTCOME_LOG_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -27,9 +29,12 @@ namespace txn {
 
 class OutcomeLog {
  public:
-  // The arguments must outlive this object. Its tasks run in `scope`.
-  OutcomeLog(const ShardContext* context, runtime::TaskScope* scope)
-      : context_(*context), scope_(*scope) {}
+  // Called with each commit and its timestamp, once its entry has a slot.
+  using CommitProposed = std::function<void(const GroupPtr&, const TransactionId&, Timestamp)>;
+
+  // The pointers must outlive this object. Its tasks run in `scope`.
+  OutcomeLog(const ShardContext* context, runtime::TaskScope* scope, CommitProposed proposed)
+      : context_(*context), scope_(*scope), commit_proposed_(std::move(proposed)) {}
 
   // Logs the outcome of a prepared transaction that this group coordinates.
   runtime::Task<absl::Status> Write(GroupPtr group, paxos::Ballot ballot, Decide decide);
@@ -59,6 +64,7 @@ class OutcomeLog {
 
   const ShardContext& context_;
   runtime::TaskScope& scope_;
+  const CommitProposed commit_proposed_;
   BatchPtr gathering_;
   paxos::Signal next_entry_;
   runtime::MonotonicTime hurry_until_ = runtime::MonotonicTime::Min();

@@ -1,11 +1,13 @@
 #include "txn/leader/participant.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/format.h"
@@ -48,7 +50,7 @@ Participant::Participant(const ShardContext* context, GroupId group, runtime::Ta
              [this](const TransactionId& id, RequestId request) { deadlocks_.Start(id, request); }),
       deadlocks_(context, group, &locks_, scope,
                  [this](const TransactionId& id) { return HeirsOf(id); }),
-      outcomes_(context, scope) {}
+      outcomes_(context, scope, std::bind_front(&Participant::OutcomeProposed, this)) {}
 
 // --- Leadership ---
 
@@ -65,6 +67,7 @@ void Participant::Begin(Ballot ballot,
 
 void Participant::End() {
   locks_.End();
+  proposed_.Clear();
   open_.clear();
   ended_.clear();
   ended_order_.clear();
@@ -82,6 +85,7 @@ void Participant::HasEnded(const Ended& ended) {
   // The gateway sends no release to a written group, and may never have heard of its children.
   ReleaseHeirs(ended.id, ended.outcome.committed.value_or(Timestamp::Min()));
   open_.erase(ended.id);
+  proposed_.Remove(ended.id);
   locks_.Release(ended.id);
 }
 
@@ -89,6 +93,7 @@ void Participant::GiveUp(const TransactionId& id, const std::string& why) {
   if (!locks_.ballot()) return;
   Remember(id, {why});
   open_.erase(id);
+  proposed_.Remove(id);
   locks_.Release(id);
 }
 
@@ -255,6 +260,11 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
   if (!Wounds()) on_conflict = OnConflict::kWait;
   // Without probes, only the timeout ends a deadlock among requests that do not wound.
   if (!deadlocks_.enabled()) attempt.terms.try_max = Duration(0);
+  if (proposed_.IsUnlocked(attempt.id))
+    co_return Refuse(Refusal::Kind::kInvalid, "it is committing");
+  if (const auto open = open_.find(attempt.id); open != open_.end()) {
+    proposed_.UnlockFor(locks, open->second.sees);
+  }
   const uint64_t changes = key_changes_;
   const absl::StatusOr<Duration> waited =
       co_await locks_.Acquire(ballot, attempt.id, attempt.age, std::move(locks), wait_max,
@@ -275,6 +285,9 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
   CO_ASSIGN_OR_RETURN(RowsWanted wanted, wire::TakeWanted(&request));
   CO_RETURN_IF_ERROR(Enter(group, attempt));
   const Ballot ballot = *locks_.ballot();
+  Sees sees = request.may_follow() ? Sees::kProposed : Sees::kCertain;
+  if (wanted.scan || !watched.empty() || request.omit_values()) sees = Sees::kApplied;
+  open_.at(attempt.id).sees = sees;
   proto::AccessReply reply;
   if (request.on_conflict() == proto::AccessRequest::SKIP) {
     CO_RETURN_IF_ERROR(CheckInShard(group, locks));
@@ -288,11 +301,21 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
       co_await TakeLocks(group, ballot, attempt, std::move(locks), Duration(request.wait_max()),
                          request.timed() ? &waits_for : nullptr, on_conflict));
   reply.set_lock_wait(waited.count());
+  if (!proposed_.empty()) {
+    const MonotonicTime granted = Now();
+    CO_RETURN_IF_ERROR(
+        co_await AwaitProposed(group, attempt.id, sees, Duration(request.wait_max())));
+    reply.set_lock_wait((waited + (Now() - granted)).count());
+  }
   reply.set_waited_for(std::move(waits_for));
   // Leadership may have been lost by now, even if the locks were granted without a wait.
   if (locks_.ballot() != ballot) co_return NotLeading(group);
   CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   Certify(group, attempt.id, &reply);
+  // The transaction builds on these commits, and all later entries are above them.
+  const ProposedCommits::Beneath beneath = proposed_.Under(attempt.id);
+  reply.set_held_at(std::max(reply.held_at(), beneath.latest.nanoseconds()));
+  wire::Encode(beneath.uncertain, reply.mutable_follows());
   reply.set_promised(Promise(group, attempt.id, Duration(request.promise_for())).nanoseconds());
   if (!watched.empty()) {
     CO_ASSIGN_OR_RETURN(
@@ -300,25 +323,38 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
         co_await FindChange(group, std::move(watched), Timestamp(request.unchanged_since())));
     if (changed) reply.set_changed(*std::move(changed));
   } else if (!wanted.empty()) {
-    const bool scans = wanted.scan.has_value();
-    const LockMode needed = request.omit_values() ? LockMode::kExistence : LockMode::kShared;
-    CO_ASSIGN_OR_RETURN(RowsFound found,
-                        co_await Read(group, attempt.id, std::move(wanted), needed));
-    // An absent key may have been deleted by any commit so far.
-    const Timestamp newest = MachineOf(group).newest_commit();
-    Timestamp read_through = scans ? newest : Timestamp::Min();
-    for (std::optional<storage::Cell>& cell : found.cells) {
-      read_through = std::max(read_through, cell ? cell->timestamp : newest);
-      if (cell && request.omit_values()) cell->value.clear();
-    }
-    wire::SetFound(std::move(found), &reply);
-    reply.set_read_through(read_through.nanoseconds());
+    CO_RETURN_IF_ERROR(
+        co_await ReadInto(group, attempt.id, std::move(wanted), request.omit_values(), &reply));
   }
   // PX-STALL: check the lease after the last suspension. The rows were read under the locks, even
   // if those have been lost since.
   CO_RETURN_IF_ERROR(group->CheckLease(ballot));
   if (const auto open = open_.find(attempt.id); open != open_.end()) open->second.heard_at = Now();
   co_return reply;
+}
+
+Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
+                                         bool omit_values, proto::AccessReply* reply) {
+  const bool scans = wanted.scan.has_value();
+  const LockMode needed = omit_values ? LockMode::kExistence : LockMode::kShared;
+  ProposedCommits::Cells proposed;
+  if (!omit_values) proposed = proposed_.Find(wanted.get);
+  CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, id, std::move(wanted), needed));
+  for (auto& [position, cell] : proposed) found.cells[position] = std::move(cell);
+  // An absent key may have been deleted by any commit so far, also by a proposed one.
+  Timestamp newest = MachineOf(group).newest_commit();
+  if (!proposed.empty()) {
+    context_.world.experiments().Probe("txn.read_proposed_commit");
+    newest = std::max(newest, Timestamp(reply->held_at()));
+  }
+  Timestamp read_through = scans ? newest : Timestamp::Min();
+  for (std::optional<storage::Cell>& cell : found.cells) {
+    read_through = std::max(read_through, cell ? cell->timestamp : newest);
+    if (cell && omit_values) cell->value.clear();
+  }
+  wire::SetFound(std::move(found), reply);
+  reply->set_read_through(read_through.nanoseconds());
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId id,
@@ -370,6 +406,64 @@ absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
   proto::KeepAliveReply reply;
   reply.set_promised(Promise(group, attempt.id, Duration(request.promise_for())).nanoseconds());
   return reply;
+}
+
+// --- Freeing locks early ---
+
+std::vector<WaitEdge> Participant::WaitersFor(const TransactionId& id) const {
+  if (!locks_.ballot() || locks_.table().waiting() == 0) return {};
+  if (!context_.world.level().Allows(runtime::Level::k2)) return {};
+  return locks_.table().WaitersFor(id);
+}
+
+void Participant::OutcomeProposed(const GroupPtr& group, const TransactionId& id, Timestamp at) {
+  const auto& prepared = MachineOf(group).prepared().entries();
+  const auto found = prepared.find(id);
+  if (found == prepared.end()) return;
+  const PreparedTable::Entry& entry = found->second;
+  // Staged parts and the keys of a merge need further entries.
+  if (entry->parts > 0 || entry->offers_keys || !entry->locks.empty()) return;
+  CommitProposed({.id = id, .timestamp = at, .certain = true, .writes = {entry, &entry->writes}});
+}
+
+void Participant::CommitProposed(ProposedCommit commit) {
+  const TransactionId id = commit.id;
+  const auto open = open_.find(id);
+  // During a split, the entry may follow the Split, which takes some of its keys away.
+  if (open == open_.end() || closed_ || !context_.world.level().Allows(runtime::Level::k2)) return;
+  // All later entries are above the commit, so its reads need no guard any more.
+  open->second.guard = Timestamp::Min();
+  const bool helps = std::ranges::any_of(WaitersFor(id), [&](const WaitEdge& edge) {
+    const auto waiter = open_.find(edge.waiter);
+    return commit.certain || (waiter != open_.end() && waiter->second.sees == Sees::kProposed);
+  });
+  proposed_.Add(std::move(commit));
+  if (helps) proposed_.Unlock(id);
+}
+
+Task<absl::Status> Participant::AwaitProposed(GroupPtr group, TransactionId id, Sees sees,
+                                              Duration wait_max) {
+  const std::optional<Ballot> ballot = locks_.ballot();
+  const uint64_t changes = key_changes_;
+  const MonotonicTime end = Now() + std::min(wait_max, context_.options.calls.attempt_max / 2);
+  while (true) {
+    const ProposedCommits::Beneath beneath = proposed_.Under(id);
+    if (!beneath.IsSeenBy(sees)) {
+      if (Now() >= end) co_return Refuse(Refusal::Kind::kNotNow, "its keys are being committed");
+      CO_RETURN_IF_ERROR(co_await proposed_.removed().Wait(end));
+    } else if (beneath.certain != Timestamp::Min() && !context_.truetime.After(beneath.certain)) {
+      CO_RETURN_IF_ERROR(co_await context_.truetime.WaitUntilAfter(beneath.certain));
+    } else {
+      co_return absl::OkStatus();
+    }
+    if (locks_.ballot() != ballot) co_return NotLeading(group);
+    CO_RETURN_IF_ERROR(CheckNotEnded(id));
+    CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    if (locks_.table().HeldBy(id).empty()) co_return LocksLost(id);
+    if (changes != key_changes_) {
+      co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
+    }
+  }
 }
 
 // --- Periodic work ---

@@ -17,6 +17,8 @@
 //              guard expires. Writes after that get a later timestamp (TX-READ-GUARD).
 // Promises:    an open transaction gets a short guard too, so that its gateway need not confirm the
 //              locks after each read elsewhere (TX-PROMISE).
+// Unlocking:   a commit that others wait for frees its locks when its last entry is proposed,
+//              before it has ended (proposed_commits.h).
 // In doubt:    a prepared participant that receives no outcome asks the coordinator's group, also
 //              after a restart (TX-2PC).
 // Errors:      see txn/shard/refusal.h.
@@ -45,6 +47,7 @@
 #include "txn/leader/deadlock_detector.h"
 #include "txn/leader/leader_locks.h"
 #include "txn/leader/outcome_log.h"
+#include "txn/leader/proposed_commits.h"
 #include "txn/leader/shard_context.h"
 #include "txn/service.pb.h"
 
@@ -131,6 +134,15 @@ class Participant {
       GroupPtr group, paxos::Ballot ballot, Attempt attempt, std::vector<Lock> locks,
       runtime::Duration wait_max, std::string* waits_for = nullptr,
       OnConflict on_conflict = OnConflict::kWound);
+  // Waits until the transaction can read what unlocked commits have written under its locks. Call
+  // it between taking locks and reading. It does not suspend after its last check.
+  runtime::Task<absl::Status> AwaitProposed(GroupPtr group, TransactionId id, Sees sees,
+                                            runtime::Duration wait_max);
+  // The last entry of a commit has got its slot. Frees the locks if that helps a waiting request.
+  void CommitProposed(ProposedCommit commit);
+  const ProposedCommits& proposed() const { return proposed_; }
+  // Whether a request waits for one of the transaction's locks, and may get it early.
+  bool IsAwaited(const TransactionId& id) const { return !WaitersFor(id).empty(); }
   // Checks that every written key is locked, and protects the transaction from wounds.
   absl::Status BeginCommit(const TransactionId& id, const std::vector<Write>& writes);
   // Like BeginCommit(), for a multi-group commit. Returns the read guard for the keys that the
@@ -178,6 +190,7 @@ class Participant {
     bool suspended = false;                    // It holds locks in the closed range.
     bool asked_to_commit = false;
     bool committing = false;
+    Sees sees = Sees::kCertain;  // What its last request could take into account.
     // When the locks expire. Set only for a committing transaction with no writes here.
     std::optional<runtime::Timestamp> guarded_until = {};
     // The read guard of a committing transaction, whether or not it also writes here.
@@ -236,6 +249,12 @@ class Participant {
   // Frees the locks of a transaction whose gateway is silent. It may reclaim them later.
   void Expire(const TransactionId& id, const std::string& why);
   bool HasExpired(const TransactionId& id) const;
+  // Returns none below level 2, where no lock is freed early.
+  std::vector<WaitEdge> WaitersFor(const TransactionId& id) const;
+  void OutcomeProposed(const GroupPtr& group, const TransactionId& id, runtime::Timestamp at);
+  // Reads the rows that a request wants into its reply.
+  runtime::Task<absl::Status> ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
+                                       bool omit_values, isochron::txn::AccessReply* reply);
   // Reads the newest versions of rows that the transaction has locked.
   runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id, RowsWanted wanted,
                                                 LockMode needed);
@@ -271,6 +290,7 @@ class Participant {
   const bool closes_keys_;
   LeaderLocks locks_;
   DeadlockDetector deadlocks_;
+  ProposedCommits proposed_{&locks_};
   std::map<TransactionId, Open> open_;
   // The ballot that newly opened transactions are told. It starts as the leader's, and changes with
   // each Expire(), so that no transaction is opened twice under the same one (TX-EPOCH).

@@ -212,6 +212,7 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
   }
   if (timestamp.ok()) {
     report.set_timestamp(timestamp->nanoseconds());
+    report.set_contended(!only_read && IsAwaited(id));
   } else {
     const Refusal refusal = Translate(timestamp.status());
     report.set_refused(refusal.why);
@@ -253,6 +254,7 @@ Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ball
   // The proposal would wait for the hand-over, and the hand-over for this transaction's guard.
   if (prepare.valid_through != Timestamp::Max()) CO_RETURN_IF_ERROR(CheckStays(group));
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
+  prepare.follows = proposed_.PreparedIn(prepare.writes, prepare.locks);
   context_.world.experiments().Probe("txn.wait.prepare_entry");
   outcomes_.FlushWithNextEntry();
   CO_ASSIGN_OR_RETURN(
@@ -311,9 +313,16 @@ Task<absl::StatusOr<proto::VoteReply>> Participant::Vote(GroupPtr group,
       reply.set_refused(result.why);
       co_return reply;
     }
+    // TX-EARLY-RELEASE: no vote is above the commit timestamp, so this gives the same outcome.
+    if (result.kind == CommandResult::Kind::kCommitted) {
+      context_.world.experiments().Probe("txn.vote_after_commit");
+      reply.set_timestamp(result.timestamp.nanoseconds());
+      reply.set_valid_through(Timestamp::Max().nanoseconds());
+      co_return reply;
+    }
   }
   const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
-  // The transaction is already resolved, so the request comes from a deposed leader.
+  // The transaction was resolved after the abort was applied. The caller asks again.
   if (prepared == nullptr) co_return Refuse(Refusal::Kind::kNotNow, "it has ended here");
   reply.set_timestamp(prepared->timestamp.nanoseconds());
   reply.set_valid_through(prepared->valid_through.nanoseconds());

@@ -88,6 +88,8 @@ runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
     if (locks_.ballot() != ballot) co_return NotLeading(group);
     CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   }
+  CO_RETURN_IF_ERROR(
+      co_await AwaitProposed(group, attempt.id, Sees::kApplied, Duration(request.wait_max())));
   if (!group->current()) co_return NoState(group_);
 
   proto::ReclaimReply reply;

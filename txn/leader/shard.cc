@@ -42,7 +42,8 @@ runtime::Task<absl::Status> Shard::Resolve(GroupPtr group, isochron::txn::Resolv
     const TransactionId id = wire::Decode(one.id());
     CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
     if (known) continue;
-    resolves.push_back({id, wire::Decode(one.outcome())});
+    resolves.push_back({id, wire::Decode(one.outcome()), request.early()});
+    if (participant_.IsAwaited(id)) participant_.outcomes().Hurry();
     participant_.SettleGuard(group, id, resolves.back().outcome);
   }
   co_return co_await participant_.outcomes().Write(std::move(group), participant_.ballot(),

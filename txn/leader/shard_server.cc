@@ -46,7 +46,8 @@ class ShardServer::Core {
     reads_.SetCommitsUnderWay([this](GroupId group, const KeyRange& range) {
       Shard* const shard = FindShard(group);
       const LockTable* const locks = shard == nullptr ? nullptr : shard->participant().lock_table();
-      const bool under_way = locks != nullptr && locks->IsBeingCommitted(range);
+      const bool under_way = locks != nullptr && (locks->IsBeingCommitted(range) ||
+                                                  shard->participant().proposed().WritesIn(range));
       if (under_way) shard->participant().outcomes().Hurry();
       return under_way;
     });

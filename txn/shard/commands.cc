@@ -68,13 +68,15 @@ std::string Encode(const Commit& commit) {
   wire::Encode(commit.writes, out.mutable_writes());
   out.set_valid_through(commit.valid_through.nanoseconds());
   out.set_generation(commit.generation);
+  wire::Encode(commit.follows, out.mutable_follows());
   return Finish(Tag::kCommit, out);
 }
 
 absl::StatusOr<ShardCommand> Decode(proto::Commit* in) {
   Commit commit{.id = wire::Decode(in->id()),
                 .valid_through = Timestamp(in->valid_through()),
-                .generation = in->generation()};
+                .generation = in->generation(),
+                .follows = wire::Decode(in->follows())};
   ASSIGN_OR_RETURN(commit.writes, wire::Decode(in->mutable_writes()));
   return commit;
 }
@@ -95,6 +97,7 @@ template <typename Command, typename Proto>
 void EncodeOutcome(const Command& command, Proto* out) {
   wire::Encode(command.id, out->mutable_id());
   wire::Encode(command.outcome, out->mutable_outcome());
+  if constexpr (std::is_same_v<Command, Resolve>) out->set_early(command.early);
 }
 
 template <typename Command>
@@ -117,7 +120,9 @@ std::string Encode(const Decide& decide) {
 template <typename Command, typename Proto>
 absl::StatusOr<Command> DecodeOutcome(const Proto& in) {
   if (!in.has_outcome()) return Bad("nothing is said of how it ended");
-  return Command{wire::Decode(in.id()), wire::Decode(in.outcome())};
+  Command command{wire::Decode(in.id()), wire::Decode(in.outcome())};
+  if constexpr (std::is_same_v<Command, Resolve>) command.early = in.early();
+  return command;
 }
 
 absl::StatusOr<Decide> Decode(const proto::Decide& in) { return DecodeOutcome<Decide>(in); }
@@ -165,16 +170,11 @@ absl::StatusOr<OutcomeBatch> Decode(const proto::OutcomeBatch& in) {
 
 std::string Encode(const Forget& forget) {
   proto::Forget out;
-  for (const TransactionId& id : forget.ids) wire::Encode(id, out.add_ids());
+  wire::Encode(forget.ids, out.mutable_ids());
   return Finish(Tag::kForget, out);
 }
 
-absl::StatusOr<ShardCommand> Decode(proto::Forget* in) {
-  Forget forget;
-  forget.ids.reserve(static_cast<size_t>(in->ids_size()));
-  for (const proto::TransactionId& id : in->ids()) forget.ids.push_back(wire::Decode(id));
-  return forget;
-}
+absl::StatusOr<ShardCommand> Decode(proto::Forget* in) { return Forget{wire::Decode(in->ids())}; }
 
 std::string Encode(const Trim& trim) {
   proto::Trim out;

@@ -37,6 +37,8 @@ struct Commit {
   std::vector<Write> writes = {};
   Timestamp valid_through = Timestamp::Max();
   uint64_t generation = 0;
+  // It also aborts unless earlier entries have committed all of these transactions (TX-FOLLOW).
+  std::vector<TransactionId> follows = {};
 
   friend bool operator==(const Commit&, const Commit&) = default;
 };
@@ -55,6 +57,7 @@ struct Prepare {
   // The number of parts staged here, whose keys `locks` covers. If it is wrong, the transaction
   // aborts.
   uint64_t parts = 0;
+  std::vector<TransactionId> follows = {};  // As in Commit.
 
   friend bool operator==(const Prepare&, const Prepare&) = default;
 };
@@ -84,6 +87,9 @@ struct Abort {
 struct Resolve {
   TransactionId id;
   Outcome outcome;
+  // The coordinator's group may not have logged the outcome. So this group keeps it until it has
+  // delivered it there (TX-EARLY-RELEASE).
+  bool early = false;
 
   friend bool operator==(const Resolve&, const Resolve&) = default;
 };

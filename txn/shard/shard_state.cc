@@ -42,6 +42,11 @@ std::string GuardHasPassed(const TransactionId& id, Timestamp t, Timestamp valid
                       "or by its session");
 }
 
+std::string PredecessorFailed(const TransactionId& id) {
+  return absl::StrCat("transaction ", ToText(id),
+                      " was aborted: a commit that it had built on did not take effect");
+}
+
 // Calls `take` with all entries of the state in a range.
 template <typename Take>
 absl::Status ReadState(storage::View* view, KeyRange range, Take take) {
@@ -196,6 +201,8 @@ absl::StatusOr<CommandResult> ShardState::Apply(Commit* commit, Timestamp t) {
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(commit->id));
   if (known) return *known;
   if (!IsOf(commit->generation) || !InRange(commit->writes)) return WrongRange();
+  ASSIGN_OR_RETURN(const bool follows, HaveCommitted(commit->follows));
+  if (!follows) return End(commit->id, Outcome::Aborted(PredecessorFailed(commit->id)), {});
   if (t > commit->valid_through) {  // TX-READ-GUARD.
     return End(commit->id, Outcome::Aborted(GuardHasPassed(commit->id, t, commit->valid_through)),
                {});
@@ -219,6 +226,11 @@ absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
   }
   if (prepare->parts != staging_.PartsOf(prepare->id)) {  // TX-STAGE.
     return End(prepare->id, Outcome::Aborted("a shard lacks some of the transaction's writes"),
+               std::move(prepare->participants));
+  }
+  ASSIGN_OR_RETURN(const bool follows, HaveCommitted(prepare->follows));
+  if (!follows) {
+    return End(prepare->id, Outcome::Aborted(PredecessorFailed(prepare->id)),
                std::move(prepare->participants));
   }
   auto prepared = std::make_shared<const PreparedTransaction>(
@@ -259,7 +271,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Resolve* resolve, Timestamp t) {
   const TransactionId& id = resolve->id;
   if (const auto at = prepared_.find(id); at != prepared_.end() && !at->second->committed) {
     const PreparedTable::Entry prepared = at->second;
-    return EndPrepared(prepared, std::move(resolve->outcome), t);
+    return EndPrepared(prepared, std::move(resolve->outcome), t, resolve->early);
   }
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(id));
   if (!known) return EndUnprepared(id, std::move(resolve->outcome));
@@ -312,6 +324,14 @@ absl::StatusOr<std::optional<CommandResult>> ShardState::Known(const Transaction
   if (outcome) return Already(ResultOf(*outcome));
   if (outcomes_.TooOld(id)) return CommandResult{.kind = CommandResult::Kind::kTooOld};
   return std::nullopt;
+}
+
+absl::StatusOr<bool> ShardState::HaveCommitted(const std::vector<TransactionId>& ids) {
+  for (const TransactionId& id : ids) {
+    ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(id));
+    if (!known || known->kind != CommandResult::Kind::kCommitted) return false;
+  }
+  return true;
 }
 
 absl::StatusOr<std::optional<Outcome>> ShardState::OutcomeOf(const TransactionId& id) {
@@ -371,7 +391,7 @@ CommandResult ShardState::EndUnprepared(const TransactionId& id, Outcome outcome
 }
 
 CommandResult ShardState::EndPrepared(const PreparedTable::Entry& prepared, Outcome outcome,
-                                      Timestamp t) {
+                                      Timestamp t, bool early) {
   Ended ended{.id = prepared->id, .outcome = outcome, .was_prepared = true};
   if (outcome.committed) {
     const Timestamp s = *outcome.committed;
@@ -397,9 +417,12 @@ CommandResult ShardState::EndPrepared(const PreparedTable::Entry& prepared, Outc
   prepared_.erase(id);
   if (ended.installing != nullptr) prepared_.emplace(id, ended.installing);
   // A repeated command will find this outcome, or be refused as too old.
-  const std::vector<GroupId>& waiting = prepared->participants;
+  std::vector<GroupId> waiting = prepared->participants;
+  if (early) {
+    waiting.insert(std::ranges::upper_bound(waiting, prepared->coordinator), prepared->coordinator);
+  }
   if (!outcomes_.TooOld(id) || !waiting.empty()) {
-    outcomes_.Add(id, std::move(outcome), waiting);
+    outcomes_.Add(id, std::move(outcome), std::move(waiting));
   }
   changes_.emplace_back(std::move(ended));
   return result;

@@ -154,6 +154,7 @@ class ShardState {
   // Returns the result for a transaction that is already prepared, ended or too old. Returns
   // nullopt for a new transaction.
   absl::StatusOr<std::optional<CommandResult>> Known(const TransactionId& id);
+  absl::StatusOr<bool> HaveCommitted(const std::vector<TransactionId>& ids);
   bool InRange(const std::vector<Write>& writes) const;
   // Empties the shard's range when its merge offer commits.
   void GiveKeysAway();
@@ -166,7 +167,8 @@ class ShardState {
   // Records an outcome that must still reach the groups in `waiting`.
   CommandResult End(const TransactionId& id, Outcome outcome, std::vector<GroupId> waiting,
                     WrittenRows written = nullptr);
-  CommandResult EndPrepared(const PreparedTable::Entry& prepared, Outcome outcome, Timestamp t);
+  CommandResult EndPrepared(const PreparedTable::Entry& prepared, Outcome outcome, Timestamp t,
+                            bool early = false);
   // Records a coordinator's outcome for a transaction that this group does not know.
   CommandResult EndUnprepared(const TransactionId& id, Outcome outcome);
   bool MayBeLost(const TransactionId& id) const { return id.begun <= repaired_through_; }

@@ -39,6 +39,17 @@ TransactionId Decode(const proto::TransactionId& in) {
   return {Timestamp(in.begun()), NodeId(in.gateway()), in.sequence()};
 }
 
+void Encode(const std::vector<TransactionId>& ids, TransactionIds* out) {
+  for (const TransactionId& id : ids) Encode(id, out->Add());
+}
+
+std::vector<TransactionId> Decode(const TransactionIds& in) {
+  std::vector<TransactionId> ids;
+  ids.reserve(static_cast<size_t>(in.size()));
+  for (const proto::TransactionId& id : in) ids.push_back(Decode(id));
+  return ids;
+}
+
 void Encode(const Age& age, proto::Age* out) {
   out->set_first_begun(age.first_begun.nanoseconds());
   Encode(age.first, out->mutable_first());
@@ -110,6 +121,7 @@ void Encode(const Prepare& prepare, proto::Prepare* out) {
   }
   Encode(prepare.participants, out->mutable_participants());
   out->set_parts(prepare.parts);
+  Encode(prepare.follows, out->mutable_follows());
 }
 
 absl::StatusOr<Prepare> Decode(proto::Prepare* in) {
@@ -122,6 +134,7 @@ absl::StatusOr<Prepare> Decode(proto::Prepare* in) {
   if (in->valid_through() != 0) prepare.valid_through = Timestamp(in->valid_through());
   ASSIGN_OR_RETURN(prepare.participants, Decode(in->participants()));
   prepare.parts = in->parts();
+  prepare.follows = Decode(in->follows());
   return prepare;
 }
 

@@ -18,6 +18,7 @@ namespace txn::wire {
 namespace proto = ::isochron::txn;
 
 using Groups = google::protobuf::RepeatedField<uint64_t>;
+using TransactionIds = google::protobuf::RepeatedPtrField<proto::TransactionId>;
 using Writes = google::protobuf::RepeatedPtrField<proto::Write>;
 using Ranges = google::protobuf::RepeatedPtrField<proto::KeyRange>;
 
@@ -42,6 +43,8 @@ bool InOrder(const std::vector<GroupId>& groups);
 
 void Encode(const TransactionId& id, proto::TransactionId* out);
 TransactionId Decode(const proto::TransactionId& in);
+void Encode(const std::vector<TransactionId>& ids, TransactionIds* out);
+std::vector<TransactionId> Decode(const TransactionIds& in);
 void Encode(const Age& age, proto::Age* out);
 Age Decode(const proto::Age& in);
 void Encode(const KeyRange& range, proto::KeyRange* out);

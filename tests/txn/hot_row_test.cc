@@ -1,0 +1,291 @@
+// Hot rows at a distance: locks go before their commit is applied (TX-EARLY-RELEASE), and writers
+// follow each other along the log (TX-FOLLOW).
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "paxos/group.h"
+#include "runtime/cluster_level.h"
+#include "runtime/status_macros.h"
+#include "tests/txn/transaction_cluster.h"
+#include "txn/leader/shard.h"
+
+namespace txn {
+namespace {
+
+using namespace std::chrono_literals;
+using runtime::Task;
+
+// Nodes 1 to 3 are 80 ms apart. Node 1 leads all groups, and runs the transactions.
+class HotRowTest : public testing::Test {
+ protected:
+  static constexpr runtime::Duration kTrip = 80ms;
+  template <typename T>
+  using Later = std::shared_ptr<std::optional<T>>;
+
+  explicit HotRowTest(TransactionClusterOptions options = {.universe = {.buggify = false}})
+      : cluster_(1, std::move(options)) {
+    for (int group = 1; group <= 3; ++group) MoveLead(group, 1);
+    for (uint32_t from = 1; from <= 3; ++from) {
+      for (uint32_t to = 1; to <= 3; ++to) {
+        if (from == to) continue;
+        cluster_.universe().link(runtime::NodeId(from), runtime::NodeId(to)).delay_min = kTrip / 2;
+      }
+    }
+    cluster_.RunFor(1s);
+  }
+
+  GroupPtr Replica(int node, int group) {
+    return cluster_.program(node)->host()->FindGroup(GroupId(static_cast<uint64_t>(group)));
+  }
+  void MoveLead(int group, int node) {
+    while (cluster_.AwaitLeader(group) != node) {
+      const int leader = cluster_.AwaitLeader(group);
+      const paxos::ReplicaId next = Replica(node, group)->replica().self();
+      (void)cluster_.Await(leader, Replica(leader, group)->Abdicate(next));
+      cluster_.RunFor(100ms);
+    }
+  }
+
+  template <typename T>
+  T Await(Task<T> task, int node = 1) {
+    return cluster_.Await(node, std::move(task)).value();
+  }
+  // Starts a task, and lets it run for much less than a round trip.
+  template <typename T>
+  Later<T> Start(Task<T> task, int node = 1) {
+    auto result = std::make_shared<std::optional<T>>();
+    cluster_.Begin(node, KeepResult(std::move(task), result));
+    cluster_.RunFor(1ms);
+    return result;
+  }
+  template <typename T>
+  T Finish(const Later<T>& result) {
+    cluster_.RunUntil([&] { return result->has_value(); });
+    return result->value();
+  }
+  Task<Transaction*> BeginOn(int node) {
+    std::unique_ptr<Transaction> transaction = cluster_.gateway(node)->Begin();
+    Transaction* const begun = transaction.get();
+    cluster_.Begin(node, BeOwner(std::move(transaction)));
+    co_return begun;
+  }
+  Transaction* Begin(int node = 1) { return Await(BeginOn(node), node); }
+  Transaction* BeginFollowing() {
+    Transaction* const transaction = Begin();
+    transaction->FollowWriters();
+    return transaction;
+  }
+  // Starts a commit that sets the keys to `value`.
+  Later<absl::StatusOr<Timestamp>> StartWrite(const std::vector<Key>& keys, const char* value) {
+    Transaction* const writer = Begin();
+    for (const Key& key : keys) CHECK(writer->Put(key, value).ok());
+    return Start(writer->Commit());
+  }
+  Task<absl::StatusOr<Values>> ReadOn(int node, std::vector<Key> keys) {
+    const std::unique_ptr<ReadOnly> reads =
+        cluster_.gateway(node)->BeginReadOnly(ReadBound::Strong());
+    co_return co_await reads->Get(std::move(keys));
+  }
+  Values Read(std::vector<Key> keys, int node = 1) {
+    return Await(ReadOn(node, std::move(keys)), node).value();
+  }
+
+  // Appends a byte to the row `hot`, and sets the row `other`, if any.
+  Task<absl::Status> Increment(Key hot, Key other, bool follow) {
+    const std::unique_ptr<Transaction> transaction = cluster_.gateway(1)->Begin();
+    if (follow) transaction->FollowWriters();
+    CO_ASSIGN_OR_RETURN(const Values values,
+                        co_await transaction->Get({hot}, LockMode::kExclusive));
+    CO_RETURN_IF_ERROR(transaction->Put(hot, values[0].value_or("") + "."));
+    if (!other.empty()) CO_RETURN_IF_ERROR(transaction->Put(other, "."));
+    co_return (co_await transaction->Commit()).status();
+  }
+  Task<absl::Status> KeepIncrementing(Key hot, Key other, bool follow) {
+    for (; !stopped_; ++commits_) CO_RETURN_IF_ERROR(co_await Increment(hot, other, follow));
+    co_return absl::OkStatus();
+  }
+  // Runs eight clients, none of which may fail. Each also writes a key that begins with `other`.
+  double CommitsPerTrip(const Key& hot, const Key& other, bool follow) {
+    constexpr int kTrips = 30;
+    std::vector<Later<absl::Status>> clients;
+    clients.reserve(8);
+    for (int i = 0; i < 8; ++i) {
+      const Key own = other.empty() ? "" : absl::StrCat(other, i);
+      clients.push_back(Start(KeepIncrementing(hot, own, follow)));
+    }
+    cluster_.RunFor(kTrips * kTrip);
+    const double rate = static_cast<double>(commits_) / kTrips;
+    stopped_ = true;
+    for (const Later<absl::Status>& client : clients) EXPECT_EQ(Finish(client), absl::OkStatus());
+    EXPECT_EQ(Read({hot})[0].value_or("").size(), commits_);
+    return rate;
+  }
+
+  void StayAtLevel1() {
+    for (int node = 1; node <= 3; ++node) cluster_.world(node).level().Set(runtime::Level::k1);
+  }
+  void CutOffNode1() {
+    cluster_.universe().Partition(
+        {{runtime::NodeId(1)}, {runtime::NodeId(2), runtime::NodeId(3), runtime::NodeId(4)}});
+  }
+  // Puts a command into the log of group 1.
+  CommandResult::Kind Log(const ShardCommand& command) {
+    const GroupPtr group = Replica(1, 1);
+    const paxos::Proposed proposed =
+        Await(group->Propose(EncodeCommand(command), Timestamp::Min())).value();
+    return ResultOf(group, proposed.slot).value().kind;
+  }
+
+  TransactionCluster cluster_;
+  size_t commits_ = 0;
+  bool stopped_ = false;
+};
+
+// --- Commits per round trip ---
+
+TEST_F(HotRowTest, EveryFollowerCommitsOncePerTrip) { EXPECT_GT(CommitsPerTrip("a", "", true), 7); }
+
+TEST_F(HotRowTest, AtLevel1TheyCommitOneAfterTheOther) {
+  StayAtLevel1();
+  EXPECT_LT(CommitsPerTrip("a", "", true), 1.01);
+}
+
+TEST_F(HotRowTest, ATwoPhaseCommitHoldsTheCoordinatorsRowForOneTrip) {
+  EXPECT_GT(CommitsPerTrip("a", "i", false), 0.85);
+}
+
+TEST_F(HotRowTest, ATwoPhaseCommitHoldsAParticipantsRowForOneTrip) {
+  EXPECT_GT(CommitsPerTrip("i", "a", false), 0.85);
+}
+
+TEST_F(HotRowTest, AtLevel1ItHoldsAParticipantsRowForThreeTrips) {
+  StayAtLevel1();
+  EXPECT_LT(CommitsPerTrip("i", "a", false), 0.4);
+}
+
+// --- Who sees a proposed commit ---
+
+TEST_F(HotRowTest, OnlyAFollowerReadsAProposedCommit) {
+  const auto written = StartWrite({"a", "b", "c"}, "1");
+  Transaction* const follower = BeginFollowing();
+  const auto early = Start(follower->Get({"a"}, LockMode::kExclusive));
+  ASSERT_TRUE(early->has_value());
+  EXPECT_EQ(Finish(early).value(), Values{"1"});
+
+  const auto confirmed = Start(follower->AwaitWriters());
+  const auto read = Start(Begin()->Get({"b"}, LockMode::kShared));
+  const auto scanned = Start(BeginFollowing()->Scan({.range = {"c", "d"}}, LockMode::kExclusive));
+  const auto snapshot = Start(ReadOn(1, {"a"}));
+  EXPECT_FALSE(*written || *confirmed || *read || *scanned || *snapshot);
+  EXPECT_EQ(Finish(confirmed), absl::OkStatus());
+  EXPECT_EQ(Finish(read).value(), Values{"1"});
+  EXPECT_EQ(Finish(scanned).value().rows.size(), 1);
+  EXPECT_EQ(Finish(snapshot).value(), Values{"1"});
+}
+
+TEST_F(HotRowTest, AKnownCommitIsReadByAnyoneBeforeItIsApplied) {
+  const auto written = StartWrite({"a", "b", "i"}, "1");
+  const auto read = Start(Begin()->Get({"a"}, LockMode::kShared));
+  const auto scanned = Start(Begin()->Scan({.range = {"b", "c"}}, LockMode::kShared));
+  EXPECT_EQ(Finish(read).value(), Values{"1"});
+  EXPECT_EQ(MachineOf(Replica(1, 1)).prepared().size(), 1);
+  EXPECT_TRUE(cluster_.program(1)->truetime().After(Finish(written).value()));
+  EXPECT_EQ(Finish(scanned).value().rows.size(), 1);
+}
+
+TEST_F(HotRowTest, FollowersFailWithACommitThatIsLost) {
+  CutOffNode1();
+  const auto written = StartWrite({"a", "b", "c"}, "1");
+  std::vector<Transaction*> followers;
+  for (const char* key : {"a", "b", "c"}) {
+    followers.push_back(BeginFollowing());
+    ASSERT_EQ(Await(followers.back()->Get({key}, LockMode::kExclusive)).value(), Values{"1"});
+  }
+  ASSERT_TRUE(
+      cluster_.RunUntil([&] { return Replica(2, 1)->leading() || Replica(3, 1)->leading(); }));
+  cluster_.universe().Heal();
+  EXPECT_FALSE(Finish(written).ok());
+
+  // These two take their locks again at the new leader, and find the keys unchanged.
+  ASSERT_TRUE(followers[0]->Put("a", "2").ok());
+  EXPECT_TRUE(absl::IsAborted(Await(followers[0]->Commit()).status()));
+  EXPECT_FALSE(Await(followers[0]->Reopen()));
+  EXPECT_TRUE(absl::IsAborted(Await(followers[1]->Commit()).status()));
+  EXPECT_TRUE(absl::IsAborted(Await(followers[2]->AwaitWriters())));
+  EXPECT_EQ(Read({"a", "b", "c"}), Values(3));
+}
+
+// Recovery may keep an entry, and replace an earlier one with a no-op.
+TEST_F(HotRowTest, AnEntryAbortsUnlessThoseThatItFollowsHaveCommitted) {
+  using Kind = CommandResult::Kind;
+  uint64_t ids = 0;
+  const auto new_id = [&] { return TransactionId{Timestamp(1), runtime::NodeId(4), ++ids}; };
+  const auto commit = [](TransactionId id, std::vector<TransactionId> follows) {
+    return Commit{.id = id, .writes = {{"a", "1"}}, .generation = 1, .follows = std::move(follows)};
+  };
+  const auto prepare = [](TransactionId id, std::vector<TransactionId> follows) {
+    return Prepare{.id = id,
+                   .age = Age::Of(id),
+                   .coordinator = GroupId(2),
+                   .writes = {{"b", "1"}},
+                   .follows = std::move(follows)};
+  };
+  const TransactionId committed = new_id();
+  const TransactionId aborted = new_id();
+  const TransactionId prepared = new_id();
+  EXPECT_EQ(Log(commit(committed, {})), Kind::kCommitted);
+  EXPECT_EQ(Log(commit(aborted, {committed, new_id()})), Kind::kAborted);
+  EXPECT_EQ(Log(commit(new_id(), {aborted})), Kind::kAborted);
+  EXPECT_EQ(Log(commit(new_id(), {committed})), Kind::kCommitted);
+  EXPECT_EQ(Log(prepare(prepared, {committed})), Kind::kPrepared);
+  EXPECT_EQ(Log(prepare(new_id(), {prepared})), Kind::kAborted);
+}
+
+// --- An outcome that only a participant has logged ---
+
+class UnloggedOutcomeTest : public HotRowTest {
+ protected:
+  UnloggedOutcomeTest() : HotRowTest(Options()) {}
+
+  static TransactionClusterOptions Options() {
+    TransactionClusterOptions options{.universe = {.buggify = false}};
+    options.shards.participant.outcome_delay_max = 10s;
+    return options;
+  }
+};
+
+TEST_F(UnloggedOutcomeTest, TheParticipantKeepsItForTheCoordinatorsSuccessor) {
+  MoveLead(2, 2);
+  Transaction* const writer = Begin();
+  ASSERT_TRUE(Await(writer->Get({"a", "i"}, LockMode::kExclusive)).ok());
+  const auto waiting = Start(Begin(2)->Get({"i"}, LockMode::kExclusive), 2);
+  ASSERT_TRUE(writer->Put("a", "1").ok() && writer->Put("i", "1").ok());
+  const TransactionId id = writer->id();
+  const Timestamp committed = Await(writer->Commit()).value();
+  EXPECT_EQ(Finish(waiting).value(), Values{"1"});
+  CutOffNode1();
+
+  ShardMachine& participant = MachineOf(Replica(2, 2));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return participant.prepared().size() == 0; }));
+  ASSERT_EQ(MachineOf(Replica(2, 1)).prepared().size(), 1);
+  ASSERT_TRUE(participant.waiting().contains(id));
+  EXPECT_THAT(participant.waiting().at(id), testing::ElementsAre(GroupId(1)));
+  proto::VoteRequest vote;
+  wire::Encode(id, vote.mutable_id());
+  Participant& leader = cluster_.program(2)->shards().FindShard(GroupId(2))->participant();
+  EXPECT_EQ(Await(leader.Vote(Replica(2, 2), vote), 2).value().timestamp(),
+            committed.nanoseconds());
+
+  ASSERT_TRUE(cluster_.RunUntil([&] { return participant.waiting().empty(); }));
+  EXPECT_EQ(Read({"a", "i"}, 2), (Values{"1", "1"}));
+}
+
+}  // namespace
+}  // namespace txn
