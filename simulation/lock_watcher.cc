@@ -218,6 +218,7 @@ void LockWatcher::Core::ExamineHolder(const LeaderSight& leader, const Transacti
                                 " before its guard has ended"));
   }
   CheckConflicts(leader, id, shrunk || reshaped ? held : held.subspan(before));
+  if (leader.participant->proposed().IsUnlocked(id)) return;
   const bool is_new = before == 0 && !held.empty();
   if (was_committing || !(is_new || shrunk || reshaped || open.committing)) return;
   const txn::ReadWrite* const transaction = FindAtGateway(&universe_, id);
@@ -276,6 +277,9 @@ void LockWatcher::Core::CheckPrepared(Leader* leader) {
     for (const KeyRange& range : ExclusiveRanges(*prepared)) {
       const Lock lock{range, txn::LockMode::kExclusive};
       if (sight.table().prepared(id) && sight.table().Holds(id, lock)) continue;
+      // TX-EARLY-RELEASE: the next holder must find the write among the proposed commits.
+      const txn::ProposedCommits& proposed = sight.participant->proposed();
+      if (proposed.IsUnlocked(id) && proposed.WritesIn(range)) continue;
       return universe_.Fail(absl::StrCat("TX-2PC: ", sight.Name(), " does not keep ",
                                          DescribeLock(id, lock), ", which is prepared there"));
     }
