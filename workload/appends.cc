@@ -102,7 +102,7 @@ runtime::Task<absl::Status> AppendWorkload::Body(std::vector<Step> steps,
     std::vector<int64_t> list;
     checker::EventOperation saw = SawList(&journal(), step.key, values.front(), &list);
     if (!step.append || step.tells_read) {
-      CO_RETURN_IF_ERROR(co_await transaction->AwaitWriters());
+      CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
       transaction->Saw(std::move(saw));
     }
     if (!step.append) continue;

@@ -34,9 +34,9 @@ class RecordedTransaction {
   // Clients pause between steps, sometimes long enough for a node to expire the transaction.
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys, txn::LockMode mode);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, txn::LockMode mode);
-  // After FollowWriters(), a read may be recorded only once AwaitWriters() has succeeded.
+  // After FollowWriters(), a read may be recorded only once ConfirmReads() has succeeded.
   void FollowWriters() { transaction_->FollowWriters(); }
-  runtime::Task<absl::Status> AwaitWriters() { return transaction_->AwaitWriters(); }
+  runtime::Task<absl::Status> ConfirmReads() { return transaction_->ConfirmReads(); }
   void Saw(checker::EventOperation read) { journal_.Did(entry_, std::move(read)); }
   absl::Status Put(Key key, std::string value, checker::EventOperation write);
   // These writes are not recorded in the history.

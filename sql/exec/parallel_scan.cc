@@ -49,10 +49,10 @@ std::vector<txn::Key> GuessPageEnds(const txn::Key& previous, const txn::KeyRang
 
 ParallelScan::ParallelScan(RowAccess* rows, std::vector<txn::KeyRange> ranges, Options options)
     : rows_(*rows), options_(std::move(options)), page_rows_(options_.first_page_rows) {
-  if (options_.order == Order::kAny) {
-    ranges = rows_.CutAtShards(std::move(ranges));
-    width_ = kPagesAtOnce;
-  }
+  if (options_.order == Order::kBackward) std::ranges::reverse(ranges);
+  ranges = rows_.CutAtShards(std::move(ranges));
+  if (options_.order == Order::kBackward) std::ranges::reverse(ranges);
+  if (options_.order == Order::kAny) width_ = kPagesAtOnce;
   for (txn::KeyRange& range : ranges) pieces_.push_back({.range = std::move(range)});
 }
 

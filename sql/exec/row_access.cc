@@ -107,10 +107,11 @@ Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, 
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  // Fetching a small page costs less than the round trips of running the program at the shard.
+  // Reading a few small pages one by one costs less than the two round trips of reading at once.
   const bool large = std::ranges::any_of(
       queries, [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; });
-  if (program == nullptr || !large || lock == RowLock::kNone || IsNoWait(lock)) {
+  if ((queries.size() <= 2 && (program == nullptr || !large)) || lock == RowLock::kNone ||
+      IsNoWait(lock)) {
     return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
   }
   return transaction_.ScanWith(std::move(queries), ReadMode(lock), std::move(program));

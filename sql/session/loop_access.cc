@@ -57,6 +57,11 @@ Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock l
   return StayOnLoop(rows_->LockUnchanged(std::move(keys), lock));
 }
 
+void LoopRows::Foresee(std::vector<txn::Lock> locks) {
+  const runtime::OnLoop on_loop;
+  rows_->Foresee(std::move(locks));
+}
+
 absl::Status LoopRows::Put(txn::Key key, std::string value) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());

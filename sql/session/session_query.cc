@@ -104,7 +104,7 @@ Task<absl::Status> Session::Core::Alone(BlockStep step, SqlTransactionOptions op
                      options.read_only || traced.seen() ? 0 : kHeldBytesMax);
     options.shown_id = &record_.transaction;
     SqlTransaction transaction(&database_.schema(), options);
-    if (!options.read_only) held.BeforeSending([&] { return transaction.AwaitWriters(); });
+    if (!options.read_only) held.BeforeSending([&] { return transaction.ConfirmReads(); });
     calls_.set_lone_transaction(&transaction);
     inputs_.Begin(&inputs, /*finished=*/false);
     absl::Status status = co_await step.work(step.statement, &transaction, &held);
@@ -199,7 +199,7 @@ Task<absl::Status> Session::Core::RunQuery(const BoundStatement* query, SqlTrans
                                            ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await OpenQuery(query, transaction, /*measure=*/false));
-  if (!block_.open() && run->plan().changes_rows) transaction->FollowWriters();
+  if (!block_.open() && run->plan().changes_rows) transaction->Speculate();
   uint64_t given = 0;
   for (bool first = true;; first = false) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());

@@ -57,7 +57,7 @@ Task<absl::Status> Session::Core::RunSilently(std::string text, SqlTransaction* 
   const std::shared_ptr<const ParsedText> parsed = MakeParsedText(std::move(statements));
   const size_t notices = notices_.size();
   transaction->ExpectSeveral();
-  CO_RETURN_IF_ERROR(co_await transaction->AwaitWriters());
+  CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
   HeldResults unread(nullptr, SIZE_MAX);
   for (const ParsedStatementPtr& statement : *parsed) {
     const BoundStatement bound = BoundStatement::Of(statement);

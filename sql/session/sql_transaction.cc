@@ -118,7 +118,7 @@ RowAccess& SqlTransaction::Rows() {
     });
     if (options_.timeline != nullptr) transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
-    if (follows_) transaction_->FollowWriters();
+    if (speculates_) Speculate();
     beginning_ = transaction_->Save();
     rows_ = std::make_unique<TransactionRows>(transaction_.get());
     ReadForUpdate(for_update_);
@@ -236,21 +236,28 @@ Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
   co_return absl::OkStatus();
 }
 
-void SqlTransaction::FollowWriters() {
-  follows_ = !several_;
-  if (follows_ && transaction_ != nullptr) transaction_->FollowWriters();
+void SqlTransaction::Speculate() {
+  speculates_ = !several_;
+  if (!speculates_ || transaction_ == nullptr) return;
+  transaction_->FollowWriters();
+  // A later attempt locks first, so that it cannot fail again for the same reason.
+  if (transaction_->age().first == transaction_->id()) transaction_->ReadAhead();
 }
 
-Task<absl::Status> SqlTransaction::AwaitWriters() {
-  if (!std::exchange(follows_, false) || transaction_ == nullptr) co_return absl::OkStatus();
-  co_return co_await transaction_->AwaitWriters();
+Task<absl::Status> SqlTransaction::ConfirmReads() {
+  if (!std::exchange(speculates_, false) || transaction_ == nullptr) co_return absl::OkStatus();
+  co_return NoteLoss(
+      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
 }
 
 // A locking read sees the newest rows, also those that a schema change has written or removed.
 Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
-  // TX-FOLLOW: the error may come from a row that is never committed.
-  if (!absl::IsAborted(error) && !absl::IsCancelled(error) && !absl::IsDeadlineExceeded(error)) {
-    if (absl::Status failed = co_await AwaitWriters(); !failed.ok()) error = std::move(failed);
+  // After Speculate(), the error may come from a row that is out of date or never committed.
+  const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
+                       HasState(error, sqlstate::kLockNotAvailable) ||
+                       HasState(error, sqlstate::kQueryCanceled);
+  if (!absl::IsAborted(error) && !stopped) {
+    if (absl::Status failed = co_await ConfirmReads(); !failed.ok()) error = std::move(failed);
   }
   const std::string state = ReportOf(error).sqlstate;
   const bool about_rows =
@@ -567,6 +574,13 @@ std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange
     cut.push_back(std::move(range));
   }
   return cut;
+}
+
+void SqlTransaction::Foresee(std::vector<txn::Lock> locks) {
+  // An unfinished build has not written its index entries yet.
+  if (is_snapshot() || migration_ != nullptr) return;
+  Begin();
+  transaction_->Foresee(std::move(locks));
 }
 
 absl::Status SqlTransaction::Put(txn::Key key, std::string value) {

@@ -123,11 +123,12 @@ class SqlTransaction final : public RowAccess {
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
   void ExpectOneRead() { one_read_ = !several_; }
   void ExpectSeveral() { several_ = true; }
-  // Lets the transaction's only statement build on commits that are still being replicated
-  // (TX-FOLLOW). Has no effect after ExpectSeveral(). The caller must then call AwaitWriters()
-  // before anything leaves the transaction other than by Commit() or Reconsider().
-  void FollowWriters();
-  runtime::Task<absl::Status> AwaitWriters();
+  // Lets the transaction's only statement read keys before it locks them (TX-READ-AHEAD), and build
+  // on commits that are still being replicated (TX-FOLLOW). Has no effect after ExpectSeveral().
+  // The caller must then call ConfirmReads() before anything leaves the transaction other than by
+  // Commit() or Reconsider().
+  void Speculate();
+  runtime::Task<absl::Status> ConfirmReads();
   // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
   void SetLockTimeout(std::optional<runtime::Duration> timeout) { lock_timeout_ = timeout; }
   // While this is on, reads at SERIALIZABLE take update locks in place of shared ones.
@@ -183,6 +184,7 @@ class SqlTransaction final : public RowAccess {
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
   Isolation isolation() const override { return Served(options_.isolation); }
   runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
+  void Foresee(std::vector<txn::Lock> locks) override;
   PendingChecks* pending_checks() override { return &pending_checks_; }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
@@ -218,7 +220,7 @@ class SqlTransaction final : public RowAccess {
   const SqlTransactionOptions options_;
   bool one_read_ = false;
   bool several_ = false;
-  bool follows_ = false;
+  bool speculates_ = false;
   bool lost_ = false;
   bool writes_refused_ = false;
   bool reads_unfinished_build_ = false;

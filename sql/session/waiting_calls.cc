@@ -101,8 +101,9 @@ WaitingCalls::WaitingCalls(Database::Core* database, const Settings* settings,
 
 Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
                                                const SessionFacts* session) {
-  // TX-FOLLOW: a call may have effects that no rollback undoes.
-  if (lone_transaction_ != nullptr) CO_RETURN_IF_ERROR(co_await lone_transaction_->AwaitWriters());
+  // A call may have effects that no rollback undoes. A gap in a sequence does no harm.
+  if (lone_transaction_ != nullptr && name != "nextval")
+    CO_RETURN_IF_ERROR(co_await lone_transaction_->ConfirmReads());
   if (name == "pg_notify" || UsesLargeObjects(name))
     co_return co_await CallInTransaction(std::move(name), std::move(arguments), session);
   if (name == "nextval" || name == "currval" || name == "setval" ||

@@ -212,9 +212,12 @@ TEST(GatewayTest, WithoutKeepAlivesATransactionsLocksAreFreed) {
   TransactionClusterOptions options;
   options.gateway.keep_alive_every = 1000s;
   TransactionCluster cluster(1, options);
-  const auto at = cluster.Await(4, WaitAndCommit(cluster.gateway(4), 35s));
-  ASSERT_TRUE(at.has_value());
-  EXPECT_TRUE(absl::IsAborted(at->status())) << at->status();
+  auto end = std::make_shared<std::optional<absl::StatusOr<Timestamp>>>();
+  cluster.Begin(4, KeepResult(WaitAndCommit(cluster.gateway(4), 35s), end));
+  cluster.RunFor(20s);
+  MustWrite(cluster, 1, "z", "other");
+  ASSERT_TRUE(cluster.RunUntil([&] { return end->has_value(); }));
+  EXPECT_TRUE(absl::IsAborted((*end)->status())) << (*end)->status();
 }
 
 Task<void> HoldForEver(Gateway* gateway) {
@@ -275,23 +278,42 @@ Task<void> SetEvent(runtime::Event* event) {
   co_return;
 }
 
-// A change of leader drops the transaction's locks (TX-EPOCH).
-TEST(GatewayTest, ATransactionWhoseLeaderChangedIsAborted) {
+// Locks `keys`, and commits after the first key's leader has failed. If `overtaken`, another
+// transaction writes that key in between.
+absl::Status CommitAfterFailover(TransactionCluster& cluster, const std::vector<Key>& keys,
+                                 bool overtaken) {
+  auto end = std::make_shared<std::optional<absl::StatusOr<Timestamp>>>();
+  runtime::Event locked;
+  runtime::Event go;
+  cluster.Begin(4, KeepResult(CommitAfter(cluster.gateway(4), keys, &locked, &go), end));
+  CHECK(cluster.RunUntil([&] { return locked.is_set(); }));
+  cluster.world(cluster.AwaitLeader(1)).Restart();
+  cluster.RunFor(1s);
+  cluster.AwaitLeader(1);
+  if (overtaken) MustWrite(cluster, 4, "a", "other");
+  cluster.Begin(4, SetEvent(&go));
+  CHECK(cluster.RunUntil([&] { return end->has_value(); }));
+  return (*end)->status();
+}
+
+// A change of leader drops the transaction's locks (TX-EPOCH), and it takes them again
+// (TX-RECLAIM).
+TEST(GatewayTest, ATransactionOutlivesItsLeader) {
   for (const std::vector<Key>& keys : {std::vector<Key>{"a"}, std::vector<Key>{"a", "z"}}) {
     TransactionCluster cluster(1);
-    auto end = std::make_shared<std::optional<absl::StatusOr<Timestamp>>>();
-    runtime::Event locked;
-    runtime::Event go;
-    cluster.Begin(4, KeepResult(CommitAfter(cluster.gateway(4), keys, &locked, &go), end));
-    ASSERT_TRUE(cluster.RunUntil([&] { return locked.is_set(); }));
-    cluster.world(cluster.AwaitLeader(1)).Restart();
-    cluster.RunFor(1s);
-    cluster.AwaitLeader(1);
-    cluster.Begin(4, SetEvent(&go));
-    ASSERT_TRUE(cluster.RunUntil([&] { return end->has_value(); }));
-    EXPECT_TRUE(absl::IsAborted((*end)->status())) << (*end)->status();
+    EXPECT_EQ(CommitAfterFailover(cluster, keys, /*overtaken=*/false), absl::OkStatus());
+    EXPECT_EQ(Text(ReadAt(cluster, 4, {"a", "z"}, ReadBound::Strong())),
+              keys.size() == 1 ? "1 - " : "1 1 ");
+  }
+}
+
+TEST(GatewayTest, ATransactionThatIsOvertakenAfterAFailoverIsAborted) {
+  for (const std::vector<Key>& keys : {std::vector<Key>{"a"}, std::vector<Key>{"a", "z"}}) {
+    TransactionCluster cluster(1);
+    const absl::Status end = CommitAfterFailover(cluster, keys, /*overtaken=*/true);
+    EXPECT_TRUE(absl::IsAborted(end)) << end;
     // The aborted transaction left no rows and no locks.
-    EXPECT_EQ(Text(ReadAt(cluster, 4, {"a", "z"}, ReadBound::Strong())), "- - ");
+    EXPECT_EQ(Text(ReadAt(cluster, 4, {"a", "z"}, ReadBound::Strong())), "other - ");
     MustWrite(cluster, 4, "z", "2");
   }
 }

@@ -179,7 +179,7 @@ TEST_F(HotRowTest, OnlyAFollowerReadsAProposedCommit) {
   ASSERT_TRUE(early->has_value());
   EXPECT_EQ(Finish(early).value(), Values{"1"});
 
-  const auto confirmed = Start(follower->AwaitWriters());
+  const auto confirmed = Start(follower->ConfirmReads());
   const auto read = Start(Begin()->Get({"b"}, LockMode::kShared));
   const auto scanned = Start(BeginFollowing()->Scan({.range = {"c", "d"}}, LockMode::kExclusive));
   const auto snapshot = Start(ReadOn(1, {"a"}));
@@ -218,7 +218,7 @@ TEST_F(HotRowTest, FollowersFailWithACommitThatIsLost) {
   EXPECT_TRUE(absl::IsAborted(Await(followers[0]->Commit()).status()));
   EXPECT_FALSE(Await(followers[0]->Reopen()));
   EXPECT_TRUE(absl::IsAborted(Await(followers[1]->Commit()).status()));
-  EXPECT_TRUE(absl::IsAborted(Await(followers[2]->AwaitWriters())));
+  EXPECT_TRUE(absl::IsAborted(Await(followers[2]->ConfirmReads())));
   EXPECT_EQ(Read({"a", "b", "c"}), Values(3));
 }
 

@@ -158,9 +158,11 @@ TEST(SlownessTest, ASmallTransactionLearnsWhyItLostItsLocks) {
   ASSERT_TRUE(cluster.Await(small->Get({"a"}, LockMode::kShared)).ok());
   cluster->world(4).Pause();
   cluster->RunFor(4s);
+  ASSERT_EQ(cluster.Store("a", "other", 1), absl::OkStatus());
   cluster->world(4).Resume();
-  EXPECT_THAT(cluster.Await(small->Get({"b"}, LockMode::kShared)).status().ToString(),
-              testing::ContainsRegex("ABORTED: .* sent no keep-alive"));
+  EXPECT_THAT(
+      cluster.Await(small->Get({"b"}, LockMode::kShared)).status().ToString(),
+      testing::ContainsRegex("ABORTED: .* sent no keep-alive.*; another transaction wrote"));
 }
 
 }  // namespace

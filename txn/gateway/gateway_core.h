@@ -22,6 +22,7 @@
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/replica_caller.h"
+#include "txn/gateway/unlocked_reads.h"
 
 namespace txn {
 
@@ -42,6 +43,7 @@ class GatewayCore {
   ShardMap& map() { return map_; }
   GroupCaller& caller() { return caller_; }
   ReplicaCaller& replicas() { return replicas_; }
+  ContendedKeys& contended_keys() { return contended_keys_; }
   const GatewayOptions& options() const { return options_; }
 
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
@@ -89,6 +91,7 @@ class GatewayCore {
   const GatewayOptions options_;
   GroupCaller caller_;
   ReplicaCaller replicas_;
+  ContendedKeys contended_keys_;
 
   uint64_t last_sequence_;
   runtime::Timestamp last_begun_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/gateway/write_reader.h"
 
 namespace txn {
@@ -11,6 +12,7 @@ namespace {
 
 // Limit on the buffered writes examined to estimate how many stored rows they hide.
 constexpr size_t kLookedAtMax = 1000;
+constexpr size_t kStretchesAtOnceMax = 32;
 
 }  // namespace
 
@@ -60,6 +62,43 @@ void PageMaker::Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
   }
   status_.Update(own.status());
   LeaveBehind(covered);
+}
+
+absl::StatusOr<std::vector<PageMaker::Stretch>> PageMaker::NextStretches(
+    const ShardMap& map) const {
+  const size_t wanted = rows_wanted();
+  size_t count = 1;
+  if (finished_stretches_ > 0) {
+    const size_t rows_per_shard = rows_.size() / finished_stretches_ + 1;
+    count = std::min((wanted - 1) / rows_per_shard + 1, kStretchesAtOnceMax);
+  }
+  std::vector<Stretch> stretches;
+  for (KeyRange rest = left(); stretches.size() < count;) {
+    const std::optional<ShardLocation> shard =
+        backward() ? map.FindBelow(rest.end) : map.Find(rest.start);
+    if (!shard && stretches.empty()) return NoShard(rest);
+    if (!shard) break;
+    stretches.push_back({.group = shard->group,
+                         .query = {.range = Intersection(rest, shard->range),
+                                   .backward = backward(),
+                                   .rows_max = wanted}});
+    if (shard->range.Contains(rest)) break;
+    (backward() ? rest.end : rest.start) = backward() ? shard->range.start : shard->range.end;
+  }
+  for (Stretch& stretch : stretches) {
+    stretch.query.bytes_max = std::max<size_t>(bytes_wanted() / stretches.size(), 1);
+  }
+  return stretches;
+}
+
+void PageMaker::AddAll(std::vector<Stretch> stretches) {
+  for (Stretch& stretch : stretches) {
+    Add(stretch.query.range, std::move(stretch.rows), stretch.rest);
+    // The later stretches would leave a gap. The next read takes this shard alone.
+    if (stretch.rest) finished_stretches_ = 0;
+    if (stretch.rest || done()) return;
+    ++finished_stretches_;
+  }
 }
 
 void PageMaker::LeaveFrom(const Key& key) {

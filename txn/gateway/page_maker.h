@@ -3,8 +3,8 @@
 //
 //   PageMaker page(query, &writes);
 //   while (!page.done()) {
-//     ... read the next stretch of page.left(), up to rows_wanted() and bytes_wanted() ...
-//     page.Add(stretch, rows, rest);
+//     ... read all of page.NextStretches(map) at once ...
+//     page.AddAll(stretches);
 //   }
 //   return page.Take();
 //
@@ -18,6 +18,7 @@
 #include <optional>
 #include <vector>
 
+#include "txn/calls/shard_map.h"
 #include "txn/gateway/transaction.h"
 #include "txn/gateway/write_buffer.h"
 
@@ -44,6 +45,19 @@ class PageMaker {
   void Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
            const std::optional<KeyRange>& rest);
 
+  // One shard's part of the scan. `rows` covers the query's range except for `rest`.
+  struct Stretch {
+    storage::GroupId group;
+    ScanQuery query;
+    std::vector<ScannedRow> rows = {};
+    std::optional<KeyRange> rest = {};
+  };
+  // Returns the stretches to read next, in scan order. There are several if the shards so far had
+  // too few rows to fill the page. Requires !done().
+  absl::StatusOr<std::vector<Stretch>> NextStretches(const ShardMap& map) const;
+  // Adds as many of them as the page takes.
+  void AddAll(std::vector<Stretch> stretches);
+
   // Returns the page. Call it once, when done() is true.
   ScanPage Take();
 
@@ -58,6 +72,7 @@ class PageMaker {
   std::optional<KeyRange> left_;
   std::vector<ScannedRow> rows_;
   size_t bytes_ = 0;
+  size_t finished_stretches_ = 0;
   absl::Status status_;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
@@ -53,6 +54,7 @@ absl::Status ReadWrite::Fail(const absl::Status& error) {
   if (state_ == State::kEnded) return end_;
   ReleaseAllBut({});
   End(State::kEnded, TransactionError(error));
+  if (absl::IsAborted(end_)) unlocked_.Failed();
   return end_;
 }
 
@@ -140,7 +142,34 @@ void ReadWrite::KeptAlive(GroupId group, const absl::Status& kept) {
 // --- Reads ---
 
 Task<absl::StatusOr<Values>> ReadWrite::Get(std::vector<Key> keys, LockMode mode) {
+  if (unlocked_.Wants(keys)) return GetAhead(std::move(keys), mode);
   return LookUp({std::move(keys), mode, proto::AccessRequest::WOUND});
+}
+
+Task<absl::StatusOr<Values>> ReadWrite::GetAhead(std::vector<Key> keys, LockMode mode) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  foreseen_.Set({});  // The commit takes all locks at once.
+  absl::StatusOr<Values> values = co_await unlocked_.Read(std::move(keys), mode, &visible_);
+  Spend(TimelineStep::Kind::kRead);
+  // The next attempt goes to the leaders, which do not need this replica's old versions.
+  if (absl::IsOutOfRange(values.status())) values = absl::AbortedError(values.status().message());
+  if (!values.ok()) co_return Fail(values.status());
+  co_return values;
+}
+
+Task<absl::Status> ReadWrite::ConfirmReads() {
+  unlocked_.Forbid();
+  CO_RETURN_IF_ERROR(co_await AwaitWriters());
+  if (unlocked_.empty()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  co_return co_await FinishRead(co_await LockReadAhead({}, core_.Deadline()));
+}
+
+void ReadWrite::Foresee(std::vector<Lock> locks) {
+  // A leader of release 0.1.0 cannot mix reads under existence locks with others.
+  if (core_.world().level().Allows(runtime::Level::k2)) foreseen_.Set(std::move(locks));
 }
 
 Task<absl::StatusOr<Values>> ReadWrite::GetLast(std::vector<Key> keys, LockMode mode) {
@@ -228,6 +257,9 @@ absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
   if (lookup->on_conflict == proto::AccessRequest::SKIP) return absl::OkStatus();
   for (size_t i = 0; i < count; ++i) {
     ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(*visible_, lookup->keys[i]));
+    if (!own && lookup->mode == LockMode::kExistence && foreseen_.WasFound(lookup->keys[i])) {
+      own.emplace("");
+    }
     if (!own) continue;
     lookup->values[i] = *std::move(own);
     lookup->written[i] = true;
@@ -253,6 +285,10 @@ Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
       positions[shard->group].push_back(i);
     }
     if (positions.empty()) break;
+    if (lookup.on_conflict != proto::AccessRequest::SKIP) {
+      lookup.foreseen = foreseen_.Take(core_.map());
+      for (const auto& [group, locks] : lookup.foreseen) positions.try_emplace(group);
+    }
     std::vector<Task<absl::Status>> tasks;
     tasks.reserve(positions.size());
     for (auto& [group, its] : positions) {
@@ -280,11 +316,23 @@ Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positi
     if (!only_locks && !lookup->written[i]) request.add_get(lookup->keys[i]);
     locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
   }
+  const int own_cells = request.get_size();
+  std::vector<Key> sought;
+  for (Lock& lock : ledger_.Missing(group, std::move(lookup->foreseen[group]))) {
+    if (lock.mode == LockMode::kExistence) request.add_get(sought.emplace_back(lock.range.start));
+    locks.push_back(std::move(lock));
+  }
+  if (locks.empty()) co_return absl::OkStatus();
+  request.set_existence_gets(static_cast<uint32_t>(sought.size()));
   const int cells = request.get_size();
   CO_ASSIGN_OR_RETURN(proto::AccessReply reply,
                       co_await Access(group, std::move(request), std::move(locks), deadline));
   if (reply.cells_size() != cells) {
     co_return absl::DataLossError("a shard answered other keys than were asked for");
+  }
+  for (int i = own_cells; i < cells; ++i) {
+    if (reply.cells(i).has_value())
+      foreseen_.Found(std::move(sought[static_cast<size_t>(i - own_cells)]));
   }
   int next = 0;
   for (const size_t i : positions) {
@@ -306,38 +354,39 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
   MonotonicTime deadline = core_.Deadline();
   PageMaker page(query, visible_);
   while (!page.done()) {
-    const std::optional<ShardLocation> location = page.backward()
-                                                      ? core_.map().FindBelow(page.left().end)
-                                                      : core_.map().Find(page.left().start);
-    if (!location) co_return Fail(NoShard(page.left()));
-    const KeyRange stretch = Intersection(page.left(), location->range);
-    proto::AccessRequest request;
-    wire::Encode({.range = stretch,
-                  .backward = query.backward,
-                  .rows_max = page.rows_wanted(),
-                  .bytes_max = page.bytes_wanted()},
-                 request.mutable_scan());
-    absl::StatusOr<proto::AccessReply> reply =
-        co_await Access(location->group, std::move(request), {{stretch, mode}}, deadline);
+    absl::StatusOr<std::vector<PageMaker::Stretch>> stretches = page.NextStretches(core_.map());
+    if (!stretches.ok()) co_return Fail(stretches.status());
+    std::vector<Task<absl::Status>> tasks;
+    for (PageMaker::Stretch& stretch : *stretches)
+      tasks.push_back(ScanIn(&stretch, mode, deadline));
+    const absl::Status read = co_await AllOrFirstError(std::move(tasks));
     SpendOnLocks(TimelineStep::Kind::kRead);
-    if (!reply.ok()) {
-      const absl::Status recovered = co_await Recover(reply.status(), &deadline);
+    if (!read.ok()) {
+      const absl::Status recovered = co_await Recover(read, &deadline);
       if (!recovered.ok()) co_return Fail(recovered);
       continue;
     }
     deadline = core_.Deadline();  // A page may need any number of requests over deleted rows.
     CO_RETURN_IF_ERROR(CheckOpen());
-    std::vector<ScannedRow> rows;
-    rows.reserve(static_cast<size_t>(reply->cells_size()));
-    for (proto::Cell& cell : *reply->mutable_cells()) {
-      rows.push_back({std::move(*cell.mutable_key()), std::move(*cell.mutable_value())});
-    }
-    std::optional<KeyRange> rest;
-    if (reply->has_rest()) rest = wire::Decode(reply->rest());
-    page.Add(stretch, std::move(rows), rest);
+    page.AddAll(*std::move(stretches));
   }
   CO_RETURN_IF_ERROR(co_await FinishRead(page.status()));
   co_return page.Take();
+}
+
+Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode,
+                                     MonotonicTime deadline) {
+  proto::AccessRequest request;
+  wire::Encode(stretch->query, request.mutable_scan());
+  std::vector<Lock> locks = {{stretch->query.range, mode}};
+  CO_ASSIGN_OR_RETURN(proto::AccessReply reply, co_await Access(stretch->group, std::move(request),
+                                                                std::move(locks), deadline));
+  stretch->rows.reserve(static_cast<size_t>(reply.cells_size()));
+  for (proto::Cell& cell : *reply.mutable_cells()) {
+    stretch->rows.push_back({std::move(*cell.mutable_key()), std::move(*cell.mutable_value())});
+  }
+  if (reply.has_rest()) stretch->rest = wire::Decode(reply.rest());
+  co_return absl::OkStatus();
 }
 
 // --- Writes ---

@@ -25,11 +25,14 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "txn/calls/call_parts.h"
+#include "txn/gateway/foreseen_locks.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/lock_ledger.h"
+#include "txn/gateway/page_maker.h"
 #include "txn/gateway/part_cutter.h"
 #include "txn/gateway/timeline.h"
 #include "txn/gateway/transaction.h"
+#include "txn/gateway/unlocked_reads.h"
 #include "txn/gateway/write_buffer.h"
 #include "txn/gateway/write_spiller.h"
 
@@ -65,6 +68,9 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> LockWrites() override;
   runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) override;
+  void Foresee(std::vector<Lock> locks) override;
+  void ReadAhead() override { unlocked_.Allow(); }
+  runtime::Task<absl::Status> ConfirmReads() override;
   absl::Status Put(Key key, std::string value) override;
   absl::Status Delete(Key key) override;
   Savepoint Save() override { return writes_.Save(); }
@@ -79,7 +85,6 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() override;
   runtime::Task<bool> Reopen() override;
   void FollowWriters() override { may_follow_ = true; }
-  runtime::Task<absl::Status> AwaitWriters() override;
   runtime::Task<void> Rollback() override;
 
   const LockLedger& ledger() const { return ledger_; }
@@ -100,10 +105,12 @@ class ReadWrite final : public Transaction {
     Values values = {};
     std::vector<bool> written = {};  // The value is the transaction's own.
     std::vector<bool> done = {};
+    ForeseenLocks::ByGroup foreseen = {};
   };
   // A search for a locked key with a version above `since`.
   struct Watch {
     runtime::Timestamp since;
+    const std::vector<Lock>* only = nullptr;  // If set, the other locks are not searched.
     std::optional<Key> changed = {};
   };
   // The writes for each group, sorted by key.
@@ -136,6 +143,13 @@ class ReadWrite final : public Transaction {
   // Ends a locking read that has fetched its rows, or has failed with `status` (TX-TRUE-READS).
   // Returns the error for the session.
   runtime::Task<absl::Status> FinishRead(absl::Status status);
+  runtime::Task<absl::StatusOr<Values>> GetAhead(std::vector<Key> keys, LockMode mode);
+  // Locks the keys that were read ahead, together with `others`, and checks that they are unchanged.
+  // Errors are refusals.
+  runtime::Task<absl::Status> LockReadAhead(std::vector<Lock> others, MonotonicTime deadline);
+  // Locks and reads one shard's part of a scan. Errors are refusals.
+  runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode,
+                                     MonotonicTime deadline);
   // Fills in the values that the transaction has written.
   absl::Status FindWrites(Lookup* lookup) const;
   // Locks and reads the keys at `positions`. Errors are refusals.
@@ -215,6 +229,8 @@ class ReadWrite final : public Transaction {
   bool HoldsBesides(storage::GroupId group) const;
   // Returns the locks that `writes` need and that the transaction does not yet hold.
   std::vector<Lock> MissingLocks(storage::GroupId group, const std::vector<Write>& writes) const;
+  // Waits for the commits that the transaction follows.
+  runtime::Task<absl::Status> AwaitWriters();
   // Whether the plan's one entry can name all the commits that the transaction follows.
   bool CanFollow(const Plan& plan) const;
   // Whether the commit is a single request to a single group.
@@ -240,6 +256,8 @@ class ReadWrite final : public Transaction {
   WriteBuffer after_staging_;              // The writes that came too late for the parts.
   const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
   LockLedger ledger_;
+  ForeseenLocks foreseen_;
+  UnlockedReads unlocked_{&core_};
   MonotonicTime active_at_;             // The last reply, apart from background keep-alives.
   std::function<std::string()> owner_;  // Set by WaitPatiently().
   runtime::Duration lock_wait_max_ = runtime::Duration::max();

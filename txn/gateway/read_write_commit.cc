@@ -53,7 +53,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
     plan = MakePlan();
     if (!plan.ok()) co_return Fail(plan.status());
     // TX-2PC: a prepared transaction must not wait for a lock, so all locks are taken first.
-    if (!plan->empty() && (contended || !IsLocal(*plan))) {
+    if ((!plan->empty() || !unlocked_.empty()) && (contended || !IsLocal(*plan))) {
       CO_RETURN_IF_ERROR(co_await LockForCommit(&*plan, deadline));
     }
     if (!CanFollow(*plan)) {
@@ -83,6 +83,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
     if (!recovered.ok() || state_ != State::kOpen) co_return Fail(recovered);
   }
   Spend(TimelineStep::Kind::kWay);
+  if (committed.ok() || absl::IsUnknown(committed.status())) unlocked_.Confirmed();
   if (!absl::IsAborted(committed.status())) followed_.clear();
   if (!committed.ok()) {
     commit_failed_ = !absl::IsUnknown(committed.status());
@@ -134,7 +135,11 @@ Task<absl::Status> ReadWrite::AwaitWriters() {
 }
 
 bool ReadWrite::IsLocal(const Plan& plan) const {
-  return plan.size() == 1 && staged_.empty() && !HoldsBesides(plan.begin()->first);
+  if (plan.size() != 1 || !staged_.empty() || HoldsBesides(plan.begin()->first)) return false;
+  return std::ranges::all_of(unlocked_.locks(), [&](const Lock& lock) {
+    const std::optional<ShardLocation> shard = core_.map().Find(lock.range.start);
+    return shard && shard->group == plan.begin()->first;
+  });
 }
 
 bool ReadWrite::HoldsBesides(GroupId group) const {
@@ -178,7 +183,13 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(const Plan* plan,
   proto::CommitRequest request;
   SignRequest(group, &request);
   wire::Encode(writes, request.mutable_writes());
-  wire::Encode(MissingLocks(group, writes), request.mutable_locks());
+  std::vector<Lock> locks = MissingLocks(group, writes);
+  if (!unlocked_.empty()) {
+    locks.insert(locks.end(), unlocked_.locks().begin(), unlocked_.locks().end());
+    wire::Encode(unlocked_.locks(), request.mutable_watched());
+    request.set_unchanged_since(unlocked_.since().nanoseconds());
+  }
+  wire::Encode(locks, request.mutable_locks());
   if (request.locks_size() > 0) {
     *request.mutable_terms() = TermsFor(group, /*first_try=*/false);
     if (patient()) request.mutable_terms()->set_try_max(kCommitTryMax.count());
@@ -232,6 +243,17 @@ Task<absl::Status> ReadWrite::LockForCommit(Plan* plan, MonotonicTime deadline) 
 }
 
 Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
+  if (!unlocked_.empty()) {
+    std::vector<Lock> locks;
+    for (const auto& [group, writes] : *plan) {
+      for (const Write& write : writes) locks.push_back(LockFor(write));
+    }
+    const absl::Status locked = co_await LockReadAhead(std::move(locks), deadline);
+    // Keys may have moved meanwhile.
+    absl::StatusOr<Plan> again = locked.ok() ? MakePlan() : locked;
+    if (!again.ok()) co_return Fail(again.status());
+    *plan = *std::move(again);
+  }
   while (true) {
     std::vector<Task<absl::Status>> tasks;
     for (const auto& [group, writes] : *plan) {

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
+#include "txn/shard/errors.h"
 
 namespace txn {
 
@@ -153,7 +155,12 @@ Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks, Mon
                                      Watch* watch) {
   proto::AccessRequest request;
   if (watch != nullptr) {
-    wire::Encode(locks, request.mutable_watched());
+    std::vector<Lock> watched = locks;
+    if (watch->only != nullptr) {
+      std::erase_if(watched,
+                    [&](const Lock& lock) { return std::ranges::count(*watch->only, lock) == 0; });
+    }
+    wire::Encode(watched, request.mutable_watched());
     request.set_unchanged_since(watch->since.nanoseconds());
   } else {
     locks = ledger_.Missing(group, std::move(locks));
@@ -162,6 +169,19 @@ Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks, Mon
   CO_ASSIGN_OR_RETURN(const proto::AccessReply reply,
                       co_await Access(group, std::move(request), std::move(locks), deadline));
   if (watch != nullptr && reply.has_changed()) watch->changed = reply.changed();
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ReadWrite::LockReadAhead(std::vector<Lock> others, MonotonicTime deadline) {
+  if (unlocked_.empty()) co_return absl::OkStatus();
+  others.insert(others.end(), unlocked_.locks().begin(), unlocked_.locks().end());
+  Watch watch{.since = unlocked_.since(), .only = &unlocked_.locks()};
+  const absl::Status locked = co_await LockAll(std::move(others), deadline, &watch);
+  SpendOnLocks(TimelineStep::Kind::kLock);
+  CO_RETURN_IF_ERROR(locked);
+  if (watch.changed) co_return ChangedAfterRead(*watch.changed);
+  read_through_ = std::max(read_through_, unlocked_.through());
+  unlocked_.Confirmed();
   co_return absl::OkStatus();
 }
 
@@ -229,6 +249,7 @@ bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
 }
 
 Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadline) {
+  const std::optional<Refusal> cause = RefusalOf(error);
   while (state_ != State::kEnded && MayRecoverFrom(error) &&
          GatewayCore::Now() < AfterWaits(*deadline)) {
     const MonotonicTime begin = GatewayCore::Now();
@@ -238,7 +259,13 @@ Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadlin
     if (error.ok()) break;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(core_.options().backoff_min));
   }
-  co_return error;
+  std::optional<Refusal> end = RefusalOf(error);
+  if (!cause || !cause->locks_lost || !end || end->locks_lost || !absl::IsAborted(error)) {
+    co_return error;
+  }
+  // TX-WHY: the user needs to know why the locks were lost, too.
+  end->why = absl::StrCat(cause->why, "; ", end->why);
+  co_return ToStatus(*end);
 }
 
 Task<bool> ReadWrite::Reopen() {
@@ -248,7 +275,8 @@ Task<bool> ReadWrite::Reopen() {
     co_return true;
   }
   const absl::Status aborted = end_;
-  if (!followed_.empty()) co_return false;  // The rows that it has read may never have existed.
+  // The rows that it has read may have changed, or may never have existed.
+  if (!unlocked_.empty() || !followed_.empty()) co_return false;
   // Staged parts are bound to the old id.
   if (!std::exchange(commit_failed_, false) || !absl::IsAborted(aborted) || !staged_.empty() ||
       ExplainsConflict(aborted.message()) || !CanReclaim() || ++reopenings_ > kReopeningsMax) {

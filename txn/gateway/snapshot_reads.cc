@@ -175,17 +175,26 @@ Task<absl::StatusOr<SnapshotReads::Stretch>> SnapshotReads::ReadStretch(ScanQuer
   }
 }
 
+Task<absl::Status> SnapshotReads::FillStretch(PageMaker::Stretch* stretch, bool alone) {
+  CO_ASSIGN_OR_RETURN(Stretch read,
+                      co_await ReadStretch(stretch->query, nullptr, alone, core_.Deadline()));
+  stretch->rows = std::move(read.rows);
+  stretch->rest = Unread(stretch->query, read);
+  co_return absl::OkStatus();
+}
+
 Task<absl::StatusOr<ScanPage>> SnapshotReads::Scan(ScanQuery query) {
   PageMaker page(query, &writes());
   while (!page.done()) {
-    const ScanQuery next{.range = page.left(),
-                         .backward = query.backward,
-                         .rows_max = page.rows_wanted(),
-                         .bytes_max = page.bytes_wanted()};
-    CO_ASSIGN_OR_RETURN(
-        Stretch stretch,
-        co_await ReadStretch(next, nullptr, next.range == query.range, core_.Deadline()));
-    page.Add(stretch.range, std::move(stretch.rows), stretch.rest);
+    absl::StatusOr<std::vector<PageMaker::Stretch>> stretches = page.NextStretches(core_.map());
+    if (!stretches.ok()) co_return ReadError(stretches.status());
+    // The first stretch is read alone, so the timestamp is chosen before several are.
+    std::vector<Task<absl::Status>> tasks;
+    for (PageMaker::Stretch& stretch : *stretches) {
+      tasks.push_back(FillStretch(&stretch, stretch.query.range == query.range));
+    }
+    CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
+    page.AddAll(*std::move(stretches));
   }
   CO_RETURN_IF_ERROR(page.status());
   co_return page.Take();
@@ -203,23 +212,21 @@ Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgr
       co_return page;
     }
   }
-  KeyRange left = query.range;
-  const bool backward = query.backward;
-  CO_ASSIGN_OR_RETURN(Stretch stretch, co_await ReadStretch(std::move(query), std::move(program),
+  CO_ASSIGN_OR_RETURN(Stretch stretch, co_await ReadStretch(query, std::move(program),
                                                             /*alone=*/true, core_.Deadline()));
-  ScanPage page;
-  page.rows = std::move(stretch.rows);
-  // The rest of the scan is this shard's unread part plus the range beyond the shard.
-  const std::optional<KeyRange>& rest = stretch.rest;
-  const bool whole = backward ? stretch.range.start == left.start : stretch.range.end == left.end;
-  if (!rest && whole) co_return page;
-  if (backward) {
-    left.end = rest ? rest->end : stretch.range.start;
+  std::optional<KeyRange> rest = Unread(query, stretch);
+  co_return ScanPage{.rows = std::move(stretch.rows), .rest = std::move(rest)};
+}
+
+std::optional<KeyRange> SnapshotReads::Unread(const ScanQuery& query, const Stretch& stretch) {
+  if (!stretch.rest && stretch.range == query.range) return std::nullopt;
+  KeyRange left = query.range;
+  if (query.backward) {
+    left.end = stretch.rest ? stretch.rest->end : stretch.range.start;
   } else {
-    left.start = rest ? rest->start : stretch.range.end;
+    left.start = stretch.rest ? stretch.rest->start : stretch.range.end;
   }
-  page.rest = std::move(left);
-  co_return page;
+  return left;
 }
 
 }  // namespace txn

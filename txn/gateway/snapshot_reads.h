@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "txn/gateway/gateway_core.h"
+#include "txn/gateway/page_maker.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/write_buffer.h"
 
@@ -52,6 +53,10 @@ class SnapshotReads final : public ReadOnly {
   // Reads the query's first shard in scan order. `alone` means that nothing else will be read.
   runtime::Task<absl::StatusOr<Stretch>> ReadStretch(ScanQuery query, RowProgramPtr program,
                                                      bool alone, MonotonicTime deadline);
+
+  // Returns the shard's unread part of the query's range, plus the part beyond the shard.
+  static std::optional<KeyRange> Unread(const ScanQuery& query, const Stretch& stretch);
+  runtime::Task<absl::Status> FillStretch(PageMaker::Stretch* stretch, bool alone);
 
   // The methods below return errors as refusals.
   runtime::Task<absl::Status> Fetch(std::set<Key> keys, MonotonicTime deadline, Rows* rows);

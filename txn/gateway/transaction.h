@@ -102,6 +102,10 @@ class Transaction {
   virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;
   virtual runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) = 0;
 
+  // Announces locks on single keys that will be needed soon. The next Get() takes them too, so that
+  // LockExistence() and the commit need no round trip for them.
+  virtual void Foresee(std::vector<Lock> locks) = 0;
+
   // A write fails with RESOURCE_EXHAUSTED if the value is too large or the disk is full.
   virtual absl::Status Put(Key key, std::string value) = 0;
   virtual absl::Status Delete(Key key) = 0;
@@ -137,12 +141,15 @@ class Transaction {
   // (TX-REOPEN). Returns true if nothing that they cover has changed. The transaction is then open
   // with its writes, and has no commit deadline.
   virtual runtime::Task<bool> Reopen() = 0;
-  // From now on, Get() with an exclusive lock may return rows of commits that are only proposed
-  // (TX-FOLLOW). The caller must show nobody anything that follows from its reads, not even an
-  // error, until Commit() or AwaitWriters() has succeeded.
+  // After either of these, a read may return rows that are out of date or never commit. The caller
+  // must show nothing that follows from them, not even an error, until Commit() or ConfirmReads()
+  // has succeeded. ReadAhead() lets Get() and LockExistence() read at this node's replica without
+  // locks (TX-READ-AHEAD). FollowWriters() lets Get() with an exclusive lock return rows of commits
+  // that are only proposed (TX-FOLLOW).
+  virtual void ReadAhead() = 0;
   virtual void FollowWriters() = 0;
-  // Ends that, and waits for those commits. Returns ABORTED if one of them has failed.
-  virtual runtime::Task<absl::Status> AwaitWriters() = 0;
+  // Ends both. Returns ABORTED unless the rows that were read are committed and still the newest.
+  virtual runtime::Task<absl::Status> ConfirmReads() = 0;
   virtual runtime::Task<void> Rollback() = 0;
 
  protected:

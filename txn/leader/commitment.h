@@ -50,6 +50,9 @@ struct Commitment {
   std::vector<Write> writes = {};
   isochron::txn::StagedWrites staged = {};
   std::vector<Lock> locks = {};
+  // The keys that were read without locks, and the timestamp of those reads (TX-READ-AHEAD).
+  std::vector<Lock> watched = {};
+  Timestamp unchanged_since = Timestamp::Min();
   runtime::Duration wait_max{};
   std::vector<GroupId> writers = {};  // The other written groups, which prepare.
   std::vector<GroupId> readers = {};  // The read-only groups, which give read guards.

@@ -180,7 +180,8 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   absl::StatusOr<std::vector<Lock>> locks = wire::Decode(request.locks());
   absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
   absl::StatusOr<std::vector<GroupId>> readers = wire::Decode(request.readers());
-  const bool readable = writes.ok() && locks.ok() && writers.ok() && readers.ok();
+  absl::StatusOr<std::vector<Lock>> watched = wire::Decode(request.watched());
+  const bool readable = writes.ok() && locks.ok() && watched.ok() && writers.ok() && readers.ok();
   const auto names_this = [this](const std::vector<GroupId>& groups) {
     return std::find(groups.begin(), groups.end(), group_) != groups.end();
   };
@@ -201,6 +202,8 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   begun->writes = *std::move(writes);
   if (staged) begun->staged = std::move(*request.mutable_staged());
   begun->locks = *std::move(locks);
+  begun->watched = *std::move(watched);
+  begun->unchanged_since = Timestamp(request.unchanged_since());
   begun->wait_max = Duration(request.wait_max());
   begun->writers = *std::move(writers);
   begun->readers = *std::move(readers);

@@ -15,6 +15,7 @@
 #include "txn/calls/calls.h"
 #include "txn/leader/commitment.h"
 #include "txn/leader/coordinator.h"
+#include "txn/shard/errors.h"
 #include "txn/shard/wire.h"
 
 namespace txn {
@@ -121,10 +122,21 @@ Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, Commitme
   CO_RETURN_IF_ERROR((co_await participant_.TakeLocks(group, commit->ballot, commit->attempt,
                                                       commit->locks, commit->wait_max))
                          .status());
+  if (!commit->watched.empty()) {
+    CO_RETURN_IF_ERROR(co_await participant_.AwaitProposed(group, commit->attempt.id,
+                                                           Sees::kApplied, commit->wait_max));
+  }
   const MonotonicTime locked = Now();
   CO_RETURN_IF_ERROR(CheckLeads(*commit));
   CO_RETURN_IF_ERROR(participant_.BeginCommit(commit->attempt.id, commit->writes));
   const uint64_t generation = MachineOf(group).descriptor().generation;
+  if (!commit->watched.empty()) {
+    CO_ASSIGN_OR_RETURN(const std::optional<Key> changed,
+                        co_await participant_.FindChange(group, std::move(commit->watched),
+                                                         commit->unchanged_since));
+    if (changed) co_return ChangedAfterRead(*changed);
+    CO_RETURN_IF_ERROR(CheckLeads(*commit));
+  }
   CO_RETURN_IF_ERROR(co_await AwaitGuards(commit));
   commit->times.set_locks((locked - begin).count());
   commit->times.set_guards((Now() - locked).count());

@@ -286,7 +286,10 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
   CO_RETURN_IF_ERROR(Enter(group, attempt));
   const Ballot ballot = *locks_.ballot();
   Sees sees = request.may_follow() ? Sees::kProposed : Sees::kCertain;
-  if (wanted.scan || !watched.empty() || request.omit_values()) sees = Sees::kApplied;
+  const size_t gets = wanted.get.size();
+  const size_t existence_gets =
+      request.omit_values() ? gets : std::min<size_t>(gets, request.existence_gets());
+  if (wanted.scan || !watched.empty() || existence_gets > 0) sees = Sees::kApplied;
   open_.at(attempt.id).sees = sees;
   proto::AccessReply reply;
   if (request.on_conflict() == proto::AccessRequest::SKIP) {
@@ -324,7 +327,7 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
     if (changed) reply.set_changed(*std::move(changed));
   } else if (!wanted.empty()) {
     CO_RETURN_IF_ERROR(
-        co_await ReadInto(group, attempt.id, std::move(wanted), request.omit_values(), &reply));
+        co_await ReadInto(group, attempt.id, std::move(wanted), existence_gets, &reply));
   }
   // PX-STALL: check the lease after the last suspension. The rows were read under the locks, even
   // if those have been lost since.
@@ -334,12 +337,11 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
 }
 
 Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
-                                         bool omit_values, proto::AccessReply* reply) {
+                                         size_t existence_gets, proto::AccessReply* reply) {
   const bool scans = wanted.scan.has_value();
-  const LockMode needed = omit_values ? LockMode::kExistence : LockMode::kShared;
   ProposedCommits::Cells proposed;
-  if (!omit_values) proposed = proposed_.Find(wanted.get);
-  CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, id, std::move(wanted), needed));
+  if (existence_gets == 0) proposed = proposed_.Find(wanted.get);
+  CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, id, std::move(wanted), existence_gets));
   for (auto& [position, cell] : proposed) found.cells[position] = std::move(cell);
   // An absent key may have been deleted by any commit so far, also by a proposed one.
   Timestamp newest = MachineOf(group).newest_commit();
@@ -348,9 +350,10 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
     newest = std::max(newest, Timestamp(reply->held_at()));
   }
   Timestamp read_through = scans ? newest : Timestamp::Min();
-  for (std::optional<storage::Cell>& cell : found.cells) {
+  for (size_t i = 0; i < found.cells.size(); ++i) {
+    std::optional<storage::Cell>& cell = found.cells[i];
     read_through = std::max(read_through, cell ? cell->timestamp : newest);
-    if (cell && omit_values) cell->value.clear();
+    if (cell && i + existence_gets >= found.cells.size()) cell->value.clear();
   }
   wire::SetFound(std::move(found), reply);
   reply->set_read_through(read_through.nanoseconds());
@@ -358,10 +361,12 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
 }
 
 Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId id,
-                                                  RowsWanted wanted, LockMode needed) {
+                                                  RowsWanted wanted, size_t existence_gets) {
   const std::vector<KeyRange> ranges = wanted.ranges();
-  for (const KeyRange& range : ranges) {
-    if (locks_.Holds(id, {range, needed})) continue;
+  for (size_t i = 0; i < ranges.size(); ++i) {
+    const KeyRange& range = ranges[i];
+    const bool existence = i < wanted.get.size() && i + existence_gets >= wanted.get.size();
+    if (locks_.Holds(id, {range, existence ? LockMode::kExistence : LockMode::kShared})) continue;
     CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     co_return Refuse(Refusal::Kind::kInvalid,
                      absl::StrCat(PrintKeys(range), " cannot be read: it is not locked"));

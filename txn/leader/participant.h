@@ -143,6 +143,10 @@ class Participant {
   const ProposedCommits& proposed() const { return proposed_; }
   // Whether a request waits for one of the transaction's locks, and may get it early.
   bool IsAwaited(const TransactionId& id) const { return !WaitersFor(id).empty(); }
+  // Returns a key of `locks`, which the transaction holds, that has a version above `since`.
+  runtime::Task<absl::StatusOr<std::optional<Key>>> FindChange(GroupPtr group,
+                                                               std::vector<Lock> locks,
+                                                               runtime::Timestamp since);
   // Checks that every written key is locked, and protects the transaction from wounds.
   absl::Status BeginCommit(const TransactionId& id, const std::vector<Write>& writes);
   // Like BeginCommit(), for a multi-group commit. Returns the read guard for the keys that the
@@ -254,14 +258,11 @@ class Participant {
   void OutcomeProposed(const GroupPtr& group, const TransactionId& id, runtime::Timestamp at);
   // Reads the rows that a request wants into its reply.
   runtime::Task<absl::Status> ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
-                                       bool omit_values, isochron::txn::AccessReply* reply);
-  // Reads the newest versions of rows that the transaction has locked.
+                                       size_t existence_gets, isochron::txn::AccessReply* reply);
+  // Reads the newest versions of rows that the transaction has locked. The last `existence_gets`
+  // keys need only an existence lock.
   runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id, RowsWanted wanted,
-                                                LockMode needed);
-  // Returns a key of `locks`, which the transaction holds, that has a version above `since`.
-  runtime::Task<absl::StatusOr<std::optional<Key>>> FindChange(GroupPtr group,
-                                                               std::vector<Lock> locks,
-                                                               runtime::Timestamp since);
+                                                size_t existence_gets);
   // Logs the writes, if any, and reports to the coordinator.
   runtime::Task<void> RunPrepare(GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare,
                                  runtime::NodeId coordinator_node,

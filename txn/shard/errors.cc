@@ -31,4 +31,10 @@ absl::Status NotInShard(storage::GroupId group, const KeyRange& range,
                    .shard = descriptor});
 }
 
+absl::Status ChangedAfterRead(const Key& key) {
+  return Refuse(
+      Refusal::Kind::kAborted,
+      absl::StrCat("another transaction wrote ", PrintKeys(PointRange(key)), " after it was read"));
+}
+
 }  // namespace txn

@@ -14,6 +14,8 @@ absl::Status NotSafeYet(storage::GroupId group, Timestamp at, Timestamp safe);
 // FAILED_PRECONDITION: retry at the group that now has these keys.
 absl::Status NotInShard(storage::GroupId group, const KeyRange& range,
                         const ShardDescriptor& descriptor);
+// Returns the refusal for a key that was written after a read without a lock (TX-READ-AHEAD).
+absl::Status ChangedAfterRead(const Key& key);
 
 }  // namespace txn
 

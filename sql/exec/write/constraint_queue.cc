@@ -12,6 +12,7 @@
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/pending_checks.h"
 #include "sql/plan/reference_planner.h"
+#include "sql/rows/row_codec.h"
 
 namespace sql {
 
@@ -55,6 +56,7 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
   for (const BoundReference& reference : rules.parents) {
     if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
     ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));
+    if (key && parents_.size() < kForeseenLocksMax) parents_.emplace_back(&reference, *key);
     if (key) RETURN_IF_ERROR(Add({Kind::kNewChild, &reference}, *std::move(key)));
   }
   for (const Index& index : table.indexes) {
@@ -65,6 +67,16 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
     RETURN_IF_ERROR(Add({.kind = Kind::kUnique, .table = &table, .index = &index}, std::move(key)));
   }
   return absl::OkStatus();
+}
+
+std::vector<txn::Lock> ConstraintQueue::TakeParentLocks() {
+  std::vector<txn::Lock> locks;
+  for (auto& [reference, key] : std::exchange(parents_, {})) {
+    const IndexCodec codec(*context_.catalog, *reference->parent, *reference->parent_index);
+    locks.push_back(
+        {txn::PointRange(ParentEntryOf(codec, *reference, key)), txn::LockMode::kExistence});
+  }
+  return locks;
 }
 
 absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const Row& before,

@@ -9,7 +9,9 @@
 #ifndef SQL_EXEC_WRITE_CONSTRAINT_QUEUE_H_
 #define SQL_EXEC_WRITE_CONSTRAINT_QUEUE_H_
 
+#include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -19,12 +21,18 @@
 
 namespace sql {
 
+// A batch with more locks than this does not announce them (RowAccess::Foresee()), because its
+// round trips matter little beside its work.
+inline constexpr size_t kForeseenLocksMax = 256;
+
 class ConstraintQueue {
  public:
   explicit ConstraintQueue(ExecutionContext* context) : context_(*context) {}
 
   // `before` is null for an insert, and `after` for a delete.
   absl::Status Note(const TableRules& rules, const Row* before, const Row* after);
+  // Returns the existence locks for the parents of the last few rows that were noted, once.
+  std::vector<txn::Lock> TakeParentLocks();
   // Fails with 23503 or 23505. Violations of deferred constraints go to the PendingChecks instead.
   runtime::Task<absl::Status> Finish();
 
@@ -60,6 +68,7 @@ class ConstraintQueue {
   ExecutionContext& context_;
   std::vector<Work> actions_;
   std::vector<Work> checks_;
+  std::vector<std::pair<const BoundReference*, Row>> parents_;  // For TakeParentLocks().
   bool acted_ = false;
 };
 

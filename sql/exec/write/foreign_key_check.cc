@@ -82,18 +82,22 @@ absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, c
                         "MATCH FULL does not allow mixing of null and nonnull key values.");
 }
 
+txn::Key ParentEntryOf(const IndexCodec& codec, const BoundReference& reference, const Row& key) {
+  Row parent(reference.parent->columns.size());
+  for (size_t i = 0; i < key.size(); ++i) parent[reference.parent_columns[i]] = key[i];
+  return codec.KeyOf(parent);
+}
+
 Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context, const BoundReference* reference,
                                               Batch keys) {
   const IndexCodec codec(*context.catalog, *reference->parent, *reference->parent_index);
-  Row parent(reference->parent->columns.size());
   absl::flat_hash_set<txn::Key> seen;
   Batch missing;
   for (size_t next = 0; next < keys.size();) {
     std::vector<txn::Key> entries;
     Batch asked;
     for (Row& key : TakeBatch(&keys, &next)) {
-      for (size_t i = 0; i < key.size(); ++i) parent[reference->parent_columns[i]] = key[i];
-      txn::Key entry = codec.KeyOf(parent);
+      txn::Key entry = ParentEntryOf(codec, *reference, key);
       if (!seen.insert(entry).second) continue;
       entries.push_back(std::move(entry));
       asked.push_back(std::move(key));

@@ -31,6 +31,11 @@ struct CheckContext {
 // The table whose change put a foreign key in doubt. It decides the text of the error.
 enum class ChangedSide : uint8_t { kChild, kParent };
 
+class IndexCodec;  // Defined in sql/rows/row_codec.h.
+
+// Returns the key under which the parent of `key` is stored. `codec` is for the referenced index.
+txn::Key ParentEntryOf(const IndexCodec& codec, const BoundReference& reference, const Row& key);
+
 // Returns the key of a child row, or nullopt if its nulls exempt it. Fails with 23503 if MATCH FULL
 // forbids them.
 absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, const Row& row,

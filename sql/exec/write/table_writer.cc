@@ -136,7 +136,10 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
     }
     if (entry.is_checked) keys.push_back(entry.added->key);
   }
-  if (!keys.empty()) CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
+  if (!keys.empty()) {
+    ForeseeLocks(entries);
+    CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
+  }
   CO_RETURN_IF_ERROR(Guarded([&] { return Check(entries); }));
   // A duplicate key is reported as such, however new it is.
   if (!unchanged.empty()) {
@@ -174,6 +177,17 @@ Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, P
   }
   if (removed.empty()) co_return absl::OkStatus();
   co_return (co_await context_.rows->Get(std::move(removed), RowLock::kDelete)).status();
+}
+
+void TableWriter::ForeseeLocks(const std::vector<Entry>& entries) {
+  if (entries.size() > kForeseenLocksMax) return;
+  std::vector<txn::Lock> locks = context_.constraints->TakeParentLocks();
+  for (const Entry& entry : entries) {
+    if (entry.removed) locks.push_back({txn::PointRange(*entry.removed), txn::LockMode::kDelete});
+    if (!entry.added || entry.is_checked) continue;
+    locks.push_back({txn::PointRange(entry.added->key), txn::LockMode::kExclusive});
+  }
+  if (!locks.empty()) context_.rows->Foresee(std::move(locks));
 }
 
 Task<absl::Status> TableWriter::CheckAsRange(Part* part, std::vector<Entry>* entries) {

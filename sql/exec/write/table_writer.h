@@ -96,6 +96,8 @@ class TableWriter {
   // `unchanged` the keys that REPEATABLE READ has yet to check.
   runtime::Task<absl::Status> LockChanges(const std::vector<Entry>* entries, Pass pass,
                                           std::vector<txn::Key>* unchanged);
+  // Lets the read of the unique keys also lock the other entries, and the rows that they reference.
+  void ForeseeLocks(const std::vector<Entry>& entries);
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(const std::vector<Entry>& entries);
 

@@ -1,0 +1,243 @@
+// Reads that save round trips stay right: promised locks (TX-PROMISE), reads ahead of their locks
+// (TX-READ-AHEAD), foreseen locks, and scans of many shards at once.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "runtime/cluster_level.h"
+#include "runtime/status_macros.h"
+#include "tests/txn/transaction_cluster.h"
+#include "tests/walk_seeds.h"
+
+namespace txn {
+namespace {
+
+using namespace std::chrono_literals;
+using runtime::Task;
+
+// A cluster whose nodes are a known distance apart.
+class SpreadCluster {
+ public:
+  static constexpr runtime::Duration kRoundTrip = 20ms;
+
+  explicit SpreadCluster(uint64_t seed, runtime::Duration silence_max = 10s)
+      : cluster_(seed, Options(silence_max)) {
+    cluster_.RunFor(2s);
+  }
+
+  TransactionCluster* operator->() { return &cluster_; }
+
+  template <typename T>
+  T Await(int node, Task<T> task) {
+    return cluster_.Await(node, std::move(task)).value();
+  }
+  Transaction* Begin(int node) { return Await(node, BeginOn(node)); }
+  absl::Status Store(int node, const std::vector<Key>& keys, const std::string& value) {
+    Transaction* const writer = Begin(node);
+    for (const Key& key : keys) RETURN_IF_ERROR(writer->Put(key, value));
+    return Await(node, writer->Commit()).status();
+  }
+  // Lets the gateway find all leaders, and the followers learn of the rows.
+  void Fill(int node) {
+    EXPECT_EQ(Store(node, {"a", "k", "z"}, "0"), absl::OkStatus());
+    cluster_.RunFor(2s);
+  }
+  // Returns the round trips since the last call.
+  int64_t TakeTrips() {
+    const runtime::MonotonicTime now = cluster_.universe().now();
+    return (now - std::exchange(counted_, now)) / kRoundTrip;
+  }
+
+ private:
+  static TransactionClusterOptions Options(runtime::Duration silence_max) {
+    TransactionClusterOptions options{
+        .universe = {.buggify = false, .link = {.delay_min = kRoundTrip / 2}}};
+    options.shards.participant.silence_max = silence_max;
+    return options;
+  }
+  Task<Transaction*> BeginOn(int node) {
+    std::unique_ptr<Transaction> transaction = cluster_.gateway(node)->Begin();
+    Transaction* const kept = transaction.get();
+    cluster_.Begin(node, BeOwner(std::move(transaction)));
+    co_return kept;
+  }
+
+  TransactionCluster cluster_;
+  runtime::MonotonicTime counted_;
+};
+
+Task<void> HandOverTo(std::shared_ptr<paxos::Group> group, runtime::NodeId node) {
+  const paxos::ReplicaId successor = group->replica().configuration().FindNode(node)->replica;
+  (co_await group->Abdicate(successor)).IgnoreError();
+}
+
+// Takes the locks of shard 1 away from the transactions of node 4, in one of three ways.
+void LoseLocksOfFirstShard(SpreadCluster& cluster, uint64_t way) {
+  const int leader = cluster->AwaitLeader(1);
+  const runtime::NodeId successor(static_cast<uint32_t>(cluster->FollowerOf(1)));
+  if (way == 0) return;  // The silence of node 4 is enough.
+  if (way == 1) {
+    const auto group = cluster->program(leader)->host()->FindGroup(storage::GroupId(1));
+    cluster->Begin(leader, HandOverTo(group, successor));
+    cluster->RunUntil([&] { return !group->leading(); });
+  }
+  cluster->world(way == 1 ? static_cast<int>(successor.value()) : leader).Restart();
+}
+
+TEST(PromiseWalk, ARowNeverContradictsAnEarlierOne) {
+  tests::WalkSeeds(6, [](uint64_t seed) -> std::string {
+    SpreadCluster cluster(seed, /*silence_max=*/seed % 3 == 0 ? 100ms : 10s);
+    cluster.Fill(4);
+    Transaction* const reader = cluster.Begin(4);
+    if (!cluster.Await(4, reader->Get({"a"}, LockMode::kShared)).ok()) return "the read failed";
+    LoseLocksOfFirstShard(cluster, seed % 3);
+    absl::Status stored = absl::AbortedError("");
+    for (int i = 0; i < 20 && !stored.ok(); ++i) stored = cluster.Store(4, {"a", "z"}, "1");
+    if (!stored.ok()) return "";  // The reader has kept its lock.
+    const absl::StatusOr<Values> later = cluster.Await(4, reader->Get({"z"}, LockMode::kShared));
+    return absl::IsAborted(later.status()) ? "" : "TX-TRUE-READS: it saw half of a transaction";
+  });
+}
+
+TEST(PromiseTest, ARecentRowCostsNoSecondRoundTrip) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  Transaction* const reader = cluster.Begin(4);
+  ASSERT_TRUE(cluster.Await(4, reader->Get({"a"}, LockMode::kShared)).ok());
+  ASSERT_EQ(cluster.Store(4, {"z"}, "1"), absl::OkStatus());
+  cluster.TakeTrips();
+  EXPECT_EQ(cluster.Await(4, reader->Get({"z"}, LockMode::kShared)).value(), Values{"1"});
+  EXPECT_EQ(cluster.TakeTrips(), 1);
+
+  // After the promise has ended, the gateway confirms the first lock.
+  cluster->RunFor(1s);
+  ASSERT_EQ(cluster.Store(4, {"y"}, "1"), absl::OkStatus());
+  cluster.TakeTrips();
+  EXPECT_EQ(cluster.Await(4, reader->Get({"y"}, LockMode::kShared)).value(), Values{"1"});
+  EXPECT_EQ(cluster.TakeTrips(), 2);
+}
+
+TEST(PromiseTest, AShardServesWhileItsHandOverWaitsForAPromise) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  Transaction* const reader = cluster.Begin(4);
+  ASSERT_TRUE(cluster.Await(4, reader->Get({"a"}, LockMode::kShared)).ok());
+  const int leader = cluster->AwaitLeader(1);
+  const int successor = cluster->FollowerOf(1);
+  cluster->Begin(leader,
+                 HandOverTo(cluster->program(leader)->host()->FindGroup(storage::GroupId(1)),
+                            runtime::NodeId(static_cast<uint32_t>(successor))));
+  cluster->RunFor(100ms);
+  cluster.TakeTrips();
+  EXPECT_EQ(cluster.Store(4, {"b"}, "1"), absl::OkStatus());
+  EXPECT_EQ(cluster.TakeTrips(), 2);
+  cluster->RunFor(1s);
+  EXPECT_EQ(cluster->AwaitLeader(1), successor);
+}
+
+// Appends "+" to the value of "a", after it has read `keys` ahead. Returns the transaction.
+Transaction* ExtendAhead(SpreadCluster& cluster, int node, std::vector<Key> keys) {
+  Transaction* const transaction = cluster.Begin(node);
+  transaction->ReadAhead();
+  const Values values =
+      cluster.Await(node, transaction->Get(std::move(keys), LockMode::kExclusive)).value();
+  EXPECT_EQ(transaction->Put("a", values[0].value_or("") + "+"), absl::OkStatus());
+  return transaction;
+}
+
+bool IsLocked(SpreadCluster& cluster, const Key& key) {
+  Transaction* const rival = cluster.Begin(4);
+  const bool granted = cluster.Await(4, rival->TryLock({key}, LockMode::kExclusive)).value()[0];
+  cluster.Await(4, rival->Commit()).IgnoreError();
+  return !granted;
+}
+
+TEST(ReadAheadTest, SavesTheRoundTripOfTheRead) {
+  SpreadCluster cluster(1);
+  const int node = cluster->FollowerOf(1);
+  cluster.Fill(node);
+  cluster.TakeTrips();
+  Transaction* const transaction = ExtendAhead(cluster, node, {"a"});
+  EXPECT_EQ(cluster.Await(node, transaction->Commit()).status(), absl::OkStatus());
+  EXPECT_EQ(cluster.TakeTrips(), 2);
+}
+
+TEST(ReadAheadTest, NeedsAFarLeaderAReplicaAndLevel2) {
+  SpreadCluster cluster(1);
+  const int follower = cluster->FollowerOf(1);
+  cluster->world(follower).level().Set(runtime::Level::k1);
+  for (const int node : {cluster->AwaitLeader(1), 4, follower}) {
+    cluster.Fill(node);
+    Transaction* const transaction = ExtendAhead(cluster, node, {"a"});
+    EXPECT_TRUE(IsLocked(cluster, "a")) << node;
+    cluster.Await(node, transaction->Commit()).IgnoreError();
+  }
+}
+
+TEST(ReadAheadWalk, AChangedKeyAbortsTheTransactionAndIsLockedNextTime) {
+  tests::WalkSeeds(6, [](uint64_t seed) -> std::string {
+    SpreadCluster cluster(seed);
+    const int node = cluster->FollowerOf(1);
+    cluster.Fill(node);
+    // The other key is in the written shard or elsewhere, and exists or is absent.
+    const Key other = std::vector<Key>{"b", "k", "y"}[seed % 3];
+    Transaction* const first = ExtendAhead(cluster, node, {"a", other});
+    if (!cluster.Store(4, {other}, "1").ok()) return "a read without a lock stopped a writer";
+    const absl::Status end = seed % 2 == 0 ? cluster.Await(node, first->ConfirmReads())
+                                           : cluster.Await(node, first->Commit()).status();
+    if (!absl::IsAborted(end)) return "TX-READ-AHEAD: a transaction went on after a stale read";
+    Transaction* const second = ExtendAhead(cluster, node, {"a", other});
+    if (!IsLocked(cluster, other)) return "a contended key was read ahead again";
+    return cluster.Await(node, second->Commit()).ok() ? "" : "the second attempt failed";
+  });
+}
+
+TEST(ForeseenLocksTest, TravelWithTheNextRead) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  Transaction* const transaction = cluster.Begin(4);
+  cluster.TakeTrips();
+  transaction->Foresee({{PointRange("a"), LockMode::kExistence},
+                        {PointRange("k"), LockMode::kExistence},
+                        {PointRange("l"), LockMode::kExistence},
+                        {PointRange("y"), LockMode::kExclusive}});
+  EXPECT_EQ(cluster.Await(4, transaction->Get({"b"}, LockMode::kExclusive)).value(), Values(1));
+  EXPECT_THAT(cluster.Await(4, transaction->LockExistence({"a", "k"})).value(),
+              testing::ElementsAre(true, true));
+  ASSERT_EQ(transaction->Put("y", "1"), absl::OkStatus());
+  EXPECT_EQ(cluster.Await(4, transaction->LockWrites()), absl::OkStatus());
+  EXPECT_EQ(cluster.TakeTrips(), 1);
+
+  ASSERT_EQ(transaction->Delete("k"), absl::OkStatus());
+  EXPECT_THAT(cluster.Await(4, transaction->LockExistence({"k", "l"})).value(),
+              testing::ElementsAre(false, false));
+}
+
+TEST(ScanOfShardsTest, ReadsSmallShardsAtOnceUnlessALimitIsNear) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  for (const bool backward : {false, true}) {
+    Transaction* const transaction = cluster.Begin(4);
+    cluster.TakeTrips();
+    const ScanPage page =
+        cluster.Await(4, transaction->Scan({.range = {}, .backward = backward}, LockMode::kShared))
+            .value();
+    EXPECT_EQ(cluster.TakeTrips(), 2);
+    std::string keys;
+    for (const ScannedRow& row : page.rows) keys += row.key;
+    EXPECT_EQ(keys, backward ? "zka" : "akz");
+    EXPECT_FALSE(page.rest.has_value());
+    cluster.Await(4, transaction->Commit()).IgnoreError();
+  }
+  Transaction* const limited = cluster.Begin(4);
+  ASSERT_TRUE(
+      cluster.Await(4, limited->Scan({.range = {}, .rows_max = 2}, LockMode::kExclusive)).ok());
+  EXPECT_FALSE(IsLocked(cluster, "z"));
+}
+
+}  // namespace
+}  // namespace txn
