@@ -255,7 +255,7 @@ Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
   // After Speculate(), the error may come from a row that is out of date or never committed.
   const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
                        HasState(error, sqlstate::kLockNotAvailable) ||
-                       HasState(error, sqlstate::kQueryCanceled);
+                       HasState(error, sqlstate::kQueryCancelled);
   if (!absl::IsAborted(error) && !stopped) {
     if (absl::Status failed = co_await ConfirmReads(); !failed.ok()) error = std::move(failed);
   }
