@@ -103,6 +103,7 @@ class ClientsWithoutRetries {
 
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() {
     SessionConnector first_node(&universe_);
+    first_node.BeSteady();
     co_return co_await first_node.Connect();
   }
   runtime::Task<absl::Status> Think() {
@@ -171,6 +172,8 @@ void RunSqlReplayScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
   ClientsWithoutRetries clients(universe);
   runtime::Random& random = universe->random();
+  // A call must outlast an election, as it does on a real node.
+  cluster.node_options().gateway.call_max = txn::GatewayOptions().call_max;
   cluster.Open();
   cluster.Begin(clients.Open());
   cluster.DemandEnd("the tables cannot be made although nothing has happened");

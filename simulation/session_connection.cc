@@ -126,8 +126,8 @@ namespace {
 
 class SessionConnection final : public workload::SqlConnection {
  public:
-  SessionConnection(std::shared_ptr<SessionLine> line, runtime::Random random)
-      : line_(std::move(line)), random_(random) {}
+  SessionConnection(std::shared_ptr<SessionLine> line, runtime::Random random, bool steady)
+      : line_(std::move(line)), random_(random), steady_(steady) {}
   ~SessionConnection() override { Leave(); }
 
   Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
@@ -142,12 +142,12 @@ class SessionConnection final : public workload::SqlConnection {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(kDelay)));
     if (line_->dead) co_return Broken();
     line_->question.Set(std::move(text));
-    if (random_.Chance(kCancels)) {
+    if (!steady_ && random_.Chance(kCancels)) {
       const Duration soon = random_.Exponential(2 * kDelay);
       if (!(co_await runtime::WithTimeout(soon, Heard(line_))).ok()) Cancel();
     }
     const Duration patience =
-        random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kStatementPatience;
+        !steady_ && random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kStatementPatience;
     if (!(co_await runtime::WithTimeout(patience, Heard(line_))).ok()) {
       Leave();
       co_return Broken();
@@ -178,6 +178,7 @@ class SessionConnection final : public workload::SqlConnection {
 
   const std::shared_ptr<SessionLine> line_;
   runtime::Random random_;
+  const bool steady_;
 };
 
 }  // namespace
@@ -189,7 +190,8 @@ Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> SessionConnector:
   auto line = std::make_shared<SessionLine>();
   if (node == nullptr || !node->Connect(line))
     co_return absl::UnavailableError("nobody listens there");
-  co_return std::make_unique<SessionConnection>(std::move(line), universe_.random().Fork());
+  co_return std::make_unique<SessionConnection>(std::move(line), universe_.random().Fork(),
+                                                steady_);
 }
 
 }  // namespace simulation

@@ -47,10 +47,13 @@ class SessionConnector final : public workload::SqlConnector {
       : universe_(*universe), next_(first) {}
 
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
+  // Later connections neither cancel statements at random nor break by themselves.
+  void BeSteady() { steady_ = true; }
 
  private:
   simulated::Universe& universe_;
   size_t next_;
+  bool steady_ = false;
 };
 
 }  // namespace simulation

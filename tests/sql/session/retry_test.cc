@@ -15,6 +15,7 @@ TEST(RetryTest, ARetryKeepsItsAgeAfterAnInitiallyUnknownOutcome) {
   cluster.Run("ada", "INSERT INTO accounts VALUES (1, 0)");
   constexpr int kFar = 3;
   cluster.client("grace", kFar);
+  cluster.Run("grace", "SET isochron.replay = off");
   // With a schema lease, the first request of COMMIT is the commit itself.
   cluster.cluster().RunFor(2s);
   for (int i = 0; i < 30; ++i) cluster.Run("grace", "SELECT * FROM accounts");
