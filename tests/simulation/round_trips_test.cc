@@ -138,6 +138,49 @@ TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
   }
 }
 
+// --- A hot row (TX-FOLLOW) ---
+
+class HotRowTrips : public RoundTrips {
+ protected:
+  HotRowTrips() {
+    CreateAccounts("hot", 1);
+    zones_.AwaitLeaders();
+  }
+  // Runs a statement on a row that another statement has just changed from 0 to 1.
+  ZonedCluster::Answer RunBehindWriter(const std::string& text) {
+    const std::string row = absl::StrCat(++runs_);
+    zones_.KeepBusy(1, "UPDATE hot SET v = 1 WHERE v = 0 AND id = " + row);
+    zones_.universe().RunFor(22ms);
+    return zones_.Run(1, {absl::StrReplaceAll(text, {{"$n", row}})});
+  }
+};
+
+TEST_F(HotRowTrips, SingleStatementsFollowEachOther) {
+  constexpr int kTrips = 20;
+  for (int i = 0; i < 8; ++i) zones_.KeepBusy(1, "UPDATE hot SET v = v + 1 WHERE id = 1");
+  zones_.universe().RunFor(kTrips * kZoneTrip);
+  // Each client pauses for a quarter of a trip between its statements.
+  EXPECT_GT(std::stoi(zones_.Ask(1, "SELECT v FROM hot WHERE id = 1")), 5 * kTrips);
+}
+
+TEST_F(HotRowTrips, NothingThatFollowsFromAProposedRowIsShownBeforeItCommits) {
+  const std::string update = "UPDATE hot SET v = v + 1 WHERE id = $n";
+  const ZonedCluster::Answer held = RunBehindWriter(update + " RETURNING v");
+  EXPECT_EQ(held.value, "2");
+  EXPECT_EQ(zones_.TripsOf(held), 1);
+
+  // These two have no commit entry of their own, so their trip is that of the writer.
+  const ZonedCluster::Answer error =
+      RunBehindWriter("UPDATE hot SET v = 1 / (v - 1) WHERE id = $n");
+  EXPECT_FALSE(error.status.ok());
+  EXPECT_EQ(zones_.TripsOf(error), 1);
+  EXPECT_EQ(zones_.TripsOf(RunBehindWriter(update + " AND v = 0")), 1);
+
+  // These send rows before they commit.
+  EXPECT_EQ(zones_.TripsOf(RunBehindWriter(update + " RETURNING v, repeat('x', 2000000 + v)")), 2);
+  EXPECT_EQ(zones_.TripsOf(RunBehindWriter("BEGIN; " + update + "; COMMIT")), 2);
+}
+
 // --- Sequences across zones ---
 
 class FarSequence : public RoundTrips {

@@ -225,8 +225,9 @@ TEST_F(HotRowTest, FollowersFailWithACommitThatIsLost) {
 // Recovery may keep an entry, and replace an earlier one with a no-op.
 TEST_F(HotRowTest, AnEntryAbortsUnlessThoseThatItFollowsHaveCommitted) {
   using Kind = CommandResult::Kind;
+  const Timestamp now = cluster_.universe().true_time();
   uint64_t ids = 0;
-  const auto new_id = [&] { return TransactionId{Timestamp(1), runtime::NodeId(4), ++ids}; };
+  const auto new_id = [&] { return TransactionId{now, runtime::NodeId(4), ++ids}; };
   const auto commit = [](TransactionId id, std::vector<TransactionId> follows) {
     return Commit{.id = id, .writes = {{"a", "1"}}, .generation = 1, .follows = std::move(follows)};
   };

@@ -93,18 +93,23 @@ TEST(SlownessWalkTest, AScanMayTakeLongerThanATry) {
 
 TEST(SlownessTest, AScanPassesDeletedRowsInPagesAndOffTheLoop) {
   BusyCluster cluster(1, /*write_bytes_max=*/3 << 20);
-  Transaction* const writer = cluster.Begin();
-  for (int i = 0; i < 17'000; ++i) ASSERT_TRUE(writer->Delete(absl::StrCat("b", i)).ok());
-  ASSERT_TRUE(writer->Put("a", "first").ok() && writer->Put("c", "last").ok());
-  ASSERT_EQ(cluster.Await(writer->Commit()).status(), absl::OkStatus());
   for (const ScanKind kind : {ScanKind::kLocking, ScanKind::kNewest, ScanKind::kSnapshot}) {
     for (const bool backward : {false, true}) {
+      // Deleting the rows again makes the stores forget that they are dead (TX-DEAD-KEYS).
+      Transaction* const writer = cluster.Begin();
+      for (int i = 0; i < 17'000; ++i) ASSERT_TRUE(writer->Delete(absl::StrCat("b", i)).ok());
+      ASSERT_TRUE(writer->Put("a", "first").ok() && writer->Put("c", "last").ok());
+      ASSERT_EQ(cluster.Await(writer->Commit()).status(), absl::OkStatus());
       const int before = cluster.Scans();
       const ScanQuery query{backward ? KeyRange{"a", "c"} : KeyRange{"b", "d"}, backward, 1};
       const ScanPage page = cluster.Await(ScanBy(cluster->gateway(4), kind, query)).value();
       ASSERT_EQ(page.rows.size(), 1u);
       EXPECT_EQ(page.rows[0].value, backward ? "first" : "last");
-      EXPECT_GE(cluster.Scans() - before, 2);
+      const int after = cluster.Scans();
+      EXPECT_GE(after - before, 2);
+      if (kind == ScanKind::kSnapshot) continue;  // Another replica may serve the next one.
+      EXPECT_EQ(cluster.Await(ScanBy(cluster->gateway(4), kind, query)).value().rows.size(), 1u);
+      EXPECT_EQ(cluster.Scans(), after);
     }
   }
 }
