@@ -91,7 +91,8 @@ TEST_F(OpenTransactions, ALargeOneAbortsIfItsReadWasOverwrittenAfterACrash) {
   cluster_.world(cluster_.AwaitLeader(1)).Crash();
   Store("a", "changed");
   EXPECT_THAT(Await(large->Commit()).status().ToString(),
-              testing::HasSubstr("ABORTED: another transaction wrote key \"a\""));
+              testing::ContainsRegex(
+                  "ABORTED: .*changed its leader.*; another transaction wrote key \"a\""));
 }
 
 TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {

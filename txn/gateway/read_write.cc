@@ -142,12 +142,14 @@ void ReadWrite::KeptAlive(GroupId group, const absl::Status& kept) {
 // --- Reads ---
 
 Task<absl::StatusOr<Values>> ReadWrite::Get(std::vector<Key> keys, LockMode mode) {
-  if (unlocked_.Wants(keys)) return GetAhead(std::move(keys), mode);
+  if (unlocked_.allowed()) return GetAhead(std::move(keys), mode);
   return LookUp({std::move(keys), mode, proto::AccessRequest::WOUND});
 }
 
 Task<absl::StatusOr<Values>> ReadWrite::GetAhead(std::vector<Key> keys, LockMode mode) {
   CO_RETURN_IF_ERROR(CheckOpen());
+  if (keys.empty()) co_return Values();
+  if (!unlocked_.Wants(keys)) co_return co_await Get(std::move(keys), mode);
   Spend(TimelineStep::Kind::kSession);
   foreseen_.Set({});  // The commit takes all locks at once.
   absl::StatusOr<Values> values = co_await unlocked_.Read(std::move(keys), mode, &visible_);

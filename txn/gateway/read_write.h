@@ -144,8 +144,8 @@ class ReadWrite final : public Transaction {
   // Returns the error for the session.
   runtime::Task<absl::Status> FinishRead(absl::Status status);
   runtime::Task<absl::StatusOr<Values>> GetAhead(std::vector<Key> keys, LockMode mode);
-  // Locks the keys that were read ahead, together with `others`, and checks that they are unchanged.
-  // Errors are refusals.
+  // Locks the keys that were read ahead, together with `others`, and checks that they are
+  // unchanged. Errors are refusals.
   runtime::Task<absl::Status> LockReadAhead(std::vector<Lock> others, MonotonicTime deadline);
   // Locks and reads one shard's part of a scan. Errors are refusals.
   runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode,

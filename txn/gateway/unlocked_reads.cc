@@ -44,7 +44,7 @@ bool ContendedKeys::Contains(const Key& key, runtime::MonotonicTime now) const {
 void UnlockedReads::Allow() { allowed_ = core_.world().level().Allows(runtime::Level::k2); }
 
 bool UnlockedReads::Wants(const std::vector<Key>& keys) {
-  if (!allowed_ || keys.empty()) return false;
+  if (!allowed_) return false;
   const runtime::NodeId self = core_.world().node();
   const runtime::MonotonicTime now = GatewayCore::Now();
   bool saves_a_trip = !empty();

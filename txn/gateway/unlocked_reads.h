@@ -44,6 +44,7 @@ class UnlockedReads {
 
   void Allow();
   void Forbid() { allowed_ = false; }
+  bool allowed() const { return allowed_; }
   // Whether to read these keys without locks. After the first false, it stays false.
   bool Wants(const std::vector<Key>& keys);
   // Reads the keys with `*writes` laid over them, and records the locks that they need.
