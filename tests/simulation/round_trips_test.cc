@@ -44,10 +44,10 @@ std::vector<TripRow> TripRows() {
   };
   return {
       {"UPDATE, leader here", 1, "here", {update}},
-      {"UPDATE, leader away", 3, "away", {update}},
-      {"INSERT, leader away", 3, "away", {"INSERT INTO accounts_$t VALUES (1000 + $n, 0)"}},
+      {"UPDATE, leader away", 2, "away", {update}},
+      {"INSERT, leader away", 2, "away", {"INSERT INTO accounts_$t VALUES (1000 + $n, 0)"}},
       {"INSERT with indexes and a foreign key, leaders here", 1, "here", {order}},
-      {"INSERT with indexes and a foreign key, leaders away", 5, "away", {order}},
+      {"INSERT with indexes and a foreign key, leaders away", 3, "away", {order}},
       {"INSERT with a serial key, leader here", 1, "here", {"INSERT INTO log_$t DEFAULT VALUES"}},
       {"transfer, leaders here", 1, "here", transfer("tellers_here")},
       {"transfer, leaders in the two other zones", 4.5, "away", transfer("accounts_far")},
@@ -56,7 +56,7 @@ std::vector<TripRow> TripRows() {
       {"strong read, leader here", 0, "here", {read}},
       {"strong read by Parse, Bind and Execute", 0, "here", {read}, Protocol::kExtended},
       {"strong read at a follower", 1, "away", {read}},
-      {"strong read through an index", 1, "away", {"SELECT * FROM orders_$t WHERE code = $n"}},
+      {"strong read through an index", 2, "away", {"SELECT * FROM orders_$t WHERE code = $n"}},
       {"stale read at a follower", 0, "away", {"SET isochron.read_staleness = '2s'", read}},
       {"login and read", 0, "here", {read}, Protocol::kLogin},
       {"SELECT 1", 0, "here", {"SELECT 1"}},

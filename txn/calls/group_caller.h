@@ -71,6 +71,10 @@ class GroupCaller {
 
   // Returns the last known leader, or else any member; nullopt if the map lacks the group.
   std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
+  // Whether this node is the last known leader.
+  bool LeadsHere(storage::GroupId group) const {
+    return leaders_.contains(group) && leaders_.at(group) == world_.node();
+  }
   // Records a hint about the group's leader. Node 0 means unknown and is ignored.
   void Learn(storage::GroupId group, runtime::NodeId leader) {
     if (leader != runtime::NodeId()) Follow(group, leader);

@@ -51,9 +51,9 @@ bool UnlockedReads::Wants(const std::vector<Key>& keys) {
   allowed_ = locks_.size() + keys.size() <= kUnlockedKeysMax;
   for (size_t i = 0; allowed_ && i < keys.size(); ++i) {
     const std::optional<ShardLocation> shard = core_.map().Find(keys[i]);
-    allowed_ = shard && std::ranges::count(shard->nodes, self) > 0 &&
+    allowed_ = shard && shard->nodes.size() > 1 && std::ranges::count(shard->nodes, self) > 0 &&
                !core_.contended_keys().Contains(keys[i], now);
-    saves_a_trip = saves_a_trip || (shard && core_.caller().LeaderOf(shard->group) != self);
+    saves_a_trip = saves_a_trip || (shard && !core_.caller().LeadsHere(shard->group));
   }
   allowed_ = allowed_ && saves_a_trip;
   return allowed_;
