@@ -172,8 +172,12 @@ void RunSqlReplayScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
   ClientsWithoutRetries clients(universe);
   runtime::Random& random = universe->random();
-  // A call must outlast an election, as it does on a real node.
-  cluster.node_options().gateway.call_max = txn::GatewayOptions().call_max;
+  // As on a real node, a call outlasts an election, and a few clients do not overload a shard.
+  const server::NodeOptions usual;
+  server::NodeOptions& options = cluster.node_options();
+  options.gateway.call_max = usual.gateway.call_max;
+  options.host.replica.open_slots_max = usual.host.replica.open_slots_max;
+  options.host.replica.open_bytes_max = usual.host.replica.open_bytes_max;
   cluster.Open();
   cluster.Begin(clients.Open());
   cluster.DemandEnd("the tables cannot be made although nothing has happened");

@@ -61,7 +61,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-migrate")  # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
-  elseif(scenario MATCHES "^sql-(constraints|levels)$")
+  elseif(scenario MATCHES "^sql-(constraints|levels|replay)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
