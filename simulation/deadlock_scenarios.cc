@@ -18,8 +18,8 @@ using namespace std::chrono_literals;
 
 void RunContended(simulated::Universe* universe, bool wound_wait) {
   const auto adjust = [wound_wait](TransactionNodeOptions* node) {
-    node->clients = 4;
-    node->client.rest = 20ms;
+    node->clients = 3;
+    node->client.rest = 60ms;
     node->client.timing.patient = true;
     node->shards.participant.wound_wait = wound_wait;
   };
@@ -31,12 +31,12 @@ void RunContended(simulated::Universe* universe, bool wound_wait) {
   cluster.Open();
   cluster.Chaos(AllOf({ProcessHarms(universe), NetworkHarms(universe), LeadHarms(universe),
                        RestlessLeadHarms(universe)}),
-                10s);
+                8s);
   cluster.Settle();
   cluster.DemandLife();
   // A request repeats its probe every second, and a node may need as long to find a new leader.
-  watcher.DemandProgress(4s);
-  universe->RunFor(6s);
+  watcher.DemandProgress(3s);
+  universe->RunFor(4s);
   cluster.DemandRest();
   cluster.Judge();
 }

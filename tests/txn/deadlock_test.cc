@@ -27,6 +27,10 @@ class LockWaits : public testing::Test {
   static runtime::Task<absl::Status> StatusOf(runtime::Task<absl::StatusOr<T>> task) {
     co_return (co_await std::move(task)).status();
   }
+  static runtime::Task<absl::Status> CommitWithin(runtime::Duration limit,
+                                                  Transaction* transaction) {
+    co_return (co_await runtime::WithTimeout(limit, transaction->Commit())).status();
+  }
   runtime::Task<Transaction*> BeginOn(int node, std::string name) {
     std::unique_ptr<Transaction> transaction = cluster_.gateway(node)->Begin();
     transaction->WaitPatiently([name] { return name; });
@@ -114,7 +118,7 @@ TEST_F(LockWaits, ACommitWaitsForItsLocksAndCanBeCancelled) {
   Transaction* const reader = Begin();
   Take(reader, {"a"}, kShared);
   ASSERT_TRUE(cancelled->Put("a", "cancelled").ok() && patient->Put("a", "patient").ok());
-  const Answer timed = Start(cancelled, runtime::WithTimeout(3s, StatusOf(cancelled->Commit())));
+  const Answer timed = Start(cancelled, CommitWithin(3s, cancelled));
   const Answer committed = Start(patient, StatusOf(patient->Commit()));
   EXPECT_TRUE(absl::IsDeadlineExceeded(Await(timed, 3100ms))) << Await(timed);
   cluster_.RunFor(30ms);
@@ -194,6 +198,22 @@ TEST_F(LockWaits, AHolderPassesThoseThatWaitForIt) {
   Commit(holder);
   EXPECT_EQ(Await(written), absl::OkStatus());
   Commit(writer);
+  EXPECT_EQ(Await(read), absl::OkStatus());
+}
+
+TEST_F(LockWaits, TryLockPassesAWaitingReaderButDoesNotStarveIt) {
+  Transaction* const reader = Begin();
+  Transaction* const holder = Begin();
+  Take(holder, {"a"});
+  const Answer read = Ask(reader, {"a", "b"}, kShared);
+  size_t passes = 0;
+  for (; passes < 1000; ++passes) {
+    Transaction* const worker = Begin();
+    if (!cluster_.Await(4, worker->TryLock({"b"}, kExclusive)).value()->front()) break;
+    Commit(worker);
+  }
+  EXPECT_EQ(passes, LockTableOptions().passes_max);
+  Commit(holder);
   EXPECT_EQ(Await(read), absl::OkStatus());
 }
 

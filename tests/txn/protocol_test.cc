@@ -208,7 +208,7 @@ TEST_F(Protocol, ACommitUnknownToAParticipantAborts) {
   MustCommit(2, {Put("k", "2")});
 }
 
-TEST_F(Protocol, APreparedParticipantSoonLearnsOfARefusedCommit) {
+TEST_F(ProtocolWithWounds, APreparedParticipantSoonLearnsOfARefusedCommit) {
   Caller older = calls.Begin();
   Caller younger = calls.Begin();
   ASSERT_TRUE(calls.LockKey(&younger, 1, "a").ok());

@@ -151,7 +151,7 @@ INSTANTIATE_TEST_SUITE_P(AtNode, RowPrograms, ::testing::Values(1, 4));
 TEST(RowProgramWalks, ShowNoPhantomsToATransaction) {
   for (int seed = 1; seed <= TransactionCluster::kNodes; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
-    TransactionClusterOptions options;
+    TransactionClusterOptions options = WoundWait();
     options.shards.programs = &KeepValue::Read;
     TransactionCluster cluster(seed, options);
     const int node = seed;

@@ -37,7 +37,7 @@ LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transactio
   if (owner.wound != nullptr) return LockAnswer::kWounded;
   if (owner.prepared) return LockAnswer::kPrepared;
   Obstacles obstacles = Survey(owner, wants);
-  if (on_conflict == OnConflict::kWait && !obstacles.victims.empty()) {
+  if (on_conflict != OnConflict::kWound && !obstacles.victims.empty()) {
     obstacles.victims.clear();
     obstacles.must_wait = true;
   }
@@ -60,6 +60,7 @@ LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transactio
     ForgetIfIdle(&owner);  // The request may have been empty.
   }
   GrantOn(std::move(freed), now);
+  if (on_conflict == OnConflict::kPass) LetPass(request, now);
   return obstacles.must_wait ? LockAnswer::kWaits : LockAnswer::kGranted;
 }
 

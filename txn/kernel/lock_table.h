@@ -62,7 +62,8 @@ enum class LockAnswer : uint8_t {
 const char* LockAnswerName(LockAnswer answer);
 
 // What a request does about younger holders. With kWait, the caller must break deadlocks.
-enum class OnConflict : uint8_t { kWound, kWait };
+// kPass is kWait followed by LetPass().
+enum class OnConflict : uint8_t { kWound, kWait, kPass };
 
 // The effects on other requests and transactions since the last TakeEffects(). Each list is in
 // chronological order.
@@ -151,7 +152,8 @@ class LockTable {
   const LockConflict* WoundOf(const TransactionId& transaction) const;
   bool prepared(const TransactionId& transaction) const;
   // Whether the transaction lacks `lock`, and an unprepared one holds or awaits a conflicting lock.
-  bool IsContended(const TransactionId& transaction, const Lock& lock) const;
+  // With `passes`, a waiter for a free key does not count if a request with kPass would go ahead.
+  bool IsContended(const TransactionId& transaction, const Lock& lock, bool passes) const;
   // Whether a prepared transaction holds an exclusive lock on some of these keys.
   bool IsBeingCommitted(const KeyRange& range) const;
 

@@ -45,16 +45,23 @@ bool LockTable::Holds(const TransactionId& transaction, const Lock& lock) const 
   return owner != nullptr && segments_.Holds(lock.range, owner, lock.mode);
 }
 
-bool LockTable::IsContended(const TransactionId& transaction, const Lock& lock) const {
+bool LockTable::IsContended(const TransactionId& transaction, const Lock& lock, bool passes) const {
   const auto contends = [&](const LockOwner* other, LockMode mode) {
-    return other->id != transaction && !other->prepared && Conflicts(mode, lock.mode);
+    return other->id != transaction && Conflicts(mode, lock.mode);
   };
-  const auto holds = [&](const auto& one) { return contends(one.owner, one.mode); };
-  const auto waits = [&](const auto& one) { return contends(one.waiter->owner, one.mode); };
   if (Holds(transaction, lock)) return false;
   return segments_.AnyOf(lock.range, [&](const LockSegments::Segment& segment) {
-    return std::ranges::any_of(segment.holders, holds) ||
-           std::ranges::any_of(segment.waiters, waits);
+    bool is_free = true;
+    for (const auto& [holder, mode] : segment.holders) {
+      if (!contends(holder, mode)) continue;
+      if (!holder->prepared) return true;
+      is_free = false;
+    }
+    return std::ranges::any_of(segment.waiters, [&](const LockSegments::Waiter& one) {
+      const bool yields =
+          passes && is_free && !one.waiter->passes && IsPassable(*one.waiter->owner);
+      return contends(one.waiter->owner, one.mode) && !yields;
+    });
   });
 }
 

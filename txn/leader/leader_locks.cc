@@ -41,7 +41,8 @@ struct LeaderLocks::Waiting final : runtime::Timer, std::enable_shared_from_this
   void LookAfter(Duration length) {
     Stop();
     pause = std::min(length, kLookPauseMax);
-    if (locks.still_waits_) runtime::Executor::Current().StartTimer(*this, Now() + pause);
+    if (end != End::kNot || !locks.still_waits_) return;
+    runtime::Executor::Current().StartTimer(*this, Now() + pause);
   }
   void Fire() override {
     const std::shared_ptr<Waiting> kept = shared_from_this();  // The call may end the wait.

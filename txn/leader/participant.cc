@@ -223,7 +223,7 @@ void Participant::SkipContended(const TransactionId& id, std::vector<Lock>* lock
                                 proto::AccessReply* reply) const {
   std::vector<Lock> all = std::exchange(*locks, {});
   for (size_t i = 0; i < all.size(); ++i) {
-    if (locks_.table().IsContended(id, all[i])) {
+    if (locks_.table().IsContended(id, all[i], /*passes=*/!Wounds())) {
       reply->add_skipped(static_cast<uint32_t>(i));
     } else {
       locks->push_back(std::move(all[i]));
@@ -257,7 +257,7 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
     outcomes_.Hurry();
   }
   context_.world.experiments().Probe("txn.wait.locks");
-  if (!Wounds()) on_conflict = OnConflict::kWait;
+  if (on_conflict == OnConflict::kWound && !Wounds()) on_conflict = OnConflict::kWait;
   // Without probes, only the timeout ends a deadlock among requests that do not wound.
   if (!deadlocks_.enabled()) attempt.terms.try_max = Duration(0);
   if (proposed_.IsUnlocked(attempt.id))
@@ -292,12 +292,14 @@ Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
   if (wanted.scan || !watched.empty() || existence_gets > 0) sees = Sees::kApplied;
   open_.at(attempt.id).sees = sees;
   proto::AccessReply reply;
+  OnConflict on_conflict =
+      request.on_conflict() == proto::AccessRequest::WAIT ? OnConflict::kWait : OnConflict::kWound;
   if (request.on_conflict() == proto::AccessRequest::SKIP) {
     CO_RETURN_IF_ERROR(CheckInShard(group, locks));
     SkipContended(attempt.id, &locks, &reply);
+    // Otherwise a scan that waits for one job would hide all the others from the workers.
+    if (!Wounds()) on_conflict = OnConflict::kPass;
   }
-  const OnConflict on_conflict =
-      request.on_conflict() == proto::AccessRequest::WAIT ? OnConflict::kWait : OnConflict::kWound;
   std::string waits_for;
   CO_ASSIGN_OR_RETURN(
       const Duration waited,
