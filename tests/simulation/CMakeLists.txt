@@ -58,7 +58,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
-  elseif(scenario STREQUAL "sql-migrate")  # Several seconds for each seed.
+  elseif(scenario MATCHES "^(sql-migrate|hot-row)$")  # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
   elseif(scenario MATCHES "^sql-(constraints|levels|replay)$")
@@ -67,7 +67,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)
-  elseif(scenario MATCHES "^(sql-|hot-row|reference|large|hand-over|cycles|wound-wait)")
+  elseif(scenario MATCHES "^(sql-|reference|large|hand-over|cycles|wound-wait)")
     # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)
