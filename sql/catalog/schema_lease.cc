@@ -36,7 +36,7 @@ constexpr Duration kOutcomeMax = std::chrono::seconds(1);
 // An outcome takes a few round trips. Sessions wait this long for it, and four renewals' time.
 constexpr Duration kOutcomeMin = std::chrono::milliseconds(100);
 constexpr Duration kRenewalPause = std::chrono::milliseconds(100);
-constexpr Duration kLevelPause = std::chrono::seconds(1);
+constexpr Duration kRenewalPauseMax = std::chrono::seconds(1);
 constexpr Duration kGiveBackMin = std::chrono::milliseconds(300);
 
 // A change that was announced, and is not yet known to be void or part of the leased catalog.
@@ -166,14 +166,17 @@ Task<void> SchemaLease::Holder::RenewForever() {
     if (truetime_.TimeSafe()) inherited_ = now + kLeaseReach;
     if (!truetime_.TimeSafe() && !(co_await runtime::SleepFor(kRenewalPause)).ok()) co_return;
   }
-  while (!scope_.closed()) {
+  for (Duration pause = kRenewalPause; !scope_.closed();) {
     if (runtime::Now() < NextRenewal()) {
       wake_.Reset();
       co_await runtime::WithDeadline(NextRenewal(), AwaitWake());
     } else if (!world_.level().Allows(runtime::Level::k2)) {
-      if (!(co_await runtime::SleepFor(kLevelPause)).ok()) co_return;
-    } else if (!(co_await Renew()).ok()) {
-      if (!(co_await runtime::SleepFor(kRenewalPause)).ok()) co_return;
+      if (!(co_await runtime::SleepFor(kRenewalPauseMax)).ok()) co_return;
+    } else if ((co_await Renew()).ok()) {
+      pause = kRenewalPause;
+    } else {
+      if (!(co_await runtime::SleepFor(pause)).ok()) co_return;
+      pause = std::min(2 * pause, kRenewalPauseMax);
     }
   }
 }

@@ -236,7 +236,7 @@ TEST_F(FarSequence, SetvalAndRestartEndTheBlocksOfOtherNodesAtOnce) {
 TEST_F(FarSequence, ASilentNodeLeavesAGapButOutlivesNoSetval) {
   zones_.world(1).Pause();
   zones_.universe().RunFor(2s);
-  EXPECT_EQ(Next(2), "34");
+  EXPECT_EQ(Next(2), "33");
   EXPECT_EQ(zones_.Ask(2, "SELECT setval('s', 500)"), "500");
   zones_.world(1).Resume();
   EXPECT_EQ(Next(1), "501");
