@@ -67,6 +67,12 @@ void GuardTruth::Reshaped(const LeaderSight& leader, const storage::KeyRange& be
   }
 }
 
+void GuardTruth::Forget(storage::GroupId group, paxos::Ballot ballot) {
+  const Term term{group, ballot};
+  latest_.erase(term);
+  std::erase_if(given_, [&term](const Given& given) { return given.term == term; });
+}
+
 void GuardTruth::CheckGiven(const LeaderSight& heir, const Given& given) {
   if (heir.group->id() == given.term.first || !txn::Overlap(heir.range(), given.range)) return;
   CheckAbove(heir, given.until, given.term.first);

@@ -25,6 +25,8 @@ class GuardTruth {
   void Update(const LeaderSight& leader);
   // `leader` has begun to serve, or its keys have changed. It had the keys `before`.
   void Reshaped(const LeaderSight& leader, const storage::KeyRange& before);
+  // A leader goes on serving out of sight, so its guards may end earlier than last seen.
+  void Forget(storage::GroupId group, paxos::Ballot ballot);
 
  private:
   using Term = std::pair<storage::GroupId, paxos::Ballot>;

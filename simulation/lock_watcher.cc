@@ -125,6 +125,10 @@ void LockWatcher::Core::Watch() {
   Node& node = nodes_[world->node()];
   const bool restarted =
       std::exchange(node.incarnation, world->incarnation()) != world->incarnation();
+  if (!restarted && sight.host == nullptr && world->running()) {
+    // The node is stopping. Its leaders serve until they have handed over.
+    for (const auto& [id, leader] : node.leaders) guards_.Forget(id, leader.ballot);
+  }
   if (restarted || sight.host == nullptr) node.leaders.clear();
   if (sight.host != nullptr) WatchLeaders(sight, &node);
   WatchLedgers(sight, &node);
