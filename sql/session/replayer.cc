@@ -5,7 +5,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/interrupt.h"
+#include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/session/held_results.h"
@@ -61,6 +61,16 @@ std::string DescribeChange(const BlockStep& step, const absl::Status& status) {
     return absl::StrCat("the result of ", name, " has changed");
   }
   return absl::StrCat(name, " now fails: ", ReportOf(status).message);
+}
+
+// A read that fails or is cancelled ends the attempt, although a savepoint may catch the error. The
+// next step then begins with a replay.
+Task<void> RestartIfEnded(TransactionBlock* block) {
+  SqlTransaction& attempt = *block->transaction();
+  if (!attempt.id() || !block->has_savepoints() || block->log().obstacle()) co_return;
+  if ((co_await attempt.Get({}, RowLock::kExclusive)).ok()) co_return;
+  block->Restart(co_await attempt.Reconsider(
+      absl::AbortedError("the transaction lost its locks when a statement was interrupted")));
 }
 
 }  // namespace
@@ -134,6 +144,7 @@ Task<absl::Status> Replayer::Run(BlockStep step, ResultSink* sink) {
   }
   const bool replays = session_.settings->effects().replay && !transaction().is_snapshot();
   if (!replays && block.begun()) block.log().Drop("isochron.replay was off");
+  const bool commits = step.kind == StepKind::kCommit;
   const bool traces = replays || step.kind == StepKind::kPortal;
   Current current{.step = {.step = std::move(step),
                            .settings = session_.settings->Save(),
@@ -160,6 +171,9 @@ Task<absl::Status> Replayer::Run(BlockStep step, ResultSink* sink) {
   } while (AsksForReplay(status));
   if (status.ok()) status = co_await current.held.Release();
   Log(&current, status);
+  if (!status.ok() && replays && !absl::IsAborted(status) && !commits) {
+    co_await runtime::Shielded(RestartIfEnded(&block));
+  }
   co_return status;
 }
 

@@ -274,6 +274,18 @@ TEST_F(ReplayTest, AStatementThatTimedOutIsLeftOut) {
   CommitAfterReplay();
 }
 
+TEST_F(ReplayTest, ASavepointCatchesTheTimeoutOfALockWait) {
+  Bob("BEGIN; UPDATE t SET n = 0 WHERE id = 2");
+  Ada("BEGIN; UPDATE t SET n = 11 WHERE id = 1; SAVEPOINT a");
+  EXPECT_THAT(Ada("SET LOCAL lock_timeout = '1s'; DELETE FROM t WHERE id = 2"),
+              StartsWith("55P03"));
+  EXPECT_THAT(Ada("ROLLBACK TO a; SET LOCAL statement_timeout = '1s'; DELETE FROM t WHERE id = 2"),
+              StartsWith("57014"));
+  Bob("COMMIT");
+  EXPECT_EQ(Ada("ROLLBACK TO a; UPDATE t SET n = n + 1 WHERE id = 2; COMMIT"), "COMMIT");
+  EXPECT_EQ(Bob("SELECT n FROM t ORDER BY id"), "11 1 30");
+}
+
 TEST_F(ReplayTest, EachStatementHasItsOwnSettings) {
   Bob("CREATE SCHEMA s; CREATE TABLE s.t (id int, n text)");
   Begin();
