@@ -35,7 +35,11 @@ absl::StatusOr<bool> KeyWalk::Next() {
     ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(stored_key));
     if (IsPiecePrefix(parts.prefix)) {
       const KeyRange pieces = StoredPieces(parts.prefix);
-      forward_ ? it_.Seek(pieces.end) : SeekBefore(pieces.start);
+      if (forward_) {
+        it_.Seek(pieces.end);
+      } else {
+        SeekBefore(pieces.start);
+      }
     } else if (const std::optional<std::string> edge = finder_.Arrive(parts.prefix)) {
       SeekBehind(*edge);
     } else {
@@ -43,7 +47,11 @@ absl::StatusOr<bool> KeyWalk::Next() {
       row_.reset();
       changed_later_ = false;
       RETURN_IF_ERROR(forward_ || place_ == Place::kAtNewest ? ReadFromNewest() : ReadFromOldest());
-      row_ || changed_later_ ? finder_.PassLive(prefix_) : finder_.PassDead(deleted_);
+      if (row_ || changed_later_) {
+        finder_.PassLive(prefix_);
+      } else {
+        finder_.PassDead(deleted_);
+      }
       return true;
     }
   }
@@ -84,7 +92,11 @@ absl::Status KeyWalk::ReadFromNewest() {
   place_ = Place::kAtKey;
   for (int steps = 0; TimestampOfDataKey(StoredKey()) > at_; ++steps) {
     changed_later_ = true;
-    steps < kStepsBeforeSeek ? it_.Next() : it_.Seek(VersionKey(prefix_, at_));
+    if (steps < kStepsBeforeSeek) {
+      it_.Next();
+    } else {
+      it_.Seek(VersionKey(prefix_, at_));
+    }
     if (AtPrefix()) continue;
     if (forward_) place_ = Place::kLeftKey;
     return absl::OkStatus();

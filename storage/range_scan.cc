@@ -77,7 +77,11 @@ absl::StatusOr<ScanResult> RangeScan::Run(size_t dead_keys_max) {
     const std::optional<KeyWalk::VisibleRow>& row = walk_.row();
     if (!row && seen - rows_ < dead_keys_max) continue;
     ASSIGN_OR_RETURN(const absl::string_view key, keys.Decode(walk_.prefix()));
-    row ? Take(key, *row) : StopAfter(key);
+    if (row) {
+      Take(key, *row);
+    } else {
+      StopAfter(key);
+    }
   }
   walk_.Finish();
   return std::move(result_);

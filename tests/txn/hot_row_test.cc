@@ -150,9 +150,15 @@ class HotRowTest : public testing::Test {
 
 // --- Commits per round trip ---
 
-TEST_F(HotRowTest, EveryFollowerCommitsOncePerTrip) { EXPECT_GT(CommitsPerTrip("a", "", true), 7); }
+TEST_F(HotRowTest, EveryDependentCommitsOncePerTrip) {
+  EXPECT_GT(CommitsPerTrip("a", "", true), 7);
+}
 
-TEST_F(HotRowTest, AtLevel1TheyCommitOneAfterTheOther) {
+TEST_F(HotRowTest, BlocksCommitOneAfterTheOther) {
+  EXPECT_NEAR(CommitsPerTrip("a", "", false), 0.93, 0.08);
+}
+
+TEST_F(HotRowTest, AtLevel1NoTransactionFollowsAnother) {
   StayAtLevel1();
   EXPECT_LT(CommitsPerTrip("a", "", true), 1.01);
 }
@@ -172,14 +178,14 @@ TEST_F(HotRowTest, AtLevel1ItHoldsAParticipantsRowForThreeTrips) {
 
 // --- Who sees a proposed commit ---
 
-TEST_F(HotRowTest, OnlyAFollowerReadsAProposedCommit) {
+TEST_F(HotRowTest, OnlyADependentReadsAProposedCommit) {
   const auto written = StartWrite({"a", "b", "c"}, "1");
-  Transaction* const follower = BeginFollowing();
-  const auto early = Start(follower->Get({"a"}, LockMode::kExclusive));
+  Transaction* const dependent = BeginFollowing();
+  const auto early = Start(dependent->Get({"a"}, LockMode::kExclusive));
   ASSERT_TRUE(early->has_value());
   EXPECT_EQ(Finish(early).value(), Values{"1"});
 
-  const auto confirmed = Start(follower->ConfirmReads());
+  const auto confirmed = Start(dependent->ConfirmReads());
   const auto read = Start(Begin()->Get({"b"}, LockMode::kShared));
   const auto scanned = Start(BeginFollowing()->Scan({.range = {"c", "d"}}, LockMode::kExclusive));
   const auto snapshot = Start(ReadOn(1, {"a"}));
@@ -200,13 +206,13 @@ TEST_F(HotRowTest, AKnownCommitIsReadByAnyoneBeforeItIsApplied) {
   EXPECT_EQ(Finish(scanned).value().rows.size(), 1);
 }
 
-TEST_F(HotRowTest, FollowersFailWithACommitThatIsLost) {
+TEST_F(HotRowTest, DependentsFailWithACommitThatIsLost) {
   CutOffNode1();
   const auto written = StartWrite({"a", "b", "c"}, "1");
-  std::vector<Transaction*> followers;
+  std::vector<Transaction*> dependents;
   for (const char* key : {"a", "b", "c"}) {
-    followers.push_back(BeginFollowing());
-    ASSERT_EQ(Await(followers.back()->Get({key}, LockMode::kExclusive)).value(), Values{"1"});
+    dependents.push_back(BeginFollowing());
+    ASSERT_EQ(Await(dependents.back()->Get({key}, LockMode::kExclusive)).value(), Values{"1"});
   }
   ASSERT_TRUE(
       cluster_.RunUntil([&] { return Replica(2, 1)->leading() || Replica(3, 1)->leading(); }));
@@ -214,11 +220,11 @@ TEST_F(HotRowTest, FollowersFailWithACommitThatIsLost) {
   EXPECT_FALSE(Finish(written).ok());
 
   // These two take their locks again at the new leader, and find the keys unchanged.
-  ASSERT_TRUE(followers[0]->Put("a", "2").ok());
-  EXPECT_TRUE(absl::IsAborted(Await(followers[0]->Commit()).status()));
-  EXPECT_FALSE(Await(followers[0]->Reopen()));
-  EXPECT_TRUE(absl::IsAborted(Await(followers[1]->Commit()).status()));
-  EXPECT_TRUE(absl::IsAborted(Await(followers[2]->ConfirmReads())));
+  ASSERT_TRUE(dependents[0]->Put("a", "2").ok());
+  EXPECT_TRUE(absl::IsAborted(Await(dependents[0]->Commit()).status()));
+  EXPECT_FALSE(Await(dependents[0]->Reopen()));
+  EXPECT_TRUE(absl::IsAborted(Await(dependents[1]->Commit()).status()));
+  EXPECT_TRUE(absl::IsAborted(Await(dependents[2]->ConfirmReads())));
   EXPECT_EQ(Read({"a", "b", "c"}), Values(3));
 }
 
