@@ -237,7 +237,7 @@ Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
 }
 
 void SqlTransaction::Speculate() {
-  speculates_ = !several_;
+  speculates_ = !several_ && isolation() != Isolation::kRepeatableRead;
   if (!speculates_ || transaction_ == nullptr) return;
   transaction_->FollowWriters();
   // A later attempt locks first, so that it cannot fail again for the same reason.
@@ -310,6 +310,8 @@ bool SqlTransaction::ReadsSnapshot(const txn::Key& key, RowLock lock) const {
 template <typename T, typename Call>
 Task<absl::StatusOr<T>> SqlTransaction::InSnapshot(Call call) {
   const txn::ReadBound bound = txn::ReadBound::At(read_at_);
+  // A wrong guess would repeat the statement with another snapshot, where it should wait for a row.
+  if (speculates_) CO_RETURN_IF_ERROR(co_await ConfirmReads());
   // If a lock was lost, a later snapshot may have a version that contradicts an own write.
   if (transaction_ != nullptr && isolation() == Isolation::kReadCommitted) {
     CO_RETURN_IF_ERROR(co_await transaction_->HoldLocksThrough(read_at_));
@@ -557,6 +559,8 @@ Task<absl::Status> SqlTransaction::LockUnchanged(std::vector<txn::Key> keys, Row
   CO_ASSIGN_OR_RETURN(std::optional<txn::Key> changed,
                       co_await Read(transaction_->LockUnchanged(std::move(locks), since)));
   if (!changed.has_value()) co_return absl::OkStatus();
+  // As in PostgreSQL, only a writer is told that the row is gone.
+  if (ModeOf(lock) < txn::LockMode::kExclusive) co_return SnapshotOutdated("update");
   std::vector<txn::Key> key = {*std::move(changed)};
   CO_ASSIGN_OR_RETURN(const txn::Values newest, co_await Get(std::move(key), lock));
   co_return SnapshotOutdated(newest.front().has_value() ? "update" : "delete");
