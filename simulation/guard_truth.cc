@@ -62,7 +62,7 @@ void GuardTruth::Reshaped(const LeaderSight& leader, const storage::KeyRange& be
     };
     const std::vector<txn::HeldLock>& held = leader.table().HeldBy(id);
     if (until == Timestamp::Min() || std::ranges::none_of(held, is_lost)) continue;
-    universe_.experiments().Probe("simulation.guarded_keys_given_away");
+    if (until > now) universe_.experiments().Probe("simulation.guarded_keys_given_away");
     given_.push_back({term, id, lost, until, /*is_promise=*/open.guard == Timestamp::Min()});
   }
 }

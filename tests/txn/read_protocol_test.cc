@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "storage/database.h"
 #include "tests/txn/protocol_fixture.h"
+#include "txn/leader/shard.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {
@@ -31,6 +32,36 @@ TEST_F(Protocol, AGuardHoldsAcrossAChangeOfTheLeader) {
   } else {
     EXPECT_TRUE(absl::IsAborted(committed.status())) << committed.status();
   }
+}
+
+// These guards end before the lease does, so each renewal gives a later one.
+class ShortGuards : public Protocol {
+ protected:
+  ShortGuards() : Protocol(Options()) {}
+
+  static TransactionClusterOptions Options() {
+    TransactionClusterOptions options;
+    options.shards.participant.guard_length = 300ms;
+    return options;
+  }
+};
+
+// The child starts above the guard that the keys had at the split, and hears of no later one.
+TEST_F(ShortGuards, ARepeatedPrepareRenewsNoGuardOnKeysThatWereGivenAway) {
+  Caller reader = calls.Begin();
+  ASSERT_TRUE(calls.LockKey(&reader, 2, "k", LockMode::kShared).ok());
+  ShardServer& shards = cluster.program(cluster.AwaitLeader(2))->shards();
+  const auto prepare = [&] {
+    cluster.RunFor(100ms);
+    EXPECT_EQ(calls.Prepare(reader, 2, 1, {}), absl::OkStatus());
+    return shards.FindShard(GroupId(2))->participant().transactions().at(reader.id).guard;
+  };
+  const Timestamp first = prepare();
+  const Timestamp renewed = prepare();
+  EXPECT_GT(renewed, first);
+  ASSERT_EQ(cluster.Await(cluster.AwaitLeader(2), shards.Split(GroupId(2), {1, "j", GroupId(100)})),
+            absl::OkStatus());
+  EXPECT_EQ(prepare(), renewed);
 }
 
 TEST_F(Protocol, AHandOverDoesNotWaitForTheGuardOfAnEndedTransaction) {

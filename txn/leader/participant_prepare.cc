@@ -188,9 +188,13 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
     report = NewReport(request, group_, prepared->valid_through);
     report.set_timestamp(prepared->timestamp.nanoseconds());
   } else {
-    // The read locks are still held, so the guard can be renewed.
+    // The read locks are still held, so the guard can be renewed. The child of a split knows only
+    // the guard that its keys had then.
+    const auto stays = [&](const HeldLock& one) { return CheckInShard(group, {one.lock}).ok(); };
     const absl::StatusOr<Timestamp> guarded_until =
-        Guard(group, context_.options.participant.guard_length);
+        std::ranges::all_of(locks_.table().HeldBy(id), stays)
+            ? Guard(group, context_.options.participant.guard_length)
+            : open.guard;
     if (!guarded_until.ok()) return;
     open.guard = std::max(open.guard, *guarded_until);
     open.guarded_until = open.guard;
