@@ -46,7 +46,11 @@ class LongTransactions(unittest.TestCase):
         elsewhere = f"FROM isochron.shards WHERE shard <> 1 AND leader IS DISTINCT FROM {node}"
         until("leaders", lambda: not self.sql(f"SELECT 1 {elsewhere} AND leader IS NULL"))
         for shard in self.sql(f"SELECT shard {elsewhere}"):
-            self.sql(f"SELECT isochron.transfer_leader({shard}, {node})")
+            try:
+                self.sql(f"SELECT isochron.transfer_leader({shard}, {node})")
+            except RuntimeError as error:
+                # The shard master may have made the same move since the query.
+                self.assertIn(f"node {node} leads shard {shard} already", str(error))
 
     def test_locks_survive_hand_overs_a_split_and_a_shutdown(self):
         self.sql("INSERT INTO t VALUES (1, 'old'), (200, 'old')")
