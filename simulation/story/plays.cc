@@ -140,7 +140,9 @@ void PlayLostUpdate(Universe* universe) {
 }
 
 void PlayTwoLeaders(Universe* universe) {
-  Stage stage(universe, /*lease=*/10s);
+  // At level 1 an idle node writes nothing. At level 2, node 1 would renew its schema lease, and
+  // Alice's read would wait for that write.
+  Stage stage(universe, /*lease=*/10s, /*wound_wait=*/false, runtime::Level::k1);
   stage.PlaceLeaders(1, 1);
   Stage::Client* const alice = stage.Connect("Alice", 1);
   Stage::Client* const bob = stage.Connect("Bob", 2);

@@ -31,10 +31,12 @@ std::string Summarize(const SessionLine::Answer& answer) {
 
 }  // namespace
 
-Stage::Stage(simulated::Universe* universe, runtime::Duration lease, bool wound_wait)
+Stage::Stage(simulated::Universe* universe, runtime::Duration lease, bool wound_wait,
+             runtime::Level level)
     : universe_(*universe) {
   universe_.experiments().SetBuggify(false);
   founding_.plan = cluster::PlanFounding(&universe_.random(), 3, /*shards=*/1, /*replicas=*/3);
+  founding_.plan.level = level;
   options_.front.clients.secret = std::string(32, 's');
   options_.front.database.experiments = true;
   options_.front.database.compute_time = [] { return 100us; };  // No statement is slow by chance.

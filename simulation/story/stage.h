@@ -12,6 +12,7 @@
 #include <string>
 
 #include "paxos/group.h"
+#include "runtime/release.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/cluster_frame.h"
 #include "simulation/server_node.h"
@@ -28,7 +29,7 @@ class Stage {
   };
 
   explicit Stage(simulated::Universe* universe, runtime::Duration lease = std::chrono::seconds(3),
-                 bool wound_wait = false);
+                 bool wound_wait = false, runtime::Level level = runtime::kNewestLevel);
 
   // Runs a statement that the story does not show. Repeats it until it succeeds.
   void Arrange(const std::string& sql);
