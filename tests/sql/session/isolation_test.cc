@@ -23,6 +23,16 @@ namespace {
 class MixedTransfers {
  public:
   explicit MixedTransfers(uint64_t seed) : cluster_(seed), random_(seed) {}
+  // A walk that has failed leaves statements that wait for the other sessions' locks.
+  ~MixedTransfers() {
+    for (int turn = 0; turn < kSessions * kSessions; ++turn) {
+      const std::string name = NameOf(turn % kSessions);
+      if (!cluster_.client(name)->running()) cluster_.Run(name, "ROLLBACK");
+      cluster_.cluster().RunFor(std::chrono::milliseconds(50));
+    }
+  }
+  MixedTransfers(const MixedTransfers&) = delete;
+  MixedTransfers& operator=(const MixedTransfers&) = delete;
 
   // Invariants: every statement sees the whole sum, through the table and through an index, and
   // each committed transfer counts once.
