@@ -143,6 +143,22 @@ TEST_F(SchemaChangesTest, DroppedDataIsRemovedFromTheStore) {
   EXPECT_EQ(sql_.StoredRows(), 0u);
 }
 
+TEST_F(SchemaChangesTest, ACounterAmongItsTablesKeysLivesAsLongAsItsSequence) {
+  Run("create table t (a serial primary key)");
+  Run("create table c (a int, b serial, primary key (a, b)) with (interleave_in = 't')");
+  EXPECT_EQ(Run("insert into t default values returning a"), "1");
+  EXPECT_EQ(Run("insert into c values (1) returning b"), "1");
+  const auto catalog = sql_.nodes().Must(1, sql_.nodes().catalog(1)->Newest()).catalog;
+  EXPECT_EQ(catalog->FindTable("", "c_b_seq")->sequence->home, catalog->FindTable("", "t")->id);
+  Run("alter sequence t_a_seq owned by none; drop table c, t");
+  sql_.cluster().RunFor(3s);
+  EXPECT_EQ(sql_.StoredRows(), 1u);
+  EXPECT_EQ(Run("select nextval('t_a_seq')"), "2");
+  Run("drop sequence t_a_seq");
+  sql_.cluster().RunFor(3s);
+  EXPECT_EQ(sql_.StoredRows(), 0u);
+}
+
 // --- ALTER TABLE ---
 
 TEST_F(SchemaChangesTest, ColumnsAreAddedAndDroppedWithoutRewritingRows) {
