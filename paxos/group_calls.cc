@@ -297,7 +297,9 @@ absl::Status Group::ToPromiseError(const absl::Status& promised) const {
 
 Timestamp Group::PaxosSafeTime() const {
   if (ended_ || !applier_.current()) return Timestamp::Min();
-  const SafeTimePromise& promise = replica_.safe_time();
+  const SafeTimePromise& newest = replica_.safe_time();
+  const SafeTimePromise& promise =
+      newest.slot <= applier_.applied() ? newest : replica_.earlier_safe_time();
   Timestamp safe = applier_.state().timestamp;
   if (promise.slot <= applier_.applied()) safe = std::max(safe, promise.timestamp);
   if (serving_) safe = std::max(safe, replica_.LeaderSafeTime(applier_.applied()));

@@ -125,10 +125,14 @@ bool Acceptor::Take(ReplicaId from, const Accept& accept, const Moment& moment) 
   Follow(accept.ballot);
   TakeEntries(accept);
   MarkChosen(accept);
-  if (accept.safe_time && accept.safe_time->timestamp > safe_time_.timestamp) {
-    safe_time_ = *accept.safe_time;
-  }
+  if (accept.safe_time) NoteSafeTime(*accept.safe_time);
   return true;
+}
+
+void Acceptor::NoteSafeTime(const SafeTimePromise& promise) {
+  if (promise.timestamp <= safe_time_.timestamp) return;
+  if (promise.slot > safe_time_.slot) earlier_safe_time_ = safe_time_;
+  safe_time_ = promise;
 }
 
 void Acceptor::Answer(ReplicaId from, const Accept& accept, bool installed, const Moment& moment) {
@@ -201,9 +205,7 @@ bool Acceptor::Extend(const Renewal& renewal, const JointRequest& request, const
   const bool same = vote.holder == renewal.ballot.replica && vote.ballot == renewal.ballot;
   if (!moment.time_safe || !same || state_.promised != renewal.ballot) return false;
   Hold(request.vote, moment);
-  if (request.promise > safe_time_.timestamp) {
-    safe_time_ = {renewal.chosen_through, request.promise};
-  }
+  NoteSafeTime({renewal.chosen_through, request.promise});
   return true;
 }
 

@@ -31,6 +31,8 @@ class Acceptor {
   const HardState& hard_state() const { return state_; }
   // The newest safe-time promise received from a leader.
   const SafeTimePromise& safe_time() const { return safe_time_; }
+  // The last promise for a lower slot. It holds while the newest one's slot is not yet applied.
+  const SafeTimePromise& earlier_safe_time() const { return earlier_safe_time_; }
 
   // The end of the granted vote. It is before the hard state's if the vote was cut short.
   VoteEnd vote_end() const;
@@ -63,6 +65,7 @@ class Acceptor {
   void AdoptConfiguration(const Configuration& configuration, Slot slot);
 
  private:
+  void NoteSafeTime(const SafeTimePromise& promise);
   // The reason to give a candidate when the vote is not free.
   RefuseReason WhyNotFree(const Moment& moment) const;
   void RefuseTo(ReplicaId from, Ballot ballot, RefuseReason reason, const Moment& moment);
@@ -88,6 +91,7 @@ class Acceptor {
   Outbox& outbox_;
   ReplicaCounts& counts_;
   SafeTimePromise safe_time_;
+  SafeTimePromise earlier_safe_time_;
   // Supports are not saved: after a restart, a vote lasts as long as the hard state says.
   SupportId rests_on_;
   VoteEnd firm_;  // How long the vote lasts without `rests_on_`.

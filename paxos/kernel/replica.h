@@ -214,6 +214,7 @@ class Replica {
   Slot chosen_through() const { return window_.chosen_through(); }
   // The newest safe-time promise received from a leader.
   const SafeTimePromise& safe_time() const { return acceptor_.safe_time(); }
+  const SafeTimePromise& earlier_safe_time() const { return acceptor_.earlier_safe_time(); }
   // Returns the leader's record of `replica`; null on a non-leader or for a non-member.
   const Peer* FindPeer(ReplicaId replica) const;
   const LogWindow& window() const { return window_; }

@@ -56,7 +56,7 @@ std::vector<TripRow> TripRows() {
       {"strong read, leader here", 0, "here", {read}},
       {"strong read by Parse, Bind and Execute", 0, "here", {read}, Protocol::kExtended},
       {"strong read at a follower", 1, "away", {read}},
-      {"strong read through an index", 2, "away", {"SELECT * FROM orders_$t WHERE code = $n"}},
+      {"strong read through an index", 1, "away", {"SELECT id FROM orders_$t WHERE code = $n"}},
       {"stale read at a follower", 0, "away", {"SET isochron.read_staleness = '2s'", read}},
       {"login and read", 0, "here", {read}, Protocol::kLogin},
       {"SELECT 1", 0, "here", {"SELECT 1"}},
@@ -121,6 +121,8 @@ TEST_F(RoundTrips, AreTheSameForQuietAndBusyClients) {
   EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"CREATE TABLE second ()"})), 5);
   zones_.KeepBusy(1, "SELECT v FROM accounts_here WHERE id = 200");
   ExpectTrips("busy", 200ms);
+  // The second read may first wait for the local replica, which is expected to catch up sooner.
+  EXPECT_LE(zones_.TripsOf(zones_.Run(1, {"SELECT * FROM orders_away WHERE code = 1"})), 2.5);
 }
 
 TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
