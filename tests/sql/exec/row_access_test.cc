@@ -21,9 +21,19 @@ using ::testing::Optional;
 Task<std::string> ShowEach(RowAccess* rows, std::vector<txn::KeyRange> ranges) {
   std::vector<txn::ScanQuery> queries;
   for (txn::KeyRange& range : ranges) queries.push_back({.range = std::move(range)});
-  const absl::StatusOr<std::vector<txn::ScanPage>> pages =
+  absl::StatusOr<std::vector<txn::ScanPage>> pages =
       co_await rows->ScanEach(std::move(queries), RowLock::kShared, nullptr);
   if (!pages.ok()) co_return std::string(pages.status().message());
+  // A page may end at the end of a shard.
+  for (txn::ScanPage& page : *pages) {
+    while (page.rest) {
+      const txn::ScanQuery query{.range = *page.rest};
+      absl::StatusOr<txn::ScanPage> more = co_await rows->Scan(query, RowLock::kShared);
+      if (!more.ok()) co_return std::string(more.status().message());
+      page.rows.insert(page.rows.end(), more->rows.begin(), more->rows.end());
+      page.rest = more->rest;
+    }
+  }
   co_return absl::StrJoin(*pages, ", ", [](std::string* out, const txn::ScanPage& page) {
     absl::StrAppend(out, absl::StrJoin(page.rows, " ", [](std::string* text, const auto& row) {
                       absl::StrAppend(text, row.key, "=", row.value);
