@@ -84,6 +84,7 @@ class LockWatcher::Core {
     paxos::Ballot ballot;
     LeaderSight sight;
     uint64_t fingerprint = 0;
+    bool hands_over = false;
     KeyRange range = {"-", "-"};  // No keys.
     std::map<TransactionId, Holder> holders = {};
   };
@@ -94,6 +95,7 @@ class LockWatcher::Core {
   };
 
   void WatchLeaders(const NodeSight& sight, Node* node);
+  void NoteEnd(const Leader& leader);
   void WatchLedgers(const NodeSight& sight, Node* node);
   void Examine(Leader* leader);
   void ExamineHolder(const LeaderSight& leader, const TransactionId& id,
@@ -142,6 +144,7 @@ void LockWatcher::Core::WatchLeaders(const NodeSight& sight, Node* node) {
     if (!ballot) continue;
     while (next != node->leaders.end() &&
            (next->first < id || (next->first == id && next->second.ballot != *ballot))) {
+      NoteEnd(next->second);
       next = node->leaders.erase(next);
     }
     if (next == node->leaders.end() || next->first != id) {
@@ -151,10 +154,17 @@ void LockWatcher::Core::WatchLeaders(const NodeSight& sight, Node* node) {
                                         Leader{*ballot, {group.get(), &shard->participant()}});
     }
     Leader& leader = (next++)->second;
+    leader.hands_over |= leader.sight.group->replica().role() == paxos::Role::kAbdicating;
     const uint64_t fingerprint = FingerprintOf(leader.sight);
     if (std::exchange(leader.fingerprint, fingerprint) != fingerprint) Examine(&leader);
   }
-  node->leaders.erase(next, node->leaders.end());
+  for (; next != node->leaders.end(); next = node->leaders.erase(next)) NoteEnd(next->second);
+}
+
+// A rival of the same election may depose a leader without any fault. Its locks are then lost.
+void LockWatcher::Core::NoteEnd(const Leader& leader) {
+  if (leader.hands_over) return;
+  for (const auto& [id, holder] : leader.holders) Excuse(id);
 }
 
 void LockWatcher::Core::WatchLedgers(const NodeSight& sight, Node* node) {

@@ -107,8 +107,10 @@ void RunSteered(Universe* universe, TransactionCluster* cluster, Duration length
 }
 
 void RunReshape(Universe* universe) {
-  const auto adjust = [](TransactionNodeOptions* node) {
+  const auto adjust = [universe](TransactionNodeOptions* node) {
     MakeDense(node);
+    // A split or hand-over first waits for the promises, and so misses the moment that it aims at.
+    if (universe->random().Chance(0.5)) node->gateway.promise_length = 0ms;
     node->client.timing.read_max = kPromptRead;
   };
   TransactionClusterOptions options = DenseCluster(universe, /*reshapes=*/true, adjust);
