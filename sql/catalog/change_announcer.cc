@@ -54,8 +54,8 @@ proto::AnnounceRequest EncodeChange(const Announcement& change) {
 Task<absl::Status> AskHolder(runtime::World* world, truetime::TrueTime* truetime, NodeId holder,
                              const proto::AnnounceRequest* request) {
   while (true) {
-    const absl::StatusOr<proto::AnnounceReply> reply =
-        co_await runtime::Call(&world->network(), kAnnounce, holder, *request, kHolderTimeout);
+    const absl::StatusOr<proto::AnnounceReply> reply = co_await runtime::Call(
+        &world->network(), kAnnounce, holder, *request, kHolderTimeout, runtime::Lane::kShared);
     if (reply.ok()) co_return co_await truetime->WaitUntilAfter(Timestamp(reply->used_through()));
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kAnnounceAgainAfter));
   }
@@ -73,7 +73,8 @@ Task<absl::Status> RevokeLease(runtime::World* world, truetime::TrueTime* trueti
 
 Task<void> TellOutcome(runtime::Network* network, NodeId holder, proto::SettleRequest request) {
   // A holder that misses this finds the outcome by a renewal.
-  (co_await runtime::Call(network, kSettle, holder, std::move(request), kHolderTimeout))
+  (co_await runtime::Call(network, kSettle, holder, std::move(request), kHolderTimeout,
+                          runtime::Lane::kShared))
       .IgnoreError();
 }
 
