@@ -64,10 +64,13 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^sql-(constraints|levels|replay)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
+  elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
+    set(first 1-2 1-1)
+    set(more 3-20 2-3)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)
-  elseif(scenario MATCHES "^(sql-|reference|large|hand-over|cycles|wound-wait)")
+  elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")
     # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)
