@@ -34,7 +34,8 @@ def test(walk):
             setup, *changes = (text.format(f"n{walk.number}_{number}") for text in conflict)
             walk.run(setup)
             for session, change in walk.sample(list(zip(sessions, changes)), 2):
-                session.execute(f"BEGIN; {change}")
+                # A replay would define the view anew, and so commit it after the DROP of a column.
+                session.execute(f"BEGIN; SET LOCAL isochron.replay = off; {change}")
             count = sum(map(commits, walk.in_turn([sessions, sessions[::-1]])))
             if count != 1:
                 raise Violation(f"{count} conflicting changes have committed: {changes}")
