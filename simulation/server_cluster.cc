@@ -209,6 +209,9 @@ void ServerCluster::LoseMajority() {
   if (!universe_.violation().ok()) return;
   while (frame_.nodes().size() > 1) frame_.LoseNode(frame_.nodes().back());
   founding_.recovered = true;
+  // The new cluster reuses the groups' numbers, so the old one's read guards must have ended.
+  universe_.node(frame_.nodes().front()).Crash();
+  universe_.RunFor(node_options_.shards.participant.guard_length + 1s);
   universe_.node(frame_.nodes().front()).Restart();
 }
 
