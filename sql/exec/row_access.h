@@ -46,7 +46,7 @@ class RowAccess {
   // since the snapshot (TX-FIRST-WRITER). At the other levels it does nothing.
   virtual runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock);
   // Announces locks that will be needed soon, so that the next Get() can take them too.
-  virtual void Foresee(std::vector<txn::Lock> /*locks*/) {}
+  virtual void Foresee(std::vector<txn::Lock>&& /*locks*/) {}
   // The transaction's deferred constraints. If null, each statement checks all constraints.
   virtual PendingChecks* pending_checks() { return nullptr; }
 

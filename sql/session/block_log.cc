@@ -1,6 +1,7 @@
 #include "sql/session/block_log.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -71,11 +72,11 @@ void BlockLog::ForEachRead(const LoggedStep* next,
   std::set<TableId> written;
   if (next != nullptr && next->writes) written.insert(next->tables.begin(), next->tables.end());
   const auto is_written = [&written](TableId table) { return written.contains(table); };
-  for (auto step = steps_.rbegin(); step != steps_.rend(); ++step) {
-    if (step->writes) {
-      written.insert(step->tables.begin(), step->tables.end());
-    } else if (!step->tables.empty()) {
-      visit(&*step, std::ranges::any_of(step->tables, is_written));
+  for (LoggedStep& step : std::views::reverse(steps_)) {
+    if (step.writes) {
+      written.insert(step.tables.begin(), step.tables.end());
+    } else if (!step.tables.empty()) {
+      visit(&step, std::ranges::any_of(step.tables, is_written));
     }
   }
 }

@@ -57,7 +57,7 @@ Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock l
   return StayOnLoop(rows_->LockUnchanged(std::move(keys), lock));
 }
 
-void LoopRows::Foresee(std::vector<txn::Lock> locks) {
+void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {
   const runtime::OnLoop on_loop;
   rows_->Foresee(std::move(locks));
 }

@@ -31,7 +31,7 @@ class LoopRows final : public RowAccess {
                                                            RowLock lock) override;
   Isolation isolation() const override { return rows_->isolation(); }
   runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
-  void Foresee(std::vector<txn::Lock> locks) override;
+  void Foresee(std::vector<txn::Lock>&& locks) override;
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;

@@ -41,7 +41,7 @@ Task<absl::Status> CountTablesOf(PartPtr part) {
 ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
   const auto replays = [metrics](const char* outcome) -> runtime::Counter& {
     return metrics->GetCounter("isochron_sql_replays_total",
-                               "Aborted transaction blocks, by what came of replaying them",
+                               "Aborted transaction blocks, by the outcome of their replay",
                                {{"outcome", outcome}});
   };
   return {

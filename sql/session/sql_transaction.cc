@@ -580,7 +580,7 @@ std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange
   return cut;
 }
 
-void SqlTransaction::Foresee(std::vector<txn::Lock> locks) {
+void SqlTransaction::Foresee(std::vector<txn::Lock>&& locks) {
   // An unfinished build has not written its index entries yet.
   if (is_snapshot() || migration_ != nullptr) return;
   Begin();

@@ -184,7 +184,7 @@ class SqlTransaction final : public RowAccess {
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
   Isolation isolation() const override { return Served(options_.isolation); }
   runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
-  void Foresee(std::vector<txn::Lock> locks) override;
+  void Foresee(std::vector<txn::Lock>&& locks) override;
   PendingChecks* pending_checks() override { return &pending_checks_; }
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;

@@ -95,8 +95,8 @@ absl::StatusOr<Datum> StepInputs::Note(Call call) {
   if (run_.record == nullptr) return std::move(call.result);
   std::vector<Call>& calls = run_.record->calls;
   if (run_.finished) {
-    const bool same = run_.calls < calls.size() &&
-                      DigestOfResult(calls[run_.calls++].result) == DigestOfResult(call.result);
+    if (run_.calls >= calls.size()) return Diverge();
+    const bool same = DigestOfResult(calls[run_.calls++].result) == DigestOfResult(call.result);
     return same ? std::move(call.result) : Diverge();
   }
   if (run_.calls == kRecordedCallsMax) {

@@ -93,6 +93,7 @@ class RoundTrips : public testing::Test {
   ZonedCluster::Answer Run(const TripRow& row) {
     const std::string number = absl::StrCat(++runs_);
     std::vector<std::string> statements;
+    statements.reserve(row.statements.size());
     for (const std::string& text : row.statements) {
       statements.push_back(absl::StrReplaceAll(text, {{"$n", number}, {"$t", row.zone}}));
     }

@@ -1,12 +1,13 @@
 // Tests lock waits and deadlocks on a simulated cluster (TX-LOCKS, TX-DEADLOCK). The keys "a", "m"
 // and "z" lie in three shards.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "gmock/gmock.h"
-#include "gtest/gtest.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "tests/txn/transaction_cluster.h"

@@ -162,7 +162,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
 // With the removed entries locked, the constraint checks of other transactions wait for this one's
 // outcome, as they do in PostgreSQL.
 Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, Pass pass,
-                                            std::vector<txn::Key>* unchanged) {
+                                            std::vector<txn::Key>* unchanged) const {
   const bool repeatable = context_.rows->isolation() == Isolation::kRepeatableRead;
   const bool action = context_.is_referential_action;
   std::vector<txn::Key> removed;
@@ -179,7 +179,7 @@ Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, P
   co_return (co_await context_.rows->Get(std::move(removed), RowLock::kDelete)).status();
 }
 
-void TableWriter::ForeseeLocks(const std::vector<Entry>& entries) {
+void TableWriter::ForeseeLocks(const std::vector<Entry>& entries) const {
   if (entries.size() > kForeseenLocksMax) return;
   std::vector<txn::Lock> locks = context_.constraints->TakeParentLocks();
   for (const Entry& entry : entries) {
@@ -233,7 +233,8 @@ absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
   return absl::OkStatus();
 }
 
-Task<absl::Status> TableWriter::DropVisibleConflicts(std::vector<Row>* rows, const Index* index) {
+Task<absl::Status> TableWriter::DropVisibleConflicts(std::vector<Row>* rows,
+                                                     const Index* index) const {
   std::vector<txn::Key> keys;
   std::vector<size_t> ends;  // Where the keys of each row end.
   for (const Row& row : *rows) {

@@ -51,7 +51,8 @@ class TableWriter {
 
   // Removes the rows that conflict in `index` with a row that a plain read finds. A null `index`
   // means all unique indexes.
-  runtime::Task<absl::Status> DropVisibleConflicts(std::vector<Row>* rows, const Index* index);
+  runtime::Task<absl::Status> DropVisibleConflicts(std::vector<Row>* rows,
+                                                   const Index* index) const;
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
   runtime::Task<absl::Status> ReadConflicts(const std::vector<Row>* rows);
   // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.
@@ -95,9 +96,9 @@ class TableWriter {
   // Takes the locks that the weaker isolation levels need before the statement ends, and adds to
   // `unchanged` the keys that REPEATABLE READ has yet to check.
   runtime::Task<absl::Status> LockChanges(const std::vector<Entry>* entries, Pass pass,
-                                          std::vector<txn::Key>* unchanged);
+                                          std::vector<txn::Key>* unchanged) const;
   // Lets the read of the unique keys also lock the other entries, and the rows that they reference.
-  void ForeseeLocks(const std::vector<Entry>& entries);
+  void ForeseeLocks(const std::vector<Entry>& entries) const;
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(const std::vector<Entry>& entries);
 
