@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -237,6 +238,21 @@ TEST(ScanOfShardsTest, ReadsSmallShardsAtOnceUnlessALimitIsNear) {
   ASSERT_TRUE(
       cluster.Await(4, limited->Scan({.range = {}, .rows_max = 2}, LockMode::kExclusive)).ok());
   EXPECT_FALSE(IsLocked(cluster, "z"));
+}
+
+TEST(ScanOfShardsTest, ADeadlockWithAShardThatIsReadAtTheSameTimeIsFound) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  Transaction* const writer = cluster.Begin(4);
+  ASSERT_TRUE(cluster.Await(4, writer->Get({"k"}, LockMode::kExclusive)).ok());
+  // The scan waits in the second shard, and has locked the third.
+  const auto scan = std::make_shared<std::optional<absl::StatusOr<ScanPage>>>();
+  cluster->Begin(4, KeepResult(cluster.Begin(4)->Scan({}, LockMode::kShared), scan));
+  cluster->RunFor(100ms);
+  cluster.TakeTrips();
+  EXPECT_TRUE(cluster.Await(4, writer->Get({"z"}, LockMode::kExclusive)).ok());
+  EXPECT_LT(cluster.TakeTrips(), 10);
+  EXPECT_TRUE(absl::IsAborted(scan->value_or(ScanPage()).status()));
 }
 
 }  // namespace

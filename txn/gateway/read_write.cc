@@ -359,8 +359,10 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
     absl::StatusOr<std::vector<PageMaker::Stretch>> stretches = page.NextStretches(core_.map());
     if (!stretches.ok()) co_return Fail(stretches.status());
     std::vector<Task<absl::Status>> tasks;
-    for (PageMaker::Stretch& stretch : *stretches)
+    for (PageMaker::Stretch& stretch : *stretches) {
+      ledger_.At(stretch.group);  // TX-DEADLOCK: each request names the groups of the others.
       tasks.push_back(ScanIn(&stretch, mode, deadline));
+    }
     const absl::Status read = co_await AllOrFirstError(std::move(tasks));
     SpendOnLocks(TimelineStep::Kind::kRead);
     if (!read.ok()) {
