@@ -59,7 +59,7 @@ class Sequences::Block {
   const SequenceRun& run() const { return reservation_.run; }
 
   const Reservation reservation_;
-  // The first value goes to the session that reserved the block, or was handed out before.
+  // The number of values taken. It starts at 1, because the first value already has its session.
   std::atomic<uint64_t> taken_ = 1;
 };
 

@@ -144,7 +144,7 @@ Task<absl::Status> Session::Core::UpdateRoles(const syntax::Statement* statement
       co_return SqlError(sqlstate::kFeatureNotSupported, "session user cannot be renamed");
     }
     CO_RETURN_IF_ERROR(co_await RenameRole(transaction, rename->from, rename->to));
-    // A default that was stored before the role was locked would stay under the old name.
+    // A concurrent ALTER ROLE ... SET may have stored a default that this rename has missed.
     const uint64_t edited = transaction->migration().catalog().committed()->version();
     CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
     if (transaction->migration().catalog().committed()->version() != edited) {

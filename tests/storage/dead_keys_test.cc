@@ -239,7 +239,7 @@ TEST(DeadStretchesTest, ABulkLoadStaysWithinTheMemoryAndDisplacesNoHeavyStretch)
     ASSERT_FALSE(stretches.Covers(DataPrefix(NumberedKey("load", i)), {Timestamp::Max(), 5000}));
   }
   EXPECT_TRUE(stretches.Covers(DataPrefix("jobs/1"), {}));
-  // This read is so old that the writes which it has missed are no longer listed.
+  // The list of recent writes does not reach back to this read, so its stretch must be ignored.
   stretches.Add({{StoredData({NumberedKey("load", 0), NumberedKey("load", 1)}), 1000}}, 0);
   EXPECT_FALSE(stretches.Covers(DataPrefix(NumberedKey("load", 0)), {Timestamp::Max(), 5000}));
 }

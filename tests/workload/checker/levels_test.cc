@@ -135,7 +135,7 @@ TEST(FailedReaders, AreRightAtOneTimestamp) {
 
 // --- Levels ---
 
-// What is found if the transaction that shows the anomaly has each level, strongest first.
+// The checker's findings for each isolation level of the anomaly's transaction, strongest first.
 using ByLevel = std::array<std::string, 3>;
 
 ByLevel FoundAtEachLevel(std::vector<Told> all, size_t earlier = 0) {
